@@ -108,7 +108,9 @@ export class Load {
       sent.on("error", (error: NodeJS.ErrnoException) => {
         // A server may close a connection that it has kept, and browsers ask again then. HAProxy relies on it where an
         // instance ends in the middle of a request.
-        const isClosed = isKept && error.code === "ECONNRESET" && !isAnswered;
+        // One that closes just as the agent hands it out fails before the event `socket`, with nothing sent.
+        const isClosed =
+          (isKept || sent.reusedSocket) && error.code === "ECONNRESET" && !isAnswered;
         resolve(isClosed ? this.#ask() : (error.code ?? error.message));
       });
       sent.end();

@@ -1,7 +1,7 @@
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { Agent, createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Load } from "../../../../bench/apps/load.ts";
 
 test("a request fails that has no whole answer, but not one on a connection that a server has kept and closes", async () => {
@@ -19,4 +19,21 @@ test("a request fails that has no whole answer, but not one on a connection that
   const { failures } = await load.end();
   server.close();
   expect(Object.keys(failures)).toEqual(["503"]);
+});
+
+test("nor does a request fail that is given a kept connection in the moment in which that closes", async () => {
+  const server = createServer((_, response) => response.end("ok")).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  // On a busy machine the client can lose the CPU right here, after it has taken the connection from its pool.
+  const reuse = vi.spyOn(Agent.prototype, "reuseSocket").mockImplementation((_, request) => {
+    request.reusedSocket = true;
+    server.closeAllConnections();
+  });
+  onTestFinished(() => reuse.mockRestore());
+  const load = new Load(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`, 1, 5);
+  await load.reach(10);
+  expect(reuse).toHaveBeenCalled();
+  const { failures } = await load.end();
+  server.close();
+  expect(failures).toEqual({});
 });
