@@ -44,7 +44,7 @@ jobs:
         with:
           node-version: 24
       # These tests start and end engines and shape networks, which takes root.
-      - run: sudo --preserve-env=PATH,SERF_PULUMI env npm run test:failures
+      - run: sudo --preserve-env=CI,PATH,SERF_PULUMI env npm run test:failures
 
   swarm:
     runs-on: ubuntu-24.04
@@ -59,4 +59,4 @@ jobs:
         with:
           node-version: 24
       # These tests start engines of their own, on simulated hosts.
-      - run: sudo --preserve-env=PATH,SERF_PULUMI env npm run test:swarm
+      - run: sudo --preserve-env=CI,PATH,SERF_PULUMI env npm run test:swarm

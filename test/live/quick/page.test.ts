@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { startBrowser } from "../../../cli/development/browser.ts";
 import { PageServer, pageState } from "../../../cli/support/status/pageServer.ts";
 import { docker } from "../../../lib/host/run.ts";
+import { refuseSkipInCi } from "../support/describeUnless.ts";
 import { type Project, remainsOf } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
 
@@ -52,7 +53,10 @@ async function open(
   address: string,
   options: Parameters<Browser["newPage"]>[0] = {},
 ): Promise<Page> {
-  if (typeof browser === "string") return skip(browser);
+  if (typeof browser === "string") {
+    refuseSkipInCi(browser);
+    return skip(browser);
+  }
   const page = await browser.newPage(options);
   page.setDefaultTimeout(20_000);
   await page.goto(address);

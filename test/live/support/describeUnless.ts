@@ -1,7 +1,12 @@
 import { describe } from "vitest";
 
+/** @throws Error in CI, where nobody would notice that tests are skipped. */
+export function refuseSkipInCi(obstacle: string): void {
+  if (process.env["CI"]) throw new Error(`These tests cannot run, and CI is set. ${obstacle}`);
+}
+
 /**
- * As `describe`, but skips the tests where they cannot run, and says so.
+ * As `describe`, but skips the tests where they cannot run, and says so. In CI they fail instead.
  *
  * @param obstacle why they cannot run here, as a sentence; undefined when they can.
  */
@@ -10,7 +15,12 @@ export function describeUnless(
   name: string,
   tests: () => void,
 ): void {
+  if (obstacle === undefined) {
+    describe(name, tests);
+    return;
+  }
+  refuseSkipInCi(obstacle);
   // The console of tests that have not failed is silent.
-  if (obstacle !== undefined) process.stderr.write(`Skipped: ${name}. ${obstacle}\n`);
-  describe.skipIf(obstacle !== undefined)(name, tests);
+  process.stderr.write(`Skipped: ${name}. ${obstacle}\n`);
+  describe.skip(name, tests);
 }

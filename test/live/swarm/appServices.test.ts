@@ -1,7 +1,8 @@
 import type { Status } from "../../../cli/support/status/screen.ts";
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { Load } from "../../../bench/apps/load.ts";
 import { toolchain } from "../../../setup/toolchain.ts";
+import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import { stackOnBed } from "./bedStack.ts";
 
@@ -10,7 +11,7 @@ import { stackOnBed } from "./bedStack.ts";
 const stack = "e2e-app-services";
 const port = 8080;
 
-describe.skipIf(obstacleToHosts() !== undefined)("an app of a stack of services", () => {
+describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
   const { bed, project, onBed } = stackOnBed(stack, { engines: 3, managers: 1 });
 
   const start = () => project.succeed("start", "--stack", stack);

@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from "vitest";
+import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import { projectWith } from "../support/stack.ts";
 import { BedStack, bedOf } from "./bedStack.ts";
@@ -37,7 +38,7 @@ async function bothAnswer(stack: string, greeting: string): Promise<void> {
     .toEqual([`${greeting} from web-1`, `${greeting} from web-2`]);
 }
 
-describe.skipIf(obstacleToHosts() !== undefined)("an app", () => {
+describeUnless(obstacleToHosts(), "an app", () => {
   describe("on one engine", () => {
     const stack = "e2e-one-host";
     const project = projectWith({}, { timeout: 900_000 });

@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { run } from "../../../lib/host/run.ts";
 import { pinnedImage } from "../../../setup/parts/baseImages.ts";
 import { toolchain } from "../../../setup/toolchain.ts";
+import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import { processesIn, processesNaming, tracesOf } from "../support/hosts/traces.ts";
 import { bedFolder, bedNetwork, engineEnvironment } from "./bed/plan.ts";
@@ -14,7 +15,7 @@ test("its engines are those of SERF_TEST_DOCKERD, if that is set", () => {
   expect(engineEnvironment({ SERF_TEST_DOCKERD: "/a", PATH: "/b" })["PATH"]).toBe("/a:/b");
 });
 
-describe.skipIf(obstacleToHosts() !== undefined)("a bed", () => {
+describeUnless(obstacleToHosts(), "a bed", () => {
   let bed: SwarmBed;
 
   beforeAll(async () => {

@@ -1,4 +1,5 @@
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
+import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
 import { stackOnBed } from "./bedStack.ts";
@@ -8,7 +9,7 @@ import { stackOnBed } from "./bedStack.ts";
 const stack = "e2e-engines";
 const labelsOf = ["hdd", "ssd", "ssd"];
 
-describe.skipIf(obstacleToHosts() !== undefined)("a stack of containers on three engines", () => {
+describeUnless(obstacleToHosts(), "a stack of containers on three engines", () => {
   const { bed, project, onBed } = stackOnBed(stack, { engines: 3, managers: 1 });
 
   beforeAll(async () => {

@@ -1,7 +1,8 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { toolchain } from "../../../setup/toolchain.ts";
+import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import { pack, type Program, programFor } from "../support/installedProgram.ts";
 import { temporaryFolder } from "../support/stack.ts";
@@ -10,7 +11,7 @@ import { bedOf } from "./bedStack.ts";
 
 // Clusters of programs in which the package is installed, on a bed of two engines.
 
-describe.skipIf(obstacleToHosts() !== undefined)("a cluster of a program", () => {
+describeUnless(obstacleToHosts(), "a cluster of a program", () => {
   const bed = bedOf({ engines: 2, managers: 1 });
   const folder = temporaryFolder();
   afterAll(() => {

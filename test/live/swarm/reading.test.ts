@@ -1,11 +1,12 @@
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import { stackOnBed } from "./bedStack.ts";
 import { FaultyManager } from "./faultyManager.ts";
 
 const stack = "e2e-reading";
 
-describe.skipIf(obstacleToHosts() !== undefined)("a manager that fails to answer", () => {
+describeUnless(obstacleToHosts(), "a manager that fails to answer", () => {
   let manager: FaultyManager;
   // Last, since the stack is removed through it.
   afterAll(() => manager.stop());

@@ -1,5 +1,6 @@
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { onSwarm } from "../quick/released/stacks.ts";
+import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import { checkOutReleased, update } from "../support/released.ts";
 import { stackOnBed } from "./bedStack.ts";
@@ -9,71 +10,72 @@ import { stackOnBed } from "./bedStack.ts";
 
 const stacks = ["released-engines", "released-services"] as const;
 
-describe.skipIf(obstacleToHosts() !== undefined).each(stacks)("%s", (stack) => {
-  const { bed, project, onBed } = stackOnBed(stack, { engines: 2, managers: 1 });
+for (const stack of stacks)
+  describeUnless(obstacleToHosts(), stack, () => {
+    const { bed, project, onBed } = stackOnBed(stack, { engines: 2, managers: 1 });
 
-  beforeAll(async () => {
-    await checkOutReleased(project);
-    project.configure(stack, onSwarm(bed)[stack]);
-    await project.succeed("pulumi", "stack", "init", stack);
-    await logIn("first");
-    await project.succeed("start", "--stack", stack);
-    await update(project);
-  });
-
-  /** The registry takes every login. Containers on several engines have always used that of their providers. */
-  async function logIn(password: string): Promise<void> {
-    if (stack !== "released-services") return;
-    const set = ["config", "set", "--stack", stack];
-    await project.succeed("pulumi", ...set, "registryUser", "ci");
-    await project.succeed("pulumi", ...set, "--secret", "registryPassword", password);
-  }
-
-  const running = async () =>
-    (await Promise.all(bed.engines.map((one) => onBed.idsOn(one)))).flat();
-  const outputs = () => project.succeed("pulumi", "stack", "output", "--json", "--stack", stack);
-
-  test("keeps its containers and outputs in an `up`", async () => {
-    const before = [await running(), await outputs()];
-    await project.succeed("start", "--stack", stack);
-    expect([await running(), await outputs()]).toEqual(before);
-  });
-
-  test("keeps its containers when a joiner is added", async () => {
-    const before = await running();
-    expect(before).toHaveLength(6);
-    project.configure(stack, { ...onSwarm(bed)[stack], joiners: 3 });
-    await logIn("first");
-    await project.succeed("start", "--stack", stack);
-    const after = await running();
-    expect(after).toHaveLength(7);
-    expect(after).toEqual(expect.arrayContaining(before));
-  });
-
-  test("rotates the key in all members", async () => {
-    const before = await running();
-    const output = await project.succeed("rotateKey", "--stack", stack);
-    expect(output).toContain("The gossip key has rotated; every member uses the new one.");
-    const after = await running();
-    expect(after).toHaveLength(before.length);
-    // Swarm replaces the tasks of services when their secret changes, as it did with the released version.
-    if (stack === "released-engines") expect(after).toEqual(before);
-  });
-
-  test.runIf(stack === "released-services")(
-    "replaces its services for another login to the registry once, and then no more",
-    async () => {
-      await logIn("second");
+    beforeAll(async () => {
+      await checkOutReleased(project);
+      project.configure(stack, onSwarm(bed)[stack]);
+      await project.succeed("pulumi", "stack", "init", stack);
+      await logIn("first");
       await project.succeed("start", "--stack", stack);
+      await update(project);
+    });
+
+    /** The registry takes every login. Containers on several engines have always used that of their providers. */
+    async function logIn(password: string): Promise<void> {
+      if (stack !== "released-services") return;
+      const set = ["config", "set", "--stack", stack];
+      await project.succeed("pulumi", ...set, "registryUser", "ci");
+      await project.succeed("pulumi", ...set, "--secret", "registryPassword", password);
+    }
+
+    const running = async () =>
+      (await Promise.all(bed.engines.map((one) => onBed.idsOn(one)))).flat();
+    const outputs = () => project.succeed("pulumi", "stack", "output", "--json", "--stack", stack);
+
+    test("keeps its containers and outputs in an `up`", async () => {
+      const before = [await running(), await outputs()];
+      await project.succeed("start", "--stack", stack);
+      expect([await running(), await outputs()]).toEqual(before);
+    });
+
+    test("keeps its containers when a joiner is added", async () => {
       const before = await running();
-      await logIn("third");
+      expect(before).toHaveLength(6);
+      project.configure(stack, { ...onSwarm(bed)[stack], joiners: 3 });
+      await logIn("first");
       await project.succeed("start", "--stack", stack);
-      expect(await running()).toEqual(before);
-    },
-  );
+      const after = await running();
+      expect(after).toHaveLength(7);
+      expect(after).toEqual(expect.arrayContaining(before));
+    });
 
-  test("leaves nothing when it is stopped", async () => {
-    await project.succeed("stop", "--yes", "--stack", stack);
-    for (const engine of bed.engines) expect(await onBed.remainsOn(engine)).toBe("");
+    test("rotates the key in all members", async () => {
+      const before = await running();
+      const output = await project.succeed("rotateKey", "--stack", stack);
+      expect(output).toContain("The gossip key has rotated; every member uses the new one.");
+      const after = await running();
+      expect(after).toHaveLength(before.length);
+      // Swarm replaces the tasks of services when their secret changes, as it did with the released version.
+      if (stack === "released-engines") expect(after).toEqual(before);
+    });
+
+    test.runIf(stack === "released-services")(
+      "replaces its services for another login to the registry once, and then no more",
+      async () => {
+        await logIn("second");
+        await project.succeed("start", "--stack", stack);
+        const before = await running();
+        await logIn("third");
+        await project.succeed("start", "--stack", stack);
+        expect(await running()).toEqual(before);
+      },
+    );
+
+    test("leaves nothing when it is stopped", async () => {
+      await project.succeed("stop", "--yes", "--stack", stack);
+      for (const engine of bed.engines) expect(await onBed.remainsOn(engine)).toBe("");
+    });
   });
-});

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import { projectWith } from "../support/stack.ts";
 import { record } from "../support/recording/record.ts";
@@ -13,7 +14,7 @@ const noChange = /Resources:\s+\d+ unchanged/;
 const ways = ["services", "engines"] as const;
 type Way = (typeof ways)[number];
 
-describe.skipIf(obstacleToHosts() !== undefined)("many members on three engines", () => {
+describeUnless(obstacleToHosts(), "many members on three engines", () => {
   const bed = bedOf({ engines: 3, managers: 1, entries: 16_384 });
   const project = projectWith({}, { timeout: 900_000 });
 

@@ -1,10 +1,11 @@
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
 import type { Status } from "../../../cli/support/status/screen.ts";
 import { run } from "../../../lib/host/run.ts";
 import { FreshRoot, obstacleToRoots } from "../long/machine/freshRoot.ts";
+import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import { projectWith, temporaryFolder } from "../support/stack.ts";
 import { bedOf } from "./bedStack.ts";
@@ -111,7 +112,7 @@ async function failuresDuring(work: () => Promise<unknown>): Promise<number> {
 
 const obstacle = obstacleToHosts() ?? (await obstacleToRoots());
 
-describe.skipIf(obstacle !== undefined)("a shop", () => {
+describeUnless(obstacle, "a shop", () => {
   beforeAll(async () => {
     await makeImage();
     configure();

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { run, type RunOptions } from "../../../../lib/host/run.ts";
 import { removeCgroups } from "./cgroups.ts";
 import { containerMounts } from "./mounts.ts";
@@ -8,6 +8,8 @@ import { makeNamespaces, within } from "./namespaces.ts";
 import { addressOf, attach, detach, type NetworkPlan, switchLink } from "./network.ts";
 import { isRunning, endAll, processOf, type Process } from "./processes.ts";
 import { resolverLines } from "./resolvers.ts";
+
+const clone = resolve(import.meta.dirname, "../../../..");
 
 /** What defines a simulated host. */
 export interface HostPlan {
@@ -78,7 +80,11 @@ export class SimulatedHost {
     // So that sockets and pid files have their usual names without conflicting with this machine's.
     await own("/run", 755);
     // So that a container on the host cannot mount a project from this machine's temporary folders.
-    await own("/tmp", 1777);
+    // The clone under test stays visible if it is one of them: the working directory still leads to it.
+    const mountTmp =
+      'cd "$2" && mount -t tmpfs -o mode=1777 "$1" /tmp && ' +
+      '{ [ -d "$2" ] || { mkdir -p "$2" && mount --no-canonicalize --rbind . "$2"; }; }';
+    await inside("sh", "-c", mountTmp, "sh", this.name, clone);
     if (shown.startsWith("/run/")) await inside("install", "-D", resolvers, shown);
     else await inside("mount", "--bind", resolvers, shown);
   }
