@@ -1,11 +1,11 @@
 // Runs in the policy pack's process before Pulumi's SDK is loaded; PulumiPolicy.yaml names it. The SDK loads a
 // TypeScript compiler for every policy pack, although Node.js runs this one as it is.
-import { registerHooks } from "node:module";
+import module from "node:module";
 import "../lib/host/preload.mjs";
 
 const compiler = new URL("stand-in/compiler.cjs", import.meta.url).href;
 
-registerHooks({
+module.registerHooks({
   resolve(specifier, context, next) {
     const isSdk = context.parentURL?.includes("/node_modules/@pulumi/pulumi/") ?? false;
     const isCompiler = /(^|\/)(typescript|ts-node)(@[\d.]+)?$/.test(specifier);

@@ -1,8 +1,9 @@
 // Loaded before a program, so that compiled code, mostly TypeScript, is reused by the next run. bench/README.md has
 // the figures.
-import { enableCompileCache } from "node:module";
+import module from "node:module";
 import { join } from "node:path";
+import "./nodeVersion.mjs";
 
 // Not Node.js's default cache, which is in a folder that all users of the host can write to: a user who can write
 // compiled code decides what is executed.
-enableCompileCache(join(import.meta.dirname, "..", "..", "node_modules", ".cache", "serf"));
+module.enableCompileCache(join(import.meta.dirname, "..", "..", "node_modules", ".cache", "serf"));

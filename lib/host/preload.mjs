@@ -1,7 +1,8 @@
 // Runs in the program's process before Pulumi's SDK is loaded; Pulumi.yaml names it. It makes the program start
 // faster, for which bench/README.md has the figures, and exit if nobody reads its output. It does not change what
 // the program declares.
-import { registerHooks } from "node:module";
+// Not by name: an old Node.js would fail on the import, before nodeVersion.mjs can explain.
+import module from "node:module";
 import { fileURLToPath } from "node:url";
 import "./compileCache.mjs";
 import { withLoopback } from "./proxies.mjs";
@@ -49,7 +50,7 @@ const makers = new Map([
 /** @type {Map<string, string>} the sources of the stand-in modules, by URL. */
 const standIns = new Map();
 
-registerHooks({
+module.registerHooks({
   resolve(specifier, context, next) {
     const isSdk = context.parentURL?.includes("/node_modules/@pulumi/pulumi/") ?? false;
     const make = isSdk ? makers.get(specifier) : undefined;

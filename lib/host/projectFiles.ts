@@ -7,7 +7,9 @@ import { UserError } from "./errors.ts";
 
 /** Where the project's file says that things are. Errors as of {@link readYaml}. */
 export function projectPlaces() {
-  const { backend, stackConfigDir } = parse(readYaml("Pulumi.yaml")) as {
+  // A unit test or an inline program may run in any folder.
+  const text = existsSync("Pulumi.yaml") ? readYaml("Pulumi.yaml") : "{}";
+  const { backend, stackConfigDir } = parse(text) as {
     readonly backend?: { readonly url?: string } | null;
     readonly stackConfigDir?: string | null;
   };

@@ -1,9 +1,9 @@
 import { createServer } from "node:net";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import type { SerfClusterArgs, SerfMember } from "../../../package/serfCluster.ts";
 
 // A unit test of a user's program by Pulumi's guide, as docs/programs.md shows one: without our own mocks.
@@ -80,4 +80,13 @@ test.each([
   );
   const provider = declared.find((one) => one.name === `${name}-engine-a`);
   if (name === "spread") expect(provider?.inputs).toMatchObject({ host: "tcp://a.example:2375" });
+});
+
+test("it runs in a folder without Pulumi.yaml, as at the root of a monorepo", async () => {
+  const root = process.cwd();
+  // The source, unlike the installed package, finds its build context in the working directory.
+  symlinkSync(join(root, "docker"), join(folder, "docker"));
+  process.chdir(folder);
+  onTestFinished(() => process.chdir(root));
+  expect(await membersOf("root", { joiners: 2 })).toHaveLength(3);
 });

@@ -1,0 +1,14 @@
+// Loaded before the program and its helper scripts, which an old Node.js would refuse with a syntax error.
+import { existsSync } from "node:fs";
+
+// The compiled package has no TypeScript, and checks the version itself.
+const isTypeScript = existsSync(new URL("program.ts", import.meta.url));
+
+if (isTypeScript && !process.features.typescript) {
+  console.error(
+    `error: This project needs Node.js 22.18 or newer, which runs TypeScript, but Pulumi found ${process.version} on the ` +
+      'PATH. Install a newer one, or select the one that setup installs: eval "$(npm run --silent setup -- --env)"',
+  );
+  // By this code a program tells Pulumi that it has reported its error.
+  process.exit(32);
+}
