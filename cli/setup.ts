@@ -1,15 +1,22 @@
-/** `npm run setup`: installs what is missing, and prints each tool's version and source. */
+/** `npm run setup`: installs what is missing, and prints each tool's version and source, or the variables that select them. */
 import { parseArgs } from "node:util";
 import { UserError } from "../lib/host/errors.ts";
 import { formatTable } from "../lib/host/table.ts";
 import { main } from "../setup/main.ts";
 import { refuseTakenOptions } from "../setup/npmOptions.ts";
+import { shellExports } from "../setup/shellExports.ts";
 import { pulumiTools, toolchain } from "../setup/toolchain.ts";
 import { print } from "../lib/host/printable.ts";
 
 await main(async () => {
-  await refuseTakenOptions("npm run setup", { engine: false });
-  const { tools } = await (isEngineWanted() ? toolchain() : pulumiTools());
+  await refuseTakenOptions("npm run setup", { engine: false, env: false });
+  const options = readOptions();
+  // The engine holds the base images, so they are skipped with it.
+  const { tools, env } = await (options["no-engine"] ? pulumiTools() : toolchain());
+  if (options.env) {
+    print(shellExports(env, process.env));
+    return 0;
+  }
   const rows = await Promise.all(
     tools.map(async ({ name, version, source }) => [
       name,
@@ -21,13 +28,14 @@ await main(async () => {
   return 0;
 });
 
-/** With `--no-engine` the base images are skipped as well, since the engine holds them. */
-function isEngineWanted(): boolean {
+function readOptions() {
   try {
-    return !parseArgs({ options: { "no-engine": { type: "boolean" } } }).values["no-engine"];
+    const flag = { type: "boolean" } as const;
+    return parseArgs({ options: { "no-engine": flag, env: flag } }).values;
   } catch (error) {
     throw new UserError(
-      `${(error as Error).message.split(".")[0]!}. The only option is --no-engine, which skips the Docker engine and the base images.`,
+      `${(error as Error).message.split(".")[0]!}. The options are --no-engine, which skips the Docker engine and the base ` +
+        "images, and --env, which prints the variables for plain `pulumi`.",
     );
   }
 }
