@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"syscall"
-	"time"
 
 	p "github.com/pulumi/pulumi-go-provider"
 )
@@ -39,35 +38,20 @@ func run(ctx context.Context, command string, in Inputs, previous *Results) (Res
 		cmd.Stdin = strings.NewReader(*in.Stdin)
 	}
 
-	// Not the pipes of os/exec: after a cancellation, Wait would hang on a process that has left the
-	// group and kept the streams open.
-	outRead, outWrite, err := os.Pipe()
+	outRead, err := cmd.StdoutPipe()
 	if err != nil {
 		return Results{}, err
 	}
-	defer outRead.Close()
-	errRead, errWrite, err := os.Pipe()
+	errRead, err := cmd.StderrPipe()
 	if err != nil {
-		outWrite.Close()
 		return Results{}, err
 	}
-	defer errRead.Close()
-	cmd.Stdout, cmd.Stderr = outWrite, errWrite
-
-	err = cmd.Start()
-	outWrite.Close()
-	errWrite.Close()
-	if err != nil {
+	if err := cmd.Start(); err != nil {
 		return Results{}, failure(err, command, "")
 	}
 
-	stop := context.AfterFunc(ctx, func() {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
-		// Time to read what the killed processes have already written.
-		grace := time.Now().Add(time.Second)
-		_ = outRead.SetReadDeadline(grace)
-		_ = errRead.SetReadDeadline(grace)
-	})
+	// As with the official plugin, a process that has left the group can still finish and report.
+	stop := context.AfterFunc(ctx, func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) })
 	defer stop()
 
 	var stdout, stderr bytes.Buffer
