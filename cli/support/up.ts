@@ -1,5 +1,9 @@
 /** Brings stacks up, whose services are read from their Swarm first. */
+import { balancerAddress } from "../../lib/balancer/address.ts";
+import { parseBalancer } from "../../lib/balancer/settings.ts";
+import { groupLabel, labelsOf } from "../../lib/cluster/labels.ts";
 import { formatMembers } from "../../lib/cluster/members.ts";
+import { project } from "../../lib/cluster/names.ts";
 import {
   commandType,
   dockerProviderType,
@@ -11,9 +15,12 @@ import {
 } from "../../lib/cluster/resourceTypes.ts";
 import { chosenEngine } from "../../lib/engine/context.ts";
 import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/engine/host.ts";
-import { listNetworks } from "../../lib/engine/inventory.ts";
+import { listContainers, listNetworks } from "../../lib/engine/inventory.ts";
+import { onEach } from "../../lib/engine/scope.ts";
+import { isMap, parseJson } from "../../lib/host/json.ts";
 import { print } from "../../lib/host/printable.ts";
 import { recordedIn } from "../../lib/record/recorded.ts";
+import { balancerGroup } from "../../lib/settings/groups.ts";
 import { listInSwarm, requireLeader } from "../../lib/swarm/api.ts";
 import { throughAgent } from "./agents.ts";
 import { applyPlan } from "./plan.ts";
@@ -30,7 +37,21 @@ export async function bringUp(place: Stack, plan?: string): Promise<number> {
   await finish(stack);
   print("");
   print(formatMembers(await throughAgent(stack, ({ rpc }) => rpc.members())));
+  const url = await siteUrl(place);
+  if (url !== undefined) print(`\nThe site is at ${url}`);
   return 0;
+}
+
+/** Undefined if the stack has no balancer. */
+async function siteUrl(place: Stack): Promise<string | undefined> {
+  const { settings } = place;
+  const setting = parseJson(settings.value("balancer") ?? "");
+  // The `up` has validated it.
+  const balancer = isMap(setting) ? parseBalancer(setting, () => undefined) : undefined;
+  if (balancer === undefined) return undefined;
+  const labels = { ...labelsOf(project, place.stack), [groupLabel]: balancerGroup };
+  const [container] = (await onEach(settings.engines, () => listContainers(labels))).flat();
+  return balancerAddress({ balancer }, (container?.engine ?? chosenEngine())?.host)?.url;
 }
 
 /**

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { balancerAddress } from "../../../package/addresses.ts";
-import { parseBalancer } from "../../../lib/balancer/settings.ts";
+import { balancerAddress } from "../../../../lib/balancer/address.ts";
+import { parseBalancer } from "../../../../lib/balancer/settings.ts";
 
 function urlOf(values: object, engine?: string): string | undefined {
   const balancer = parseBalancer({ ...values }, expect.unreachable);
