@@ -1,4 +1,5 @@
 /** What a preview does to the apps; each a sentence. */
+import { unreleasedIn } from "../apps/unreleased.ts";
 import {
   appLabel,
   appRole,
@@ -11,9 +12,19 @@ import {
   roleLabel,
   stopFirstLabel,
 } from "../cluster/labels.ts";
-import { containerType, serviceType, unknownText } from "../cluster/resourceTypes.ts";
+import { containerType, serviceType } from "../cluster/resourceTypes.ts";
+import { isMap } from "../host/json.ts";
 import { balancerGroup } from "../settings/groups.ts";
-import { type Action, actionOf, partsOf, type PreviewStep } from "./preview.ts";
+import {
+  type Action,
+  actionOf,
+  inputsOf,
+  isHidden,
+  messagesOf,
+  partsOf,
+  type Preview,
+  type PreviewStep,
+} from "./preview.ts";
 import { membersOf } from "./services.ts";
 
 interface InstanceChange {
@@ -21,7 +32,7 @@ interface InstanceChange {
   readonly action: Action | "renew" | undefined;
   readonly count: number;
   readonly role: string | undefined;
-  readonly group: string | undefined;
+  readonly group: string;
   /** How the version changes, as the end of a sentence; empty if it stays. */
   readonly version: string;
 }
@@ -34,10 +45,44 @@ const fates = [
   ["delete", "ends", "end"],
 ] as const;
 
+/**
+ * The steps as the site experiences them. After a failed `up` the state has containers that never served. To Pulumi they
+ * are unchanged, but the next release switches to them, from the containers that are still waiting for their deletion.
+ */
+export function stepsSinceRelease(preview: Preview): PreviewStep[] {
+  const { steps = [] } = preview;
+  const unreleased = unreleasedIn(messagesOf(preview));
+  const isUnreleased = (step: PreviewStep) =>
+    partsOf(step.urn).type === containerType && unreleased.has(instanceOf(step));
+  const groups = new Set(steps.filter(isUnreleased).map((step) => labelsOf(step).get(groupLabel)));
+  return steps.map((step) => {
+    const action = actionOf(step);
+    if (action === undefined || action === "delete") return step;
+    const labels = labelsOf(step);
+    if (labels.get(roleLabel) === releaseRole && groups.has(labels.get(groupLabel))) {
+      return { ...step, op: "replace" };
+    }
+    if (!isUnreleased(step)) return step;
+    const id = unreleased.get(instanceOf(step));
+    const serving = steps.find(({ oldState }) => id !== undefined && oldState?.id?.startsWith(id));
+    const { oldState = step.oldState } = serving ?? {};
+    return { ...step, op: id === undefined ? "create" : "replace", ...(oldState && { oldState }) };
+  });
+}
+
+/** For example `web-1` for the container `web-1-app`. */
+function instanceOf({ urn }: PreviewStep): string {
+  return /^(.*)-app$/.exec(partsOf(urn).name)?.[1] ?? "";
+}
+
+function labelsOf(step: PreviewStep): ReadonlyMap<string, string> {
+  return labelsIn(inputsOf(step)["labels"]);
+}
+
 export function appNotes(steps: readonly PreviewStep[]): string[] {
   const changes = steps.flatMap(instancesIn);
   const apps = changes.filter(({ role }) => role === appRole);
-  const sentences = [...Map.groupBy(apps, ({ group }) => group!)].flatMap(([group, own]) => {
+  const sentences = [...Map.groupBy(apps, ({ group }) => group)].flatMap(([group, own]) => {
     const parts = fates.flatMap(([action, one, many]) => {
       const such = own.filter((app) => app.action === action);
       const count = such.reduce((sum, app) => sum + app.count, 0);
@@ -74,27 +119,37 @@ export function siteWarnings(steps: readonly PreviewStep[], isUnderMaintenance =
 }
 
 /** The folders whose data an app leaves in another volume, or on another engine. */
-function leftData({ urn, op, oldState, newState }: PreviewStep): string[] {
+function leftData(step: PreviewStep): string[] {
+  const { urn, op, oldState, newState } = step;
   if (partsOf(urn).type !== containerType || op !== "replace") return [];
-  const labels = labelsIn(newState?.inputs?.["labels"]);
+  const labels = labelsOf(step);
   if (![appRole, jobRole].includes(labels.get(roleLabel) ?? "")) return [];
   const former = labelsIn(oldState?.inputs?.["labels"]).get(engineLabel);
-  const isMoved = former !== undefined && former !== labels.get(engineLabel);
+  const isMoved = former !== undefined && !isHidden(former) && former !== labels.get(engineLabel);
   const volumes = new Map(volumesIn(newState));
   return volumesIn(oldState).flatMap(([path, name]) => {
     const next = volumes.get(path);
-    if (next === undefined || next === unknownText || (next === name && !isMoved)) return [];
+    if (next === undefined || [next, name, path].some(isHidden)) return [];
+    if (next === name && !isMoved) return [];
     const where = isMoved ? `on the engine ${former}` : `in the volume ${name}`;
     return [
-      `The app of ${labels.get(groupLabel)!} starts without its data in ${path}, which stays ${where}.`,
+      `The app of ${groupOf(step, labels)} starts without its data in ${path}, which stays ${where}.`,
     ];
   });
 }
 
+function groupOf({ urn }: PreviewStep, labels: ReadonlyMap<string, string>): string {
+  const group = labels.get(groupLabel);
+  return group === undefined || isHidden(group) ? partsOf(urn).name : group;
+}
+
 function volumesIn(state: PreviewStep["oldState"]): [string, string][] {
-  const volumes = state?.inputs?.["volumes"] as
-    readonly Readonly<Record<"containerPath" | "volumeName", string>>[] | undefined;
-  return (volumes ?? []).map(({ containerPath, volumeName }) => [containerPath, volumeName]);
+  const volumes: unknown = state?.inputs?.["volumes"];
+  // The volumes depend on the image, so a preview does not know them before that is built or pulled.
+  if (!Array.isArray(volumes)) return [];
+  return volumes
+    .filter(isMap)
+    .map(({ containerPath, volumeName }) => [String(containerPath), String(volumeName)]);
 }
 
 /** What happens to the balancers, and to the containers that hold the host's ports for several of them. */
@@ -122,14 +177,15 @@ function balancerNotes(changes: readonly InstanceChange[]): string[] {
 /** What a step does to a container, or to the tasks of a service. */
 function instancesIn(step: PreviewStep): InstanceChange[] {
   if (![containerType, serviceType].includes(partsOf(step.urn).type)) return [];
-  const states = [step.oldState?.inputs, step.newState?.inputs];
+  const states = [step.oldState?.inputs, step.newState && inputsOf(step)];
   const [before, after] = states.map((inputs) => labelsIn(inputs?.["labels"]));
   const labels = after!.size > 0 ? after! : before!;
   const [old, fresh] = [before, after].map((one) => one!.get(appLabel));
-  const version = old && fresh && old !== fresh ? `, from ${old} to ${fresh}` : "";
+  const isOtherVersion = old && fresh && old !== fresh && ![old, fresh].some(isHidden);
+  const version = isOtherVersion ? `, from ${old} to ${fresh}` : "";
   const [had, has] = states.map((inputs) => Number(membersOf(inputs))) as [number, number];
   const action = actionOf(step);
-  const change = { role: labels.get(roleLabel), group: labels.get(groupLabel), version };
+  const change = { role: labels.get(roleLabel), group: groupOf(step, labels), version };
   if (action !== "replace") return [{ ...change, action, count: action === "delete" ? had : has }];
   const isRenewed =
     labels.has(stopFirstLabel) ||

@@ -1,8 +1,9 @@
 /** A review of a preview in Markdown, for a pull request or a terminal. */
+import { unknownText } from "../cluster/resourceTypes.ts";
 import { codeBlock, inertLine } from "../host/inert.ts";
 import { onOneLine } from "../host/printable.ts";
 import { formatTable, markdownTable, wrapCells } from "../host/table.ts";
-import { appNotes, siteWarnings } from "./apps.ts";
+import { appNotes, siteWarnings, stepsSinceRelease } from "./apps.ts";
 import {
   policySentences,
   type PolicyViolation,
@@ -83,14 +84,15 @@ function reviewOf(
 ) {
   const { steps = [] } = preview;
   const summary = serviceSummary(steps) ?? memberSummary(preview, maxUnavailable);
+  const siteSteps = stepsSinceRelease(preview);
   const refused = policySentences(violations.filter(({ isMandatory }) => isMandatory));
   const advised = policySentences(violations.filter(({ isMandatory }) => !isMandatory));
   return {
     verdict: refusal(violations) + summary.verdict,
-    warnings: [...refused, ...summary.warnings, ...siteWarnings(steps, isUnderMaintenance)],
+    warnings: [...refused, ...summary.warnings, ...siteWarnings(siteSteps, isUnderMaintenance)],
     notes: [
       ...summary.notes,
-      ...appNotes(steps),
+      ...appNotes(siteSteps),
       ...advised.map((sentence) => `Advised by policy: ${sentence}`),
     ],
     table: summary.table,
@@ -134,7 +136,8 @@ function linesOf(steps: readonly PreviewStep[]): string[] {
 
 function values({ oldState, newState }: PreviewStep, property: string): string {
   const both = [oldState, newState].map((state) => state?.inputs?.[property]);
-  return both.every(isReadable) ? `: ${both.join(" → ")}` : "";
+  const shown = both.map((value) => (value === unknownText ? "(known after up)" : value));
+  return shown.every(isReadable) ? `: ${shown.join(" → ")}` : "";
 }
 
 /** Whether a value can be read at a glance, and is no secret, in whose place Pulumi prints `[secret]`. */

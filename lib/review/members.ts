@@ -6,7 +6,14 @@ import { parseJson } from "../host/json.ts";
 import { agentFaults, describeEdits } from "../drift/snapshot.ts";
 import { inLeavingOrder } from "../membership/rollout.ts";
 import { balancerGroup } from "../settings/groups.ts";
-import { actionOf, changedProperties, partsOf, type PreviewStep } from "./preview.ts";
+import {
+  actionOf,
+  changedProperties,
+  engineNameOf,
+  inputsOf,
+  partsOf,
+  type PreviewStep,
+} from "./preview.ts";
 
 /** `returns`: it is down, and is recreated. `reloads`: its agent takes over other tags, handlers or join addresses. */
 type Fate = "joins" | "leaves" | "returns" | "restarts" | "reloads" | "stays";
@@ -27,7 +34,7 @@ export function memberChanges(
   drift: ReadonlyMap<string, string>,
 ): MemberChange[] {
   const reloaded = reloadedGroups(steps);
-  const starter = steps.find(({ urn }) => urn.includes(`${hostAgentType}$${commandType}::`));
+  const starter = steps.find(({ urn }) => urn.endsWith(`${hostAgentType}$${commandType}::host`));
   const isProcessChanged = starter === undefined || actionOf(starter) !== "same";
   const changes = steps.flatMap((step) => {
     const change = hostProcess(step, isProcessChanged) ?? memberChange(step, reloaded);
@@ -42,20 +49,19 @@ export function memberChanges(
   return changes.map((one) => ({ ...one, isNext: replaced.indexOf(one) > 0 }));
 }
 
-function balancerIn({ newState, oldState }: PreviewStep): string[] {
-  const { name, labels } = newState?.inputs ?? oldState?.inputs ?? {};
-  return labelsIn(labels).get(groupLabel) === balancerGroup ? [String(name)] : [];
+function balancerIn(step: PreviewStep): string[] {
+  const group = labelsIn(inputsOf(step)["labels"]).get(groupLabel);
+  return group === balancerGroup ? [engineNameOf(step)] : [];
 }
 
 function memberChange(step: PreviewStep, reloaded: ReadonlySet<string>): MemberChange | undefined {
   if (partsOf(step.urn).type !== containerType) return undefined;
-  const { name, labels: listed } = step.newState?.inputs ?? step.oldState?.inputs ?? {};
-  const labels = labelsIn(listed);
+  const labels = labelsIn(inputsOf(step)["labels"]);
   const role = labels.get(roleLabel);
   if (role !== "seed" && role !== "joiner" && role !== "host") return undefined;
   const fate = fateOf(step, reloaded.has(labels.get(groupLabel) ?? "") ? "reloads" : "stays");
   const reasons = fate === "restarts" ? changedProperties(step) : [];
-  return fate && { name: String(name), role, fate, reasons };
+  return fate && { name: engineNameOf(step), role, fate, reasons };
 }
 
 function fateOf(step: PreviewStep, untouched: Fate): Fate | undefined {
@@ -105,7 +111,7 @@ function hostProcess(step: PreviewStep, isProcessChanged: boolean): MemberChange
   const reasons = isChanged ? differing.filter((key) => !conduct.includes(key)) : [];
   const untouched = reasons.length > 0 ? "restarts" : isChanged ? "reloads" : "stays";
   const fate = fateOf(step, untouched);
-  return fate && { name: String(inputs["name"]), role: "host", fate, reasons: reasons.sort() };
+  return fate && { name: engineNameOf(step), role: "host", fate, reasons: reasons.sort() };
 }
 
 /** The groups of agents in containers whose configuration is written again with other content. */

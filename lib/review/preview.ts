@@ -1,7 +1,7 @@
 /** What a review needs of a preview: what Pulumi prints, the pull request, and what policies say. */
 import { readFileSync } from "node:fs";
 import { compareNames } from "../cluster/members.ts";
-import type { RecordedResource } from "../cluster/resourceTypes.ts";
+import { type RecordedResource, unknownText } from "../cluster/resourceTypes.ts";
 import { parseJson } from "../host/json.ts";
 
 export interface PreviewStep {
@@ -21,6 +21,35 @@ export interface Preview {
 /** Reads what the command has printed, with what Pulumi may print before it. Undefined: there is no preview in it. */
 export function parsePreview(text: string): Preview | undefined {
   return parseJson(text.slice(text.indexOf("{"))) as Preview | undefined;
+}
+
+type Inputs = Readonly<Record<string, unknown>>;
+
+/** What Pulumi prints in the place of a value that is unknown or secret, whatever its type. */
+export function isHidden(value: unknown): boolean {
+  return value === unknownText || value === "[secret]";
+}
+
+/**
+ * The inputs that a resource is going to have, or had if it is deleted. What the preview hides of them is taken from the
+ * state, where a name or a label is the same in most cases.
+ */
+export function inputsOf({ oldState, newState }: PreviewStep): Inputs {
+  const before = oldState?.inputs ?? {};
+  const entries = Object.entries(newState?.inputs ?? before);
+  return Object.fromEntries(
+    entries.map(([key, value]) => [key, isHidden(value) ? before[key] : value]),
+  );
+}
+
+/** The name of a resource on the Docker engine, or else in Pulumi. */
+export function engineNameOf(step: PreviewStep): string {
+  const { name } = inputsOf(step);
+  return typeof name === "string" && !isHidden(name) ? name : partsOf(step.urn).name;
+}
+
+export function messagesOf({ diagnostics = [] }: Preview): string[] {
+  return diagnostics.map(({ message = "" }) => message);
 }
 
 const actions = ["create", "update", "replace", "delete", "same"] as const;

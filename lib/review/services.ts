@@ -2,7 +2,14 @@
 import { appRole, roleLabel, labelsIn } from "../cluster/labels.ts";
 import { compareNames } from "../cluster/members.ts";
 import { serviceType } from "../cluster/resourceTypes.ts";
-import { actionOf, changedPaths, partsOf, type PreviewStep } from "./preview.ts";
+import {
+  actionOf,
+  changedPaths,
+  engineNameOf,
+  inputsOf,
+  partsOf,
+  type PreviewStep,
+} from "./preview.ts";
 import { getsOtherKeys, lostData, type Summary, tableOf } from "./verdict.ts";
 
 const onEachNode = "one on each node";
@@ -26,13 +33,13 @@ function isScaled({ fate, before, after }: ServiceChange): boolean {
 function serviceChange(step: PreviewStep) {
   const action = actionOf(step);
   if (partsOf(step.urn).type !== serviceType || action === undefined) return undefined;
-  const after = step.newState?.inputs;
+  const after = step.newState && inputsOf(step);
   const before = action === "same" ? after : step.oldState?.inputs;
-  if (labelsIn((after ?? before)?.["labels"]).get(roleLabel) === appRole) return undefined;
+  if (labelsIn(inputsOf(step)["labels"]).get(roleLabel) === appRole) return undefined;
   const paths = action === "same" ? [] : changedPaths(step);
   // What Swarm compares with a running task; the rest of a service concerns later tasks only.
   const causes = paths.filter((path) => /^(taskSpec|endpointSpec)\b/.test(path));
-  const update = after?.["updateConfig"] as { readonly parallelism?: number } | undefined;
+  const { parallelism } = (after?.["updateConfig"] ?? {}) as { readonly parallelism?: unknown };
   const fates = {
     create: "created",
     delete: "deleted",
@@ -42,13 +49,13 @@ function serviceChange(step: PreviewStep) {
     same: "untouched",
   } as const;
   return {
-    name: String((after ?? before)?.["name"]),
+    name: engineNameOf(step),
     // 0 where there is no such service.
     before: membersOf(before),
     after: membersOf(after),
     fate: fates[action],
     // How many of its tasks Swarm replaces at once, for which 0 is no limit; undefined: all.
-    parallelism: update?.parallelism || undefined,
+    parallelism: (typeof parallelism === "number" && parallelism) || undefined,
     reasons: reasonsOf(causes.length > 0 ? causes : paths),
   };
 }
@@ -56,8 +63,8 @@ function serviceChange(step: PreviewStep) {
 /** How many tasks a service has. A container is one. */
 export function membersOf(inputs: Readonly<Record<string, unknown>> | undefined): Members {
   if (inputs?.["mode"] === undefined) return inputs === undefined ? 0 : 1;
-  const { replicated } = inputs["mode"] as { readonly replicated?: { readonly replicas: number } };
-  return replicated?.replicas ?? onEachNode;
+  const { replicated } = inputs["mode"] as { readonly replicated?: { readonly replicas: unknown } };
+  return typeof replicated?.replicas === "number" ? replicated.replicas : onEachNode;
 }
 
 /** Parts of a path that say nothing. */

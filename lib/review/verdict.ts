@@ -2,7 +2,15 @@
 import { commandType, networkType, volumeType } from "../cluster/resourceTypes.ts";
 import { driftIn } from "../drift/snapshot.ts";
 import { type MemberChange, memberChanges, rolloutSteps } from "./members.ts";
-import { actionOf, changedProperties, partsOf, type Preview, type PreviewStep } from "./preview.ts";
+import {
+  actionOf,
+  changedProperties,
+  engineNameOf,
+  messagesOf,
+  partsOf,
+  type Preview,
+  type PreviewStep,
+} from "./preview.ts";
 
 export type Summary = ReturnType<typeof memberSummary>;
 
@@ -26,11 +34,9 @@ const fates: Readonly<Record<MemberChange["fate"], readonly [one: string, many: 
 };
 
 /** @param maxUnavailable how many members a change may take down at once; undefined: all. */
-export function memberSummary(
-  { steps = [], diagnostics = [] }: Preview,
-  maxUnavailable: number | undefined,
-) {
-  const drift = driftIn(diagnostics.map(({ message = "" }) => message));
+export function memberSummary(preview: Preview, maxUnavailable: number | undefined) {
+  const { steps = [] } = preview;
+  const drift = driftIn(messagesOf(preview));
   const changes = memberChanges(steps, drift);
   const rollout = rolloutSteps(changes, maxUnavailable);
   const row = ({ name, fate, reasons }: MemberChange, when: string) => {
@@ -105,8 +111,8 @@ function isOtherNetwork(step: PreviewStep): boolean {
 
 /** What loses the agents' data or the network. */
 export function lostData(step: PreviewStep): string[] {
-  const { urn, oldState, newState } = step;
-  const name = String((oldState ?? newState)?.inputs?.["name"]);
+  const { urn, oldState } = step;
+  const name = engineNameOf({ op: step.op, urn, ...(oldState && { oldState }) });
   if (isOtherNetwork(step)) return [`The network ${name} is replaced, and every member with it.`];
   const isGone = ["delete", "replace"].includes(actionOf(step) ?? "");
   if (!isGone || partsOf(urn).type !== volumeType || oldState?.retainOnDelete) return [];

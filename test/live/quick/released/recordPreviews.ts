@@ -6,7 +6,13 @@
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { format } from "prettier";
-import { groupLabel, labelsIn, roleLabel } from "../../../../lib/cluster/labels.ts";
+import {
+  appLabel,
+  appRole,
+  groupLabel,
+  labelsIn,
+  roleLabel,
+} from "../../../../lib/cluster/labels.ts";
 import {
   containerType,
   hostAgentType,
@@ -17,6 +23,17 @@ import { Offline } from "./offline.ts";
 
 const folder = "test/unit/lib/review/previews";
 const limits = { memory: 96 };
+
+const web = { build: "./examples/web", port: 8000, check: "/", stopTimeout: 5 };
+
+const rebuilt = { context: web.build, args: { VERSION: "2" } };
+
+/** An app and a database whose images are built anew, and an app with a pulled image and a migration. */
+const changedApps = {
+  web: { count: 2, app: { ...web, build: rebuilt } },
+  blog: { count: 1, app: { image: "blog:2", port: 8000, path: "/blog", release: ["migrate"] } },
+  db: { count: 1, app: { build: rebuilt, stopTimeout: 5, volumes: { data: "/data" } } },
+};
 
 /** The changes of the configuration, by the names of the previews. */
 const changes = {
@@ -32,6 +49,7 @@ const changes = {
     fault: { joiners: "many" },
   },
   "released-groups": { rolling: { joiners: 2, limits, maxUnavailable: 2 } },
+  "released-apps": { apps: { groups: changedApps } },
   "released-services": {
     "swarm-scale": { joiners: 6 },
     "swarm-groups": { groups: { core: 3 } },
@@ -48,9 +66,10 @@ const members = [containerType, serviceType, hostAgentType];
 
 /** What a review reads of a resource. */
 function shortened({ type, inputs = {} }: NonNullable<PreviewStep["newState"]>) {
-  const { name, image, memory, mode, updateConfig, labels, environment } = inputs as Inputs;
+  const { name, image, memory, mode, updateConfig, labels, environment, volumes } =
+    inputs as Inputs;
   const read = [...labelsIn(labels)].flatMap(([label, value]) =>
-    [roleLabel, groupLabel].includes(label) ? [{ label, value }] : [],
+    [roleLabel, groupLabel, appLabel].includes(label) ? [{ label, value }] : [],
   );
   const { SERF_CONFIGURATIONS: configurations } = environment ?? {};
   const replicas = mode?.replicated?.replicas;
@@ -59,6 +78,7 @@ function shortened({ type, inputs = {} }: NonNullable<PreviewStep["newState"]>) 
     image,
     memory,
     labels: read.length > 0 ? read : undefined,
+    volumes: labelsIn(labels).get(roleLabel) === appRole ? volumes : undefined,
     mode: mode && (replicas === undefined ? { global: true } : { replicated: { replicas } }),
     updateConfig: updateConfig && { parallelism: updateConfig.parallelism },
     environment: configurations && { SERF_CONFIGURATIONS: configurations },
@@ -73,6 +93,7 @@ interface Inputs {
   readonly mode?: { readonly replicated?: { readonly replicas: number } };
   readonly updateConfig?: { readonly parallelism: number };
   readonly labels?: unknown;
+  readonly volumes?: unknown;
   readonly environment?: Readonly<Record<string, string>>;
 }
 

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
+import { unreleasedNote } from "../../../../lib/apps/unreleased.ts";
 import { labelList } from "../../../../lib/cluster/labels.ts";
-import { appNotes, siteWarnings } from "../../../../lib/review/apps.ts";
+import { appNotes, siteWarnings, stepsSinceRelease } from "../../../../lib/review/apps.ts";
 import type { PreviewStep } from "../../../../lib/review/preview.ts";
 import { serviceChanges } from "../../../../lib/review/services.ts";
 import { lostData } from "../../../../lib/review/verdict.ts";
@@ -139,4 +140,22 @@ test.each([
   expect(siteWarnings([replaced])).toEqual(
     places.map((place) => `The app of db starts without its data in /data, which stays ${place}.`),
   );
+});
+
+test("after a failed `up` the review names what is in the state but was never released", () => {
+  const serving = step("delete-replaced", "web-1-app", "web", "nginx:1");
+  const preview = {
+    steps: [
+      step("same", "web-1-app", "web", "nginx:2", "nginx:2"),
+      step("same", "web-2-app", "web", "nginx:2", "nginx:2"),
+      step("same", "db-1-app", "db", "db:1", "db:1"),
+      { ...serving, oldState: { ...serving.oldState!, id: "a".repeat(64) } },
+    ],
+    diagnostics: [unreleasedNote("web-1", "a".repeat(64)), unreleasedNote("web-2", undefined)].map(
+      (message) => ({ message: `${message}\n` }),
+    ),
+  };
+  expect(appNotes(stepsSinceRelease(preview))).toEqual([
+    "The app of web: 1 instance starts, 1 instance is replaced by a new one that answers, from nginx:1 to nginx:2.",
+  ]);
 });
