@@ -24,9 +24,6 @@ export interface InstanceContainer {
 /** The engine's own, in seconds. */
 const usualStopTimeout = 10;
 
-/** The engine's time for what has not happened. */
-const never = "0001-01-01T00:00:00Z";
-
 /** Whether the content of a folder may be lost at any time, by the Filesystem Hierarchy Standard. */
 export function isTemporary(folder: string): boolean {
   return /^\/(tmp|run|var\/(tmp|run|cache))(\/|$)/.test(folder);
@@ -47,8 +44,7 @@ export async function instanceState(container: string, shared: readonly string[]
   return {
     container: Id,
     isRunning: State.Running,
-    // Pulumi makes it with the policy that it has in the end.
-    isReleased: State.StartedAt !== never && HostConfig.RestartPolicy.Name === "always",
+    restartsAlways: HostConfig.RestartPolicy.Name === "always",
     /** Of the last run, if it does not run. */
     exitCode: State.ExitCode,
     /** On the cluster's network; empty if it does not run. */

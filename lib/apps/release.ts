@@ -42,18 +42,29 @@ export interface Site {
   start(container: string): Promise<void>;
   /** Lets it end in its own time. */
   stop(container: string): Promise<void>;
-  /** Sets whether it is released; see {@link AppContainer}. */
-  setReleased(container: string, isReleased: boolean): Promise<void>;
-  /** Waits until an instance that runs answers as its app has to, unless it already did so for an earlier release. */
-  tryOut(container: string): Promise<Refusal | undefined>;
+  /** Makes these the released containers, and all others not, in one step; see {@link AppContainer}. */
+  setReleased(containers: readonly string[]): Promise<void>;
+  /**
+   * Waits until a running instance passes its health check, unless it is released and was not started anew.
+   *
+   * @throws as soon as the signal aborts.
+   */
+  tryOut(container: string, signal: AbortSignal): Promise<Refusal | undefined>;
   /** Sends all requests to the released instances from now on, those of all apps from the same moment. */
   changeOver(): Promise<void>;
   /** Waits until the balancers have no request left at a container, for as long as its app allows. */
   drain(container: string): Promise<void>;
 }
 
-/** @throws Error with the reason of each instance that was not accepted; everything is then as it was before. */
-export async function release(apps: readonly ReleasedApp[], site: Site): Promise<void> {
+/**
+ * @param signal rolls the release back, unless all new instances have passed their health checks by then.
+ * @throws Error with the reason of each instance that was not accepted; everything is then as it was before.
+ */
+export async function release(
+  apps: readonly ReleasedApp[],
+  site: Site,
+  signal: AbortSignal,
+): Promise<void> {
   const before = await site.containers();
   const found = new Map(before.map((one) => [one.container, one]));
   const appOf = new Map(
@@ -67,23 +78,29 @@ export async function release(apps: readonly ReleasedApp[], site: Site): Promise
   };
   const rivalsOf = (container: string) =>
     idsOf(former.filter((one) => haveSameClaim(one, found.get(container))));
+  const previous = idsOf(before.filter(({ isReleased }) => isReleased));
   const trials = all.filter(isNew);
   const rivals = [...new Set(trials.flatMap(rivalsOf))];
   const preparations = new Map<ReleasedApp, Promise<void>>();
   const prepare = async (app: ReleasedApp) => {
     if (app.instances.some(({ container }) => found.get(container)?.isReleased)) return;
+    signal.throwIfAborted();
     const preparation = preparations.get(app) ?? site.prepare(app.group);
     preparations.set(app, preparation);
     await preparation;
   };
-  const begin = async (container: string) => {
-    if (!isNew(container)) return;
-    await prepare(appOf.get(container)!);
-    await site.setReleased(container, false);
-    await site.start(container);
+  const tryOut = async (container: string) => {
+    if (isNew(container)) {
+      await prepare(appOf.get(container)!);
+      signal.throwIfAborted();
+      await site.start(container);
+    }
+    return await site.tryOut(container, signal);
   };
 
   try {
+    // Before anything starts: Docker must not restart a candidate that exits.
+    await site.setReleased(previous);
     for (let waiting = all; waiting.length > 0;) {
       const missing = new Set(waiting.map((one) => appOf.get(one)!.group));
       const ready = waiting.filter(
@@ -91,28 +108,26 @@ export async function release(apps: readonly ReleasedApp[], site: Site): Promise
       );
       // What can fail without the end of anything comes first.
       const beside = ready.filter((one) => !isNew(one) || rivalsOf(one).length === 0);
-      const done = beside.length > 0 ? await tryAll(beside, begin, site) : await succeed(ready);
+      const done = beside.length > 0 ? await tryAll(beside, tryOut) : await succeed(ready);
       waiting = waiting.filter((one) => !done.includes(one));
     }
-    // In this order: after a restart of the host, an engine must not start two containers on the same data.
-    await each(rivals, (one) => site.setReleased(one, false));
-    await each(trials, (one) => site.setReleased(one, true));
+    // Without the conflicting ones: after a restart of the host, Docker must not start two containers on the same data.
+    await site.setReleased([...all, ...previous.filter((one) => !rivals.includes(one))]);
     await site.changeOver();
   } catch (error) {
-    await each(idsOf(before.filter((one) => !ranBefore(one))), async (one) => {
-      await site.setReleased(one, false);
-      await site.stop(one);
-    });
-    await each(idsOf(before.filter(ranBefore)), async (one) => {
-      await site.setReleased(one, true);
-      await site.start(one);
-    });
-    throw error;
+    const isInterrupted = signal.aborted && error === signal.reason;
+    await rollBack(error);
+    if (!isInterrupted) throw error;
+    throw new Error(
+      "The release was interrupted and has been rolled back: the previous containers are running, and the new ones are " +
+        "stopped. Run `up` again to release them.",
+      { cause: error },
+    );
   }
-  const ending = former.filter(({ isRunning, isReleased }) => isRunning || isReleased);
-  await each(idsOf(ending), async (one) => {
+  const ending = idsOf(former.filter(({ isRunning, isReleased }) => isRunning || isReleased));
+  await site.setReleased(all);
+  await each(ending, async (one) => {
     await site.drain(one);
-    await site.setReleased(one, false);
     await site.stop(one);
   });
 
@@ -122,9 +137,10 @@ export async function release(apps: readonly ReleasedApp[], site: Site): Promise
       const own = idsOf(app.instances).filter((one) => successors.includes(one));
       if (own.length > 0) await prepare(app);
       for (const batch of inBatches(own, app.atOnce ?? 1)) {
+        signal.throwIfAborted();
         await each(batch.flatMap(rivalsOf), (one) => site.stop(one));
         for (let waiting = batch; waiting.length > 0;) {
-          const done = await tryAll(waiting, begin, site);
+          const done = await tryAll(waiting, tryOut);
           waiting = waiting.filter((one) => !done.includes(one));
         }
       }
@@ -132,10 +148,26 @@ export async function release(apps: readonly ReleasedApp[], site: Site): Promise
     return successors;
   }
 
-  /** Whether a container belongs to what was there. An interrupted release can have ended one, and left its successor on trial. */
-  function ranBefore(one: AppContainer): boolean {
-    const hasReleasedRival = before.some((other) => other.isReleased && haveSameClaim(other, one));
-    return one.isReleased || (one.isRunning && one.claims.length > 0 && !hasReleasedRival);
+  /** @throws Error that says what is down. */
+  async function rollBack(cause: unknown): Promise<void> {
+    const others = idsOf(before.filter(({ isReleased }) => !isReleased));
+    try {
+      await site.setReleased(previous);
+      await each(others, (one) => site.stop(one));
+      await each(previous, (one) => site.start(one));
+    } catch (error) {
+      const stopped = apps.filter(({ instances }) =>
+        idsOf(instances).some((one) => trials.includes(one) && rivalsOf(one).length > 0),
+      );
+      const groups = stopped.map(({ group }) => group).join(", ");
+      throw new Error(
+        `The release could not be rolled back: ${(error as Error).message}\n` +
+          (groups === "" ? "" : `These apps may be down: ${groups}. `) +
+          "`npm run status` shows what runs. Fix the error, and run `up` again.\n" +
+          `The release was stopped by: ${(cause as Error).message}`,
+        { cause: error },
+      );
+    }
   }
 }
 
@@ -145,13 +177,11 @@ export async function release(apps: readonly ReleasedApp[], site: Site): Promise
  */
 async function tryAll(
   instances: readonly string[],
-  begin: (container: string) => Promise<void>,
-  site: Site,
+  tryOut: (container: string) => Promise<Refusal | undefined>,
 ): Promise<readonly string[]> {
   const refusals = new Map<string, Refusal>();
   await each(instances, async (one) => {
-    await begin(one);
-    const refusal = await site.tryOut(one);
+    const refusal = await tryOut(one);
     if (refusal !== undefined) refusals.set(one, refusal);
   });
   const isHopeless = refusals.size === instances.length;

@@ -4,20 +4,13 @@ import type { BalancedApp, BalancedInstance } from "../balancer/apps.ts";
 import { balancerConfig } from "../balancer/config.ts";
 import { type BalancerPlace, deliverConfig, hasDoor, lineFaults } from "../balancer/deliver.ts";
 import type { Balancer } from "../balancer/settings.ts";
-import {
-  appRole,
-  groupLabel,
-  type Labels,
-  memberLabel,
-  releaseRole,
-  roleLabel,
-} from "../cluster/labels.ts";
+import { groupLabel, type Labels, memberLabel, releaseRole, roleLabel } from "../cluster/labels.ts";
 import type { SubnetPlan } from "../cluster/subnet.ts";
 import { engine, EngineError } from "../engine/api.ts";
 import type { FoundContainer } from "../engine/found.ts";
 import { listOwnContainers } from "../engine/inventory.ts";
 import { type NamedEngine, onEach, onEngine } from "../engine/scope.ts";
-import { lookUntil, pause } from "../host/run.ts";
+import { forEachParallel, lookUntil, pause } from "../host/run.ts";
 import type { App } from "../settings/app.ts";
 import {
   type AppCheck,
@@ -31,6 +24,7 @@ import {
   withAdvice,
 } from "./instances.ts";
 import type { ReleasedApp, Site } from "./release.ts";
+import { readMarks, type ReleaseMarks, writeMarks } from "./releaseMarks.ts";
 
 export interface ReleaseInput {
   readonly labels: Labels;
@@ -78,6 +72,9 @@ export interface Balancing {
 /** Milliseconds between two looks at an instance. */
 const pollInterval = 200;
 
+/** How many containers get a new restart policy at once. */
+const parallelUpdates = 8;
+
 /** Milliseconds that a worker must run without ending. */
 const workerTrial = 2000;
 
@@ -91,41 +88,55 @@ export function checksOf({ apps }: ReleaseInput): Checks {
   return Object.fromEntries(apps.map(({ group, check = null }) => [group, check]));
 }
 
+/** A container of an app as it was when the release began, but for its restart policy. */
+interface FoundInstance extends FoundContainer {
+  readonly isReleased: boolean;
+  readonly stopTimeout: number;
+  restartsAlways: boolean;
+}
+
 /**
  * @param answered what the released instances have answered already. Default: not known; they are taken as they are, since one
  *   that is ill must not prevent the release that heals it.
  */
 export function siteOf(input: ReleaseInput, answered?: Checks): Site {
   const { labels, engines, apps, balancing } = input;
-  const found = new Map<string, FoundContainer & { readonly stopTimeout: number }>();
+  const found = new Map<string, FoundInstance>();
   const appOf = new Map(apps.map((app) => [app.group, app]));
   const on = <T>(container: string, work: (container: string) => Promise<T>) =>
     onEngine(found.get(container)?.engine, () => work(container));
   // The settings may say something else by now, or have no such app any more.
   const timeOf = (container: string) => found.get(container)!.stopTimeout;
   const shared = apps.flatMap(({ sharedVolumes = [] }) => sharedVolumes);
+  const setRestartPolicy = async (ids: readonly string[], restartsAlways: boolean) => {
+    const body = { RestartPolicy: { Name: restartsAlways ? "always" : "no" } };
+    const differing = ids.filter((id) => found.get(id)!.restartsAlways !== restartsAlways);
+    await forEachParallel(differing, parallelUpdates, async (id) => {
+      await on(id, () => engine({ method: "POST", path: `/containers/${id}/update`, body }));
+      found.get(id)!.restartsAlways = restartsAlways;
+    });
+  };
   let changedOver = 0;
+  let containers: readonly FoundContainer[] = [];
+  let writtenMarks: ReleaseMarks | undefined;
 
   return {
     containers: async () => {
-      const all = await onEach(engines, async () => {
-        const own = await listOwnContainers(labels);
-        return await Promise.all(
-          own
-            .filter((one) => one.labels[roleLabel] === appRole)
-            .map(async (one) => {
-              const { [groupLabel]: group = "", [memberLabel]: member } = one.labels;
-              const { volumes, stopTimeout, ...state } = await instanceState(one.id, shared);
-              found.set(one.id, { ...one, stopTimeout });
-              const isAlone = appOf.get(group)?.stopFirst ?? false;
-              return {
-                ...state,
-                claims: isAlone ? [...volumes, `the place of ${member!}`] : volumes,
-              };
-            }),
-        );
-      });
-      return all.flat();
+      containers = (await onEach(engines, () => listOwnContainers(labels))).flat();
+      const marks = await readMarks(containers);
+      const instances = containers.filter(({ id }) => marks.has(id));
+      return await Promise.all(
+        instances.map(async (instance) => {
+          const { id, engine, labels } = instance;
+          const state = await onEngine(engine, () => instanceState(id, shared));
+          const { volumes, stopTimeout, isRunning, restartsAlways } = state;
+          const isReleased = marks.get(id)!;
+          found.set(id, { ...instance, isRunning, isReleased, stopTimeout, restartsAlways });
+          const isAlone = appOf.get(labels[groupLabel] ?? "")?.stopFirst ?? false;
+          const claims = isAlone ? [...volumes, `the place of ${labels[memberLabel]!}`] : volumes;
+          return { container: id, isRunning, isReleased, claims };
+        }),
+      );
     },
     prepare: async (group) => {
       const app = appOf.get(group)!;
@@ -134,19 +145,25 @@ export function siteOf(input: ReleaseInput, answered?: Checks): Site {
     start: (one) =>
       on(one, () => startContainer(one, `groups.${found.get(one)?.labels[groupLabel] ?? ""}.app`)),
     stop: (one) => on(one, () => stopContainer(one, timeOf(one))),
-    setReleased: async (one, isReleased) => {
-      const body = { RestartPolicy: { Name: isReleased ? "always" : "no" } };
-      await on(one, () => engine({ method: "POST", path: `/containers/${one}/update`, body }));
+    setReleased: async (released) => {
+      const wanted = new Map([...found.keys()].map((id) => [id, released.includes(id)]));
+      const others = [...found.keys()].filter((id) => !released.includes(id));
+      // In this order Docker never restarts a container that is not marked as released, wherever this process is killed.
+      await setRestartPolicy(others, false);
+      if (!isDeepStrictEqual(wanted, writtenMarks)) await writeMarks(containers, wanted, labels);
+      writtenMarks = wanted;
+      await setRestartPolicy(released, true);
     },
-    tryOut: (container) =>
+    tryOut: (container, signal) =>
       on(container, async () => {
         const isThat = (one: InstanceContainer) => one.container === container;
         const app = apps.find(({ instances }) => instances.some(isThat))!;
         const { group, check = null } = app;
         const isKnown = answered === undefined || isDeepStrictEqual(answered[group], check);
-        if (isKnown && (await instanceState(container)).isReleased) return undefined;
+        const { isReleased, isRunning } = found.get(container)!;
+        if (isKnown && isReleased && isRunning) return undefined;
         const instance = app.instances.find(isThat)!;
-        const fault = await faultOf(instance, app);
+        const fault = await faultOf(instance, app, signal);
         if (fault === undefined) return undefined;
         const what = `groups.${group}.app: the instance ${instance.id} ${fault.what}`;
         return { hasEnded: fault.hasEnded, reason: await withAdvice(what, container) };
@@ -215,9 +232,11 @@ async function runCommand(
 async function faultOf(
   { container, member }: InstanceContainer,
   { check, startTimeout, askedBy = member }: AppRelease,
+  signal: AbortSignal,
 ): Promise<{ readonly what: string; readonly hasEnded: boolean } | undefined> {
   const begin = Date.now();
   for (;;) {
+    signal.throwIfAborted();
     const { isRunning, exitCode, address } = await instanceState(container);
     if (!isRunning) return { what: `has ended with exit code ${exitCode}`, hasEnded: true };
     const fault = check && (await faultAt(address, check, askedBy));

@@ -7,8 +7,10 @@ import {
   openConnections,
   serversOfAll,
 } from "../../../lib/apps/servers.ts";
+import { unfinishedGroups } from "../../../lib/apps/releaseMarks.ts";
 import { clockRole, roleLabel } from "../../../lib/cluster/labels.ts";
 import { whose } from "../../../lib/drift/leftovers.ts";
+import { isOfProgram } from "../../../lib/engine/inventory.ts";
 import { onEngine } from "../../../lib/engine/scope.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { isComplete, lookAtCluster, type Sight, unrecorded } from "../drift/sight.ts";
@@ -37,12 +39,14 @@ async function statusOf(sight: Sight): Promise<Status> {
     return answers.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
   };
   const clocks = containers.filter((one) => one.labels[roleLabel] === clockRole && one.isRunning);
-  const [answers, connections, certificates, sights, jobs] = await Promise.all([
+  const [answers, connections, certificates, sights, jobs, unfinished] = await Promise.all([
     ask(async (name) => ({ name, servers: await balancedServers(name) })),
     ask(openConnections).then(connectionsOfAll),
     ask(hostCertificates).then(certificatesOfAll),
     sightsOf(members, views),
     jobsOf(clocks),
+    // Swarm runs the tasks of services, and no release marks them.
+    unfinishedGroups(containers.filter(isOfProgram)),
   ]);
   const servers = serversOfAll(answers.map((one) => one.servers));
   const found = { ...sight, servers };
@@ -50,6 +54,7 @@ async function statusOf(sight: Sight): Promise<Status> {
     groups: groupsOf(found),
     members: membersOf(found, sights),
     jobs,
+    unfinished,
     silent: balancers
       .map(({ name }) => name)
       .filter((name) => !answers.some((one) => one.name === name)),

@@ -14,6 +14,8 @@ export interface Status {
   readonly members: readonly MemberStatus[];
   /** Default: there are none. */
   readonly jobs?: readonly JobStatus[];
+  /** The groups whose release is in progress or was killed. Default: none. */
+  readonly unfinished?: readonly string[];
   /** The balancers that run, but in which HAProxy does not answer. Default: none. */
   readonly silent?: readonly string[];
   /** The instances that get no requests. */
@@ -49,6 +51,7 @@ export interface Note {
 /** @param isUnderMaintenance whether the balancer answers every request with its maintenance page. */
 export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
   const { groups, jobs = [], waiting, connections, certificates = [], faults } = status;
+  const { unfinished = [] } = status;
   const notes: Note[] = [];
   const say = (text: string, rows: Note["rows"] = []) => notes.push({ text, rows });
   if (isUnderMaintenance) {
@@ -68,6 +71,14 @@ export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
   }
   for (const { group, app } of groups) {
     if (app?.up === 0) say(`Nothing answers the requests for ${group}.`);
+    if (app?.running === 0)
+      say(`${group} is down: no instance runs. \`npm start\` brings it back.`);
+  }
+  if (unfinished.length > 0) {
+    say(
+      `The release of ${unfinished.join(", ")} has not finished. Unless an \`up\` is still running, \`npm start\` brings ` +
+        "it to an end: it completes the release or rolls it back.",
+    );
   }
   for (const text of jobs.flatMap(jobNotes)) say(text);
   if (waiting.length > 0) {

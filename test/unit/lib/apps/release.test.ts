@@ -50,8 +50,12 @@ class Model {
   directed: readonly string[] = [];
   /** How many things a release may still do before it is killed. */
   left = Infinity;
+  /** How many things it does before it is interrupted, as by Ctrl-C. */
+  untilInterrupt = Infinity;
+  interruption = new AbortController();
   /** The apps for which what has to be done before their new version fails. */
   unprepared = new Set<string>();
+  readonly violations: unknown[] = [];
   onChange: () => void = () => undefined;
   #made = 0;
 
@@ -123,8 +127,14 @@ class Model {
     const act = async (work: () => void) => {
       if (this.left <= 0) throw new Killed();
       this.left -= 1;
-      work();
-      this.onChange();
+      if (this.untilInterrupt-- <= 0) this.interruption.abort();
+      try {
+        work();
+        this.onChange();
+      } catch (error) {
+        if ((error as Error).name === "AssertionError") this.violations.push(error);
+        throw error;
+      }
       await Promise.resolve();
     };
     const the = (container: string) => this.containers.get(container)!;
@@ -153,8 +163,15 @@ class Model {
           the(one).isRunning = true;
         }),
       stop: (one) => act(() => (the(one).isRunning = false)),
-      setReleased: (one, isReleased) => act(() => (the(one).isReleased = isReleased)),
-      tryOut: async (container): Promise<Refusal | undefined> => {
+      setReleased: (released) =>
+        act(() => {
+          for (const one of this.containers.values()) {
+            one.isReleased = released.includes(one.container);
+            expect(one.hasAnswered || !one.isReleased, "released without a check").toBe(true);
+          }
+        }),
+      tryOut: async (container, signal): Promise<Refusal | undefined> => {
+        signal.throwIfAborted();
         const one = the(container);
         if (one.isReleased) return undefined;
         const refused = (hasEnded: boolean) => ({ reason: `${one.place} is refused`, hasEnded });
@@ -184,6 +201,16 @@ class Model {
   }
 }
 
+/** Only the errors that the model has caused are outcomes; any other one fails the test. */
+function outcomeOf(error: unknown): "killed" | "interrupted" | "refused" {
+  const { cause, message } = error as Error;
+  if (error instanceof Killed || cause instanceof Killed) return "killed";
+  if (message.startsWith("The release was interrupted and has been rolled back"))
+    return "interrupted";
+  if (/^(\S+ (is refused|cannot be prepared)\n?)+$/.test(message)) return "refused";
+  throw error;
+}
+
 const names = ["web", "blog", "db", "worker"];
 
 function walk(seed: number): void {
@@ -193,6 +220,7 @@ function walk(seed: number): void {
     const model = new Model();
     let apps: Apps = {};
     let wasKilled = false;
+    const outcomes = new Set<string>();
     for (let step = 1; step <= 40; step++) {
       const changed = names.filter(() => random() < 0.4);
       const next: Record<string, App> = Object.fromEntries(
@@ -215,6 +243,8 @@ function walk(seed: number): void {
       const declared = model.declare(next);
       model.unprepared = new Set(changed.filter(() => random() < 0.1));
       model.left = random() < 0.25 ? below(30) : Infinity;
+      model.untilInterrupt = random() < 0.25 ? below(15) : Infinity;
+      model.interruption = new AbortController();
       model.onChange = () => {
         const running = [...model.containers.values()].filter(({ isRunning }) => isRunning);
         const volumes = running.flatMap(({ claims }) => claims);
@@ -229,10 +259,19 @@ function walk(seed: number): void {
         }
       };
       model.onChange();
-      const outcome = await release(declared, model.site(declared)).then(
-        () => "done",
-        (error: unknown) => (error instanceof Killed ? "killed" : "refused"),
+      const { signal } = model.interruption;
+      const outcome = await release(declared, model.site(declared), signal).then(
+        () => "done" as const,
+        outcomeOf,
       );
+      // A violation that the release has caught, or hidden behind another error, counts as well.
+      expect(model.violations).toEqual([]);
+      outcomes.add(outcome);
+      const canSucceed =
+        Object.values(next).every(({ behaviour }) => behaviour === "good") &&
+        model.unprepared.size === 0 &&
+        !signal.aborted;
+      if (canSucceed && outcome !== "killed") expect(outcome).toBe("done");
       if (outcome === "done") {
         model.finish();
         apps = next;
@@ -242,7 +281,7 @@ function walk(seed: number): void {
         expect([...model.containers.values()].every((one) => one.isRunning && one.isReleased)).toBe(
           true,
         );
-      } else if (outcome === "refused") {
+      } else if (outcome !== "killed") {
         for (const [name, versions] of before) {
           // A killed release may have ended a container and not started its successor. Either may answer now.
           const hasVolumes = [...model.containers.values()].some(
@@ -260,6 +299,7 @@ function walk(seed: number): void {
       wasKilled = outcome === "killed" || (wasKilled && outcome !== "done");
       if (random() < 0.1) model.restartHost();
     }
+    expect([...outcomes]).toEqual(expect.arrayContaining(["done", "refused"]));
   });
 }
 

@@ -3,33 +3,39 @@ import { inBatches, release } from "../../../../../lib/apps/release.ts";
 
 test("an old container ends only after the new one gets the requests, and after its own last one", async () => {
   const did: string[] = [];
-  const doing = (what: string) => (container?: string, value?: boolean) => {
-    did.push([what, container, value].filter((part) => part !== undefined).join(" "));
-    return Promise.resolve(undefined);
-  };
-  await release([{ group: "web", instances: [{ container: "new" }] }], {
-    containers: () =>
-      Promise.resolve([
-        { container: "old", isRunning: true, isReleased: true, claims: [] },
-        { container: "new", isRunning: false, isReleased: false, claims: [] },
-      ]),
-    start: doing("start"),
-    stop: doing("stop"),
-    setReleased: doing("released"),
-    tryOut: doing("try out"),
-    changeOver: doing("change over"),
-    drain: doing("drain"),
-    prepare: doing("prepare"),
-  });
+  const doing =
+    (what: string) =>
+    (containers: string | readonly string[] = []) => {
+      did.push([what, containers].flat().join(" "));
+      return Promise.resolve(undefined);
+    };
+  await release(
+    [{ group: "web", instances: [{ container: "new" }] }],
+    {
+      containers: () =>
+        Promise.resolve([
+          { container: "old", isRunning: true, isReleased: true, claims: [] },
+          { container: "new", isRunning: false, isReleased: false, claims: [] },
+        ]),
+      start: doing("start"),
+      stop: doing("stop"),
+      setReleased: doing("released"),
+      tryOut: doing("try out"),
+      changeOver: doing("change over"),
+      drain: doing("drain"),
+      prepare: doing("prepare"),
+    },
+    new AbortController().signal,
+  );
   expect(did).toEqual([
+    "released old",
     "prepare web",
-    "released new false",
     "start new",
     "try out new",
-    "released new true",
+    "released new old",
     "change over",
+    "released new",
     "drain old",
-    "released old false",
     "stop old",
   ]);
 });

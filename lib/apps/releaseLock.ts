@@ -1,0 +1,16 @@
+/** An interrupted release outlives Pulumi, and so Pulumi's lock, until it is rolled back. This lock makes others wait for it. */
+import { existsSync } from "node:fs";
+import type { Labels } from "../cluster/labels.ts";
+import { lockPath } from "../cluster/locks.ts";
+import { withLock } from "../host/lock.mjs";
+
+export function withReleaseLock<T>(labels: Labels, work: () => Promise<T>): Promise<T> {
+  return withLock(lockPath(labels, "release"), work);
+}
+
+/** Waits until no release of this state runs on this machine. */
+export async function awaitRunningRelease(labels: Labels): Promise<void> {
+  if (existsSync(lockPath(labels, "release"))) {
+    await withReleaseLock(labels, () => Promise.resolve());
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * Which containers of apps are released: they have passed their health check, and a release has switched to them.
+ *
+ * Each Docker engine has these marks in a file of the configuration volume, which members can only read. No property of
+ * a container can hold them: a refresh would record it, and the provider would set it back.
+ */
+import { configFolder, dataFolder } from "../agents/config.ts";
+import { appRole, groupLabel, type Labels, memberLabel, roleLabel } from "../cluster/labels.ts";
+import { readFiles, withWriter, writeFiles } from "../containers/configVolume.ts";
+import { agentsAmong, type FoundContainer } from "../engine/found.ts";
+import { inspect } from "../engine/inventory.ts";
+import { onEngine } from "../engine/scope.ts";
+import { parseJson } from "../host/json.ts";
+
+/** Whether a container is released, by its ID. */
+export type ReleaseMarks = ReadonlyMap<string, boolean>;
+
+/** Without `.json`, which the configuration of a group with this name would have. */
+const marksFile = "released-containers";
+
+/** Docker's time for what has not happened. */
+const never = "0001-01-01T00:00:00Z";
+
+/** @param containers all of a state's, on any number of engines. The result has those of apps. */
+export async function readMarks(containers: readonly FoundContainer[]): Promise<ReleaseMarks> {
+  const parts = await onTheirEngines(containers, async (agent, instances) => {
+    const files = agent && (await readFiles(agent.id));
+    const stored = parseMarks(files?.get(marksFile));
+    const markOf = async ({ id }: FoundContainer) =>
+      [id, stored.get(id) ?? (await isReleasedWithoutMark(id))] as const;
+    return await Promise.all(instances.map(markOf));
+  });
+  return new Map(parts.flat());
+}
+
+/** @param containers as for {@link readMarks}. */
+export async function writeMarks(
+  containers: readonly FoundContainer[],
+  marks: ReleaseMarks,
+  labels: Labels,
+): Promise<void> {
+  await onTheirEngines(containers, async (agent, instances) => {
+    if (agent === undefined) return;
+    const { Image: image, Mounts } = await inspect(agent.id);
+    const volumeAt = (path: string) => Mounts.find((mount) => mount.Destination === path)!.Name!;
+    const volumes = { config: volumeAt(configFolder), data: volumeAt(dataFolder) };
+    const content = JSON.stringify(
+      Object.fromEntries(instances.map(({ id }) => [id, marks.get(id)])),
+    );
+    await withWriter({ image, volumes, labels }, (writer) =>
+      writeFiles(writer, [[marksFile, content]]),
+    );
+  });
+}
+
+/** The groups whose release is in progress or was killed: a container runs unreleased, or beside its successor. */
+export async function unfinishedGroups(containers: readonly FoundContainer[]): Promise<string[]> {
+  const marks = await readMarks(containers);
+  const running = containers.filter(({ id, isRunning }) => isRunning && marks.has(id));
+  const byMember = Map.groupBy(running, ({ labels }) => labels[memberLabel]);
+  const unfinished = running.filter(
+    ({ id, labels }) => !marks.get(id) || byMember.get(labels[memberLabel])!.length > 1,
+  );
+  return [...new Set(unfinished.map(({ labels }) => labels[groupLabel]!))].sort();
+}
+
+/** A file that is missing or damaged has no marks. */
+export function parseMarks(text = ""): ReleaseMarks {
+  const entries = Object.entries((parseJson(text) ?? {}) as Readonly<Record<string, unknown>>);
+  return new Map(
+    entries.filter((entry): entry is [string, boolean] => typeof entry[1] === "boolean"),
+  );
+}
+
+/** For a new container, and for one from before there were marks: a release then left nothing but the restart policy. */
+async function isReleasedWithoutMark(container: string): Promise<boolean> {
+  const { State, HostConfig } = await inspect(container);
+  return State.StartedAt !== never && HostConfig.RestartPolicy.Name === "always";
+}
+
+/** Does work on each engine that has containers of apps. It gets an agent there, which has the volume. */
+function onTheirEngines<T>(
+  containers: readonly FoundContainer[],
+  work: (agent: FoundContainer | undefined, instances: readonly FoundContainer[]) => Promise<T>,
+): Promise<T[]> {
+  const byEngine = Map.groupBy(containers, ({ engine }) => engine?.name);
+  return Promise.all(
+    [...byEngine.values()].flatMap((found) => {
+      const instances = found.filter(({ labels }) => labels[roleLabel] === appRole);
+      if (instances.length === 0) return [];
+      return [onEngine(instances[0]!.engine, () => work(agentsAmong(found)[0], instances))];
+    }),
+  );
+}

@@ -1,0 +1,11 @@
+import { createHash } from "node:crypto";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type Labels, projectLabel, stackLabel, stateLabel } from "./labels.ts";
+
+/** The file of a lock among the processes that work on one state, on this machine and as this user. */
+export function lockPath(labels: Labels, name: string): string {
+  const owner = [process.getuid?.(), labels[projectLabel], labels[stackLabel], labels[stateLabel]];
+  const hash = createHash("sha256").update(JSON.stringify(owner)).digest("hex").slice(0, 16);
+  return join(tmpdir(), `serf-${hash}-${name}.lock`);
+}
