@@ -1,14 +1,21 @@
 import { declareApps } from "./components/apps/release.ts";
 import { ClusterNetwork } from "./components/cluster/clusterNetwork.ts";
 import { ClusterSecrets } from "./components/cluster/clusterSecrets.ts";
-import { Joiners, Seed } from "./components/members/containers.ts";
+import { declareImages } from "./components/image/images.ts";
 import { declareEngines, declareLease } from "./components/members/engines.ts";
 import { declareGate } from "./components/members/gate.ts";
-import { declareHosts } from "./components/members/hosts.ts";
-import { declareImages } from "./components/image/images.ts";
-import { memberOutput, seedOutput, type StackOutputs } from "./components/stack/outputs.ts";
+import { declareHostAgent } from "./components/members/hosts.ts";
+import { Joiners } from "./components/members/joiners.ts";
+import {
+  joinerArgs,
+  joinersOptions,
+  seedArgs,
+  seedOptions,
+} from "./components/members/memberArgs.ts";
+import { Seed } from "./components/members/seed.ts";
+import { memberOutput, type StackOutputs } from "./components/stack/outputs.ts";
 import { after } from "./components/stack/plan.ts";
-import { declareProtection } from "./components/stack/protection.ts";
+import { declareCleanup, declareProtection } from "./components/stack/protection.ts";
 import { stackProgram } from "./components/stack/stackProgram.ts";
 import { declareServices } from "./components/swarm/declareServices.ts";
 
@@ -18,30 +25,50 @@ import { declareServices } from "./components/swarm/declareServices.ts";
  * programs.
  */
 export default stackProgram((plan) => {
-  const { agents, change, settings } = plan;
+  const { agents, change, nameOf, settings } = plan;
   const images = declareImages(plan);
   const secrets = new ClusterSecrets(plan);
   if (settings.swarm === "services") return declareServices(plan, images, secrets);
 
+  // Both come before the network, so that a destroy deletes them last.
   const lease = declareLease(plan);
-  // So that a destroy that fails halfway leaves the lease.
-  const network = new ClusterNetwork(plan, after(plan, lease));
+  const cleanup = declareCleanup(plan);
+  const network = new ClusterNetwork(plan, after(plan, lease, cleanup));
   const engines = declareEngines(plan, images, secrets, network);
-  // With the join method `gateway` the others join the host's agent, which then comes first.
-  const first = agents.isHostFirst ? declareHosts(plan, engines, secrets) : undefined;
-  const seed = new Seed(plan, engines, first);
-  const joiners = new Joiners(plan, engines, seed, first);
-  const host = first ?? declareHosts(plan, engines, secrets, seed, joiners);
 
+  // With `join: gateway` the roles are swapped: the host's agent comes first, and the containers join it.
+  const firstHost = agents.isHostFirst
+    ? declareHostAgent(plan, engines, { joinAddress: agents.gateway, secrets })
+    : undefined;
+  const seed = new Seed(
+    nameOf("seed"),
+    seedArgs(plan, engines),
+    seedOptions(plan, engines, firstHost),
+  );
+  const joiners = new Joiners(
+    nameOf("joiners"),
+    {
+      count: agents.joiners.length,
+      joinAddress: { ip: seed.ip, dns: seed.memberName, gateway: agents.gateway }[settings.join],
+      joiner: (index) => joinerArgs(plan, engines, index),
+      groups: agents.joinerGroups,
+      engines,
+    },
+    joinersOptions(plan, engines, firstHost),
+  );
+  const host =
+    firstHost ?? declareHostAgent(plan, engines, { joinAddress: seed.endpoint, secrets, joiners });
   const gate = declareGate(plan, engines, seed, joiners, host);
+
   const apps = declareApps(plan, images, engines, gate.formed);
   const storages = engines.map(({ storage }) => storage);
   const others = [secrets, lease, network, ...storages, ...gate.resources];
   declareProtection(plan, [...images.all, ...others, ...apps.resources]);
+
   const [hostAgent] = agents.hosts;
   const outputs: StackOutputs = {
     image: images.main.id,
-    seed: seedOutput(agents.seed, agents.endpoint),
+    seed: { name: seed.memberName, ip: seed.ip, endpoint: seed.endpoint },
     joiners: agents.joiners.map(memberOutput),
     host: hostAgent ? { name: hostAgent.name, address: hostAgent.address } : null,
     members: gate.members,

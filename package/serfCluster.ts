@@ -1,10 +1,12 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { providerArgs } from "../components/stack/engineLink.ts";
+import { seedOutput } from "../components/stack/outputs.ts";
 import { planStack } from "../components/stack/plan.ts";
 import { programCluster, refuseOldNode } from "../components/stack/programCluster.ts";
 import { withInherited } from "../components/stack/programOptions.ts";
 import cluster from "../index.ts";
+import { balancerAddress } from "../lib/balancer/address.ts";
 import { containerType } from "../lib/cluster/resourceTypes.ts";
 import { chosenEngine } from "../lib/engine/context.ts";
 import type { EngineHost } from "../lib/engine/host.ts";
@@ -12,7 +14,7 @@ import { withMainEngine } from "../lib/engine/scope.ts";
 import { forReader } from "../lib/host/wording.ts";
 import { balancerEngine } from "../lib/plan/agents.ts";
 import { clusterType } from "../lib/record/ownResources.ts";
-import { appAddresses, balancerAddress, byGroup } from "./addresses.ts";
+import { appAddresses, byGroup } from "./addresses.ts";
 import type { SerfClusterArgs } from "./serfClusterArgs.ts";
 
 export * from "./serfClusterArgs.ts";
@@ -142,7 +144,10 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
         const { outputs, network, isDone } = cluster.declare(plan);
         this.#declared.resolve({ network });
         await isDone;
-        const { members, seed } = outputs;
+        const { members } = outputs;
+        // Without the dependency on the seed's container: its replacement would replace the program's own containers.
+        const isPlanned = plan.settings.swarm !== "services";
+        const seed = isPlanned ? seedOutput(plan.agents.seed, plan.agents.endpoint) : outputs.seed;
         return {
           members,
           groups: members.apply(byGroup),

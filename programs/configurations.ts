@@ -6,13 +6,13 @@
  * With the argument `dissolve` all agents that read them leave at once, and their containers are removed.
  */
 import { text } from "node:stream/consumers";
-import { dissolveReaders } from "../lib/convergence/containers.ts";
 import { inputFrom, printResult } from "../lib/host/program.ts";
 import {
   type ConfigurationsInput,
   type Secrets,
   updateConfigurations,
 } from "../lib/membership/configurations.ts";
+import { dissolveReaders } from "../lib/teardown/teardown.ts";
 
 await printResult(async () => {
   const input = inputFrom("SERF_CONFIGURATIONS") as ConfigurationsInput;

@@ -1,5 +1,15 @@
-/** Fails if packages are missing without which the other programs cannot remove anything. */
+/** The first step of a destroy: fails if the cluster cannot be removed completely, and saves data that would be lost. */
+import { text } from "node:stream/consumers";
 import { refuseMissingPackages } from "../lib/host/packageFolder.ts";
 import { printResult } from "../lib/host/program.ts";
+import type { TeardownInput } from "../lib/teardown/teardown.ts";
 
-await printResult(refuseMissingPackages);
+await printResult(async () => {
+  refuseMissingPackages();
+  // Older states give this command no input.
+  const input = process.stdin.isTTY ? "" : await text(process.stdin);
+  if (input === "") return;
+  // Only now, since it needs those packages.
+  const { prepareDestroy } = await import("../lib/teardown/teardown.ts");
+  await prepareDestroy(JSON.parse(input) as TeardownInput);
+});

@@ -2,6 +2,7 @@
 import { endAgent, livingAgent, type ProcessIdentity } from "../../lib/agents/process.ts";
 import { abandonedAgents } from "../../lib/agents/stackAgent.ts";
 import { keepUnnamedData } from "../../lib/apps/dataFolders.ts";
+import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
 import {
   labelsOf,
   projectLabel,
@@ -37,6 +38,7 @@ import { configFile } from "../../lib/host/projectFiles.ts";
 import { hasAnyOf, mayBeElsewhere } from "../../lib/preflight/enginesObstacles.ts";
 import { destroyVariable } from "../../lib/preflight/offline.ts";
 import { recordedIn } from "../../lib/record/recorded.ts";
+import { preparedVariable } from "../../lib/teardown/teardown.ts";
 import { askAtTerminal } from "./stack/question.ts";
 import { deploy } from "./stack/stack.ts";
 import { editDeployment, keptVolumes, ownerOf, type Stack } from "./stack/state.ts";
@@ -47,6 +49,7 @@ export async function destroy(place: Stack, removesAppData = false): Promise<num
   const { stack, env, resources } = place;
   const { engines } = place.settings;
   const owner = ownerOf(place);
+  await awaitRunningRelease(owner.labels);
   await checkVolumes(place, owner);
   const isKept = keptVolumes(place, removesAppData);
   const found = await ownThings(owner, engines);
@@ -56,7 +59,11 @@ export async function destroy(place: Stack, removesAppData = false): Promise<num
   const services = found.swarm.filter(({ kind }) => kind === "service");
   const things = [...found.containers, ...found.networks, ...services];
   const isProgramRun = things.some(({ id }) => !owner.recorded.has(id));
-  const variables = isProgramRun ? { ...env, [destroyVariable]: "yes" } : env;
+  const variables = {
+    ...env,
+    [preparedVariable]: "yes",
+    ...(isProgramRun && { [destroyVariable]: "yes" }),
+  };
   await keepAppData(owner.labels, engines, isKept);
   // What Pulumi takes for removed is looked for on the engine afterwards.
   const flags = await readingOptions(resources);

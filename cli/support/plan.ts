@@ -9,6 +9,7 @@ import { hashBuild } from "../../lib/cluster/image.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { parseJson } from "../../lib/host/json.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
+import { planVariable } from "../../lib/host/pulumiCommand.ts";
 import { offlineEngine } from "../../lib/preflight/offline.ts";
 import { proposedChange } from "../../lib/review/preview.ts";
 import { parallelism, pulumi } from "./stack/stack.ts";
@@ -170,8 +171,10 @@ export async function applyPlan({ stack, env }: Stack, file: string): Promise<nu
     read.push(pass(stdout!, process.stdout, output), pass(stderr!, process.stderr, output));
   };
   const flags = ["--yes", "--suppress-outputs", "--non-interactive", "--plan", file];
+  // The program needs the plan as well, and cannot read Pulumi's arguments on every system.
+  const variables = { ...env, [planVariable]: file };
   const args = ["up", ...flags, ...parallelism(env), "--stack", stack];
-  const code = await pulumi(args, env, { stdio: ["ignore", "pipe", "pipe"], started });
+  const code = await pulumi(args, variables, { stdio: ["ignore", "pipe", "pipe"], started });
   await Promise.all(read);
   if (output.violation === undefined) return code;
   throw new UserError(`${output.violation}; ${previewAgain(stack, file)}`);

@@ -1,26 +1,13 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { pulledMark, pullTriggers } from "../../lib/apps/recorded.ts";
+import type { AppImage } from "../../lib/apps/versions.ts";
 import { hashBuild, type ImageSource, onThisMachine } from "../../lib/cluster/image.ts";
 import { imageName, nameOn } from "../../lib/cluster/names.ts";
-import { unknownText } from "../../lib/cluster/resourceTypes.ts";
-import { engineEnvironment } from "../../lib/engine/host.ts";
-import { onEngine } from "../../lib/engine/scope.ts";
-import type { App } from "../../lib/settings/app.ts";
 import { pluginPath } from "../../lib/host/packageFolder.ts";
-import {
-  currentImage,
-  findImage,
-  loginFor,
-  loginVariable,
-  pullImage,
-} from "../../lib/image/pull.ts";
-import type { StackEngines } from "../members/engines.ts";
+import type { App } from "../../lib/settings/app.ts";
 import { declareImageBuild, PushedImage } from "../image/images.ts";
 import type { StackPlan } from "../stack/plan.ts";
-import { runProgram } from "../stack/runProgram.ts";
-
-type Engine = Pick<StackEngines[number], "named" | "link">;
+import { declarePulledImage, type ImageEngine } from "./pulledImage.ts";
 
 interface AppSource {
   readonly group: string;
@@ -34,21 +21,24 @@ export function declareAppImages(
   name: string,
   plan: StackPlan,
   source: AppSource,
-  engines: readonly Engine[],
+  engines: readonly ImageEngine[],
   parent: pulumi.Resource,
 ) {
   const { group, app } = source;
-  const onEach = <T>(declare: (engine: Engine) => T) =>
+  const onEach = <T>(declare: (engine: ImageEngine) => T) =>
     new Map(engines.map((engine) => [engine.named?.name, declare(engine)]));
   // What the cluster builds for itself has no former version; a group may have the same name.
   const hasVersions = source.buildArgs === undefined;
-  const former = hasVersions ? plan.engineState.rollbackImage(group) : undefined;
+  const rollback = hasVersions ? plan.engineState.rollbackImage(group) : undefined;
+  // Under another name the same image would look like a new version to the next preview.
+  const former = rollback && !isDeployedAs(rollback, plan, source) ? rollback : undefined;
   if (former !== undefined || app.build === undefined) {
     const image = former?.reference ?? app.image!;
-    const pulled = onEach((engine) => pull(name, plan, group, image, engine, parent));
+    const wanted = { group, image, followsTag: rollback === undefined };
+    const pulled = onEach((engine) => declarePulledImage(name, plan, wanted, engine, parent));
     return {
       ref: former?.name ?? image,
-      idOn: (engine: string | undefined) => pulled.get(engine)!.image.imageId,
+      idOn: (engine: string | undefined) => pulled.get(engine)!.id,
       /** Whether the cluster has pulled it, on all these engines. Default: no. */
       isPulled: pulumi
         .all([...pulled.values()].map(({ isPulled }) => isPulled))
@@ -78,67 +68,46 @@ export function declareSharedImage(
     return { ref, reference: reference! };
   }
   const ref = app.image!;
-  const { image } = pull(name, plan, group, ref, { link: plan.engine, named: undefined }, parent);
-  return { ref, reference: image.repoDigest.apply((digest) => digest || ref) };
+  const wanted = { group, image: ref, followsTag: true };
+  const engine = { link: plan.engine, named: undefined };
+  const { repoDigest } = declarePulledImage(name, plan, wanted, engine, parent);
+  return { ref, reference: repoDigest.apply((digest) => digest || ref) };
 }
 
-/** A tag can name another image since the last `up`; Pulumi looks only when it is told to. */
-function pull(
-  name: string,
-  { engineState, cluster }: StackPlan,
-  group: string,
-  image: string,
-  { named, link }: Engine,
-  parent: pulumi.Resource,
-): { readonly image: docker.RemoteImage; readonly isPulled: pulumi.Output<boolean> } {
-  const id = nameOn(named, name);
-  const input = { image, setting: `groups.${group}.app.image` };
-  const former = engineState.recorded.appImages.get(id.slice(cluster.resourcePrefix.length));
-  const login = loginFor(image, cluster.logins ?? []);
-  const isChanging = !pulumi.runtime.isDryRun();
-  const look = async () => {
-    if (former === undefined || engineState.isOffline || image === unknownText) return undefined;
-    // Somebody may have removed it since, and Pulumi would go on with its ID.
-    if (isChanging && (await findImage(former.id)) === undefined) await pullImage(input, login);
-    // A digest and an ID name the same image for ever.
-    return /@|^sha256:/.test(image) ? undefined : await currentImage(image, isChanging, login);
-  };
-  const triggers = onEngine(named, look).then((current) => pullTriggers(former, current));
-  const environment = {
-    ...(named && engineEnvironment(named)),
-    ...(login && { [loginVariable]: pulumi.secret(JSON.stringify(login)) }),
-  };
-  const isSet = Object.keys(environment).length > 0;
-  const run = { create: "imagePull", input, ...(isSet && { environment }) };
-  const puller = runProgram(`${id}-pull`, run, { parent });
-  const args = {
-    name: image,
-    keepLocally: true,
-    pullTriggers: triggers.then((all) => (all.length > 0 ? [...all] : undefined)),
-  };
-  const options = { parent, provider: link.providers.docker, dependsOn: puller };
-  return {
-    image: new docker.RemoteImage(id, args, options),
-    // States from before the program said it have nothing there.
-    isPulled: pulumi
-      .all([puller.stdout, triggers])
-      .apply(([said, all]) => (all.length > 0 ? all.includes(pulledMark) : said === "true")),
-  };
+/** Whether the settings name this image of a version, and the state still has it under that name. */
+function isDeployedAs({ name, reference }: AppImage, plan: StackPlan, source: AppSource): boolean {
+  const { image, build } = source.app;
+  const { appImages } = plan.engineState.recorded;
+  const recorded = [...appImages.values()].filter((one) => one.name === name);
+  if (recorded.length === 0) return false;
+  // The name of a built image has a hash of its content.
+  if (build !== undefined) return name === builtImage(plan, source, build).ref;
+  const wanted = reference.split("@").at(-1);
+  return name === image && recorded.every(({ digest, id }) => [digest, id].includes(wanted));
 }
 
 /** The tag is a hash of the folder: only a change there builds the image again, and a preview shows the new name. */
-function build(
-  name: string,
-  plan: StackPlan,
+function builtImage(
+  { names, standIns: { runtimeImage } }: StackPlan,
   { group, buildArgs: own }: AppSource,
   { context, dockerfile, target, args }: ImageSource,
-  parent: pulumi.Resource,
 ) {
-  const { runtimeImage } = plan.standIns;
   const standIn = runtimeImage === undefined ? {} : { RUNTIME_IMAGE: runtimeImage };
   const buildArgs = own ?? { ...standIn, ...args };
   const hash = hashBuild(onThisMachine(context), buildArgs, { dockerfile, target });
-  const ref = imageName(plan.names.prefix, `${group}-${hash}`);
+  return { ref: imageName(names.prefix, `${group}-${hash}`), buildArgs };
+}
+
+function build(
+  name: string,
+  plan: StackPlan,
+  app: AppSource,
+  from: ImageSource,
+  parent: pulumi.Resource,
+) {
+  const { group, buildArgs: own } = app;
+  const { context, dockerfile, target } = from;
+  const { ref, buildArgs } = builtImage(plan, app, from);
   const source = {
     image: ref,
     context: pluginPath(context),

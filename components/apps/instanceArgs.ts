@@ -92,9 +92,11 @@ export function instanceArgs(
   const formerAliases = [own, ...withPort, group];
   const files = secretFiles(place);
   const wanted = { labels: new Map(Object.entries(labels)), aliases: formerAliases, files };
-  const isFormer = image.apply(
-    (image) => app.network === undefined && goesOn(former, { image, ...wanted }),
-  );
+  const goesOnWith = (image: string) =>
+    app.network === undefined && goesOn(former, { image, ...wanted });
+  // Known in a preview unless it really depends on the image.
+  const isFormer =
+    former && goesOnWith(former.image) ? image.apply(goesOnWith) : pulumi.output(false);
   const folders = pulumi
     .all([image, isFormer])
     .apply(async ([image, isFormer]) => (isFormer ? [] : await foldersOf(place, image, former)));
@@ -112,12 +114,10 @@ export function instanceArgs(
     restart: schedule === undefined ? "always" : "no",
     start: isFormer,
     mustRun: isFormer,
-    networksAdvanced: [
-      {
-        name: place.network,
-        aliases: isFormer.apply((isFormer) => (isFormer ? formerAliases : [own, group])),
-      },
-    ],
+    // As a whole: the provider crashes in a preview if only the aliases are unknown.
+    networksAdvanced: pulumi
+      .all([place.network, isFormer])
+      .apply(([name, isFormer]) => [{ name, aliases: isFormer ? formerAliases : [own, group] }]),
   };
 }
 

@@ -3,13 +3,14 @@ import * as docker from "@pulumi/docker";
 import { releaseName } from "../../lib/apps/recorded.ts";
 import type { GroupApp } from "../../lib/plan/members.ts";
 import type { ReleaseInput, AppRelease } from "../../lib/apps/site.ts";
+import { unreleasedNote } from "../../lib/apps/unreleased.ts";
 import { balancerGroup } from "../../lib/settings/groups.ts";
 import type { Images } from "../image/images.ts";
 import { engineOf, type StackEngines } from "../members/engines.ts";
 import { type StackPlan, after } from "../stack/plan.ts";
-import { unknown, valueOf } from "../stack/programOptions.ts";
+import { knownValue } from "../stack/outputValues.ts";
 import { runProgram } from "../stack/runProgram.ts";
-import { isUnitTest } from "../stack/unitTest.ts";
+import { changesNothing, isUnitTest } from "../stack/unitTest.ts";
 import { checkOf } from "../../lib/apps/instances.ts";
 import type { JobRemovalInput } from "../../lib/containers/lifecycle.ts";
 import { appType } from "../../lib/cluster/resourceTypes.ts";
@@ -60,13 +61,14 @@ class App extends pulumi.ComponentResource {
       const volumes = [...shared, ...declareAppVolumes(plan, { id, named }, app.volumes, opts)];
       const { id: container } = new docker.Container(`${id}-app`, instanceArgs(place, volumes), {
         ...opts,
-        ...(app.schedule && {
-          retainOnDelete: true,
-          dependsOn: this.#declareRemoval(place, images.built),
-        }),
+        ...(app.schedule === undefined
+          ? // The release sets it. After a refresh the provider would let Docker restart a rejected container.
+            { ignoreChanges: ["restart"] }
+          : { retainOnDelete: true, dependsOn: this.#declareRemoval(place, images.built) }),
       });
       return { id, member, container, engine: named };
     });
+    if (pulumi.runtime.isDryRun() && app.schedule === undefined) noteUnreleased(plan, groupApp);
     this.containers = containers.map(({ container }) => container);
     const command =
       app.release.length > 0
@@ -113,21 +115,32 @@ class App extends pulumi.ComponentResource {
   }
 }
 
-/** Fails if Pulumi was told to leave the release out, but not the containers; of a preview nothing is known yet. */
+/** A preview shows no change of a container that a failed `up` has created, although the next `up` releases it. */
+function noteUnreleased({ engineState }: StackPlan, { instances }: GroupApp): void {
+  for (const { id, name } of instances.filter(({ name }) => engineState.awaitsRelease(name))) {
+    void pulumi.log.info(unreleasedNote(id, engineState.recorded.releasedContainers.get(name)));
+  }
+}
+
+/**
+ * Fails if the apps have containers that the release has not seen. Pulumi would go on to delete the previous containers,
+ * which are still serving. It deletes nothing if the program fails.
+ */
 async function completion(
   { stdin }: ReturnType<typeof runProgram>,
   apps: readonly App[],
 ): Promise<void> {
-  if (pulumi.runtime.isDryRun() || isUnitTest()) return;
-  const told = String(await valueOf(stdin));
-  const ids = await Promise.all(apps.flatMap(({ containers }) => containers).map(valueOf));
-  // Pulumi would delete the old containers although nobody has started the new ones. It does not if the program fails.
-  if (ids.some((id) => id !== unknown && !told.includes(String(id)))) {
-    throw new pulumi.RunError(
-      "The apps have new containers, but the release that starts them is not among the resources that this `up` may change. " +
-        "Leave `--target` and `--exclude` out, or add `--target-dependents`. The old containers go on.",
-    );
-  }
+  if (changesNothing()) return;
+  const releaseInput = await knownValue(stdin);
+  const ids = await Promise.all(apps.flatMap(({ containers }) => containers).map(knownValue));
+  if (ids.every((id) => id === undefined || releaseInput?.includes(id))) return;
+  // Pulumi returns no outputs for a resource that has failed, and the recorded ones for one that was left out.
+  throw new pulumi.RunError(
+    releaseInput === undefined
+      ? "The release of the apps did not complete, so no container was deleted."
+      : "The apps have new containers, but the release that starts them is not among the resources that this `up` may change. " +
+          "Leave `--target` and `--exclude` out, or add `--target-dependents`. The previous containers keep running.",
+  );
 }
 
 /** The balancers, which are joiners of a group of their own, and what they have to know. */

@@ -76,9 +76,11 @@ export class Storage extends pulumi.ComponentResource {
       const run = { create: "configurations", environment, input };
       return runProgram(name, run, { parent, dependsOn: [...needed] });
     };
-    this.write(name, { part: "members", fleets: agents.fleets }, this);
+    this.write(name, { part: "members", fleets: [agents.seedConfig] }, this);
     this.registerOutputs({ generation });
   }
 }
 
-type WrittenFiles = Pick<ConfigurationsInput, "part" | "fleets"> & Pick<ProgramArgs, "environment">;
+interface WrittenFiles extends Pick<ConfigurationsInput, "part">, Pick<ProgramArgs, "environment"> {
+  readonly fleets: pulumi.Input<ConfigurationsInput["fleets"]>;
+}

@@ -1,9 +1,12 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
+import { type GroupSettings, withJoinAddress } from "../../lib/agents/config.ts";
+import type { SealedPart } from "../../lib/agents/keyring.ts";
 import { registryOf } from "../../lib/cluster/image.ts";
 import { generationLabel, labelList, leaseLabels } from "../../lib/cluster/labels.ts";
 import { nameOn } from "../../lib/cluster/names.ts";
 import { neighbourTableType } from "../../lib/cluster/resourceTypes.ts";
+import { engineEnvironment } from "../../lib/engine/host.ts";
 import type { NamedEngine } from "../../lib/engine/scope.ts";
 import { wantedEntries } from "../../lib/neighbourTable/demand.ts";
 import type { NeighbourTableInput } from "../../lib/neighbourTable/limits.ts";
@@ -17,7 +20,7 @@ import { type EngineLink, linkEngine } from "../stack/engineLink.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { ProgramRun, runProgram, toJson } from "../stack/runProgram.ts";
 
-interface StackEngine {
+export interface StackEngine {
   /** Its name and address in the setting `engines`; undefined for the only engine of a stack without that setting. */
   readonly named: NamedEngine | undefined;
   readonly link: EngineLink;
@@ -35,6 +38,31 @@ export function engineOf<T extends Pick<StackEngine, "named">>(
   { engine }: { readonly engine?: string | undefined },
 ): T {
   return engines.find(({ named }) => named?.name === engine)!;
+}
+
+/** The variables that direct a command to one of several engines; undefined for the only engine of a stack. */
+export function environmentOf({ named }: StackEngine): Record<string, string> | undefined {
+  return named && engineEnvironment(named);
+}
+
+interface JoinConfig {
+  readonly part: SealedPart;
+  readonly groups: readonly GroupSettings[];
+  readonly joinAddress: pulumi.Input<string>;
+}
+
+/** Declares the command that writes the configuration of some groups on an engine, once their join address is known. */
+export function writeJoinConfig(
+  name: string,
+  engine: StackEngine,
+  { part, groups, joinAddress }: JoinConfig,
+  parent: pulumi.Resource,
+): pulumi.Resource {
+  const fleets = pulumi
+    .output(joinAddress)
+    .apply((address) => groups.map((group) => withJoinAddress(group, address)));
+  const files = { part, fleets, environment: environmentOf(engine) };
+  return engine.storage.write(nameOn(engine.named, name), files, parent);
 }
 
 /** Declares on each engine the volumes of its members, and their end. */

@@ -9,8 +9,8 @@ import type { ConvergenceInput } from "../../lib/convergence/containers.ts";
 import type { MemberEventsInput } from "../../lib/membership/events.ts";
 import { after, type StackPlan } from "../stack/plan.ts";
 import { type Printed, type ProgramInput, ProgramRun } from "../stack/runProgram.ts";
-import type { Members } from "./containers.ts";
 import type { StackEngines } from "./engines.ts";
+import type { Members } from "./member.ts";
 
 /** The wait for the cluster to form, the limits of its containers, set meanwhile, and the events, sent afterwards. */
 export function declareGate(
@@ -27,7 +27,7 @@ export function declareGate(
   const containers = inOrder.flatMap((one) => one?.containers ?? []);
 
   const limits = engines.map(({ named, link }) => {
-    const there = containers.filter(({ engine }) => engine === named?.name);
+    const there = containers.filter(({ engine }) => engine.named === named);
     const generation = engineState.ofProcessLimits;
     // The provider's container has no input for it.
     const input: ProgramInput<ProcessLimitsInput> = {

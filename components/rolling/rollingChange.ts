@@ -34,6 +34,17 @@ export interface ChangedMembers {
   readonly replaced: readonly (readonly string[])[];
 }
 
+/** A member's place in a rolling change. */
+export interface RolloutSlot {
+  /** Resolves when the member may be replaced; undefined if it does not have to wait. */
+  readonly turn: Promise<void> | undefined;
+  /**
+   * Tells the rolling change when Pulumi is done with the member, and whether Pulumi has changed it. A refresh, a destroy
+   * and `--target` run the program as well, but leave members as they are.
+   */
+  readonly report: (isChanged: Promise<boolean>) => void;
+}
+
 /**
  * Decides when each member is replaced, while the deployment is running. A member that has to wait has an input that is
  * not resolved yet, so Pulumi's engine does not see the resource. If a step fails, the program ends with its error, and
@@ -44,8 +55,8 @@ export class RollingChange {
   readonly #members: ChangedMembers;
   /** Resolve when a member may be taken down. */
   readonly #turns: ReadonlyMap<string, PromiseWithResolvers<void>>;
-  /** Resolve when a member's replacement exists. */
-  readonly #made: ReadonlyMap<string, PromiseWithResolvers<void>>;
+  /** Resolve to what {@link RolloutSlot.report} was told. */
+  readonly #reports: ReadonlyMap<string, PromiseWithResolvers<boolean>>;
 
   constructor(rolling: Rolling, members: ChangedMembers) {
     this.#rolling = rolling;
@@ -53,16 +64,17 @@ export class RollingChange {
     const replaced = members.replaced.flat();
     this.#turns = new Map(replaced.map((name) => [name, Promise.withResolvers()]));
     const all = [...members.fresh, ...replaced];
-    this.#made = new Map(all.map((name) => [name, Promise.withResolvers()]));
+    this.#reports = new Map(all.map((name) => [name, Promise.withResolvers()]));
   }
 
-  /** Resolves when the member may be replaced; undefined if it does not have to wait. */
-  turnOf(name: string): Promise<void> | undefined {
-    return this.#turns.get(name)?.promise;
-  }
-
-  isMade(name: string, made: pulumi.Output<unknown>): void {
-    made.apply(() => this.#made.get(name)?.resolve());
+  slotOf(name: string): RolloutSlot {
+    return {
+      turn: this.#turns.get(name)?.promise,
+      report: (isChanged) => {
+        // If the registration fails, Pulumi reports that error and ends the program.
+        isChanged.then(this.#reports.get(name)?.resolve, () => undefined);
+      },
+    };
   }
 
   /** @throws pulumi.RunError when a replaced member does not come up, or another one goes down in the meantime. */
@@ -73,7 +85,7 @@ export class RollingChange {
     if (fresh.length > 0) {
       // The new members are not responsible for those that are down now.
       const down = (await watch(this.#rolling, [], downMembers)) ?? [];
-      await this.#step(fresh, down, { wanted, changed: 0 });
+      await this.#step(await this.#changedAmong(fresh), down, { wanted, changed: 0 });
     }
     let changed = 0;
     for (const stage of replaced) {
@@ -81,14 +93,21 @@ export class RollingChange {
       while (waiting.size > 0) {
         const { batch, down } = await this.#awaitRoom([...waiting]);
         for (const name of batch) this.#turns.get(name)!.resolve();
-        await this.#step(batch, down, { wanted, changed });
+        const names = await this.#changedAmong(batch);
+        await this.#step(names, down, { wanted, changed });
         for (const name of batch) waiting.delete(name);
-        changed += batch.length;
+        if (names.length === 0) continue;
+        changed += names.length;
         void pulumi.log.info(
-          `${nameSome(batch)} came up; ${changed} of ${wanted} members have been replaced.`,
+          `${nameSome(names)} came up; ${changed} of ${wanted} members have been replaced.`,
         );
       }
     }
+  }
+
+  async #changedAmong(names: readonly string[]): Promise<string[]> {
+    const reports = await Promise.all(names.map((name) => this.#reports.get(name)!.promise));
+    return names.filter((_, index) => reports[index]);
   }
 
   async #awaitRoom(waiting: readonly string[]) {
@@ -110,7 +129,7 @@ export class RollingChange {
     down: readonly string[],
     progress: { readonly wanted: number; readonly changed: number },
   ): Promise<void> {
-    await Promise.all(names.map((name) => this.#made.get(name)!.promise));
+    if (names.length === 0) return;
     const { balancers, engines } = this.#rolling;
     let last: StepState = { faults: new Map(), lost: [] };
     const decided = await watch(this.#rolling, names, async (scene) => {

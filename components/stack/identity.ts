@@ -64,6 +64,12 @@ export async function readState(cluster: Cluster): Promise<RecordedState> {
   );
 }
 
+/** The name by which Pulumi finds this stack in its backend. A unit test has no organization. */
+export function qualifiedStackName(): string {
+  if (isUnitTest()) return pulumi.getStack();
+  return [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
+}
+
 const tries = 50;
 
 /**
@@ -74,7 +80,7 @@ const tries = 50;
  */
 export async function readResources(): Promise<RecordedResource[]> {
   if (isUnitTest()) return [];
-  const stackName = [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
+  const stackName = qualifiedStackName();
   for (let left = tries; ; left--) {
     try {
       const token = "pulumi:pulumi:readStackResourceOutputs";

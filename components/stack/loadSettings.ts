@@ -3,12 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { join } from "node:path";
 import { type Allocation, auto, type Taken, together } from "../../lib/allocation/allocate.ts";
 import { reserve, readTaken } from "../../lib/allocation/taken.ts";
-import {
-  onThisMachine,
-  buildContext,
-  type StandIns,
-  secretFileIn,
-} from "../../lib/cluster/image.ts";
+import { onThisMachine, buildContext, secretFileIn } from "../../lib/cluster/image.ts";
 import type { Owner } from "../../lib/cluster/labels.ts";
 import { chosenEngine } from "../../lib/engine/context.ts";
 import { engineElsewhere } from "../../lib/engine/place.ts";
@@ -24,16 +19,6 @@ import type { DeploymentFacts, Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
 import { reachesEngine } from "./preflight.ts";
 import { isUnitTest } from "./unitTest.ts";
-
-/** The base images that setup built on this host because it reaches no image registry. */
-export function ownStandIns(): StandIns {
-  const { SERF_BUILDER_IMAGE, SERF_RUNTIME_IMAGE, SERF_HAPROXY_IMAGE } = process.env;
-  return {
-    builderImage: SERF_BUILDER_IMAGE,
-    runtimeImage: SERF_RUNTIME_IMAGE,
-    haproxyImage: SERF_HAPROXY_IMAGE,
-  };
-}
 
 const allocated = ["subnet", "gossipPort", "rpcPort"] as const satisfies (keyof Allocation)[];
 

@@ -17,7 +17,7 @@ export function seedOutput(seed: Place, endpoint: string) {
 export interface StackOutputs {
   /** The ID of the image on the engine that built it. */
   readonly image: pulumi.Output<string>;
-  readonly seed: pulumi.Input<ReturnType<typeof seedOutput>>;
+  readonly seed: pulumi.Input<Readonly<Record<"name" | "ip" | "endpoint", pulumi.Input<string>>>>;
   /** In index order. */
   readonly joiners: pulumi.Input<readonly ReturnType<typeof memberOutput>[]>;
   /** The agent of the engine's host; of several, that of the first. Null if the hosts do not join. */

@@ -17,6 +17,7 @@ import { remove, describe, select } from "../../lib/drift/leftovers.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import type { SwarmThing } from "../../lib/swarm/api.ts";
 import { thingsInSwarm } from "../../lib/swarm/inventory.ts";
+import { changesNothing } from "./unitTest.ts";
 
 type Found = Labelled & Partial<Pick<SwarmThing, "kind" | "created"> & { readonly state: string }>;
 
@@ -64,7 +65,7 @@ export async function ownInventory(
   );
   const lines = describe(left);
   if (lines.length === 0) return inventory;
-  const isPreview = pulumi.runtime.isDryRun();
+  const isPreview = isDestroy ? pulumi.runtime.isDryRun() : changesNothing();
   void pulumi.log.info(
     `An earlier \`up\` failed or was interrupted, and the state does not have all that it made. ` +
       `${isPreview ? "The next `up` removes" : "Removing"} ${lines.join("; ")}.`,

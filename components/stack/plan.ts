@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { agentIn, stopStackAgent } from "../../lib/agents/stackAgent.ts";
+import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
 import { wantedPorts } from "../../lib/balancer/ports.ts";
 import { registryOf } from "../../lib/cluster/image.ts";
 import type { LeaseTerms } from "../../lib/cluster/labels.ts";
@@ -14,10 +15,11 @@ import { balancedApps } from "../../lib/settings/groups.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { planServices } from "../../lib/swarm/plan.ts";
 import { changeOf } from "../rolling/rollingChange.ts";
+import { chooseBaseImages } from "./baseImages.ts";
 import { claim, type Cluster } from "./cluster.ts";
 import { engineToName, imageBuilder, isNamedOffline, linkEngine } from "./engineLink.ts";
 import { backendOf, ownerOf, readState } from "./identity.ts";
-import { loadSettings, ownStandIns } from "./loadSettings.ts";
+import { loadSettings } from "./loadSettings.ts";
 import { takeSnapshot, volumesOn, type Wanted } from "./preflight.ts";
 import { changesNothing, isUnitTest } from "./unitTest.ts";
 
@@ -35,9 +37,10 @@ export async function planStack(cluster: Cluster) {
   const { settings, isReached } = await loadSettings(cluster, recorded);
   const { link, ...place } = placeOf(cluster, settings, recorded, isReached);
   const owner = await ownerOf(cluster, link.providers.docker, recorded);
+  if (!changesNothing()) await awaitRunningRelease(owner.labels);
   const names = namesOf(cluster.project, cluster.stack);
   const nameOf = (resource: string) => `${cluster.resourcePrefix}${resource}`;
-  const standIns = isReached ? ownStandIns() : recorded.standIns;
+  const standIns = isReached ? await chooseBaseImages(recorded) : recorded.standIns;
   const volumes = isReached ? await volumesOn(settings.engines) : [];
   const places = placesOfData(volumes, names.prefix, cluster.resourcePrefix);
   const known = { ...recorded, engines: new Map([...places, ...recorded.engines]) };

@@ -36,6 +36,7 @@ import { engineProvider } from "../../lib/record/recorded.ts";
 import type { Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";
 import { ownInventory } from "./ownInventory.ts";
+import { changesNothing } from "./unitTest.ts";
 
 export interface Wanted extends WantedStack {
   readonly cluster: Cluster;
@@ -150,7 +151,7 @@ async function lookAtEngines(wanted: Wanted): Promise<Snapshot> {
 async function withStranded(inventory: Inventory): Promise<Inventory> {
   const stranded = await strandedAmong(inventory.containers);
   if (stranded.length === 0) return inventory;
-  const isPreview = pulumi.runtime.isDryRun();
+  const isPreview = changesNothing();
   const names = stranded.map(({ name }) => name).join(", ");
   void pulumi.log.info(
     `Docker did not start these again when their host came back: ${names}. ` +

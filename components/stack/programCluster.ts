@@ -10,7 +10,8 @@ import type { App } from "../../lib/settings/app.ts";
 import { configuredEngine, configuredEngines } from "../../lib/settings/settings.ts";
 import { claim, type Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";
-import { refuseMoved, refuseOptions, unknown, valueOf } from "./programOptions.ts";
+import { unknown, valueOf } from "./outputValues.ts";
+import { refuseMoved, refuseOptions } from "./programOptions.ts";
 
 interface ProgramArgs {
   readonly gossipKey?: pulumi.Input<string>;

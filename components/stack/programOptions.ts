@@ -3,16 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { namePart } from "../../lib/cluster/names.ts";
 import { nameIn, type RecordedResource } from "../../lib/cluster/resourceTypes.ts";
 import { clustersIn } from "../../lib/record/ownResources.ts";
-
-export const unknown = Symbol("unknown");
-
-/** The value of an input. An `apply` would never run for one that is unknown. */
-export async function valueOf(input: unknown): Promise<unknown> {
-  const output: pulumi.Output<unknown> = pulumi.output(input);
-  // Missing in the SDK's types; its own `apply` asks for it.
-  const { isKnown } = output as unknown as { readonly isKnown: Promise<boolean> };
-  return (await isKnown) ? await new Promise((resolve) => output.apply(resolve)) : unknown;
-}
+import { valueOf } from "./outputValues.ts";
 
 /**
  * The options of a cluster, to which `retainOnDelete` is added when the cluster inherits it from a parent. Only

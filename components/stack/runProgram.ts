@@ -2,6 +2,7 @@ import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { orUnknown } from "../../lib/cluster/resourceTypes.ts";
 import { programLine } from "../../lib/host/packageFolder.ts";
+import { knownValue } from "./outputValues.ts";
 
 export interface ProgramArgs {
   /** What runs on creation and update, and on deletion: a file in `programs`, without the extension, and arguments. */
@@ -39,6 +40,14 @@ export function runProgram(
     },
     opts,
   );
+}
+
+/** Whether a command's last run had this input. It had not if Pulumi has left the command out, for example with `--target`. */
+export async function hasRunWith(
+  command: local.Command,
+  input: pulumi.Input<unknown>,
+): Promise<boolean> {
+  return (await knownValue(command.stdin)) === (await knownValue(toJson(input)));
 }
 
 /** What a program has printed; nothing in a unit test of a user's program. */

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { pulumiCommand } from "../../lib/host/pulumiCommand.ts";
 
 /**
  * Whether this is a unit test of a program with Pulumi's mocks, as in
@@ -8,7 +9,7 @@ export function isUnitTest(): boolean {
   return "mocks" in (pulumi.runtime.getMonitor() ?? {});
 }
 
-/** Whether nothing outside of the program may be changed. */
+/** Whether nothing outside of the program may be changed: in all but an `up`. */
 export function changesNothing(): boolean {
-  return pulumi.runtime.isDryRun() || isUnitTest();
+  return pulumi.runtime.isDryRun() || isUnitTest() || pulumiCommand().operation !== undefined;
 }

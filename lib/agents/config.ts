@@ -138,6 +138,14 @@ export interface Fleet extends AgentConduct {
   readonly place?: AgentOverrides;
 }
 
+/** A group's configuration before its join address is known. */
+export type GroupSettings = Omit<Fleet, "join">;
+
+export function withJoinAddress({ place, ...settings }: GroupSettings, address: string): Fleet {
+  // The JSON of existing stacks has the keys in this order.
+  return { ...settings, join: [address], ...(place && { place }) };
+}
+
 type Tags = Readonly<Record<string, string>>;
 
 export const roleTag = "role";

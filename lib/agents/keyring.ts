@@ -45,10 +45,8 @@ export function keysIn(file: string | undefined): readonly string[] {
   return Array.isArray(keys) && keys.every((key) => typeof key === "string") ? keys : [];
 }
 
-/** The parts in which configurations are written: `members` are the seed and the host's agent, with the keys. */
-export type SealedPart = (typeof sealedParts)[number];
-
-const sealedParts = ["members", "joiners"] as const;
+/** The parts in which configurations are written: `members` has the seed's and the keys, `hosts` that of a host's container. */
+export type SealedPart = "members" | "joiners" | "hosts";
 
 /** The file in the configuration volume that shows whether the files of a part are unchanged. */
 export function sealFile(part: SealedPart): string {
@@ -68,15 +66,24 @@ export function sealOf(
 
 /** The generation of all parts; undefined if a file was changed or removed since it was sealed. */
 export function sealedGeneration(found: ReadonlyMap<string, string>): string | undefined {
-  const [one, ...others] = sealedParts.map((part) => {
-    try {
-      const seal = JSON.parse(found.get(sealFile(part)) ?? "{}") as Seal;
-      return seal.sum === sumOf(found, seal.files) ? seal.generation : undefined;
-    } catch {
-      return undefined;
-    }
-  });
-  return others.every((other) => other === one) ? one : undefined;
+  const generation = intactGeneration(found, "members");
+  // Files cannot be deleted from the volume, so a stack whose host left its container keeps an old generation of this part.
+  const isHostsIntact =
+    !found.has(sealFile("hosts")) || intactGeneration(found, "hosts") !== undefined;
+  const isIntact = isHostsIntact && intactGeneration(found, "joiners") === generation;
+  return isIntact ? generation : undefined;
+}
+
+function intactGeneration(
+  found: ReadonlyMap<string, string>,
+  part: SealedPart,
+): string | undefined {
+  try {
+    const seal = JSON.parse(found.get(sealFile(part)) ?? "{}") as Seal;
+    return seal.sum === sumOf(found, seal.files) ? seal.generation : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function sumOf(found: ReadonlyMap<string, string>, files: readonly string[]): string {

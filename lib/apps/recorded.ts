@@ -21,6 +21,7 @@ import {
   type RecordedResource,
 } from "../cluster/resourceTypes.ts";
 import type { CurrentImage } from "../image/pull.ts";
+import type { ReleaseInput } from "./site.ts";
 import { readRecord } from "./versions.ts";
 
 export const releaseName = "release";
@@ -44,6 +45,9 @@ export function recordedApps(resources: readonly RecordedResource[]) {
       some.filter(({ labels }) => labels.has(label)).map((one) => [one.labels.get(label)!, one]),
     );
   const ofRelease = containers.filter(({ labels }) => labels.get(roleLabel) === releaseRole);
+  const release =
+    resources.find(({ urn, type }) => type === commandType && nameIn(urn) === releaseName)
+      ?.outputs ?? {};
   return {
     /** The apps' containers, by the member beside which they run. */
     apps: byLabel(memberLabel, containers),
@@ -63,12 +67,19 @@ export function recordedApps(resources: readonly RecordedResource[]) {
       labels: labelsIn(labels),
     })),
     /** The last versions of the apps, the newest first. */
-    versions: resources.flatMap(({ urn, type, outputs = {} }) =>
-      type === commandType && nameIn(urn) === releaseName
-        ? readRecord(outputs["stdout"]).versions
-        : [],
-    ),
+    versions: readRecord(release["stdout"]).versions,
+    /** The IDs of the containers that the last successful release had, by member. */
+    releasedContainers: releasedContainers(release["stdin"]),
   };
+}
+
+/** @param input that of the release. It may be a secret, which commands that read the state cannot decrypt. */
+function releasedContainers(input: unknown): ReadonlyMap<string, string> {
+  const { apps = [] } = (
+    typeof input === "string" ? JSON.parse(input) : {}
+  ) as Partial<ReleaseInput>;
+  const instances = apps.flatMap(({ instances }) => instances);
+  return new Map(instances.map(({ member, container }) => [member, container]));
 }
 
 export type RecordedInstance = ReturnType<typeof recordedInstance>;
@@ -118,10 +129,13 @@ export function goesOn(
   );
 }
 
+export type RecordedImage = ReturnType<typeof recordedImage>;
+
 /** The image of an app that was pulled. */
 export function recordedImage(outputs: Readonly<Record<string, unknown>>) {
-  const { repoDigest = "", imageId, pullTriggers } = outputs;
+  const { name, repoDigest = "", imageId, pullTriggers } = outputs;
   return {
+    name: String(name),
     /** In its registry; undefined if only the engine has it. */
     digest: String(repoDigest).split("@")[1],
     id: String(imageId),
@@ -136,12 +150,15 @@ export function recordedImage(outputs: Readonly<Record<string, unknown>>) {
  * @param current see {@link currentImage}; undefined if it is not known.
  */
 export function pullTriggers(
-  former: ReturnType<typeof recordedImage> | undefined,
+  former: RecordedImage | undefined,
   current: CurrentImage | undefined,
 ): readonly string[] {
   if (former === undefined) return [];
   const isSame = current === undefined || [former.digest, former.id].includes(current.id);
-  return isSame ? former.triggers : [current.id, ...(current.isPulled ? [pulledMark] : [])];
+  if (isSame) return former.triggers;
+  const triggers = [current.id, ...(current.isPulled ? [pulledMark] : [])];
+  // After a saved plan the triggers may name an image that the tag had left by then, and to which it has returned.
+  return isDeepStrictEqual(triggers, former.triggers) ? [...triggers, "again"] : triggers;
 }
 
 /** Among the triggers of an image that the cluster has pulled when its tag had moved. */

@@ -23,31 +23,47 @@ export interface RemovedThings {
   readonly volumes: readonly string[];
 }
 
+export interface BlockingGuest {
+  /** The container's ID. */
+  readonly id: string;
+  /** What it uses and what to do about it, as the rest of a sentence. */
+  readonly advice: string;
+}
+
 /**
- * Who is in the way of a removal, and what to do about it; each the rest of a sentence, none if nobody is.
+ * The containers of others that are in the way of a removal.
  *
- * @param fate what happens to these things, for example `is removed`.
+ * @param fate what happens to the networks and volumes, for example `is removed`.
  */
-export async function guestsInTheWay(
+export async function blockingGuests(
   { networks, volumes }: RemovedThings,
   labels: Labels,
   fate: string,
-): Promise<string[]> {
+): Promise<BlockingGuest[]> {
   const onNetworks = networks.map(async (network) => {
     const use = `is on the network ${network}, which ${fate}; disconnect it with`;
-    return (await guestsOnNetwork(network, labels)).map(
-      ({ name }) => `the container ${name} ${use} \`docker network disconnect ${network} ${name}\``,
-    );
+    return (await guestsOnNetwork(network, labels)).map(({ id, name }) => ({
+      id,
+      advice: `the container ${name} ${use} \`docker network disconnect ${network} ${name}\``,
+    }));
   });
   const onVolumes = volumes.map(async (volume) => {
     const use = `mounts the volume ${volume}, which ${fate}; remove it with`;
     // The engine counts also those that do not run.
     const found = await findContainers({ volume: [volume] });
-    return guestsAmong(found, labels).map(
-      ({ name }) => `the container ${name} ${use} \`docker rm --force ${name}\``,
-    );
+    return guestsAmong(found, labels).map(({ id, name }) => ({
+      id,
+      advice: `the container ${name} ${use} \`docker rm --force ${name}\``,
+    }));
   });
   return (await Promise.all([...onNetworks, ...onVolumes])).flat();
+}
+
+/** The advice on each of the {@link blockingGuests}. */
+export async function guestsInTheWay(
+  ...removal: Parameters<typeof blockingGuests>
+): Promise<string[]> {
+  return (await blockingGuests(...removal)).map(({ advice }) => advice);
 }
 
 export interface EngineRosterInput {

@@ -1,11 +1,9 @@
 /** The gate of members in containers: an `up` ends when they have formed a cluster. */
-import { createHash } from "node:crypto";
-import { tmpdir, userInfo } from "node:os";
-import { join } from "node:path";
 import { gossipEndpoint, type Profile } from "../agents/config.ts";
 import { rereadConfig } from "../agents/process.ts";
 import { agentIn } from "../agents/stackAgent.ts";
 import type { Labels } from "../cluster/labels.ts";
+import { lockPath } from "../cluster/locks.ts";
 import type { ExpectedMember, Member } from "../cluster/members.ts";
 import {
   logsOfEnded,
@@ -14,7 +12,6 @@ import {
   removeContainers,
 } from "../containers/lifecycle.ts";
 import type { FoundContainer } from "../engine/found.ts";
-import { findContainers } from "../engine/inventory.ts";
 import { type NamedEngine, onEach } from "../engine/scope.ts";
 import { withLock } from "../host/lock.mjs";
 import { pause } from "../host/run.ts";
@@ -227,26 +224,10 @@ export interface DepartureInput {
 /** Lets a member leave when it is its turn, and removes its container. */
 export async function leaveInTurn({ name, turn, labels }: DepartureInput): Promise<void> {
   // Pulumi runs these programs at the same moment, on this machine and as one user.
-  const whose = JSON.stringify([userInfo().username, labels]);
-  const folder = `serf-leaving-${createHash("sha256").update(whose).digest("hex").slice(0, 16)}`;
-  const lock = join(tmpdir(), folder, String(turn));
+  const lock = lockPath(labels, `leaving-${turn}`);
   const leave = async () => {
     const agents = await agentContainers(labels);
     await removeContainers(agents.filter((agent) => agent.name === name));
   };
   await withLock(lock, leave, { isQuiet: true });
-}
-
-/** Lets all agents in containers leave at once, and removes the containers. */
-export async function dissolveCluster({
-  labels,
-  engines = [],
-}: Pick<ConvergenceInput, "labels" | "engines">): Promise<void> {
-  await onEach(engines, async () => removeContainers(await agentContainers(labels)));
-}
-
-/** Does the same to those whose configuration is in a volume. On an engine that is one of several now, others have taken over. */
-export async function dissolveReaders(labels: Labels, volume: string): Promise<void> {
-  const users = (await findContainers({ volume: [volume] })).map(({ id }) => id);
-  await removeContainers((await agentContainers(labels)).filter(({ id }) => users.includes(id)));
 }

@@ -57,6 +57,19 @@ export class EngineState {
     return this.#kept(recorded?.generation, isThere && goesOn);
   }
 
+  /** Whether the state has a container for a member's app that a failed or interrupted `up` did not release. */
+  awaitsRelease(member: string): boolean {
+    const { apps, releasedContainers } = this.recorded;
+    const recorded = apps.get(member);
+    if (recorded === undefined || recorded.isStartedByPulumi) return false;
+    if (releasedContainers.get(member) === recorded.container) return false;
+    // A release may have completed after Pulumi was killed, without being recorded.
+    const running = (this.#found.inventory?.containers ?? []).filter(
+      ({ labels, isRunning }) => isRunning && labels[memberLabel] === member,
+    );
+    return running.length !== 1 || running[0]!.id !== recorded.container;
+  }
+
   /** Of the container that runs the command `release` of an app. Once the app is released it has ended, and may be gone. */
   ofRelease(group: string, members: readonly string[]): string {
     const { apps, releases } = this.recorded;
@@ -99,6 +112,7 @@ export class EngineState {
 
   /** Whether a running member has to be replaced, because its spec differs or its container has drifted. */
   isReplaced(name: string, spec: string): boolean {
+    if (this.isOffline) return this.runs(name) && this.recorded.specs.get(name) !== spec;
     const found = this.#running(name);
     if (found === undefined) return false;
     return found.labels[specLabel] !== spec || generationOf(found) !== this.ofContainer(name);

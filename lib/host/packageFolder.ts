@@ -11,10 +11,10 @@ export const isInstalled = import.meta.filename.endsWith(".js");
 const packageFolder = join(import.meta.dirname, "..", "..", ...(isInstalled ? [".."] : []));
 
 /**
- * Whether this process runs in the folder in which Pulumi's plugins run as well. That is so if Pulumi has started it, for a
- * program or as a plugin, by one of its SDK's scripts. An inline program of the Automation API runs anywhere.
+ * Whether Pulumi has started this process by one of its SDK's scripts, for a program or as a plugin. It then runs in the
+ * same folder as Pulumi's plugins. An inline program of the Automation API runs anywhere.
  */
-const isInProject = () =>
+export const isStartedByPulumi = () =>
   /@pulumi[\\/]pulumi[\\/]cmd[\\/]run(-plugin)?\b/.test(process.argv[1] ?? "");
 
 /**
@@ -27,7 +27,7 @@ export function ownPath(path: string): string {
 
 /** The path by which Pulumi's plugins find a file of this machine, as for {@link ownPath}. */
 export function pluginPath(path: string): string {
-  const isRelated = isAbsolute(path) && (!isInstalled || isInProject());
+  const isRelated = isAbsolute(path) && (!isInstalled || isStartedByPulumi());
   return isRelated ? relative(process.cwd(), path).split(sep).join("/") : path;
 }
 
@@ -48,7 +48,8 @@ let runner: string | undefined;
 
 /** The expression that loads `programs/run.ts`. States record it and need it again, perhaps with another version. */
 function runnerImport(): string {
-  if (!isInProject()) return `import('${pathToFileURL(ownPath("dist/programs/run.js")).href}')`;
+  if (!isStartedByPulumi())
+    return `import('${pathToFileURL(ownPath("dist/programs/run.js")).href}')`;
   const folder = process.cwd();
   try {
     createRequire(join(folder, "index.js")).resolve("serf-cluster/run");

@@ -142,9 +142,15 @@ async function awaitJoin(input: HostAgentInput, dir: string): Promise<void> {
   }
 }
 
+/** What finds a stack's agent on this host, and proves that it is the stack's. */
+export type HostAgentIdentity = Pick<
+  HostAgentInput,
+  "dir" | "name" | "address" | "port" | "rpcToken"
+>;
+
 /** Lets the agent leave the cluster, in whichever clone it runs, and removes its files. */
 export async function stopHostAgent(
-  input: HostAgentInput | Pick<HostAgentInput, "dir">,
+  input: HostAgentIdentity | Pick<HostAgentInput, "dir">,
 ): Promise<void> {
   // A container that takes the agent's place knows only the folder.
   const isKnown = "rpcToken" in input;

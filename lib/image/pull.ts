@@ -141,7 +141,7 @@ export function digestOf(
     .find(([name]) => name === repositoryOf(image))?.[1];
 }
 
-function repositoryOf(image: string): string {
+export function repositoryOf(image: string): string {
   return nameOnEngine(image).replace(/:[^:/]*$/, "");
 }
 

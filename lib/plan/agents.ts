@@ -1,5 +1,11 @@
 /** Plans the members of a stack that run in containers, and the agent of the host. */
-import { gossipEndpoint, type Fleet, memberTags } from "../agents/config.ts";
+import {
+  type Fleet,
+  gossipEndpoint,
+  type GroupSettings,
+  memberTags,
+  withJoinAddress,
+} from "../agents/config.ts";
 import { isFollowed } from "../balancer/backends.ts";
 import { certificateFolder } from "../balancer/config.ts";
 import { type BalancerBuild, balancerBuild } from "../balancer/image.ts";
@@ -140,49 +146,43 @@ export function planAgents(
       ...hosts.slice(-1).map((host) => (isHostProcess ? process : viewOf(host))),
     ] as const,
     balancerBuild: build,
-    ...planJoining(settings, names, [seed, ...joiners, ...(isHostProcess ? [] : hosts)]),
+    ...planJoining(settings, [seed, ...joiners, ...(isHostProcess ? [] : hosts)]),
   };
 }
 
-/** Plans who joins whom, and what the members in containers are configured with. */
+/** Plans what the members in containers are configured with. All but the seed get their join address from an output. */
 function planJoining(
   { engines, gossipPort, handlers, hostAgentPort, join, publishAddress, subnet }: Settings,
-  names: Names,
   members: readonly PlannedMember[],
 ) {
-  const isSpread = engines.length > 0;
   const isHostFirst = join === "gateway";
   const gateway = gossipEndpoint({ address: subnet.gateway, port: hostAgentPort });
   const published = { address: publishAddress, port: gossipPort };
-  const endpoint = gossipEndpoint(isSpread ? { address: subnet.seed } : published);
-  const hostJoins = isHostFirst ? gateway : endpoint;
-  const joinAddress = { ip: subnet.seed, dns: names.seed, gateway }[join];
-  const addresses = new Map([
-    // If the others join the seed, it joins itself: an agent that joins announces itself, and only after that do
-    // members that have heard of its departure see it alive.
-    ["seed", isHostFirst ? gateway : subnet.seed],
-    ["host", isSpread ? subnet.seed : hostJoins],
-  ]);
-  const groups = new Map(members.map((member) => [member.group, member]));
-  const fleets = [...groups.values()].map(({ group, tags, container: { rpcPort } }): Fleet => ({
-    group,
-    tags,
-    eventHandlers: eventHandlers(handlers),
-    join: [addresses.get(group) ?? joinAddress],
-    ...(rpcPort !== undefined && { place: { rpcPort } }),
-  }));
+  const oneOfEachGroup = new Map(members.map((member) => [member.group, member])).values();
+  const groups = [...oneOfEachGroup].map(
+    ({ group, tags, container: { rpcPort } }): GroupSettings => ({
+      group,
+      tags,
+      eventHandlers: eventHandlers(handlers),
+      ...(rpcPort !== undefined && { place: { rpcPort } }),
+    }),
+  );
+  const groupNamed = (name: string) => groups.find(({ group }) => group === name);
   return {
-    /** The configurations of the seed and of the hosts' agents in containers. */
-    fleets: fleets.filter(({ group }) => addresses.has(group)),
-    joinerFleets: fleets.filter(({ group }) => !addresses.has(group)),
-    /** `host` or `host:port` of the member that the joiners join. */
-    joinAddress,
-    /** Whether that is the host's agent, which then has to be started first. */
+    /**
+     * If the others join the seed, it joins itself: an agent that joins announces itself, and only after that do members
+     * that have heard of its departure see it alive.
+     */
+    seedConfig: withJoinAddress(groupNamed("seed")!, isHostFirst ? gateway : subnet.seed),
+    joinerGroups: groups.filter(({ group }) => group !== "seed" && group !== "host"),
+    /** Undefined unless the hosts' agents run in containers. */
+    hostGroup: groupNamed("host"),
+    /** Whether the containers join the host's agent, which then has to be started first. */
     isHostFirst,
-    /** `host:port` at which the host reaches the seed. */
-    endpoint,
-    /** `host:port` of the member that the agent of the only engine's host joins. */
-    hostJoins,
+    /** The `host:port` of the host's agent on the bridge's gateway. */
+    gateway,
+    /** The `host:port` at which the host is going to reach the seed. */
+    endpoint: gossipEndpoint(engines.length > 0 ? { address: subnet.seed } : published),
   };
 }
 

@@ -72,7 +72,9 @@ export function lastUpIn(resources: readonly RecordedResource[]) {
     /** The files written for the agents, with the secrets; undefined when none were written. */
     storage: written && {
       ...written,
-      fleets: [...written.fleets, ...(configurations(nameOn(first, "joiners"))?.fleets ?? [])],
+      fleets: ["storage", "joiners", "host-config", "hosts-config"].flatMap(
+        (name) => configurations(nameOn(first, name))?.fleets ?? [],
+      ),
       ...(stdinOf(nameOn(first, "storage")) as Secrets),
     },
   };

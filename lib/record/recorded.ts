@@ -13,6 +13,7 @@ import {
   type Owner,
   ownerLabel,
   projectLabel,
+  specLabel,
   stackLabel,
   stateLabel,
 } from "../cluster/labels.ts";
@@ -45,6 +46,7 @@ import {
 import type { SwarmFormationInput } from "../convergence/services.ts";
 import { defaultHost, type EngineHost } from "../engine/host.ts";
 import type { NamedEngine } from "../engine/scope.ts";
+import type { ImageBuild } from "../image/build.ts";
 import { balancerGroup } from "../settings/groups.ts";
 import type { HostAgentKind } from "../settings/types.ts";
 import { addressesIn, allocationIn, type Container } from "./addresses.ts";
@@ -78,6 +80,9 @@ export function recordedIn(all: readonly RecordedResource[]) {
     resources.flatMap(({ urn, outputs: { stdin } }) =>
       command.test(urn) && typeof stdin === "string" ? [JSON.parse(stdin) as unknown] : [],
     );
+  const builtImages = (told(/:Command::.*-build$/) as ImageBuild[]).map(
+    ({ image, labels }) => [image, labels[generationLabel] ?? ""] as const,
+  );
   const appGate = new RegExp(`${appServiceType}\\$${commandType}::.*-start$`);
   // A volume with data may be that of an earlier state, whose labels it keeps. The one with the lease never is.
   const own = resources.filter(
@@ -123,11 +128,15 @@ export function recordedIn(all: readonly RecordedResource[]) {
         .map(({ external, internal }) => [external, internal]),
     ),
     containers: generations(containerType),
+    /** By container name. */
+    containerIds: byName(containers, ({ id }) => String(id)),
+    /** The hashes of the containers' descriptions, by container name. */
+    specs: byName(containers, (container) => labelIn(container, specLabel)),
     networks: generations(networkType),
     /** Those of an earlier state have none. */
     volumes: generations(volumeType, (one) => (labelIn(one, stateLabel) ?? identity) === identity),
-    /** By name and tag. */
-    images: generations(imageType),
+    /** By name and tag. A refresh drops an image that is gone, but not the command that has built it and must run again. */
+    images: new Map([...builtImages, ...generations(imageType)]),
     addresses: addressesIn(containers),
     /** The containers' engines, by container name. The only one of a stack has no name. */
     engines: byName(containers, (container): Partial<NamedEngine> => {

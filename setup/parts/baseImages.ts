@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { cp, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
-import { engine } from "../../lib/engine/api.ts";
+import { fallbackImages, imageNames } from "../../lib/engine/fallbackImages.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { docker, run } from "../../lib/host/run.ts";
 import { withLists } from "../tools/debian.ts";
@@ -11,11 +11,10 @@ import { buildSavings } from "../tools/goTools.ts";
 import { during, say } from "../tools/progress.ts";
 import type { Part, Provider } from "./part.ts";
 
-/** The number in the tags: raise it when {@link make} puts something else into the images. */
 const standIns = {
   // The smaller one first: if no registry can be reached, its pull fails soon.
-  RUNTIME_IMAGE: "serf-base/runtime:1",
-  BUILDER_IMAGE: "serf-base/builder:1",
+  RUNTIME_IMAGE: fallbackImages.runtimeImage,
+  BUILDER_IMAGE: fallbackImages.builderImage,
 };
 
 /** The images that Serf is compiled in and runs in. */
@@ -26,8 +25,7 @@ export const baseImageProvider = imageProvider(
   make,
 );
 
-/** The number in the tag is raised as those above, for {@link makeHaproxy}. */
-const haproxy = { HAPROXY_IMAGE: "serf-base/haproxy:1" };
+const haproxy = { HAPROXY_IMAGE: fallbackImages.haproxyImage };
 
 /** The image that the balancer's is made from. Only stacks with a balancer need it. */
 export const haproxyImageProvider = imageProvider(
@@ -39,7 +37,8 @@ export const haproxyImageProvider = imageProvider(
 
 /**
  * Provides the images that a Dockerfile pins or, when no image registry can be reached, stand-ins. Programs find the
- * name of a stand-in in the variable `SERF_` with the Dockerfile's argument, which is its key here.
+ * name of a stand-in in the variable `SERF_` with the Dockerfile's argument, which is its key here. The same name with
+ * `_PINNED` says that the pinned image is to be used.
  */
 function imageProvider(
   context: string,
@@ -49,10 +48,17 @@ function imageProvider(
 ): Provider {
   const pinned = Object.keys(standIns).map((name) => pinnedImage(context, name));
   const made = Object.values(standIns);
-  const pinnedPart: Part = { tools: toolsOf(pinned, "image registry") };
-  const env: Record<string, string> = {};
-  for (const [name, image] of Object.entries(standIns)) env[`SERF_${name}`] = image;
-  const standInPart: Part = { tools: toolsOf(made, `made from ${source}`), env };
+  const variables = Object.entries(standIns).map(
+    ([name, image]) => [`SERF_${name}`, image] as const,
+  );
+  const pinnedPart: Part = {
+    tools: toolsOf(pinned, "image registry"),
+    env: Object.fromEntries(variables.map(([variable]) => [`${variable}_PINNED`, "true"])),
+  };
+  const standInPart: Part = {
+    tools: toolsOf(made, `made from ${source}`),
+    env: Object.fromEntries(variables),
+  };
   return {
     look: async () => {
       const present = new Set(await imageNames().catch(() => []));
@@ -83,15 +89,6 @@ function imageProvider(
 export function pinnedImage(context: string, argument: string): string {
   const file = join(import.meta.dirname, "..", "..", context, "Dockerfile");
   return new RegExp(`^ARG ${argument}=(\\S+)$`, "m").exec(readFileSync(file, "utf8"))![1]!;
-}
-
-/** All names of the engine's images, with tags and with digests. */
-async function imageNames(): Promise<string[]> {
-  const images = (await engine({ method: "GET", path: "/images/json", timeout: 6000 })) as {
-    readonly RepoTags: readonly string[] | null;
-    readonly RepoDigests: readonly string[] | null;
-  }[];
-  return images.flatMap(({ RepoTags, RepoDigests }) => [RepoTags ?? [], RepoDigests ?? []].flat());
 }
 
 function toolsOf(images: readonly string[], source: string) {

@@ -133,3 +133,13 @@ describe("a stack without a configuration", () => {
     rmSync(process.env["XDG_CACHE_HOME"]!, { recursive: true });
   });
 });
+
+test("an image that a refresh has dropped from the state is built again, not pulled", async () => {
+  vi.stubEnv("DOCKER_HOST", "tcp://engine.example:2376");
+  const { declared: first } = await deploy();
+  const { stdin } = ofType(first, types.command)["image-build"]!.inputs;
+  const { declared } = await deploy({
+    state: stateOf([[types.command, "image-build", { stdin }]]),
+  });
+  expect(told(declared, "image-build")).toMatchObject({ labels: { "serf.generation": "2" } });
+});

@@ -25,9 +25,11 @@ describe.each([{ preview: false }, { preview: true }])("the program, $preview", 
     const [first, ...others] = Object.keys(ofType(declared, types.container));
     expect([first, ...others.sort()]).toEqual(["seed", "joiner-1", "joiner-2", "joiner-3"]);
     expect(names(declared, types.command)).toEqual([
+      "cleanup",
       "convergence",
       "departure",
       "host",
+      "host-cleanup",
       "image-removal",
       "joiners",
       "packages",

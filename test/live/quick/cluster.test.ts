@@ -3,6 +3,7 @@ import { beforeAll, expect, test } from "vitest";
 import type { ConvergenceInput } from "../../../lib/convergence/containers.ts";
 import { docker, run } from "../../../lib/host/run.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
+import type { ExportedResource } from "../support/plainPulumi.ts";
 import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
 
@@ -73,6 +74,19 @@ test("the stack has the documented outputs, with the members as Serf reports the
     host: { name: host, address: "172.31.250.1" },
   });
   expect(outputs["members"]).toEqual(await membersIn(seed));
+});
+
+test("in the state the joiners and the host's agent depend on the seed's container", async () => {
+  const exported = await project.succeed("pulumi", "stack", "export", "--stack", stack);
+  const { resources } = (JSON.parse(exported) as { deployment: { resources: ExportedResource[] } })
+    .deployment;
+  const dependents = resources
+    .filter(({ dependencies }) => dependencies?.some((urn) => urn.endsWith(":Container::seed")))
+    .map(({ urn }) => urn.split(":").slice(-3).join(":"));
+  const joiners = [1, 2, 3].map((index) => `Container::joiner-${index}`);
+  expect(dependents).toEqual(
+    expect.arrayContaining([...joiners, "Command::joiners", "Command::host"]),
+  );
 });
 
 test("the gate reports at its deadline which members are missing in which view", async () => {

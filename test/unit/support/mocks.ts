@@ -74,6 +74,8 @@ export interface Mode {
   readonly config?: Readonly<Record<string, string>>;
   /** The state of the last deployment. Default: empty. */
   readonly state?: readonly RecordedResource[];
+  /** The outputs that Docker reports for containers, by the names of their resources. Default: none. */
+  readonly reports?: Readonly<Record<string, object>> | undefined;
 }
 
 /** The call with which a program reads its own stack's state from Pulumi. */
@@ -88,7 +90,7 @@ const stateCall = "pulumi:pulumi:readStackResourceOutputs";
  */
 export async function declare<T>(
   program: () => T | Promise<T>,
-  { preview = false, stack = "test", config = {}, state = [] }: Mode = {},
+  { preview = false, stack = "test", config = {}, state = [], reports = {} }: Mode = {},
   declared: Declared[] = [],
 ): Promise<{ declared: Declared[]; returned: unknown }> {
   await pulumi.runtime.setMocks(
@@ -112,9 +114,10 @@ export async function declare<T>(
         const isRecorded = state.some(
           (recorded) => recorded.type === type && recorded.urn.endsWith(`::${name}`),
         );
+        const reported = type === types.container ? reports[name] : undefined;
         return preview && !isRecorded && !args.id
           ? { id: undefined, state: inputs }
-          : { id: `${name}-id`, state: { ...inputs, ...result(resource) } };
+          : { id: `${name}-id`, state: { ...inputs, ...result(resource), ...reported } };
       },
     },
     "serf",

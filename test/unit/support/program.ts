@@ -11,6 +11,7 @@ import { declare, type Declared, labelsIn, type Mode, ofType, types } from "./mo
 interface SimulatedEngine {
   isReached: boolean;
   look?: Snapshot;
+  imageNames?: readonly string[];
   /** The subnets and ports of others. */
   taken?: Taken;
   /** What the user would be told if it did not answer. */
@@ -32,6 +33,10 @@ vi.mock("../../../components/stack/preflight.ts", () => ({
       ? Promise.resolve(engine.look)
       : Promise.reject(new Error("looked at an engine that cannot be reached")),
   volumesOn: () => Promise.resolve([]),
+}));
+vi.mock("../../../lib/engine/fallbackImages.ts", async (original) => ({
+  ...(await original<object>()),
+  imageNames: () => Promise.resolve(engine.imageNames),
 }));
 vi.mock("../../../lib/membership/watch.ts", () => ({ watch: vi.fn() }));
 vi.mock("../../../lib/apps/dataFolders.ts", () => ({
@@ -61,6 +66,7 @@ beforeEach(() => {
   Object.assign(engine, {
     isReached: true,
     look: nothing,
+    imageNames: [],
     taken: nothingTaken,
     elsewhere: undefined,
   });

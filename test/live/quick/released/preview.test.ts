@@ -36,6 +36,11 @@ const again = [
   /^update convergence \(delete\)$/,
   /^update events \(stdin\)$/,
   /^create ([\w-]+-departure|departure(-[ab])?|packages) \(\)$/,
+  // Steps of a destroy, which run nothing now.
+  /^create (host-)?cleanup \(\)$/,
+  // The configuration of a host's container is written after the seed, from its endpoint.
+  /^create hosts?-config(-[ab])? \(\)$/,
+  /^update storage(-[ab])? \(environment.*\)$/,
   // What was a step for each app, and for the balancer, is one release.
   /^create release \(\)$/,
   /^delete ([\w-]+-app-(handover|start-\d+)|balancer-config) \(\)$/,

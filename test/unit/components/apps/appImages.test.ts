@@ -29,3 +29,31 @@ test("the clock of jobs keeps its own image in a rollback of a group that is cal
   expect(images["clock-image"]!.inputs["name"]).not.toBe("site@sha256:1");
   expect(told(declared, "clock-image-build")["context"]).toBe("clock");
 });
+
+test("an app whose image is that of the previous version stays declared as it is in a rollback", async () => {
+  const db = { name: "db:18", reference: "db@sha256:d", isPulled: true };
+  const versions = ["2", "1"].map((tag) => ({
+    db,
+    web: { name: `site:${tag}`, reference: `site@sha256:${tag}`, isPulled: true },
+  }));
+  vi.stubEnv("SERF_ROLLBACK", "yes");
+  const groups = JSON.stringify({
+    web: { count: 1, app: { image: "site:2" } },
+    db: { count: 1, app: { image: "db:18" } },
+  });
+  const nameWithRecorded = async (repoDigest: string) => {
+    const state = [
+      ...stateOf([[types.command, "release", { stdout: JSON.stringify({ versions }) }]]),
+      {
+        urn: `urn:pulumi:test::serf::serf:cluster:App$${types.image}::db-app`,
+        type: types.image,
+        outputs: { name: "db:18", repoDigest, imageId: "sha256:0" },
+      },
+    ];
+    const { declared } = await deploy({ preview: true, config: { groups }, state });
+    return ofType(declared, types.image)["db-app"]!.inputs["name"];
+  };
+  expect(await nameWithRecorded("db@sha256:d")).toBe("db:18");
+  // A failed `up` has followed the tag to another image.
+  expect(await nameWithRecorded("db@sha256:e")).toBe("db@sha256:d");
+});

@@ -84,7 +84,7 @@ class FakeCluster {
     for (const name of fresh) void this.#make(change, name);
     for (const name of replaced.flat()) {
       const replace = async () => {
-        await change.turnOf(name);
+        await change.slotOf(name).turn;
         this.taken.push(name);
         this.#up.delete(name);
         this.#countDown();
@@ -103,7 +103,7 @@ class FakeCluster {
     await moment();
     const fate = this.#fates[name] ?? "comes up";
     if (fate === "comes up") this.#up.add(name);
-    change.isMade(name, pulumi.output(name));
+    change.slotOf(name).report(Promise.resolve(true));
   }
 }
 
@@ -151,8 +151,8 @@ describe("a rolling change", () => {
   test("creates new members first, without waiting, also while one is down that is replaced later", async () => {
     const cluster = new FakeCluster(names, { absent: ["d"], broken: ["c"] });
     const change = begin(1, { fresh: ["d"], replaced: [["a", "c"]] }, cluster);
-    expect(change.turnOf("d")).toBeUndefined();
-    expect(change.turnOf("a")).toBeInstanceOf(Promise);
+    expect(change.slotOf("d").turn).toBeUndefined();
+    expect(change.slotOf("a").turn).toBeInstanceOf(Promise);
     await change.run();
     expect(cluster.taken).toEqual(["c", "a"]);
   });
@@ -203,6 +203,20 @@ describe("a rolling change", () => {
       /^a, b were not replaced: d has been down for 9 s, and maxUnavailable is 1\./,
     );
     expect(cluster.taken).toEqual([]);
+  });
+
+  test.each([
+    [[], []],
+    [["b"], ["b came up; 1 of 3 members have been replaced."]],
+  ])("counts only the members that Pulumi has changed: %j", async (targets: string[], messages) => {
+    new FakeCluster(names, { absent: ["d"] });
+    const change = new RollingChange(rolling(2), { fresh: ["d"], replaced: [["a", "b", "c"]] });
+    for (const name of ["a", "b", "c", "d"]) {
+      const { turn = Promise.resolve(), report } = change.slotOf(name);
+      report(turn.then(() => targets.includes(name)));
+    }
+    await change.run();
+    expect(vi.mocked(pulumi.log.info).mock.calls.flat()).toEqual(messages);
   });
 
   test("starts a stage only after the previous one is done", async () => {

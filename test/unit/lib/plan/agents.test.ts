@@ -16,22 +16,19 @@ const plan = (config: Record<string, string> = {}, standIns: StandIns = {}) =>
 
 describe("the join addresses", () => {
   test.each([
-    ["ip", "172.30.0.2", "127.0.0.1:7946"],
-    ["dns", "172.30.0.2", "127.0.0.1:7946"],
-    ["gateway", "172.30.0.1:7946", "172.30.0.1:7946"],
-  ])("with %s", (join, ofSeed, ofHost) => {
-    const { fleets, isHostFirst } = plan({ join, hostAgentIn: "container" });
-    expect(fleets.map((fleet) => [fleet.group, ...fleet.join])).toEqual([
-      ["seed", ofSeed],
-      ["host", ofHost],
-    ]);
+    ["ip", "172.30.0.2"],
+    ["dns", "172.30.0.2"],
+    ["gateway", "172.30.0.1:7946"],
+  ])("with %s", (join, ofSeed) => {
+    const { seedConfig, isHostFirst } = plan({ join, hostAgentIn: "container" });
+    expect(seedConfig).toMatchObject({ group: "seed", join: [ofSeed] });
     expect(isHostFirst).toBe(join === "gateway");
   });
 });
 
 test("every agent in a container has the handlers", () => {
-  const { fleets, joinerFleets } = plan({ hostAgentIn: "container" });
-  const all = [...fleets, ...joinerFleets];
+  const { seedConfig, hostGroup, joinerGroups } = plan({ hostAgentIn: "container" });
+  const all = [seedConfig, hostGroup!, ...joinerGroups];
   expect(all.map(({ group }) => group)).toEqual(["seed", "host", "joiner", "web"]);
   for (const { eventHandlers } of all) {
     expect(eventHandlers).toEqual(["query:load=/usr/local/bin/handle load 5"]);

@@ -8,6 +8,7 @@ import { noState } from "../../../../cli/support/stack/state.ts";
 import { backendOf } from "../../../../components/stack/identity.ts";
 import { ownInventory } from "../../../../components/stack/ownInventory.ts";
 import { labelList, type Labels, labelsOf, type Owner } from "../../../../lib/cluster/labels.ts";
+import { EngineError } from "../../../../lib/engine/api.ts";
 import { namesOf } from "../../../../lib/cluster/names.ts";
 import type { RecordedResource } from "../../../../lib/cluster/resourceTypes.ts";
 import { takenNames } from "../../../../lib/preflight/takenNames.ts";
@@ -153,7 +154,8 @@ export class Clone {
     if (state.resources.some(({ protect }) => protect)) return 255;
     try {
       for (const one of state.resources.toReversed()) this.#delete(state, one);
-    } catch {
+    } catch (error) {
+      if (!(error instanceof EngineError)) throw error;
       return 255;
     }
     return 0;

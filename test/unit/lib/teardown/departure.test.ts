@@ -1,15 +1,17 @@
 import { expect, test, vi } from "vitest";
-import { labelsOf } from "../../../../../lib/cluster/labels.ts";
-import * as lifecycle from "../../../../../lib/containers/lifecycle.ts";
+import { labelsOf } from "../../../../lib/cluster/labels.ts";
+import * as lifecycle from "../../../../lib/containers/lifecycle.ts";
+import { leaveInTurn } from "../../../../lib/convergence/containers.ts";
 import {
-  dissolveCluster,
-  dissolveReaders,
-  leaveInTurn,
-} from "../../../../../lib/convergence/containers.ts";
-import { findContainers } from "../../../../../lib/engine/inventory.ts";
+  findContainers,
+  listNetworks,
+  listOwnContainers,
+  listVolumes,
+} from "../../../../lib/engine/inventory.ts";
+import { dissolveCluster, dissolveReaders } from "../../../../lib/teardown/teardown.ts";
 
-vi.mock(import("../../../../../lib/containers/lifecycle.ts"));
-vi.mock(import("../../../../../lib/engine/inventory.ts"));
+vi.mock(import("../../../../lib/containers/lifecycle.ts"));
+vi.mock(import("../../../../lib/engine/inventory.ts"));
 
 const labels = labelsOf("serf", "test");
 const [one, two] = ["joiner-1", "joiner-2"].map((name) => ({
@@ -22,6 +24,8 @@ const [one, two] = ["joiner-1", "joiner-2"].map((name) => ({
 
 test("a member leaves alone when it is its turn, and with all others when the cluster ends", async () => {
   vi.mocked(lifecycle.agentContainers).mockResolvedValue([one!, two!]);
+  for (const list of [listNetworks, listVolumes, listOwnContainers])
+    vi.mocked(list).mockResolvedValue([]);
   await leaveInTurn({ name: "joiner-2", turn: 0, labels });
   await dissolveCluster({ labels });
   expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([[[two]], [[one, two]]]);

@@ -1,0 +1,18 @@
+/** Reads outputs that may be unknown, for which an `apply` would never run. */
+import * as pulumi from "@pulumi/pulumi";
+
+export const unknown = Symbol("unknown");
+
+/** The value of an input, or {@link unknown}. */
+export async function valueOf(input: unknown): Promise<unknown> {
+  const output: pulumi.Output<unknown> = pulumi.output(input);
+  // Missing in the SDK's types; its own `apply` asks for it.
+  const { isKnown } = output as unknown as { readonly isKnown: Promise<boolean> };
+  return (await isKnown) ? await new Promise((resolve) => output.apply(resolve)) : unknown;
+}
+
+/** The value of an output; undefined if a preview does not know it yet, or if Pulumi has skipped its resource. */
+export async function knownValue<T>(output: pulumi.Output<T>): Promise<T | undefined> {
+  const value = await valueOf(output);
+  return value === unknown ? undefined : (value as T);
+}
