@@ -32,6 +32,20 @@ test("a site in an image of its own answers, and another version of it is releas
   await program.pulumi("config", "set", "version", "2");
   await program.pulumi("up", "--yes", "--skip-preview");
   expect(await (await fetch(url)).text()).toBe("Second version");
+
+  // A saved plan does not know an image that the `up` is going to build.
+  program.write(
+    "index.ts",
+    readFileSync(join(program.folder, "index.ts"), "utf8").replace(
+      "image.name",
+      "image.imageId.apply(() => image.name)",
+    ),
+  );
+  program.write("site/index.html", "Third version");
+  await program.pulumi("config", "set", "version", "3");
+  await program.pulumi("preview", "--save-plan", "plan.json");
+  await program.pulumi("up", "--yes", "--skip-preview", "--plan", "plan.json");
+  expect(await (await fetch(url)).text()).toBe("Third version");
   await program.takeDown();
 });
 

@@ -10,6 +10,9 @@ const releasedCommit = "18215cae2e0f774c8db2ebcdb2963a15006b64c5";
 /** The first one with apps. */
 export const releasedWithApps = "8a5b90c";
 
+/** The first one whose apps change in one release. */
+export const releasedWithReleases = "bf534496";
+
 const root = resolve(import.meta.dirname, "../../..");
 
 /**

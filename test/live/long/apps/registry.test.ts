@@ -9,6 +9,7 @@ import { docker, run } from "../../../../lib/host/run.ts";
 import { toolchain } from "../../../../setup/toolchain.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { pack, programFor } from "../../support/installedProgram.ts";
+import { PlainPulumi } from "../../support/plainPulumi.ts";
 import { containersWith, remainsOf } from "../../support/project.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { registryConfig, registryProgram } from "../../swarm/bed/registry.ts";
@@ -134,6 +135,25 @@ test("a rollback finds the former image although its tag has moved on", async ()
   expect(await greeting()).toBe("one\n");
   await project.succeed("start", "--stack", stack);
   expect(await greeting()).toBe("two\n");
+});
+
+test("a saved plan deploys the image that was reviewed, wherever its tag has moved since", async () => {
+  const pulumi = new PlainPulumi(project, stack);
+  await pulumi.select();
+  const applyAfter = async (moved: string) => {
+    await pulumi.succeed("preview", "--save-plan", "plan.json");
+    await push(moved);
+    await pulumi.succeed("up", "--yes", "--plan", "plan.json");
+    return await greeting();
+  };
+  // As a plan that was saved offline, this one knows of no other image.
+  expect(await applyAfter("reviewed")).toBe("two\n");
+  // A preview does not log in to the registry, so it sees what the engine has pulled.
+  await docker(["--config", member, "pull", image]);
+  expect(await applyAfter("later")).toBe("reviewed\n");
+  await project.succeed("start", "--stack", stack);
+  expect(await greeting()).toBe("later\n");
+  await release("two");
 });
 
 test("an image that somebody has removed with its container is pulled again", async () => {

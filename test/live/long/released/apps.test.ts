@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../../lib/host/run.ts";
 import { servedDuring } from "../../support/load.ts";
+import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
 import { containersOf, containersWith } from "../../support/project.ts";
 import { checkOutReleased, releasedWithApps, update } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -46,7 +47,7 @@ async function startUnderLoad(): Promise<string[]> {
   return [...times.keys()].sort();
 }
 
-beforeAll(async () => {
+async function startAsReleased(): Promise<void> {
   await checkOutReleased(project, releasedWithApps);
   writeDatabase();
   configure("Hello");
@@ -54,7 +55,9 @@ beforeAll(async () => {
   await inDatabase("echo first > /data/rows/table");
   await update(project, releasedWithApps);
   writeDatabase();
-});
+}
+
+beforeAll(startAsReleased);
 
 test("an `up` replaces none of their containers", async () => {
   const before = await containersOf(stack);
@@ -76,3 +79,17 @@ test("a change keeps the rows", async () => {
   const preview = await project.succeed("preview", "--stack", stack);
   expect(preview).toMatch(/Resources:\s+\d+ unchanged/);
 });
+
+test.each([false, true])(
+  "plain `pulumi destroy` keeps the rows too; after an `up`: %s",
+  async (isUpdated) => {
+    await project.succeed("stop", "--yes", "--volumes", "--stack", stack);
+    await startAsReleased();
+    const pulumi = new PlainPulumi(project, stack);
+    await pulumi.select();
+    if (isUpdated) await pulumi.succeed("up", ...atOnce);
+    await pulumi.succeed("destroy", ...atOnce);
+    await pulumi.succeed("up", ...atOnce);
+    expect(await inDatabase("cat /data/rows/table")).toBe("first\n");
+  },
+);

@@ -37,9 +37,11 @@ export async function allProcesses() {
   });
 }
 
-/** Kills a process and all its descendants. */
-export async function killTree(pid: number): Promise<void> {
-  for (const member of await standstill(pid)) send(member, "SIGKILL");
+/** Kills a process and all its descendants, except the spared ones. */
+export async function killTree(pid: number, spared: readonly number[] = []): Promise<void> {
+  for (const member of await standstill(pid)) {
+    send(member, spared.includes(member) ? "SIGCONT" : "SIGKILL");
+  }
 }
 
 /** Suspends a process and all its descendants, so that they start nothing in the meantime. */

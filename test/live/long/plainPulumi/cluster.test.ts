@@ -1,0 +1,104 @@
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { runningAgents } from "../../../../lib/agents/stackAgent.ts";
+import { docker } from "../../../../lib/host/run.ts";
+import { killTree } from "../../support/hosts/processes.ts";
+import { atOnce, containerUrn, PlainPulumi } from "../../support/plainPulumi.ts";
+import { containersOf, fieldOf, remainsOf } from "../../support/project.ts";
+import { projectWith } from "../../support/stack.ts";
+
+// A cluster without apps under Pulumi's own commands. The tests run in order.
+
+const stack = "e2e-plain-cluster";
+const [prefix, seed] = [`serf-${stack}`, `serf-${stack}-seed`];
+const project = projectWith({ [stack]: { joiners: 2 } }, { isUp: false });
+const pulumi = new PlainPulumi(project, stack);
+
+beforeAll(() => pulumi.select());
+
+async function expectNothingLeft(): Promise<void> {
+  expect(await remainsOf(stack)).toEqual([]);
+  expect(runningAgents(`${prefix}-host`)).toEqual([]);
+}
+
+test("a new seed replaces no joiner, and does not restart the host's agent", async () => {
+  await pulumi.succeed("up", ...atOnce);
+  const [{ [seed]: before, ...joiners }, host] = [
+    await containersOf(stack),
+    project.hostAgentPid(stack),
+  ];
+  await pulumi.succeed("up", "--replace", containerUrn("seed"), "--yes");
+  const { [seed]: after, ...joinersAfter } = await containersOf(stack);
+  expect(after).not.toBe(before);
+  expect(joinersAfter).toEqual(joiners);
+  expect(project.hostAgentPid(stack)).toBe(host);
+});
+
+test("a destroy names a container that is in its way before it removes anything", async () => {
+  const guest = `${prefix}-visitor`;
+  const image = await fieldOf(seed, "Image");
+  const options = ["--detach", "--name", guest, "--network", prefix, "--entrypoint", "sleep"];
+  await docker(["run", ...options, image, "1000"]);
+  onTestFinished(async () => {
+    await docker(["rm", "--force", guest]);
+  });
+  const before = await containersOf(stack);
+  const output = await pulumi.fail("destroy", ...atOnce);
+  expect(output).toContain(`\`docker network disconnect ${prefix} ${guest}\``);
+  expect(await containersOf(stack)).toEqual(before);
+  await pulumi.succeed("preview", "--expect-no-changes");
+});
+
+describe("a rolling change", () => {
+  const configure = (memory: number) =>
+    project.configure(stack, { joiners: 2, maxUnavailable: 1, limits: { memory } });
+
+  test("counts only members that were replaced", async () => {
+    configure(128);
+    await pulumi.succeed("up", ...atOnce);
+    configure(96);
+    const before = await containersOf(stack);
+    expect(await pulumi.succeed("refresh", "--run-program", ...atOnce)).not.toContain("replaced");
+    expect(await containersOf(stack)).toEqual(before);
+    const output = await pulumi.succeed("up", "--target", containerUrn("joiner-2"), ...atOnce);
+    expect(new Set(output.match(/\S+ came up; \d+ of \d+/g))).toEqual(
+      new Set([`${prefix}-joiner-2 came up; 1 of 3`]),
+    );
+  });
+
+  test("that replaces the seed last fits its saved plan", async () => {
+    await pulumi.succeed("preview", "--save-plan", "plan.json");
+    const output = await pulumi.succeed("up", "--plan", "plan.json", ...atOnce);
+    expect(output).toContain(`${seed} came up; 2 of 2`);
+  });
+
+  test("is not reported by a destroy that runs the program", async () => {
+    configure(128);
+    expect(await pulumi.succeed("destroy", "--run-program", ...atOnce)).not.toContain("replaced");
+    await expectNothingLeft();
+  });
+});
+
+const hasHostAgent = () => Promise.resolve(runningAgents(`${prefix}-host`).length > 0);
+const hasNetwork = async () => (await remainsOf(stack)).includes(`network ${prefix}`);
+
+test.each([
+  ["the network", hasNetwork],
+  ["the host's agent", hasHostAgent],
+])(
+  "a destroy leaves nothing of a first `up` that was killed while it created %s",
+  async (_, exists) => {
+    project.configure(stack, { joiners: 2 });
+    const { child, ended } = pulumi.start("up", ...atOnce);
+    await expect.poll(exists, { interval: 5, timeout: 120_000 }).toBe(true);
+    const agents = runningAgents(`${prefix}-host`).map(({ pid }) => pid);
+    // The agent has a session of its own, and survives the end of a terminal or of a CI job.
+    await killTree(child.pid!, agents);
+    await ended;
+    await pulumi.succeed("cancel", "--yes");
+    await pulumi.succeed("destroy", ...atOnce);
+    await expectNothingLeft();
+    await pulumi.succeed("up", ...atOnce);
+    await pulumi.succeed("destroy", ...atOnce);
+    await expectNothingLeft();
+  },
+);

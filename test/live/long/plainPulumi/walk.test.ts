@@ -1,0 +1,168 @@
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { beforeAll, expect, test } from "vitest";
+import { Load } from "../../../../bench/apps/load.ts";
+import { removeEmptyAttributes } from "../../../../cli/support/stack/stateFiles.ts";
+import { pause } from "../../../../lib/host/run.ts";
+import { randomNumbers } from "../../../support/random.ts";
+import { killTree } from "../../support/hosts/processes.ts";
+import { atOnce, containerUrn } from "../../support/plainPulumi.ts";
+import { remainsOf, type Result } from "../../support/project.ts";
+import { projectWith } from "../../support/stack.ts";
+import { type Group, groups, Site, type Versions } from "./site.ts";
+
+// A seeded random walk through Pulumi's own commands, on a site that is under load all the time. After every step:
+// - exit code 0 of an `up` means that the declared versions answer;
+// - no version is switched to that has never passed its health check, and no request fails;
+// - the database's volume has never had two writers;
+// - the review has not crashed, and has named the apps that the `up` then changed.
+
+const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
+const steps = Number(process.env["SERF_WALK_STEPS"] ?? 30);
+const random = randomNumbers(seed);
+const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)]!;
+
+const stack = "e2e-plain-walk";
+const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
+const site = new Site(project, stack, 18_161);
+const { pulumi } = site;
+
+let declared: Versions = { web: "0", db: "0" };
+/** Whether a release was killed with all its processes, and none has ended since. The database may be down then. */
+let isReleaseAbandoned = false;
+
+const isBad = (version: string) => version.startsWith("bad");
+
+function changeSomething(step: number): void {
+  for (const group of groups) {
+    const change = random();
+    if (change < 0.15) declared = { ...declared, [group]: `bad-${step}` };
+    else if (change < 0.55) declared = { ...declared, [group]: String(step) };
+    else if (change < 0.7) site.writeImage(group, String(step));
+  }
+  site.declare(declared);
+}
+
+const runningContainers = () => Promise.all(groups.map((group) => site.running(group)));
+
+/** Runs an `up` of the whole stack, which has to succeed exactly if all versions are good. */
+async function fullUp(up: () => Promise<Result>): Promise<void> {
+  const review = await site.review();
+  const before = await runningContainers();
+  const { code, output } = await up();
+  expect(code === 0, output).toBe(!Object.values(declared).some(isBad));
+  isReleaseAbandoned = false;
+  if (code !== 0) {
+    expect(output).toMatch(/the instance \S+ does not answer/);
+    return;
+  }
+  expect(await site.answers()).toEqual(declared);
+  const after = await runningContainers();
+  expect(after.map(({ length }) => length)).toEqual([2, 1]);
+  const changed = groups.filter((_, index) => String(before[index]) !== String(after[index]));
+  expect(
+    groups.filter((group) => review.includes(`The app of ${group}:`)),
+    review,
+  ).toEqual(changed);
+}
+
+async function targetedUp(group: Group, ...options: readonly string[]): Promise<void> {
+  // The image as well, without which the containers would stay with the previous one.
+  const targets = ["--target", `**::${group}-app*`, "--target", containerUrn(`${group}-*-app`)];
+  const { code, output } = await pulumi.run("up", ...atOnce, ...targets, ...options);
+  if (code === 0) expect((await site.answers())[group], output).toBe(declared[group]);
+}
+
+/** Stops an `up` at a random moment, in two of three cases during its release. */
+async function interruptedUp(stop: (pid: number) => unknown): Promise<void> {
+  const [awaitsRelease, delay] = [random() < 2 / 3, random() * 3000];
+  const { child, ended } = pulumi.start("up", ...atOnce);
+  const isRunning = () => child.exitCode === null;
+  while (awaitsRelease && isRunning() && !isReleasing()) await pause(50);
+  await Promise.race([ended, pause(delay)]);
+  if (isRunning()) await stop(child.pid!);
+  await ended;
+  await expect.poll(isReleasing, { timeout: 60_000 }).toBe(false);
+  // A killed Pulumi leaves its lock, and may leave a file of its backend empty.
+  await removeEmptyAttributes({ PULUMI_BACKEND_URL: `file://${project.path(".serf", "state")}` });
+  await pulumi.succeed("cancel", "--yes");
+}
+
+function isReleasing(): boolean {
+  return readdirSync("/proc").some((pid) => {
+    try {
+      const isRelease = readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("programs/release");
+      return isRelease && readlinkSync(`/proc/${pid}/cwd`) === project.dir;
+    } catch {
+      // Not a process, or it has exited.
+      return false;
+    }
+  });
+}
+
+const operations: Readonly<Record<string, () => Promise<unknown>>> = {
+  up: () => fullUp(() => pulumi.run("up", ...atOnce)),
+  "up --refresh": () => fullUp(() => pulumi.run("up", "--refresh", ...atOnce)),
+  "up --continue-on-error": () => fullUp(() => pulumi.run("up", "--continue-on-error", ...atOnce)),
+  "up --plan": () =>
+    fullUp(async () => {
+      await pulumi.succeed("preview", "--save-plan", "plan.json");
+      return await pulumi.run("up", "--plan", "plan.json", ...atOnce);
+    }),
+  refresh: () => pulumi.succeed("refresh", ...atOnce, ...pick([[], ["--run-program"]])),
+  "up --target": () => targetedUp(pick(groups), ...pick([[], ["--target-dependents"]])),
+  SIGINT: () => interruptedUp((pid) => process.kill(pid, "SIGINT")),
+  "SIGKILL of Pulumi": () => interruptedUp((pid) => process.kill(pid, "SIGKILL")),
+  "SIGKILL of all its processes": () =>
+    interruptedUp(async (pid) => {
+      await killTree(pid);
+      isReleaseAbandoned = true;
+    }),
+};
+
+async function expectInvariants(): Promise<void> {
+  expect(await site.hadTwoWriters()).toBe(false);
+  expect((await site.answers()).web).not.toContain("down");
+  if (!isReleaseAbandoned) {
+    expect(await site.liveBadContainers()).toEqual([]);
+    await expect.poll(async () => (await site.answers()).db, { timeout: 10_000 }).not.toBe("down");
+  } else if ((await site.answers()).db === "down" || (await site.running("web")).length > 2) {
+    expect(await project.exit(1, "status", "--stack", stack)).toMatch(
+      /has not finished|db is down/,
+    );
+  }
+}
+
+beforeAll(async () => {
+  for (const group of groups) site.writeImage(group, "first");
+  site.declare(declared);
+  await pulumi.select();
+  await pulumi.succeed("up", ...atOnce);
+});
+
+test(
+  `${steps} random steps keep the invariants (SERF_RANDOM_SEED=${seed})`,
+  { timeout: steps * 120_000 },
+  async () => {
+    const load = new Load(site.url, 2, 50);
+    try {
+      for (let step = 1; step <= steps; step++) {
+        changeSomething(step);
+        const [name, operation] = pick(Object.entries(operations));
+        console.log(`${step}: ${name} with ${JSON.stringify(declared)}`);
+        await operation();
+        await expectInvariants();
+      }
+    } finally {
+      expect.soft((await load.end()).failures).toEqual({});
+    }
+  },
+);
+
+test("an `up` of good versions ends it in order, and a destroy leaves only the data", async () => {
+  declared = { web: "last", db: "last" };
+  site.declare(declared);
+  await operations["up"]!();
+  await pulumi.succeed("preview", "--expect-no-changes");
+  await pulumi.succeed("destroy", ...atOnce);
+  expect(await remainsOf(stack)).toEqual([`volume serf-${stack}-db-1-data`]);
+});
