@@ -1,14 +1,11 @@
 /** `npm run generate`: writes the files that are generated. With `--check` it only lists those that are out of date. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { main } from "../../setup/main.ts";
-import { withFailedRequests } from "./failedRequests.ts";
 import { settingsFiles } from "./settingsFiles.ts";
-
-const files = { ...settingsFiles, "README.md": withFailedRequests };
 
 await main(() => {
   const isCheck = process.argv.includes("--check");
-  const stale = Object.entries(files).filter(([path, generate]) => {
+  const stale = Object.entries(settingsFiles).filter(([path, generate]) => {
     const text = readFileSync(path, "utf8");
     const wanted = generate(text);
     if (wanted !== text && !isCheck) writeFileSync(path, wanted);

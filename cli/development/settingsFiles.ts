@@ -53,7 +53,7 @@ function withTopics(text: string): string {
 }
 
 /** Replaces a part of a document that is between two marks, of which the first one names it. */
-export function withParagraphs(text: string, part: string, paragraphs: readonly string[]): string {
+function withParagraphs(text: string, part: string, paragraphs: readonly string[]): string {
   const begin = `<!-- ${part}: made by \`npm run generate\` -->`;
   const from = text.indexOf(begin);
   const to = text.indexOf("<!-- end", from);

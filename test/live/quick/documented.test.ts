@@ -1,6 +1,5 @@
 import { readFileSync, rmSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import { toolchain } from "../../../setup/toolchain.ts";
 import { runIn } from "../support/installedProgram.ts";
 import { containersOf, remainsOf } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
@@ -80,15 +79,9 @@ test("a state moves to another backend, and no container is replaced", async () 
 });
 
 test("plain Pulumi goes on with it, and removes all of it", async () => {
-  const { env: withTools } = await toolchain();
-  env = {
-    ...withTools,
-    ...env,
-    PATH: withTools["PATH"],
-    PULUMI_CONFIG_PASSPHRASE_FILE: project.path(".serf", "passphrase"),
-  };
-  await shell(`pulumi stack select ${stack}`);
-  const output = await type("docs/environments.md", "pulumi up");
-  expect(output).toMatch(/Resources:\s+\d+ unchanged/);
+  const names = { "--create dev": `--create ${stack}` };
+  const output = await type("README.md", 'eval "$(npm run', names);
+  expect(output).toMatch(/Updating[^]*?Resources:\s+\d+ unchanged/);
+  expect(output).toMatch(/joiner-5 +create/);
   expect(await remainsOf(stack)).toEqual([]);
 });
