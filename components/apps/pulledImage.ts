@@ -1,24 +1,15 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { isDeepStrictEqual } from "node:util";
-import { pulledMark, pullTriggers, type RecordedImage } from "../../lib/apps/recorded.ts";
+import { pulledMark } from "../../lib/apps/recorded.ts";
 import { plannedTriggers, readSavedPlan } from "../../lib/apps/savedPlan.ts";
+import { type ResolvedTag, resolveTag } from "../../lib/apps/tags.ts";
 import { nameOn } from "../../lib/cluster/names.ts";
 import { unknownText } from "../../lib/cluster/resourceTypes.ts";
 import { engineEnvironment } from "../../lib/engine/host.ts";
 import { onEngine } from "../../lib/engine/scope.ts";
+import { UserError } from "../../lib/host/errors.ts";
 import { pulumiCommand } from "../../lib/host/pulumiCommand.ts";
-import {
-  currentImage,
-  type EngineImage,
-  findImage,
-  type ImagePullInput,
-  loginFor,
-  loginVariable,
-  pullImage,
-  type RegistryLogin,
-  repositoryOf,
-} from "../../lib/image/pull.ts";
+import { loginFor, loginVariable } from "../../lib/image/pull.ts";
 import type { StackEngine } from "../members/engines.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { runProgram } from "../stack/runProgram.ts";
@@ -60,8 +51,19 @@ export function declarePulledImage(
   const recorded = engineState.recorded.appImages.get(
     resourceName.slice(cluster.resourcePrefix.length),
   );
-  const lookup = { input, login, resourceName, isOffline: engineState.isOffline, followsTag };
-  const resolved = onEngine(named, () => resolveTag(recorded, lookup));
+  const resolve = async (): Promise<ResolvedTag> => {
+    if (recorded === undefined || engineState.isOffline)
+      return { triggers: recorded?.triggers ?? [] };
+    const { planFile } = pulumiCommand();
+    const savedPlan = planFile === undefined ? undefined : readSavedPlan(planFile);
+    const planned = plannedTriggers(savedPlan, resourceName, recorded.triggers);
+    const mayPull = !changesNothing();
+    return await resolveTag({ ...input, recorded, login, followsTag, planned, mayPull });
+  };
+  const resolved = onEngine(named, resolve).catch((error: unknown) => {
+    // Pulumi prints it without a stack trace.
+    throw error instanceof UserError ? new pulumi.RunError(error.message) : error;
+  });
 
   const environment = {
     ...(named && engineEnvironment(named)),
@@ -94,59 +96,4 @@ export function declarePulledImage(
       .all([puller.stdout, triggers])
       .apply(([printed, all]) => (all.length > 0 ? all.includes(pulledMark) : printed === "true")),
   };
-}
-
-interface TagLookup {
-  readonly input: ImagePullInput;
-  readonly login: RegistryLogin | undefined;
-  readonly resourceName: string;
-  readonly isOffline: boolean;
-  readonly followsTag: boolean;
-}
-
-interface ResolvedTag {
-  readonly triggers: readonly string[];
-  /** The image of a saved plan, if the tag has moved on since. */
-  readonly reviewed?: { readonly id: string; readonly repoDigest: string };
-}
-
-/** Decides which image a tag stands for in this run: the one of the saved plan if there is one, else the latest. */
-async function resolveTag(
-  recorded: RecordedImage | undefined,
-  { input, login, resourceName, isOffline, followsTag }: TagLookup,
-): Promise<ResolvedTag> {
-  if (recorded === undefined) return { triggers: [] };
-  const { image } = input;
-  const unchanged = { triggers: recorded.triggers };
-  if (isOffline || image === unknownText) return unchanged;
-  const isUpdate = !changesNothing();
-  // Somebody may have removed it since, and Pulumi would go on with its ID.
-  if (isUpdate && (await findImage(recorded.id)) === undefined) await pullImage(input, login);
-  // A digest and an ID always name the same image.
-  if (!followsTag || /@|^sha256:/.test(image)) return unchanged;
-
-  const { planFile } = pulumiCommand();
-  const planned =
-    planFile && plannedTriggers(readSavedPlan(planFile), resourceName, recorded.triggers);
-  if (!planned)
-    return { triggers: pullTriggers(recorded, await currentImage(image, isUpdate, login)) };
-  const hadMoved = !isDeepStrictEqual(planned, recorded.triggers);
-  if (!isUpdate || (!hadMoved && image === recorded.name)) return { triggers: planned };
-  const current = await currentImage(image, true, login);
-  const [digest] = planned;
-  if (!hadMoved || digest === undefined || current?.id === digest) return { triggers: planned };
-  const repoDigest = `${repositoryOf(image)}@${digest}`;
-  const { Id: id } =
-    (await findImage(digest)) ?? (await pullByDigest({ ...input, image: repoDigest }, login));
-  return { triggers: planned, reviewed: { id, repoDigest } };
-}
-
-async function pullByDigest(
-  input: ImagePullInput,
-  login: RegistryLogin | undefined,
-): Promise<EngineImage> {
-  await pullImage(input, login).catch((error: unknown) => {
-    throw new pulumi.RunError(`The image of the saved plan is gone. ${(error as Error).message}`);
-  });
-  return (await findImage(input.image))!;
 }

@@ -98,9 +98,9 @@ export async function release(
     return await site.tryOut(container, signal);
   };
 
+  // Before anything starts: Docker must not restart a candidate that exits.
+  await site.setReleased(previous);
   try {
-    // Before anything starts: Docker must not restart a candidate that exits.
-    await site.setReleased(previous);
     for (let waiting = all; waiting.length > 0;) {
       const missing = new Set(waiting.map((one) => appOf.get(one)!.group));
       const ready = waiting.filter(

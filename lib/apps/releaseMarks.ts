@@ -41,13 +41,13 @@ export async function writeMarks(
 ): Promise<void> {
   await onTheirEngines(containers, async (agent, instances) => {
     if (agent === undefined) return;
-    const { Image: image, Mounts } = await inspect(agent.id);
+    const { Config, Mounts } = await inspect(agent.id);
     const volumeAt = (path: string) => Mounts.find((mount) => mount.Destination === path)!.Name!;
     const volumes = { config: volumeAt(configFolder), data: volumeAt(dataFolder) };
     const content = JSON.stringify(
       Object.fromEntries(instances.map(({ id }) => [id, marks.get(id)])),
     );
-    await withWriter({ image, volumes, labels }, (writer) =>
+    await withWriter({ image: Config.Image, volumes, labels }, (writer) =>
       writeFiles(writer, [[marksFile, content]]),
     );
   });

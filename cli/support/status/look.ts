@@ -10,9 +10,10 @@ import {
 import { unfinishedGroups } from "../../../lib/apps/releaseMarks.ts";
 import { clockRole, roleLabel } from "../../../lib/cluster/labels.ts";
 import { whose } from "../../../lib/drift/leftovers.ts";
-import { isOfProgram } from "../../../lib/engine/inventory.ts";
 import { onEngine } from "../../../lib/engine/scope.ts";
 import { UserError } from "../../../lib/host/errors.ts";
+import { unknownIfRefused } from "../../../lib/image/pull.ts";
+import { recordedIn } from "../../../lib/record/recorded.ts";
 import { isComplete, lookAtCluster, type Sight, unrecorded } from "../drift/sight.ts";
 import { notUp, type Stack } from "../stack/state.ts";
 import { jobsOf } from "./jobs.ts";
@@ -23,7 +24,8 @@ import type { Status } from "./screen.ts";
 export async function look(place: Stack): Promise<Status> {
   const { stack, fault } = place;
   if (fault !== undefined) throw new UserError(fault);
-  if (isComplete(place)) return await statusOf(await lookAtCluster(place));
+  const { hasServices } = recordedIn(place.resources);
+  if (isComplete(place)) return await statusOf(await lookAtCluster(place), hasServices);
   const [other] = (await unrecorded(place)).others;
   if (other === undefined) throw notUp(stack);
   throw new UserError(
@@ -31,7 +33,7 @@ export async function look(place: Stack): Promise<Status> {
   );
 }
 
-async function statusOf(sight: Sight): Promise<Status> {
+async function statusOf(sight: Sight, hasServices: boolean): Promise<Status> {
   const { members = [], containers, views, balancers, faults } = sight;
   const ask = async <T>(question: (balancer: string) => Promise<T>) => {
     const asked = balancers.map(({ engine, name }) => onEngine(engine, () => question(name)));
@@ -45,8 +47,8 @@ async function statusOf(sight: Sight): Promise<Status> {
     ask(hostCertificates).then(certificatesOfAll),
     sightsOf(members, views),
     jobsOf(clocks),
-    // Swarm runs the tasks of services, and no release marks them.
-    unfinishedGroups(containers.filter(isOfProgram)),
+    // No release marks the tasks of services. A container that an `up` removes meanwhile is no error.
+    hasServices ? [] : unfinishedGroups(containers).catch(unknownIfRefused),
   ]);
   const servers = serversOfAll(answers.map((one) => one.servers));
   const found = { ...sight, servers };

@@ -15,7 +15,7 @@ export interface Status {
   /** Default: there are none. */
   readonly jobs?: readonly JobStatus[];
   /** The groups whose release is in progress or was killed. Default: none. */
-  readonly unfinished?: readonly string[];
+  readonly unfinished?: readonly string[] | undefined;
   /** The balancers that run, but in which HAProxy does not answer. Default: none. */
   readonly silent?: readonly string[];
   /** The instances that get no requests. */

@@ -1,0 +1,67 @@
+/** Decides which image the tag of an app stands for in one run of the program. A tag can move at any time. */
+import { isDeepStrictEqual } from "node:util";
+import { unknownText } from "../cluster/resourceTypes.ts";
+import { UserError } from "../host/errors.ts";
+import {
+  currentImage,
+  findImage,
+  type ImagePullInput,
+  pullImage,
+  type RegistryLogin,
+  repositoryOf,
+} from "../image/pull.ts";
+import { pullTriggers, type RecordedImage } from "./recorded.ts";
+
+export interface TagLookup extends ImagePullInput {
+  /** The image after the last `up`. */
+  readonly recorded: RecordedImage;
+  /** Default: the docker client's. */
+  readonly login: RegistryLogin | undefined;
+  /** Whether a tag that has moved since the last `up` is a new version. */
+  readonly followsTag: boolean;
+  /** The triggers that a saved plan prescribes; undefined without one. */
+  readonly planned: readonly string[] | undefined;
+  /** False in a preview, which only asks the registry. */
+  readonly mayPull: boolean;
+}
+
+export interface ResolvedTag {
+  /** The `pullTriggers` of the image's resource. */
+  readonly triggers: readonly string[];
+  /** The image of a saved plan, if the tag has moved on since. Default: the one that the resource finds. */
+  readonly reviewed?: { readonly id: string; readonly repoDigest: string };
+}
+
+/** @throws UserError if the image of a saved plan is gone. */
+export async function resolveTag(lookup: TagLookup): Promise<ResolvedTag> {
+  const { image, recorded, login, followsTag, planned, mayPull } = lookup;
+  const unchanged = { triggers: recorded.triggers };
+  if (image === unknownText) return unchanged;
+  // Somebody may have removed it since, and Pulumi would go on with its ID.
+  if (mayPull && (await findImage(recorded.id)) === undefined) await pullImage(lookup, login);
+  const isImmutable = /@|^sha256:/.test(image);
+  if (isImmutable || !followsTag) return unchanged;
+  if (planned === undefined) {
+    return { triggers: pullTriggers(recorded, await currentImage(image, mayPull, login)) };
+  }
+  return mayPull ? await pullAsPlanned(lookup, planned) : { triggers: planned };
+}
+
+async function pullAsPlanned(lookup: TagLookup, triggers: readonly string[]): Promise<ResolvedTag> {
+  const { image, recorded, login } = lookup;
+  // New triggers begin with the digest, or the ID, that the tag had when the plan was saved.
+  const digest = isDeepStrictEqual(triggers, recorded.triggers) ? undefined : triggers[0];
+  if (digest === undefined && image === recorded.name) return { triggers };
+  // The resource records what the tag names now, so that the next `up` without a plan follows it.
+  const current = await currentImage(image, true, login);
+  if (digest === undefined || digest === current?.id) return { triggers };
+  const repoDigest = `${repositoryOf(image)}@${digest}`;
+  const local = await findImage(digest);
+  if (local === undefined) {
+    await pullImage({ ...lookup, image: repoDigest }, login).catch((error: unknown) => {
+      throw new UserError(`The image of the saved plan is gone. ${(error as Error).message}`);
+    });
+  }
+  const { Id: id } = local ?? (await findImage(repoDigest))!;
+  return { triggers, reviewed: { id, repoDigest } };
+}
