@@ -39,7 +39,9 @@ export const encryption: StackRule = {
         inputs["create"] !== undefined,
     );
     const ofHost = `${hostAgentType}$${commandType}::`;
-    const starters = resources.filter(({ urn }) => urn.includes(ofHost));
+    const starters = resources.filter(
+      ({ urn, inputs }) => urn.includes(ofHost) && inputs["create"] !== undefined,
+    );
     const hasContainers = resources.some(
       ({ type, inputs }) => type === containerType && isAgent(inputs),
     );

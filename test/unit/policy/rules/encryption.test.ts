@@ -62,6 +62,11 @@ test("a command that only ends agents writes no key", () => {
   ]);
 });
 
+test("a command that only stops the host's agent needs no key", () => {
+  const inputs = { create: undefined, delete: "stop", stdin: "{}" };
+  expect(messages(command("host-cleanup", inputs, { urn: starter("").urn }))).toEqual([]);
+});
+
 // The keyrings of services.
 
 const encoded = (text: string) => Buffer.from(text).toString("base64");
