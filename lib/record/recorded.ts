@@ -129,7 +129,7 @@ export function recordedIn(all: readonly RecordedResource[]) {
     ),
     containers: generations(containerType),
     /** By container name. */
-    containerIds: byName(containers, ({ id }) => String(id)),
+    containerIds: byName(containers, ({ id }) => id as string | undefined),
     /** The hashes of the containers' descriptions, by container name. */
     specs: byName(containers, (container) => labelIn(container, specLabel)),
     networks: generations(networkType),

@@ -85,6 +85,7 @@ const state = stateOf([
 ]);
 
 test("a state has the generations and addresses of everything in a stack", () => {
+  const members = ["seed", "joiner-1", "host"].map((name) => `serf-test-${name}`);
   expect(recordedIn(state)).toEqual({
     project: "serf",
     identity: "own",
@@ -105,6 +106,11 @@ test("a state has the generations and addresses of everything in a stack", () =>
     appImages: new Map(),
     appVolumes: new Map(),
     versions: [],
+    releasedContainers: new Map(),
+    containerIds: new Map(
+      members.map((name) => [name, name.endsWith("seed") ? "4f0c" : undefined]),
+    ),
+    specs: new Map(members.map((name) => [name, undefined])),
     balancerPorts: new Map(),
     networks: new Map([["serf-test", "4"]]),
     volumes: new Map([

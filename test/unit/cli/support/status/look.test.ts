@@ -33,7 +33,7 @@ vi.mock("../../../../../lib/apps/servers.ts", async (original) => {
 });
 
 test("what the balancers say is put together, and one that says nothing of its servers is named", async () => {
-  expect(await look({} as Stack)).toMatchObject({
+  expect(await look({ resources: [] } as unknown as Stack)).toMatchObject({
     silent: ["two"],
     waiting: [{ member: "web-1", rate: 4 }],
     connections: { open: 2, most: 20 },

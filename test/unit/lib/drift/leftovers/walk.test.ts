@@ -9,7 +9,7 @@ import { EngineModel, type Thing } from "../../../support/walk/engineModel.ts";
 const running = vi.hoisted((): { clone?: Clone } => ({}));
 
 vi.mock("@pulumi/pulumi", () => ({
-  runtime: { isDryRun: () => false },
+  runtime: { isDryRun: () => false, getMonitor: () => undefined },
   log: { info: () => Promise.resolve() },
 }));
 vi.mock("../../../../../lib/engine/api.ts", async (original) => ({
