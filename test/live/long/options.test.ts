@@ -74,7 +74,9 @@ test("what --exclude names goes on, until an `up` without it", async () => {
   expect(await running()).toEqual(others);
   expect(await program.outputs()).toEqual({ names: [part("joiner-1"), part("seed")] });
   await destroy("--exclude", urn("joiner-2"));
-  expect(await running()).toEqual({ [part("joiner-2")]: all[part("joiner-2")] });
+  // Pulumi keeps what the joiner depends on, and so the seed.
+  const kept = [part("joiner-2"), part("seed")].map((name) => [name, all[name]]);
+  expect(await running()).toEqual(Object.fromEntries(kept));
   await up();
   expect(Object.keys(await running()).sort()).toEqual([part("joiner-1"), part("seed")]);
   await program.pulumi("preview", "--expect-no-changes");
