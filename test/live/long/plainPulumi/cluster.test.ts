@@ -78,27 +78,48 @@ describe("a rolling change", () => {
   });
 });
 
-const hasHostAgent = () => Promise.resolve(runningAgents(`${prefix}-host`).length > 0);
-const hasNetwork = async () => (await remainsOf(stack)).includes(`network ${prefix}`);
+describe("a destroy leaves nothing of a first `up` that was killed", () => {
+  const often = { interval: 5, timeout: 120_000 };
+  const hostAgents = () => runningAgents(`${prefix}-host`).map(({ pid }) => pid);
 
-test.each([
-  ["the network", hasNetwork],
-  ["the host's agent", hasHostAgent],
-])(
-  "a destroy leaves nothing of a first `up` that was killed while it created %s",
-  async (_, exists) => {
+  /** @param unrecorded the end of the URN of what the `up` is creating when `reach` returns. */
+  async function killAndDestroy(
+    unrecorded: string,
+    reach: () => Promise<void>,
+    afterKill?: () => Promise<unknown>,
+  ): Promise<void> {
     project.configure(stack, { joiners: 2 });
     const { child, ended } = pulumi.start("up", ...atOnce);
-    await expect.poll(exists, { interval: 5, timeout: 120_000 }).toBe(true);
-    const agents = runningAgents(`${prefix}-host`).map(({ pid }) => pid);
+    await reach();
     // The agent has a session of its own, and survives the end of a terminal or of a CI job.
-    await killTree(child.pid!, agents);
+    await killTree(child.pid!, hostAgents());
     await ended;
+    await afterKill?.();
     await pulumi.succeed("cancel", "--yes");
+    expect((await pulumi.resources()).filter(({ urn }) => urn.endsWith(unrecorded))).toEqual([]);
     await pulumi.succeed("destroy", ...atOnce);
     await expectNothingLeft();
     await pulumi.succeed("up", ...atOnce);
     await pulumi.succeed("destroy", ...atOnce);
     await expectNothingLeft();
-  },
-);
+  }
+
+  test("while it created the network", () =>
+    killAndDestroy("/network:Network::network", async () => {
+      await expect.poll(() => remainsOf(stack), often).toContain(`network ${prefix}`);
+    }));
+
+  test("while the host's agent was joining", () =>
+    killAndDestroy(
+      ":Command::host",
+      async () => {
+        // The agent cannot join a paused seed, so its command does not finish.
+        await expect.poll(() => docker(["pause", seed]), often).toContain(seed);
+        await expect.poll(hostAgents, often).toHaveLength(1);
+      },
+      async () => {
+        expect(hostAgents()).toHaveLength(1);
+        await docker(["unpause", seed]);
+      },
+    ));
+});
