@@ -89,7 +89,7 @@ jobs:
           path: ${{ runner.temp }}/plan
           run-id: ${{ inputs.fresh && github.run_id || inputs.run }}
           github-token: ${{ github.token }}
-      - run: npm ci --ignore-scripts
+      - run: npm ci --ignore-scripts --loglevel=error
       - name: Check whose plan it is
         env:
           PLAN: ${{ runner.temp }}/plan/plan-${{ inputs.stack }}.json

@@ -39,7 +39,7 @@ jobs:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 24
-      - run: npm ci --ignore-scripts
+      - run: npm ci --ignore-scripts --loglevel=error
       - id: concerned
         env:
           BEFORE: ${{ github.event.before }}

@@ -180,7 +180,8 @@ export const rules = {
             const isCheckout = uses?.startsWith("actions/checkout@") ?? false;
             const isDefault = inputs?.["ref"] === "${{ github.event.repository.default_branch }}";
             if (isCheckout && !isDefault) return [uses!];
-            return run !== undefined && !/^(npm ci --ignore-scripts$|number=)/.test(run)
+            return run !== undefined &&
+              !/^(npm ci --ignore-scripts --loglevel=error$|number=)/.test(run)
               ? [run]
               : [];
           }),

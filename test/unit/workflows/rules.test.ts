@@ -111,7 +111,7 @@ const breaks: Readonly<Record<RuleName, readonly Break[]>> = {
   "what a fork's run has left is published by the default branch's programs": [
     ["preview-comment.yml", "event.repository.default_branch", "event.workflow_run.head_sha"],
     ["preview-comment.yml", / {10}ref: .*\n/, ""],
-    ["preview-comment.yml", "npm ci --ignore-scripts", "npm run check"],
+    ["preview-comment.yml", "npm ci --ignore-scripts --loglevel=error", "npm run check"],
     [
       "preview-comment.yml",
       "github-token: ${{ github.token }}",
