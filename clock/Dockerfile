@@ -10,5 +10,6 @@ RUN go build -trimpath -ldflags "-s -w" -o /out/run .
 # Nothing else: it has the engine's socket.
 FROM scratch
 COPY --from=build /out/run /usr/local/bin/run
+VOLUME /failures
 ENTRYPOINT ["/usr/local/bin/run"]
 CMD ["--clock"]

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 )
 
@@ -51,10 +50,11 @@ func findJobs() ([]job, error) {
 	return jobs, err
 }
 
-// isDue reports whether the job has to start in this minute. After it the run is missed.
+// isDue reports whether the job has to start in this minute. The run is missed after it, and if the last one had not ended by then.
 func (j job) isDue(now time.Time) bool {
 	minute := now.Truncate(time.Minute)
-	return !j.last.State.Running && minute.After(j.since()) && j.has(minute)
+	isFree := !j.last.State.Running && !j.last.State.FinishedAt.After(minute)
+	return isFree && minute.After(j.since()) && j.has(minute)
 }
 
 // tick does what has to be done by now.
@@ -63,8 +63,7 @@ func (j job) tick(now time.Time) error {
 	if j.isDue(now) {
 		err = j.start()
 	}
-	seconds, fault := strconv.Atoi(j.last.Config.Labels[timeoutLabel])
-	if fault == nil && j.last.State.Running && now.Sub(j.last.State.StartedAt) > time.Duration(seconds)*time.Second {
+	if limit := j.last.timeout(); limit > 0 && j.last.State.Running && now.Sub(j.last.State.StartedAt) > limit {
 		err = fmt.Errorf("%s has run for too long, and is stopped", j.name)
 		go ask("POST", "/containers/"+j.last.Id+"/stop", nil)
 	}
@@ -78,7 +77,7 @@ func (j job) start() error {
 	if j.last.State.Running {
 		return fmt.Errorf("%s runs already", j.name)
 	}
-	return ask("POST", "/containers/"+j.newest.Id+"/start", nil)
+	return errors.Join(j.saveFailure(), ask("POST", "/containers/"+j.newest.Id+"/start", nil))
 }
 
 // missed returns the first time since the last run at which the job did not run; the zero time if there is none.

@@ -60,13 +60,20 @@ func list(jobs []job) {
 		ExitCode  int       `json:"exitCode"`
 		Missed    time.Time `json:"missed,omitzero"`
 		Next      time.Time `json:"next"`
+		Failure   *failure  `json:"lastFailure,omitempty"`
+		// Why Docker could not start it.
+		Error string `json:"error,omitempty"`
 	}
 	all := []status{}
 	for _, one := range jobs {
 		now, last := time.Now(), one.last.State
+		failed := one.lastFailure()
+		if failed != nil {
+			failed.Started = failed.Started.In(one.zone)
+		}
 		all = append(all, status{
 			one.name, last.Running, last.StartedAt.In(one.zone), last.FinishedAt.In(one.zone), last.ExitCode,
-			one.missed(now), one.next(now),
+			one.missed(now), one.next(now), failed, one.newest.State.Error,
 		})
 	}
 	_ = json.NewEncoder(os.Stdout).Encode(all)

@@ -22,7 +22,8 @@ const (
 	everyHour = 1<<24 - 1
 )
 
-// readSchedule reads a time zone and five fields, each `*` or numbers: lib/settings/schedule.ts has written them.
+// readSchedule reads a time zone and five fields, each `*` or numbers, and then `and` if both the day and the weekday have to
+// fit: lib/settings/schedule.ts has written them.
 func readSchedule(text string) (schedule, error) {
 	words := strings.Fields(text)
 	sets := make([]uint64, len(words))
@@ -37,14 +38,14 @@ func readSchedule(text string) (schedule, error) {
 		}
 	}
 	zone, err := time.LoadLocation(words[0])
-	isEither := words[3] != "*" && words[5] != "*"
+	isEither := words[3] != "*" && words[5] != "*" && words[len(words)-1] != "and"
 	return schedule{zone, sets[0], sets[1], sets[2], sets[3], sets[4], isEither}, err
 }
 
-// next returns the first time after another one. There is one within eight years, the most between two 29 February.
+// next returns the first time after another one. There is one within 40 years, the most between two 29 February on one weekday.
 func (s schedule) next(after time.Time) time.Time {
 	at := after.Truncate(time.Minute).Add(time.Minute)
-	for end := at.AddDate(9, 0, 0); at.Before(end) && !s.has(at); {
+	for end := at.AddDate(41, 0, 0); at.Before(end) && !s.has(at); {
 		at = at.Add(time.Minute)
 	}
 	return at.In(s.zone)

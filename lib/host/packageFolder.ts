@@ -8,7 +8,7 @@ import { pathToFileURL } from "node:url";
 export const isInstalled = import.meta.filename.endsWith(".js");
 
 /** The folder of the package, without links. */
-const packageFolder = join(import.meta.dirname, "..", "..", ...(isInstalled ? [".."] : []));
+export const packageFolder = join(import.meta.dirname, "..", "..", ...(isInstalled ? [".."] : []));
 
 /**
  * Whether Pulumi has started this process by one of its SDK's scripts, for a program or as a plugin. It then runs in the

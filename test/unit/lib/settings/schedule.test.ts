@@ -8,6 +8,12 @@ test.each([
   ["  0 0 * 1,12 7 ", "0 0 * 1,12 0"],
   ["5-20/5 0 31 1-2 *", "5,10,15,20 0 31 1,2 *"],
   ["0 0 30 2 1", "0 0 30 2 1"],
+  ["@daily", "0 0 * * *"],
+  ["0 3 * JAN,dec Mon-FRI", "0 3 * 1,12 1,2,3,4,5"],
+  ["0 3 * feb-jun/2 FRI-SUN", "0 3 * 2,4,6 0,5,6"],
+  ["0 3 1-7 * */7", "0 3 1,2,3,4,5,6,7 * 0 and"],
+  ["0 3 */15 * 1", "0 3 1,16,31 * 1 and"],
+  ["0 3 */15 * *", "0 3 1,16,31 * *"],
 ])("%s is %s", (text, read) => {
   expect(parseSchedule(text)).toBe(read);
 });
@@ -22,6 +28,12 @@ test.each([
   ["*/0 * * * *", "its minute is */0, and minutes are 0 to 59"],
   ["5/10 * * * *", "its minute is 5/10, and minutes are 0 to 59"],
   ["0 0 30 2 *", "that day never comes"],
+  ["0 0 30 2 */2", "that day never comes"],
+  ["0 3 * * */mon", "its weekday is */mon, and weekdays are 0 to 7"],
+  [
+    "@reboot",
+    "the shortcuts are @hourly, @daily, @midnight, @weekly, @monthly, @yearly, @annually",
+  ],
   ["0 0 31 4,6,9,11 *", "that day never comes"],
 ])("%s is no schedule: %s", (text, fault) => {
   expect(scheduleFault(text)).toBe(fault);
@@ -94,8 +106,24 @@ test("any other text is refused by a sentence", () => {
 });
 
 test("time zones have the names of the database", () => {
-  const names = ["Europe/Berlin", "Asia/Kolkata", "UTC", "America/Argentina/Buenos_Aires"];
+  const names = [
+    "Europe/Berlin",
+    "Asia/Kolkata",
+    "Europe/Kyiv",
+    "UTC",
+    "America/Argentina/Buenos_Aires",
+  ];
   expect(names.filter(isTimeZone)).toEqual(names);
-  const others = ["europe/berlin", "EUROPE/BERLIN", "+01:00", "Mars/Phobos", "", "Berlin"];
+  const others = [
+    "europe/berlin",
+    "EUROPE/BERLIN",
+    "+01:00",
+    "Mars/Phobos",
+    "",
+    "Berlin",
+    "JST",
+    "PST",
+    "Europe/kyiv",
+  ];
   expect(others.filter(isTimeZone)).toEqual([]);
 });

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+	"strings"
 	"testing"
 	"time"
 )
@@ -13,6 +15,8 @@ func TestNext(t *testing.T) {
 		{"UTC 0 0 13 * 5", "2026-11-09T00:00:00Z", "2026-11-13T00:00:00Z", "2026-11-20T00:00:00Z"},
 		{"UTC 0 0 13 * 1", "2026-11-09T00:00:00Z", "2026-11-13T00:00:00Z", "2026-11-16T00:00:00Z"},
 		{"UTC 0 0 * * 1", "2026-11-09T00:00:00Z", "2026-11-16T00:00:00Z", "2026-11-23T00:00:00Z"},
+		// Both, if one of them began with a star.
+		{"UTC 0 3 1,2,3,4,5,6,7 * 0 and", "2026-11-02T00:00:00Z", "2026-12-06T03:00:00Z", "2027-01-03T03:00:00Z"},
 		// A time that is skipped runs in the next hour, and one that comes twice runs once.
 		{"Europe/Berlin 30 2 * * *", "2026-03-28T12:00:00Z", "2026-03-29T03:30:00+02:00", "2026-03-30T02:30:00+02:00"},
 		{"Europe/Berlin 30 2 * * *", "2026-10-24T12:00:00Z", "2026-10-25T02:30:00+02:00", "2026-10-26T02:30:00+01:00"},
@@ -66,5 +70,51 @@ func TestIsDue(t *testing.T) {
 		if now := at(one.now); job.isDue(now) != one.isDue || job.missed(now).IsZero() == one.isLate {
 			t.Errorf("%s: %t, missed %s", one.name, job.isDue(now), job.missed(now))
 		}
+	}
+}
+
+func TestZonesThatTheSettingsAllow(t *testing.T) {
+	zones, err := os.ReadFile("zones.txt")
+	if err != nil || len(zones) == 0 {
+		t.Fatal("there are no zones", err)
+	}
+	for _, zone := range strings.Fields(string(zones)) {
+		if _, err := readSchedule(zone + " * * * * *"); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestLongRunIsNotFollowedByALateOne(t *testing.T) {
+	noon := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+	schedule, _ := readSchedule("UTC * * * * *")
+	var last container
+	last.State.StartedAt, last.State.FinishedAt = noon, noon.Add(70*time.Second)
+	job := job{"report", last, last, nil, schedule}
+	if job.isDue(noon.Add(80*time.Second)) || !job.isDue(noon.Add(120*time.Second)) {
+		t.Error("the next run has to start at 12:02")
+	}
+}
+
+func TestFailures(t *testing.T) {
+	run := func(seconds time.Duration, exitCode int) container {
+		ended := container{Config: config{map[string]string{timeoutLabel: "5"}}}
+		ended.State.StartedAt = time.Unix(1000, 0)
+		ended.State.FinishedAt, ended.State.ExitCode = ended.State.StartedAt.Add(seconds*time.Second), exitCode
+		return ended
+	}
+	if found := run(1, 0).afterRun(nil); found != nil {
+		t.Errorf("a good run is %v", found)
+	}
+	if found := run(9, 0).afterRun(nil); found == nil || !found.TimedOut {
+		t.Errorf("a run that was stopped is %v", found)
+	}
+	failed, running := run(1, 3).afterRun(nil), run(1, 0)
+	running.State.Running = true
+	if found := running.afterRun(failed); found.ExitCode != 3 || !found.IsLatest {
+		t.Errorf("during the next run a failure is %v", found)
+	}
+	if found := run(1, 0).afterRun(failed); found.ExitCode != 3 || found.IsLatest {
+		t.Errorf("after a good run a failure is %v", found)
 	}
 }
