@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/caddyserver/certmagic"
 )
@@ -45,9 +47,26 @@ func (a authority) hosts() []string {
 	})
 }
 
-// issued returns a host's certificate with its private key in PEM; fs.ErrNotExist if there is none yet.
+// issued returns a host's certificate with its private key in PEM; fs.ErrNotExist if there is none yet. Until this authority
+// has issued one, it returns the longest valid one of those that were configured before.
 func (a authority) issued(host string) ([]byte, error) {
-	issuer := (&certmagic.ACMEIssuer{CA: a.Directory}).IssuerKey()
+	text, err := issuedBy((&certmagic.ACMEIssuer{CA: a.Directory}).IssuerKey(), host)
+	if !errors.Is(err, fs.ErrNotExist) {
+		return text, err
+	}
+	// There is no such folder before the first certificate.
+	issuers, _ := storage.List(context.Background(), certmagic.StorageKeys.CertsPrefix(""), false)
+	until := time.Now()
+	for _, issuer := range issuers {
+		other, _ := issuedBy(path.Base(issuer), host)
+		if parsed, invalid := tls.X509KeyPair(other, other); invalid == nil && parsed.Leaf.NotAfter.After(until) {
+			text, err, until = other, nil, parsed.Leaf.NotAfter
+		}
+	}
+	return text, err
+}
+
+func issuedBy(issuer, host string) ([]byte, error) {
 	certificate, err := storage.Load(context.Background(), certmagic.StorageKeys.SiteCert(issuer, host))
 	if err != nil {
 		return nil, err

@@ -84,6 +84,7 @@ func (f *follower) run() {
 		case <-f.changed:
 		case <-time.After(max(shortestPause, time.Duration(len(hostsOf(f.places())))*pauseForName)):
 		case <-certificates:
+			f.issuance = f.issuance.retryIfDue()
 			f.issuance.follow()
 		case <-f.reloads:
 			err := f.reload()

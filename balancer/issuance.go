@@ -7,8 +7,10 @@ import (
 	"encoding/json"
 	"errors"
 	"log"
+	"maps"
 	"net"
 	"net/http"
+	"os"
 	"reflect"
 	"slices"
 	"strconv"
@@ -27,14 +29,20 @@ const (
 	renewalPause = time.Minute
 	// How long after an order that the server has refused for good.
 	orderPause = time.Hour
+	// CertMagic's pauses between failed orders grow to six hours. After this long it starts again with short ones.
+	backoffLimit = time.Hour
 )
 
 // What `npm run status` reads.
 var reportFile = runFolder + "/certificates.json"
 
+// `npm start` creates this file to have failed orders repeated at once.
+var retryFile = runFolder + "/retry-orders"
+
 type certificateReport struct {
 	Host string `json:"host"`
-	// Zero if there is none.
+	// Both are zero if there is none.
+	From  time.Time `json:"from,omitzero"`
 	Until time.Time `json:"until,omitzero"`
 	// Why the last order has failed; empty if it has not.
 	Fault string `json:"fault"`
@@ -45,6 +53,7 @@ type issuance struct {
 	from   authority
 	hosts  []string
 	end    func()
+	began  time.Time
 	faults sync.Map
 	report string
 }
@@ -52,7 +61,7 @@ type issuance struct {
 // startIssuance needs a HAProxy that runs, through which the server asks.
 func startIssuance(from authority) *issuance {
 	running, end := context.WithCancel(context.Background())
-	started := &issuance{from: from, hosts: from.hosts(), end: end}
+	started := &issuance{from: from, hosts: from.hosts(), end: end, began: time.Now()}
 	if len(started.hosts) == 0 {
 		return started
 	}
@@ -153,6 +162,22 @@ func (i *issuance) become(next authority) *issuance {
 	return startIssuance(next)
 }
 
+// retryIfDue returns an issuance that orders again at once, if orders have failed for long or the user has asked for it.
+func (i *issuance) retryIfDue() *issuance {
+	isAsked := os.Remove(retryFile) == nil
+	faults := maps.Collect(i.faults.Range)
+	if len(faults) == 0 || !isAsked && time.Since(i.began) < backoffLimit {
+		return i
+	}
+	i.end()
+	next := startIssuance(i.from)
+	// They stand until an order says otherwise.
+	for host, fault := range faults {
+		next.faults.LoadOrStore(host, fault)
+	}
+	return next
+}
+
 // note keeps what the server has said, or else what went wrong before.
 func (i *issuance) note(host string, err error) {
 	if err == nil {
@@ -174,7 +199,7 @@ func (i *issuance) follow() {
 	reports := []certificateReport{}
 	if own, err := tls.LoadX509KeyPair(ownCertificate, ownCertificate); err == nil {
 		for _, host := range own.Leaf.DNSNames {
-			reports = append(reports, certificateReport{Host: host, Until: own.Leaf.NotAfter})
+			reports = append(reports, certificateReport{Host: host, From: own.Leaf.NotBefore, Until: own.Leaf.NotAfter})
 		}
 	}
 	for _, host := range i.hosts {
@@ -191,7 +216,7 @@ func (i *issuance) follow() {
 			report.Fault = err.Error()
 		}
 		if served, err := tls.LoadX509KeyPair(servedFile(host), servedFile(host)); err == nil {
-			report.Until = served.Leaf.NotAfter
+			report.From, report.Until = served.Leaf.NotBefore, served.Leaf.NotAfter
 		}
 		reports = append(reports, report)
 	}

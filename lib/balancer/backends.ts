@@ -71,7 +71,8 @@ export function section(name: string, lines: Lines): string {
   );
 }
 
-export function backend(app: BalancedApp): string {
+/** @param pendingFile lists the hosts that have no certificate yet. Undefined: no authority issues any. */
+export function backend(app: BalancedApp, pendingFile: string | undefined): string {
   const { group, check, tcp, redirect = false, path = "", stripPath = false } = app;
   const isHttp = tcp === undefined;
   const [host = ""] = hostsOf(app);
@@ -89,7 +90,11 @@ export function backend(app: BalancedApp): string {
     // The client's port stays, which may be that of a proxy in front.
     redirect &&
       `http-request redirect code 308 prefix %[req.hdr(X-Forwarded-Proto)]://%[req.hdr(host),regsub(^[^:]*,${host})] ` +
-        `unless { req.hdr(host),host_only -i ${quoted(host)} }`,
+        `unless { req.hdr(host),host_only -i ${quoted(host)} }` +
+        // The browser would refuse the first host by HTTPS, so the other one serves the app meanwhile.
+        (pendingFile === undefined
+          ? ""
+          : ` || { ssl_fc } { str(${host}) -m str -i -f ${pendingFile} }`),
     stripPath && `http-request set-header X-Forwarded-Prefix ${quoted(prefix)}`,
     // Without all slashes that follow: a client would take `//name` in a redirect for another host.
     stripPath &&

@@ -55,7 +55,7 @@ export function balancerConfig(
     ...(balancer.stats === undefined ? [] : [statsFrontend(subnet, apps)]),
     ...tcpPorts(apps).map((one) => tcpFrontend(balancer, one)),
     ...(apps.some(({ instances = [] }) => instances.length > 0) ? [resolvers] : []),
-    ...apps.map(backend),
+    ...apps.map((app) => backend(app, authority && pendingFile)),
     section("backend no_app", [
       `http-request return status 404 content-type text/plain string "${notFound}"`,
     ]),

@@ -13,8 +13,13 @@ import { ownPath } from "../host/packageFolder.ts";
 /** Relative, so that the state contains no path of a particular machine. */
 export const balancerContext = ownPath("balancer");
 
-/** The version of the program in that folder: since 2 it adds only the servers that the configuration allows. */
-const program = 2;
+/**
+ * The versions of the program in that folder. The first has no number in the state. Since the second it adds only the servers that
+ * the configuration allows, and since the third it keeps certificates when their authority changes.
+ */
+export const programVersions = { first: 1, servers: 2, certificates: 3 } as const;
+
+const program = programVersions.certificates;
 
 /** The name with the tag, which is known before the build, and what it is built from. */
 export interface BalancerBuild {
@@ -36,12 +41,12 @@ interface BalancerBuildArgs {
 
 /**
  * @param former the image that the balancer has.
- * @param isProgramNeeded whether the program in the image has to do more than to run HAProxy.
+ * @param needed the oldest of the {@link programVersions} that does what the settings ask for.
  */
 export function balancerBuild(
   { prefix, serfImage, configured, standIns }: BalancerBuildArgs,
   former: BalancerBuild | undefined,
-  isProgramNeeded: boolean,
+  needed: number,
 ): BalancerBuild {
   const builderImage = configured.builderImage ?? standIns.builderImage;
   const haproxyImage = configured.haproxyImage ?? standIns.haproxyImage;
@@ -51,12 +56,9 @@ export function balancerBuild(
     ...(haproxyImage !== undefined && { HAPROXY_IMAGE: haproxyImage }),
   };
   // Another image means another container, and so a second without the site.
-  const goesOn =
-    former !== undefined &&
-    former.program === undefined &&
-    !isProgramNeeded &&
-    isDeepStrictEqual(former.buildArgs, buildArgs);
-  if (goesOn) return { ref: former.ref, buildArgs, program: undefined };
+  const version = former?.program ?? programVersions.first;
+  const isEnough = version >= needed && version < program;
+  if (isEnough && isDeepStrictEqual(former?.buildArgs, buildArgs)) return { ...former!, buildArgs };
   const ref = imageName(prefix, `balancer-${hashBuild(balancerContext, buildArgs)}`);
   return { ref, buildArgs, program };
 }

@@ -8,7 +8,7 @@ import {
 } from "../agents/config.ts";
 import { isFollowed } from "../balancer/backends.ts";
 import { certificateFolder } from "../balancer/config.ts";
-import { type BalancerBuild, balancerBuild } from "../balancer/image.ts";
+import { type BalancerBuild, balancerBuild, programVersions } from "../balancer/image.ts";
 import { balancerPorts, keepTcpPorts } from "../balancer/ports.ts";
 import { balancerLimits } from "../balancer/settings.ts";
 import {
@@ -89,16 +89,9 @@ export function planAgents(
     };
   };
 
-  const isProgramNeeded =
-    settings.swarm === "services" ||
-    settings.guests.length > 0 ||
-    balancedApps(settings.groups).some(isFollowed) ||
-    // It is readable by a group that the former image lacks.
-    balancer?.tls !== undefined ||
-    balancer?.count !== undefined;
   const configured = { builderImage: settings.builderImage, haproxyImage: balancer?.image };
   const source = { prefix: names.prefix, serfImage: main, configured, standIns };
-  const build = balancer && balancerBuild(source, recorded.balancerImage, isProgramNeeded);
+  const build = balancer && balancerBuild(source, recorded.balancerImage, neededProgram(settings));
   const balancers = declared.joiners.filter(({ group }) => group === balancerGroup);
   const balancing = balancer && {
     image: run(build!.ref),
@@ -148,6 +141,19 @@ export function planAgents(
     balancerBuild: build,
     ...planJoining(settings, [seed, ...joiners, ...(isHostProcess ? [] : hosts)]),
   };
+}
+
+/** The oldest version of the balancer's program that does what the settings ask for. */
+function neededProgram({ balancer, groups, guests, swarm }: Settings): number {
+  if (balancer?.tls?.authority) return programVersions.certificates;
+  const doesMoreThanHAProxy =
+    swarm === "services" ||
+    guests.length > 0 ||
+    balancedApps(groups).some(isFollowed) ||
+    // The private key is readable by a group that the first image lacks.
+    balancer?.tls !== undefined ||
+    balancer?.count !== undefined;
+  return doesMoreThanHAProxy ? programVersions.servers : programVersions.first;
 }
 
 /** Plans what the members in containers are configured with. All but the seed get their join address from an output. */

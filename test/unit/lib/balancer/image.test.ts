@@ -45,16 +45,22 @@ test.each(["client", "provider"] as const)(
   "a balancer of the first release, built by the %s, keeps its image until something else changes",
   (builder) => {
     const former = recordedBalancerImage(state(builder));
-    expect(balancerBuild(args, former, false)).toEqual({ ref: "serf-dev:balancer-1", buildArgs });
+    expect(balancerBuild(args, former, 1)).toEqual({ ref: "serf-dev:balancer-1", buildArgs });
     const others = [
-      balancerBuild(args, former, true),
-      balancerBuild({ ...args, serfImage: "serf-dev:other" }, former, false),
-      balancerBuild(args, recordedBalancerImage(state(builder, 2)), false),
-      balancerBuild(args, recordedBalancerImage([]), false),
+      balancerBuild(args, former, 2),
+      balancerBuild({ ...args, serfImage: "serf-dev:other" }, former, 1),
+      balancerBuild(args, recordedBalancerImage(state(builder, 2)), 3),
+      balancerBuild(args, recordedBalancerImage([]), 1),
     ];
     for (const { ref, program } of others) {
       expect(ref).not.toBe("serf-dev:balancer-1");
-      expect(program).toBe(2);
+      expect(program).toBe(3);
     }
+    const second = recordedBalancerImage(state(builder, 2));
+    expect(balancerBuild(args, second, 2)).toEqual({
+      ref: "serf-dev:balancer-1",
+      buildArgs,
+      program: 2,
+    });
   },
 );
