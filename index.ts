@@ -1,3 +1,4 @@
+import { refuseDataLoss } from "./components/apps/instanceData.ts";
 import { declareApps } from "./components/apps/release.ts";
 import { ClusterNetwork } from "./components/cluster/clusterNetwork.ts";
 import { ClusterSecrets } from "./components/cluster/clusterSecrets.ts";
@@ -26,6 +27,7 @@ import { declareServices } from "./components/swarm/declareServices.ts";
  */
 export default stackProgram((plan) => {
   const { agents, change, nameOf, settings } = plan;
+  refuseDataLoss(plan);
   const images = declareImages(plan);
   const secrets = new ClusterSecrets(plan);
   if (settings.swarm === "services") return declareServices(plan, images, secrets);

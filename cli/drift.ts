@@ -4,6 +4,7 @@ import { formatTable, wrapCells } from "../lib/host/table.ts";
 import { keptNotes, whose } from "../lib/drift/leftovers.ts";
 import { print, tell } from "../lib/host/printable.ts";
 import { recordedIn } from "../lib/record/recorded.ts";
+import { healthRows } from "./support/drift/health.ts";
 import { plannedChanges } from "./support/drift/rows.ts";
 import { lookAtCluster, unrecorded } from "./support/drift/sight.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
@@ -49,6 +50,6 @@ async function findDrift(given: CommandStack) {
   }
   // First, since Pulumi keeps the processors busy and agents might not answer in time while it runs.
   const planned = await plannedChanges(place, await readingOptions(resources));
-  const { faults } = await lookAtCluster(place, true);
-  return [...planned, ...rows, ...faults];
+  const sight = await lookAtCluster(place, true);
+  return [...planned, ...rows, ...sight.faults, ...(await healthRows(sight))];
 }

@@ -7,8 +7,8 @@ import { pack } from "tar-stream";
 import { currentEnvironment, onEngine } from "../lib/engine/scope.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { engine } from "../lib/engine/api.ts";
-import { programBehind, readingEntryIn, secretsFolder } from "../lib/apps/entry.ts";
-import { readFolder } from "../lib/apps/files.ts";
+import { programBehind, readingEntryIn, restoringEntry, secretsFolder } from "../lib/apps/entry.ts";
+import { getArchive, putArchive } from "../lib/containers/archive.ts";
 import { inspect } from "../lib/engine/inventory.ts";
 import { stackContainers } from "./support/stack/clusters.ts";
 import { command } from "./support/stack/arguments.ts";
@@ -52,7 +52,9 @@ await command(
     const flags = process.stdin.isTTY ? ["--interactive", "--tty"] : ["--interactive"];
     return await onEngine(chosen.engine, async () => {
       if (!isNew) {
-        const entry = readingEntryIn((await inspect(chosen.id)).Config.Entrypoint);
+        const { Entrypoint, Env } = (await inspect(chosen.id)).Config;
+        const reading = readingEntryIn(Entrypoint);
+        const entry = reading.length > 0 ? [...reading, ...restoringEntry(Env ?? [])] : [];
         return await runClient(["exec", ...flags, chosen.id, ...entry, ...commandOf(program)]);
       }
       const container = await makeAlike(chosen.id, commandOf(program));
@@ -88,7 +90,7 @@ async function makeAlike(container: string, command: readonly string[]): Promise
     body: {
       Image,
       ...(entry.length > 0 && { Entrypoint: entry }),
-      Cmd: entry.length > 0 ? await programBehind(Image, command) : command,
+      Cmd: entry.length > 0 ? await programBehind(Image, command, Config.Env ?? []) : command,
       Env: Config.Env,
       User: Config.User,
       Tty: process.stdin.isTTY,
@@ -101,16 +103,14 @@ async function makeAlike(container: string, command: readonly string[]): Promise
       },
     },
   })) as { readonly Id: string };
-  const files = await readFolder(container, secretsFolder);
+  const files = await getArchive(container, secretsFolder);
   if (files !== undefined) {
-    const put = (folder: string, body: unknown) =>
-      engine({ method: "PUT", path: `/containers/${id}/archive?path=${folder}`, body });
     // Small images do not have the folder above.
     const above = pack();
     above.entry({ name: dirname(secretsFolder).slice(1), type: "directory" });
     above.finalize();
-    await put("/", await buffer(above));
-    await put(dirname(secretsFolder), files);
+    await putArchive(id, "/", await buffer(above));
+    await putArchive(id, dirname(secretsFolder), files);
   }
   return id;
 }

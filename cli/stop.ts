@@ -53,7 +53,7 @@ await command(line, async ({ options, isNamed, ...given }) => {
   await recover(place);
   const removed = [owner.labels];
   if (isUp) {
-    const code = await destroy(hasMoved ? await nameEngine(place) : place, removesAppData);
+    const code = await destroy(hasMoved ? await nameEngine(place) : place, removesAppData, states);
     if (code !== 0) return code;
   } else {
     // What the state at hand has made, but not recorded, needs no other proof.

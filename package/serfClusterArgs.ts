@@ -246,8 +246,8 @@ export interface SerfAppArgs {
   /** Entries of the setting secrets, each a file in /run/secrets: a list of names. Default: none. */
   readonly secrets?: readonly string[];
   /**
-   * Files in the container, which have the content of files of this machine: a map from absolute paths to paths such
-   * as ./site.conf. Default: none.
+   * Files in the container, which have the content of files of this machine; at most 10 MB together: a map from
+   * absolute paths to paths such as ./site.conf. Default: none.
    */
   readonly files?: Readonly<Record<string, string>>;
   /**
@@ -260,6 +260,11 @@ export interface SerfAppArgs {
    * to absolute paths in the container. Default: none.
    */
   readonly sharedVolumes?: Readonly<Record<string, string>>;
+  /**
+   * Former entries of volumes or sharedVolumes without whose data the app may start; the volumes stay on the engine:
+   * a map from names to absolute paths in the container. Default: none.
+   */
+  readonly detachedVolumes?: Readonly<Record<string, string>>;
   /**
    * A folder with files whose names change with their content; those of the former version are served as well: an
    * absolute path below /. Default: none.
@@ -287,7 +292,8 @@ export interface SerfAppArgs {
   readonly stopFirst?: boolean;
   /**
    * When the app runs, once in the whole cluster, instead of all the time: the five fields of a crontab, minute,
-   * hour, day, month and weekday, for example 0 3 * * *. Default: none; then it runs all the time.
+   * hour, day, month and weekday, for example 0 3 * * MON-FRI; or a shortcut such as @daily. Default: none; then it
+   * runs all the time.
    */
   readonly schedule?: string;
   /** The time zone of the schedule: the name of a time zone, for example Europe/Berlin. Default: UTC. */
@@ -299,6 +305,11 @@ export interface SerfAppArgs {
   readonly runTimeout?: number;
   /** Seconds until a new instance must answer: a whole number from 1 to 3600. Default: 60. */
   readonly startTimeout?: number;
+  /**
+   * Seconds that an instance must run without exiting before it counts as healthy: a whole number from 0 to 3600.
+   * Default: 5 for a worker, 0 for an app with a port.
+   */
+  readonly minUptime?: number;
   /**
    * Seconds that an instance has for its last requests, and then for its end: a whole number from 0 to 86400.
    * Default: 10.

@@ -23,7 +23,17 @@ export const folderPrefix = "serf-bench-";
 export async function copyProject(env: NodeJS.ProcessEnv): Promise<ProjectCopy> {
   const root = resolve(import.meta.dirname, "../..");
   const dir = join(await mkdtemp(join(tmpdir(), folderPrefix)), "project");
-  const parts = ["balancer", "cli", "clock", "components", "docker", "lib", "programs", "setup"];
+  const parts = [
+    "balancer",
+    "cli",
+    "clock",
+    "components",
+    "docker",
+    "images",
+    "lib",
+    "programs",
+    "setup",
+  ];
   const files = ["index.ts", "package.json", "package-lock.json", "Pulumi.yaml"];
   for (const name of [...parts, ...files]) {
     await cp(join(root, name), join(dir, name), { recursive: true });

@@ -19,6 +19,8 @@ import {
   describe,
   inheritedVolumes,
   keptNotes,
+  mountedBy,
+  statesOf,
   remove,
   readThings,
   select,
@@ -44,15 +46,33 @@ import { deploy } from "./stack/stack.ts";
 import { editDeployment, keptVolumes, ownerOf, type Stack } from "./stack/state.ts";
 import { hasMoved, readingOptions } from "./up.ts";
 
-/** Destroys what a state has, and what it made without recording it. Returns Pulumi's exit code. */
-export async function destroy(place: Stack, removesAppData = false): Promise<number> {
+/**
+ * Destroys what a state has, and what it made without recording it. Returns Pulumi's exit code.
+ *
+ * @param states as in {@link Consent}.
+ */
+export async function destroy(
+  place: Stack,
+  removesAppData = false,
+  states: readonly string[] = [],
+): Promise<number> {
   const { stack, env, resources } = place;
   const { engines } = place.settings;
   const owner = ownerOf(place);
   await awaitRunningRelease(owner.labels);
   await checkVolumes(place, owner);
-  const isKept = keptVolumes(place, removesAppData);
   const found = await ownThings(owner, engines);
+  const inUse = mountedBy(found.containers);
+  const ofOthers = found.volumes.filter(
+    ({ name, labels }) =>
+      !owns(owner, { id: name, labels }) &&
+      !owner.recorded.has(name) &&
+      !inUse.has(name) &&
+      !mayRemove(statesOf([{ labels }])[0]!, env, states),
+  );
+  const isKeptByChoice = keptVolumes(place, removesAppData);
+  const isKept = (name: string) =>
+    isKeptByChoice(name) || ofOthers.some((one) => one.name === name);
   await refuseGuests(stack, owner.labels, withoutVolumes(found, isKept));
   print(`Destroying stack ${stack} on ${chosenEngine()?.host ?? "the local engine"}.`);
   // The program removes what is not recorded, since it runs under the backend's lock.
@@ -73,7 +93,15 @@ export async function destroy(place: Stack, removesAppData = false): Promise<num
   // The state has nothing any more, and a later one has another identity: nobody can be using this.
   const left = await ownThings(owner, engines);
   await remove(owner.labels, withoutVolumes(left, isKept));
-  tellKept(left, isKept);
+  tellKept(left, isKeptByChoice);
+  const spared = ofOthers.filter(({ name }) => !isKeptByChoice(name));
+  for (const state of statesOf(spared)) {
+    const names = spared.filter(({ labels }) => labels[stateLabel] === state.identity);
+    print(
+      `Not removed, since they belong to ${whose(stack, state)}: ${names.map(({ name }) => name).join(", ")}. ` +
+        `\`npm stop -- --stack ${stack} --yes --volumes --state ${state.identity ?? unidentified}\` deletes them.`,
+    );
+  }
   return 0;
 }
 
@@ -211,6 +239,15 @@ interface Consent {
 /** The name, for users, of the state of what was created before there were identities. */
 const unidentified = "none";
 
+/** Whether the user has named a state, or it is this backend's own: one that the backend no longer has is lost, and nobody uses it. */
+function mayRemove(
+  { backend, identity = unidentified }: ReturnType<typeof statesOf>[number],
+  env: NodeJS.ProcessEnv,
+  named: readonly string[],
+): boolean {
+  return named.includes(identity) || (backend !== undefined && isLostIn(backendName(env), backend));
+}
+
 /**
  * Lists what carries the stack's labels, and removes it after a question.
  *
@@ -250,24 +287,17 @@ export async function removeLost(
         `${configFile(stack)}, then run this command again.`,
     );
   }
-  // The next state would use these, whoever has it.
-  const inherited = new Set(inheritedVolumes(all, labels).map(({ name }) => name));
-  const here = backendName(env);
-  const unclear = statesWith(withoutVolumes(things, (name) => inherited.has(name))).find(
-    // A state of this backend, which does not have it any more, is lost: nobody can be using it.
-    ({ backend, identity = unidentified }) =>
-      !(backend !== undefined && isLostIn(here, backend)) && !given.includes(identity),
-  );
+  const unclear = states.filter((state) => !mayRemove(state, env, given));
   const command = `npm stop -- --stack ${stack} --yes${removesAppData ? " --volumes" : ""}`;
   const otherwise = `Nothing was removed. \`${command}\` removes all of it.`;
-  const isMeant = await (unclear === undefined
+  const isMeant = await (unclear.length === 0
     ? askAtTerminal(situation, "Remove all of it?", otherwise, { isSure: yes })
     : askAtTerminal(
         situation,
         "Another clone or backend may have the state, and somebody may be using this. Remove all of it?",
         "Nothing was removed, since another clone or backend may have the state. If it is lost, " +
-          `\`${command} --state ${unclear.identity ?? unidentified}\` removes all of it.`,
-        { word: unclear.owner ?? stack },
+          `\`${command} ${unclear.map(({ identity = unidentified }) => `--state ${identity}`).join(" ")}\` removes all of it.`,
+        { word: unclear[0]!.owner ?? stack },
       ));
   if (!isMeant) return undefined;
   await refuseGuests(stack, labels, things);

@@ -1,4 +1,5 @@
 /** Brings stacks up, whose services are read from their Swarm first. */
+import { retryOrders } from "../../lib/apps/servers.ts";
 import { balancerAddress } from "../../lib/balancer/address.ts";
 import { parseBalancer } from "../../lib/balancer/settings.ts";
 import { groupLabel, labelsOf } from "../../lib/cluster/labels.ts";
@@ -14,6 +15,7 @@ import {
   type RecordedResource,
 } from "../../lib/cluster/resourceTypes.ts";
 import { chosenEngine } from "../../lib/engine/context.ts";
+import { agentsThatRun } from "../../lib/engine/found.ts";
 import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/engine/host.ts";
 import { listContainers, listNetworks } from "../../lib/engine/inventory.ts";
 import { onEach } from "../../lib/engine/scope.ts";
@@ -23,6 +25,7 @@ import { recordedIn } from "../../lib/record/recorded.ts";
 import { balancerGroup } from "../../lib/settings/groups.ts";
 import { listInSwarm, requireLeader } from "../../lib/swarm/api.ts";
 import { throughAgent } from "./agents.ts";
+import { answersOf } from "./drift/health.ts";
 import { applyPlan } from "./plan.ts";
 import { begin, finish } from "./stack/recovery.ts";
 import { deploy } from "./stack/stack.ts";
@@ -37,21 +40,22 @@ export async function bringUp(place: Stack, plan?: string): Promise<number> {
   await finish(stack);
   print("");
   print(formatMembers(await throughAgent(stack, ({ rpc }) => rpc.members())));
-  const url = await siteUrl(place);
-  if (url !== undefined) print(`\nThe site is at ${url}`);
+  await finishSite(place);
   return 0;
 }
 
-/** Undefined if the stack has no balancer. */
-async function siteUrl(place: Stack): Promise<string | undefined> {
-  const { settings } = place;
+/** Prints the site's address, if the stack has a balancer. Orders of certificates are repeated: the user may have fixed their cause. */
+async function finishSite({ stack, settings }: Stack): Promise<void> {
   const setting = parseJson(settings.value("balancer") ?? "");
   // The `up` has validated it.
   const balancer = isMap(setting) ? parseBalancer(setting, () => undefined) : undefined;
-  if (balancer === undefined) return undefined;
-  const labels = { ...labelsOf(project, place.stack), [groupLabel]: balancerGroup };
-  const [container] = (await onEach(settings.engines, () => listContainers(labels))).flat();
-  return balancerAddress({ balancer }, (container?.engine ?? chosenEngine())?.host)?.url;
+  if (balancer === undefined) return;
+  const labels = { ...labelsOf(project, stack), [groupLabel]: balancerGroup };
+  const containers = (await onEach(settings.engines, () => listContainers(labels))).flat();
+  if (balancer.tls?.authority)
+    await answersOf(agentsThatRun(containers), ({ id }) => retryOrders(id));
+  const url = balancerAddress({ balancer }, (containers[0]?.engine ?? chosenEngine())?.host)?.url;
+  if (url !== undefined) print(`\nThe site is at ${url}`);
 }
 
 /**

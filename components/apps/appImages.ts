@@ -30,8 +30,7 @@ export function declareAppImages(
   // What the cluster builds for itself has no former version; a group may have the same name.
   const hasVersions = source.buildArgs === undefined;
   const rollback = hasVersions ? plan.engineState.rollbackImage(group) : undefined;
-  // Under another name the same image would look like a new version to the next preview.
-  const former = rollback && !isDeployedAs(rollback, plan, source) ? rollback : undefined;
+  const former = rollback && restoredImage(plan, source);
   if (former !== undefined || app.build === undefined) {
     const image = former?.reference ?? app.image!;
     const wanted = { group, image, followsTag: rollback === undefined };
@@ -53,6 +52,21 @@ export function declareAppImages(
     return new docker.RemoteImage(nameOn(named, `${name}-pulled`), args, options).imageId;
   });
   return { ref, idOn: (engine: string | undefined) => ids.get(engine)! };
+}
+
+/** The name with the tag of an app's image. */
+export function imageRefOf(plan: StackPlan, source: AppSource): string {
+  const { image, build } = source.app;
+  return (
+    restoredImage(plan, source)?.name ?? (build ? builtImage(plan, source, build).ref : image!)
+  );
+}
+
+/** The image that a rollback gives an app in place of the one that its settings name. */
+function restoredImage(plan: StackPlan, source: AppSource): AppImage | undefined {
+  const rollback = plan.engineState.rollbackImage(source.group);
+  // Under another name the same image would look like a new version to the next preview.
+  return rollback && !isDeployedAs(rollback, plan, source) ? rollback : undefined;
 }
 
 /** @returns the name with the tag, and what the nodes pull: by its digest if it has one, so that all run the same. */

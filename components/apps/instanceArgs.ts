@@ -2,18 +2,11 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { logging } from "../../lib/agents/config.ts";
 import { dataFolders, makeVolumes } from "../../lib/apps/dataFolders.ts";
-import { filesIn, readFiles } from "../../lib/apps/files.ts";
+import type { Mount } from "../../lib/apps/dataGuard.ts";
+import { readFiles } from "../../lib/apps/files.ts";
 import { goesOn, type RecordedInstance } from "../../lib/apps/recorded.ts";
+import { isInVolume, stagedPath } from "../../lib/apps/volumeFiles.ts";
 import type { GroupApp, DeclaredJoiner } from "../../lib/plan/members.ts";
-import {
-  isWaitingEntry,
-  type OtherApp,
-  programBehind,
-  readingEntry,
-  secretsFolder,
-  shell,
-  waitingEntry,
-} from "../../lib/apps/entry.ts";
 import {
   appLabel,
   appRole,
@@ -23,6 +16,7 @@ import {
   jobRole,
   labelList,
   memberLabel,
+  originLabels,
   releaseRole,
   roleLabel,
   scheduleLabel,
@@ -31,14 +25,16 @@ import {
   timeoutLabel,
 } from "../../lib/cluster/labels.ts";
 import { orUnknown } from "../../lib/cluster/resourceTypes.ts";
-import { cpuPeriod, cpuQuota, hashOf } from "../../lib/containers/description.ts";
+import { cpuPeriod, cpuQuota } from "../../lib/containers/description.ts";
 import { type NamedEngine, onEngine } from "../../lib/engine/scope.ts";
-import { UserError } from "../../lib/host/errors.ts";
 import { forReader } from "../../lib/host/wording.ts";
-import { type App, secretsOf } from "../../lib/settings/app.ts";
+import { throwInputError } from "../stack/inputError.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { changesNothing, isUnitTest } from "../stack/unitTest.ts";
 import type { AppVolume } from "./appVolumes.ts";
+import { instanceData } from "./instanceData.ts";
+import { othersBefore, secretFiles, specOf, withSameSettings } from "./instanceSpec.ts";
+import { programArgs } from "./programArgs.ts";
 
 export interface ContainerPlace {
   readonly plan: StackPlan;
@@ -49,17 +45,8 @@ export interface ContainerPlace {
   readonly version: string;
   readonly instance: DeclaredJoiner;
   readonly named: NamedEngine | undefined;
-}
-
-/** The provider does not notice when some settings of a container, such as the user, are taken out. */
-function specOf(app: App, id: string, others: readonly OtherApp[] = []): string {
-  const { command, environment, limits, user, init, secrets, volumes } = app;
-  const { stopFirst, release, secretEnvironment, sharedVolumes } = app;
-  const base = { id, command, environment, limits, user, init, secrets, volumes };
-  // What came later counts only if it is set, so that the hashes of running stacks stay.
-  const later = { release, secretEnvironment, files: readFiles(app), sharedVolumes, others };
-  const set = Object.entries(later).filter(([, value]) => hasAny(value));
-  return hashOf({ ...base, ...(stopFirst && { stopFirst }), ...Object.fromEntries(set) });
+  /** Whether a proxy has the group's name. Otherwise the instance has it. */
+  readonly hasProxy: boolean;
 }
 
 /**
@@ -77,7 +64,7 @@ export function instanceArgs(
   const { group, app } = groupApp;
   const { schedule, timeZone, runTimeout } = app;
   const former = plan.engineState.recorded.apps.get(instance.name);
-  const others = othersBefore(place);
+  const others = othersBefore(plan, groupApp, instance);
   const spec = specOf(app, instance.id, others);
   const role = schedule === undefined ? appRole : jobRole;
   const labels = {
@@ -90,7 +77,7 @@ export function instanceArgs(
   // Before all apps of an `up` were one release, the balancer's program found an instance by a name with its port.
   const withPort = app.port === undefined ? [] : [`${app.port}.${own}`];
   const formerAliases = [own, ...withPort, group];
-  const files = secretFiles(place);
+  const files = secretFiles(plan, app);
   const wanted = { labels: new Map(Object.entries(labels)), aliases: formerAliases, files };
   const goesOnWith = (image: string) =>
     app.network === undefined && goesOn(former, { image, ...wanted });
@@ -100,8 +87,18 @@ export function instanceArgs(
   const folders = pulumi
     .all([image, isFormer])
     .apply(async ([image, isFormer]) => (isFormer ? [] : await foldersOf(place, image, former)));
+  const aliases = [own, place.hasProxy ? `instances.${group}` : group];
+  // Nothing releases a job. A container whose settings are unchanged is not replaced for the sake of staging.
+  const isDirect = (path: string) =>
+    schedule !== undefined || !!withSameSettings(plan, groupApp, instance)?.files.has(path);
+  const mountPoints = folders.apply((folders) => [...volumes, ...folders].map(({ path }) => path));
+  const uploadPath = (mountPoints: readonly string[]) => (path: string) =>
+    isInVolume(path, mountPoints) && !isDirect(path) ? stagedPath(path) : path;
   return {
     ...commonArgs(place),
+    ...(hasAny(app.files) && {
+      uploads: mountPoints.apply((mountPoints) => uploadsOf(place, uploadPath(mountPoints))),
+    }),
     ...programArgs(place, app.command, spec, former, others),
     hostname: instance.id,
     volumes: folders.apply((folders) => {
@@ -117,7 +114,7 @@ export function instanceArgs(
     // As a whole: the provider crashes in a preview if only the aliases are unknown.
     networksAdvanced: pulumi
       .all([place.network, isFormer])
-      .apply(([name, isFormer]) => [{ name, aliases: isFormer ? formerAliases : [own, group] }]),
+      .apply(([name, isFormer]) => [{ name, aliases: isFormer ? formerAliases : aliases }]),
   };
 }
 
@@ -141,18 +138,23 @@ export function releaseArgs(place: ContainerPlace): docker.ContainerArgs {
   };
 }
 
-function commonArgs(place: ContainerPlace) {
-  const { app } = place.groupApp;
-  const { memory, cpus } = app.limits;
-  const uploads = [
+/** @param pathOf where an entry of the setting `files` is put. */
+function uploadsOf({ plan, groupApp: { app } }: ContainerPlace, pathOf = (path: string) => path) {
+  return [
     // Files, not variables, which everybody sees who may inspect the container.
-    ...[...secretFiles(place)].map(([file, text]) => ({ file, content: pulumi.secret(text) })),
-    ...readFiles(app).map(({ path: file, content: contentBase64, isExecutable: executable }) => ({
-      file,
+    ...[...secretFiles(plan, app)].map(([file, text]) => ({ file, content: pulumi.secret(text) })),
+    ...readFiles(app).map(({ path, content: contentBase64, isExecutable: executable }) => ({
+      file: pathOf(path),
       contentBase64,
       ...(executable && { executable }),
     })),
   ];
+}
+
+function commonArgs(place: ContainerPlace) {
+  const { app } = place.groupApp;
+  const { memory, cpus } = app.limits;
+  const uploads = uploadsOf(place);
   return {
     image: place.image,
     ...(hasAny(app.environment) && {
@@ -173,83 +175,24 @@ function commonArgs(place: ContainerPlace) {
   };
 }
 
-/**
- * The program of a container, behind the shells that it needs; see `lib/apps/entry.ts`.
- *
- * @param former the container of this kind after the last `up`.
- * @param others the apps for which it waits, if its image has a shell.
- */
-function programArgs(
-  place: ContainerPlace,
-  command: readonly string[],
-  spec: string,
-  former: RecordedInstance | undefined,
-  others: readonly OtherApp[] = [],
-) {
-  const { plan, groupApp, image, named } = place;
-  const { secretEnvironment } = groupApp.app;
-  const own = command.length > 0 ? [...command] : undefined;
-  const reading = hasAny(secretEnvironment) ? readingEntry(secretEnvironment) : [];
-  if (others.length + reading.length === 0) return own && { command: own };
-  const hasShell = async (image: string) => {
-    const isSame = former?.image === image && former.labels.get(specLabel) === spec;
-    if (isSame) return isWaitingEntry(former.entry);
-    // To look, a container is made, which is not for a preview.
-    if (changesNothing()) return true;
-    return (await onEngine(named, () => filesIn(image, shell, plan.labels))) !== undefined;
-  };
-  const waiting =
-    others.length === 0
-      ? pulumi.output([])
-      : image.apply(async (image) => ((await hasShell(image)) ? waitingEntry(others) : []));
-  const entry = waiting.apply((waiting) => [...waiting, ...reading]);
-  // Without an engine a preview cannot say more of a new one.
-  const known = pulumi.runtime.isDryRun() ? (former?.command ?? command) : undefined;
-  return {
-    entrypoints: entry.apply((entry) => (entry.length > 0 ? entry : undefined)),
-    command: pulumi.all([image, entry]).apply(async ([image, entry]) => {
-      if (entry.length === 0) return own;
-      if (isUnitTest()) return [...command];
-      return [...(await onEngine(named, () => programBehind(image, command, known)))];
-    }),
-  };
-}
-
 /** The volumes of the folders in which an image keeps data. */
 async function foldersOf(
-  { plan, groupApp: { group, app }, instance, named }: ContainerPlace,
+  { plan, groupApp, instance, named }: ContainerPlace,
   image: string,
   former: RecordedInstance | undefined,
-) {
+): Promise<readonly Mount[]> {
   if (isUnitTest()) return [];
-  const data = {
-    setting: `groups.${group}.app.volumes`,
-    volumes: { ...app.sharedVolumes, ...app.volumes },
-    former,
-    prefix: `${plan.names.prefix}-${instance.id}`,
-  };
+  const data = instanceData(plan, groupApp, instance);
+  const prefix = `${plan.names.prefix}-${instance.id}`;
   return await onEngine(named, async () => {
-    const { folders, warnings } = await dataFolders(image, data).catch((error: unknown) => {
-      // Pulumi prints it without a stack trace.
-      throw error instanceof UserError ? new pulumi.RunError(error.message) : error;
-    });
+    const { mounts, warnings } = await dataFolders(image, data, prefix, former).catch(
+      throwInputError,
+    );
     for (const warning of warnings) void pulumi.log.warn(forReader(warning));
-    if (!changesNothing()) await makeVolumes(folders, plan.labels);
-    return folders;
+    if (!changesNothing())
+      await makeVolumes(mounts, { ...plan.labels, ...originLabels(plan.lease) });
+    return mounts;
   });
-}
-
-/** The apps that must answer before an instance starts, as its network names them. */
-function othersBefore({ plan, groupApp: { app }, instance }: ContainerPlace): OtherApp[] {
-  return plan.agents.apps.flatMap(({ group, app: { port, network }, instances }) =>
-    app.after.includes(group) &&
-    // One without a port cannot be asked, and with several engines those on others have no name there.
-    port !== undefined &&
-    network === app.network &&
-    instances.some(({ engine }) => engine === instance.engine)
-      ? [{ host: group, port }]
-      : [],
-  );
 }
 
 function labelsOf(
@@ -269,11 +212,6 @@ function labelsOf(
     [generationLabel]: generation,
     ...(engine !== undefined && { [engineLabel]: engine }),
   };
-}
-
-function secretFiles({ plan, groupApp: { app } }: ContainerPlace): ReadonlyMap<string, string> {
-  const { secrets } = plan.settings;
-  return new Map(secretsOf(app).map((name) => [`${secretsFolder}/${name}`, secrets[name]!]));
 }
 
 function hasAny(map: object): boolean {

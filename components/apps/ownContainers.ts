@@ -18,12 +18,12 @@ import { orUnknown } from "../../lib/cluster/resourceTypes.ts";
 import { type ContainerLimits, cpuPeriod, cpuQuota } from "../../lib/containers/description.ts";
 import { ownPath } from "../../lib/host/packageFolder.ts";
 import { balancedApps, balancerGroup } from "../../lib/settings/groups.ts";
-import type { StackEngines } from "../members/engines.ts";
+import type { StackEngine, StackEngines } from "../members/engines.ts";
 import { after, type StackPlan } from "../stack/plan.ts";
 import { declareAppImages } from "./appImages.ts";
 
 /** The rights that none of them needs are taken away. */
-function ownArgs(
+export function ownArgs(
   { labels, engineState }: StackPlan,
   name: string,
   role: string,
@@ -51,6 +51,27 @@ function ownArgs(
   };
 }
 
+/**
+ * Builds an image from one of this project's folders with a Go program.
+ *
+ * @returns its ID on an engine, by the engine's name.
+ */
+export function declareOwnImage(
+  plan: StackPlan,
+  name: string,
+  context: string,
+  engines: readonly StackEngine[],
+  parent: pulumi.Resource,
+): (engine: string | undefined) => pulumi.Output<string> {
+  const builderImage = plan.settings.builderImage ?? plan.standIns.builderImage;
+  const source = {
+    group: name,
+    app: { image: undefined, build: { context, args: {} } },
+    buildArgs: builderImage === undefined ? {} : { BUILDER_IMAGE: builderImage },
+  };
+  return declareAppImages(plan.nameOf(`${name}-image`), plan, source, engines, parent).idOn;
+}
+
 const socket = "/var/run/docker.sock";
 
 /**
@@ -65,20 +86,14 @@ export function declareClock(
   engines: StackEngines,
   declared: readonly pulumi.Resource[],
 ): pulumi.Resource {
-  const { names, labels, settings, standIns, nameOf } = plan;
+  const { names, labels, settings, nameOf } = plan;
   const options = after(plan, ...declared);
   const parent = new pulumi.ComponentResource("serf:cluster:Clock", nameOf("clock"), {}, options);
   const isEverywhere = settings.startAfterPowerLoss;
   const used = engines.filter(
     ({ named }) => isEverywhere || jobs.some(({ instances: [job] }) => job?.engine === named?.name),
   );
-  const builderImage = settings.builderImage ?? standIns.builderImage;
-  const source = {
-    group: "clock",
-    app: { image: undefined, build: { context: ownPath("clock"), args: {} } },
-    buildArgs: builderImage === undefined ? {} : { BUILDER_IMAGE: builderImage },
-  };
-  const { idOn } = declareAppImages(nameOf("clock-image"), plan, source, used, parent);
+  const idOn = declareOwnImage(plan, "clock", ownPath("clock"), used, parent);
   const own = Object.entries(labels).map((one) => one.join("="));
   const filters = {
     SERF_JOBS: { label: [...own, `${roleLabel}=${jobRole}`] },

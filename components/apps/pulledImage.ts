@@ -7,10 +7,10 @@ import { nameOn } from "../../lib/cluster/names.ts";
 import { unknownText } from "../../lib/cluster/resourceTypes.ts";
 import { engineEnvironment } from "../../lib/engine/host.ts";
 import { onEngine } from "../../lib/engine/scope.ts";
-import { UserError } from "../../lib/host/errors.ts";
 import { pulumiCommand } from "../../lib/host/pulumiCommand.ts";
 import { loginFor, loginVariable } from "../../lib/image/pull.ts";
 import type { StackEngine } from "../members/engines.ts";
+import { throwInputError } from "../stack/inputError.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { runProgram } from "../stack/runProgram.ts";
 import { changesNothing } from "../stack/unitTest.ts";
@@ -60,10 +60,7 @@ export function declarePulledImage(
     const mayPull = !changesNothing();
     return await resolveTag({ ...input, recorded, login, followsTag, planned, mayPull });
   };
-  const resolved = onEngine(named, resolve).catch((error: unknown) => {
-    // Pulumi prints it without a stack trace.
-    throw error instanceof UserError ? new pulumi.RunError(error.message) : error;
-  });
+  const resolved = onEngine(named, resolve).catch(throwInputError);
 
   const environment = {
     ...(named && engineEnvironment(named)),

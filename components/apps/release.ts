@@ -2,28 +2,34 @@ import * as pulumi from "@pulumi/pulumi";
 import * as docker from "@pulumi/docker";
 import { releaseName } from "../../lib/apps/recorded.ts";
 import type { GroupApp } from "../../lib/plan/members.ts";
-import type { ReleaseInput, AppRelease } from "../../lib/apps/site.ts";
+import type { ReleaseInput, AppRelease } from "../../lib/apps/releaseInput.ts";
+import { irreversibleNote } from "../../lib/apps/releaseOutcome.ts";
 import { unreleasedNote } from "../../lib/apps/unreleased.ts";
 import { balancerGroup } from "../../lib/settings/groups.ts";
 import type { Images } from "../image/images.ts";
 import { engineOf, type StackEngines } from "../members/engines.ts";
 import { type StackPlan, after } from "../stack/plan.ts";
-import { knownValue } from "../stack/outputValues.ts";
 import { runProgram } from "../stack/runProgram.ts";
-import { changesNothing, isUnitTest } from "../stack/unitTest.ts";
+import { isUnitTest } from "../stack/unitTest.ts";
 import { checkOf } from "../../lib/apps/instances.ts";
 import type { JobRemovalInput } from "../../lib/containers/lifecycle.ts";
 import { appType } from "../../lib/cluster/resourceTypes.ts";
 import { engineEnvironment } from "../../lib/engine/host.ts";
-import { declareKeptVolumes, declareAppVolumes, idOfAll } from "./appVolumes.ts";
+import { declareKeptVolumes, declareAppVolumes } from "./appVolumes.ts";
+import { verifyRelease } from "./completion.ts";
+import { GroupProxies, type GroupProxy } from "./groupProxies.ts";
+import { ownMounts, sharedMounts } from "./instanceData.ts";
+import { holdsOwnName, unchangedContainer } from "./instanceSpec.ts";
 import { declareClock, declareHeldPorts } from "./ownContainers.ts";
 import { declareAppImages } from "./appImages.ts";
 import { type ContainerPlace, instanceArgs, releaseArgs } from "./instanceArgs.ts";
 
 interface AppArgs extends Pick<ContainerPlace, "plan" | "groupApp"> {
-  /** The name of the cluster's network, with which those of apps begin. */
+  /** The name of its network. */
   readonly network: pulumi.Input<string>;
   readonly engines: StackEngines;
+  /** Undefined if the instances have the group's name themselves. */
+  readonly proxies: readonly GroupProxy[] | undefined;
 }
 
 /** The containers of an app beside its members. The release starts new ones and lets them take over. */
@@ -40,25 +46,23 @@ class App extends pulumi.ComponentResource {
       instances.some(({ engine }) => engine === named?.name),
     );
     const images = declareAppImages(name, plan, groupApp, engines, this);
-    const network =
-      app.network === undefined ? args.network : pulumi.interpolate`${args.network}-${app.network}`;
+    const hasProxy = args.proxies !== undefined;
     const places = instances.map((instance) => {
       const { named, link } = engineOf(engines, instance);
       // The provider would delete the old one first.
       const opts = { parent: this, provider: link.providers.docker, deleteBeforeReplace: false };
       // In a unit test only the name is known.
       const image = isUnitTest() ? pulumi.output(images.ref) : images.idOn(instance.engine);
-      return { ...args, network, image, version: images.ref, instance, named, opts };
+      return { ...args, hasProxy, image, version: images.ref, instance, named, opts };
     });
     const first = places[0]!;
     // Only a stack on one engine has them.
-    const id = idOfAll(group);
-    const all = { id, resource: plan.nameOf(id) };
-    const shared = declareAppVolumes(plan, all, app.sharedVolumes, first.opts);
+    const shared = declareAppVolumes(plan, sharedMounts(plan, groupApp), undefined, first.opts);
     const containers = places.map((place) => {
       const { instance, named, opts } = place;
       const { id, name: member } = instance;
-      const volumes = [...shared, ...declareAppVolumes(plan, { id, named }, app.volumes, opts)];
+      const own = declareAppVolumes(plan, ownMounts(plan, groupApp, instance), named, opts);
+      const volumes = [...shared, ...own];
       const { id: container } = new docker.Container(`${id}-app`, instanceArgs(place, volumes), {
         ...opts,
         ...(app.schedule === undefined
@@ -69,6 +73,7 @@ class App extends pulumi.ComponentResource {
       return { id, member, container, engine: named };
     });
     if (pulumi.runtime.isDryRun() && app.schedule === undefined) noteUnreleased(plan, groupApp);
+    if (app.schedule === undefined) noteRisks(plan, groupApp, hasProxy);
     this.containers = containers.map(({ container }) => container);
     const command =
       app.release.length > 0
@@ -94,6 +99,8 @@ class App extends pulumi.ComponentResource {
       sharedVolumes: shared.length > 0 ? shared.map(({ name }) => name) : undefined,
       startTimeout: app.startTimeout,
       stopTimeout: app.stopTimeout,
+      minUptime: app.minUptime,
+      proxies: args.proxies && [...args.proxies],
     });
   }
 
@@ -122,25 +129,28 @@ function noteUnreleased({ engineState }: StackPlan, { instances }: GroupApp): vo
   }
 }
 
-/**
- * Fails if the apps have containers that the release has not seen. Pulumi would go on to delete the previous containers,
- * which are still serving. It deletes nothing if the program fails.
- */
-async function completion(
-  { stdin }: ReturnType<typeof runProgram>,
-  apps: readonly App[],
-): Promise<void> {
-  if (changesNothing()) return;
-  const releaseInput = await knownValue(stdin);
-  const ids = await Promise.all(apps.flatMap(({ containers }) => containers).map(knownValue));
-  if (ids.every((id) => id === undefined || releaseInput?.includes(id))) return;
-  // Pulumi returns no outputs for a resource that has failed, and the recorded ones for one that was left out.
-  throw new pulumi.RunError(
-    releaseInput === undefined
-      ? "The release of the apps did not complete, so no container was deleted."
-      : "The apps have new containers, but the release that starts them is not among the resources that this `up` may change. " +
-          "Leave `--target` and `--exclude` out, or add `--target-dependents`. The previous containers keep running.",
+/** Says in a preview what the release of an app with volumes cannot undo, and which clients have to be restarted once. */
+function noteRisks(plan: StackPlan, groupApp: GroupApp, hasProxy: boolean): void {
+  const { group, app, instances } = groupApp;
+  const replaced = instances.flatMap((instance) =>
+    unchangedContainer(plan, groupApp, instance)
+      ? []
+      : (plan.engineState.recorded.apps.get(instance.name) ?? []),
   );
+  const shared = Object.values(app.sharedVolumes);
+  const hasData = replaced.some(({ volumes }) =>
+    [...volumes.keys()].some((path) => !shared.includes(path)),
+  );
+  if (hasData && pulumi.runtime.isDryRun()) void pulumi.log.info(irreversibleNote(group));
+  const hasClients = plan.agents.apps.some(
+    (other) => other !== groupApp && other.app.network === app.network && !other.app.schedule,
+  );
+  if (hasProxy && hasClients && replaced.some(({ aliases }) => aliases.includes(group))) {
+    void pulumi.log.warn(
+      `${group} gets a stable address with this release. A client that resolves its name only once, such as nginx, still has ` +
+        "the previous address: restart it after this `up`. Later releases keep the address.",
+    );
+  }
 }
 
 /** The balancers, which are joiners of a group of their own, and what they have to know. */
@@ -172,8 +182,16 @@ export function declareApps(
   const { nameOf, settings, agents, labels } = plan;
   const network = engines[0].network.networkName;
   declareKeptVolumes(plan, engines);
+  const networkOf = ({ app }: GroupApp) =>
+    app.network === undefined ? network : pulumi.interpolate`${network}-${app.network}`;
+  const proxied = agents.apps.filter((app) => !holdsOwnName(plan, app));
+  const proxies =
+    proxied.length > 0
+      ? new GroupProxies(nameOf("proxies"), { plan, apps: proxied, engines, networkOf })
+      : undefined;
   const declare = (groupApp: GroupApp, ...first: readonly pulumi.Resource[]) => {
-    const args = { plan, groupApp, network, engines };
+    const own = proxies?.byGroup.get(groupApp.group);
+    const args = { plan, groupApp, network: networkOf(groupApp), engines, proxies: own };
     return new App(nameOf(`${groupApp.group}-app`), args, after(plan, ...first));
   };
   const ports = declareHeldPorts(plan, balancer?.id, network, formed);
@@ -192,6 +210,7 @@ export function declareApps(
     engines: engines.flatMap(({ named }) => named ?? []),
     apps: apps.map(({ released }) => released),
     balancing: balancingOf(plan, engines),
+    unrecorded: plan.engineState.unrecordedRelease,
   });
   const name = nameOf(releaseName);
   const options = after(plan, formed, ...apps);
@@ -201,7 +220,10 @@ export function declareApps(
   const program = runProgram(name, run, { parent: release });
   return {
     // If the apps go on as before, so do the jobs.
-    resources: [...ports, ...apps, release, ...declareJobs(release)],
-    isReleased: completion(program, apps),
+    resources: [...ports, ...(proxies ? [proxies] : []), ...apps, release, ...declareJobs(release)],
+    isReleased: verifyRelease(
+      program,
+      apps.flatMap(({ containers }) => containers),
+    ),
   };
 }

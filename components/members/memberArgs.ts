@@ -3,6 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { makeVolumes } from "../../lib/apps/dataFolders.ts";
 import { stopContainer } from "../../lib/apps/instances.ts";
 import { holderOf } from "../../lib/balancer/ports.ts";
+import { originLabels } from "../../lib/cluster/labels.ts";
 import { serviceName } from "../../lib/cluster/names.ts";
 import { onEngine } from "../../lib/engine/scope.ts";
 import { type PlannedMember, specOf } from "../../lib/plan/agents.ts";
@@ -71,7 +72,7 @@ export function joinersOptions(
 
 /** What a balancer needs before its container is created; undefined for other joiners. */
 function preparationOf(
-  { engineState, labels, names }: StackPlan,
+  { engineState, labels, lease, names }: StackPlan,
   { named }: StackEngine,
   { group, container: { ownMounts = [], ports = [] } }: PlannedMember,
 ): JoinerArgs["prepare"] {
@@ -82,7 +83,7 @@ function preparationOf(
   if (volumes.length + portProxies.length === 0) return undefined;
   return async () => {
     // Docker would create the volumes without the labels by which they are found.
-    await onEngine(named, () => makeVolumes(volumes, labels));
+    await onEngine(named, () => makeVolumes(volumes, { ...labels, ...originLabels(lease) }));
     // A single balancer takes its ports back from the port proxies, which Pulumi deletes only at the end.
     await Promise.all(portProxies.map((proxy) => stopContainer(proxy, 1)));
   };

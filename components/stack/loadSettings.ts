@@ -53,9 +53,11 @@ export async function loadSettings(cluster: Cluster, recorded: RecordedState) {
       recorded: recorded.allocation,
       isSecret,
       autonaming: pulumi.runtime.allConfig()["pulumi:autonaming"],
-      hasFile: (path) => {
+      sizeOf: (path) => {
         const place = onThisMachine(path);
-        return existsSync(place) && statSync(place).isFile();
+        if (!existsSync(place)) return undefined;
+        const found = statSync(place);
+        return found.isDirectory() ? "folder" : found.isFile() ? found.size : undefined;
       },
       secretFileIn: ownSecretFileIn,
     };

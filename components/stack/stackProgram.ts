@@ -1,11 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import { withMainEngine, takenOut } from "../../lib/engine/scope.ts";
-import { forReader } from "../../lib/host/wording.ts";
 import { destroyVariable } from "../../lib/preflight/offline.ts";
 import { adaptSdk } from "./adaptSdk.ts";
 import { stackCluster, type Cluster } from "./cluster.ts";
 import { engineToName, linkEngine } from "./engineLink.ts";
 import { ownerOf, readState } from "./identity.ts";
+import { runError } from "./inputError.ts";
 import { loadSettings } from "./loadSettings.ts";
 import type { DeclaredCluster, StackOutputs } from "./outputs.ts";
 import { ownInventory } from "./ownInventory.ts";
@@ -33,7 +33,7 @@ async function runStack(declare: Declare): Promise<Partial<StackOutputs>> {
       return {};
     });
   } catch (error) {
-    throw pulumi.RunError.isInstance(error) ? new pulumi.RunError(forReader(error.message)) : error;
+    throw pulumi.RunError.isInstance(error) ? runError(error.message) : error;
   }
 }
 

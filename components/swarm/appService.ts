@@ -1,3 +1,4 @@
+import type { local } from "@pulumi/command";
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { logging } from "../../lib/agents/config.ts";
@@ -45,8 +46,8 @@ interface AppServiceArgs {
 export class AppService extends pulumi.ComponentResource {
   /** Exists once its instances answer. Until then balancers keep the configuration that they have. */
   readonly answers: pulumi.Resource;
-  /** Waits until the balancers of a whole cluster send it requests, and its former service none. */
-  readonly serve: (formation: pulumi.Resource) => void;
+  /** Waits until the balancers of a whole cluster send it requests, and its former service none. Returns the last step. */
+  readonly serve: (formation: pulumi.Resource) => local.Command;
 
   constructor(
     plan: StackPlan,
@@ -89,7 +90,8 @@ export class AppService extends pulumi.ComponentResource {
       const { appArguments } = plan.engineState.recorded;
       const known = pulumi.runtime.isDryRun() ? appArguments.get(resource) : undefined;
       // The engine of this process has the image as well, under its own name.
-      return [...(await programBehind(image.ref, task.arguments, known))];
+      const variables = Object.entries(app.environment).map((variable) => variable.join("="));
+      return [...(await programBehind(image.ref, task.arguments, variables, known))];
     };
     const warn = async () => {
       const [folder] = isUnitTest() ? [] : ((await keptFolders(image.ref)) ?? []);
@@ -155,12 +157,12 @@ export class AppService extends pulumi.ComponentResource {
       const options = { parent: this, dependsOn: [service, first] };
       return runProgram(`${name}-${step}`, { create, input }, options);
     };
-    this.answers = hasBalancer
+    const answers = hasBalancer
       ? wait("trial", "apps try", false, running)
       : wait("start", "apps serve", false, running);
-    this.serve = (formation) => {
-      if (hasBalancer) wait("start", "apps serve", true, formation);
-    };
+    this.answers = answers;
+    this.serve = (formation) =>
+      hasBalancer ? wait("start", "apps serve", true, formation) : answers;
   }
 }
 /** Seconds that Swarm has to remove a container. */

@@ -17,6 +17,7 @@ import { taskFile } from "../../lib/swarm/description.ts";
 import { planAppServices, type PlannedService } from "../../lib/swarm/plan.ts";
 import type { ClusterSecrets } from "../cluster/clusterSecrets.ts";
 import type { Images } from "../image/images.ts";
+import { verifyServices } from "../apps/completion.ts";
 import { declareEvents } from "../members/gate.ts";
 import {
   type DeclaredCluster,
@@ -123,11 +124,15 @@ export function declareServices(
   const result = resultIn(formation.printed);
   const sent = { sender: result.view, members: result.members, incarnations };
   const events = declareEvents(plan, sent, formation);
-  for (const app of apps.values()) app.serve(formation);
+  const served = [...apps.values()].map((app) => app.serve(formation));
   const keys = [secrets, ofAgents.resource, ofUsers.resource, login];
   const others = [...keys, network, formation, events, ...apps.values()];
   declareProtection(plan, [...images.all, ...others]);
-  return { outputs: outputsOf(result, images), network: network.name };
+  return {
+    outputs: outputsOf(result, images),
+    network: network.name,
+    isDone: verifyServices(served, formation.printed),
+  };
 }
 
 function outputsOf(

@@ -9,72 +9,65 @@ import { findContainers, inspect, listOwnContainers } from "../engine/inventory.
 import { UserError } from "../host/errors.ts";
 import { docker } from "../host/run.ts";
 import { findImage, unknownIfRefused } from "../image/pull.ts";
+import { dataLosses, entryOf, type InstanceData, type Mount } from "./dataGuard.ts";
 import type { RecordedInstance } from "./recorded.ts";
 import { isAnonymous, isTemporary, stopContainer } from "./instances.ts";
 
-/** A folder of an instance, and the name of its volume on the engine. */
-export interface DataFolder {
-  readonly path: string;
-  readonly name: string;
-}
-
-/** An instance whose data goes on. */
-export interface DataInstance {
-  /** The name of the setting with the volumes of its app, and what it says. */
-  readonly setting: string;
-  readonly volumes: Readonly<Record<string, string>>;
-  /** Its last container. */
-  readonly former: RecordedInstance | undefined;
-  /** What the names of new volumes begin with. */
-  readonly prefix: string;
-}
-
 /**
- * The volumes of the folders that the app's settings do not name, and what users have to know of them.
+ * The volumes for the folders that the app's settings do not name.
  *
  * @param image its ID.
- * @throws UserError if a folder with data would get another volume, and the engine would delete the one that it has.
+ * @param prefix what the names of the instance's volumes begin with.
+ * @param former the instance's container in the state.
+ * @throws UserError if the instance would start without its data.
  */
-export async function dataFolders(image: string, instance: DataInstance) {
-  const { setting, volumes, former, prefix } = instance;
-  const found = await keptFolders(image);
-  const known = [...(former?.volumes ?? [])];
+export async function dataFolders(
+  image: string,
+  instance: InstanceData,
+  prefix: string,
+  former: RecordedInstance | undefined,
+): Promise<{ readonly mounts: readonly Mount[]; readonly warnings: readonly string[] }> {
+  const { declared, detached, previous: served } = instance;
+  const folders = await keptFolders(image);
+  const recorded = [...(former?.volumes ?? [])].map(([path, name]) => ({ path, name }));
+  // A container from before instances had volumes for these folders has some that only the engine knows of.
+  const mounted = former && (await volumesOf(former.container).catch(unknownIfRefused));
+  const unnamed = (mounted ?? [])
+    .filter(([path, name]) => isAnonymous(name) && !former?.volumes.has(path))
+    .map(([path, name]) => ({ path, name, isDeclared: false }));
+  const previous = served && [...served, ...unnamed];
+  const isGivenUp = ({ path, name }: Mount) =>
+    detached[entryOf(name, instance.group).key] === path ||
+    declared.some((mount) => mount.name === name);
+  const continued = [...recorded, ...unnamed].filter((mount) => !isGivenUp(mount));
   // Another image may keep its data elsewhere: it must not start without the data that is there.
-  const kept = known.filter(([path, name]) => !found || name === volumeOf(prefix, path));
-  const all = new Set([...(found ?? []), ...kept.map(([path]) => path)]);
-  const paths = [...all].sort().filter((path) => !isTemporary(path));
-  const mounted =
-    former && paths.length > 0
-      ? await volumesOf(former.container).catch(unknownIfRefused)
-      : undefined;
-  const names = new Map([...(mounted ?? []), ...(former?.volumes ?? [])]);
-  const folders = paths.flatMap((path): DataFolder[] => {
-    const name = names.get(path);
-    const own = Object.entries(volumes).find(([, folder]) => folder === path)?.[0];
-    if (own === undefined) return [{ path, name: name ?? volumeOf(prefix, path) }];
-    const isOfImage = name === volumeOf(prefix, path) && name !== `${prefix}-${own}`;
-    if (name === undefined || !(isOfImage || isAnonymous(name))) return [];
-    const volume = isOfImage ? name : name.slice(0, 12);
-    throw new UserError(
-      `${setting}.${own} is ${path}, where the app has its data in the volume ${volume}, and a new volume would ` +
-        "be empty; leave it out: the data goes on without it",
-    );
-  });
-  const ofImage = folders.filter(({ path }) => found?.includes(path));
-  return { folders, warnings: ofImage.flatMap((folder) => warningOf(folder, instance)) };
+  const isOfImage = ({ path, name }: Mount) => !folders || name === volumeOf(prefix, path);
+  const paths = new Set([
+    ...(folders ?? []),
+    ...continued.filter(isOfImage).map(({ path }) => path),
+  ]);
+  const mounts = [...paths]
+    .filter((path) => !isTemporary(path) && !declared.some((mount) => mount.path === path))
+    .sort()
+    .map((path) => {
+      const name = continued.find((mount) => mount.path === path)?.name;
+      return { path, name: name ?? volumeOf(prefix, path) };
+    });
+  const losses = folders ? dataLosses({ ...instance, previous }, { folders, mounts }) : [];
+  if (losses.length > 0) throw new UserError([...new Set(losses)].join("\n"));
+  const unlisted = mounts.filter(
+    ({ path, name }) =>
+      folders?.includes(path) && name !== volumeOf(prefix, path) && !isAnonymous(name),
+  );
+  return { mounts, warnings: unlisted.map((mount) => unlistedWarning(mount, instance.group)) };
 }
 
-/** Once the state has no container any more, nothing says that there is data in a volume that a setting has named before. */
-function warningOf({ path, name }: DataFolder, { setting, prefix }: DataInstance): string[] {
-  if (name === volumeOf(prefix, path) || isAnonymous(name)) return [];
-  // All instances share those with the index 0.
-  const isShared = !name.startsWith(`${prefix}-`);
-  const former = isShared ? setting.replace(/volumes$/, "sharedVolumes") : setting;
-  const entry = name.slice((isShared ? prefix.replace(/\d+$/, "0") : prefix).length + 1);
-  return [
-    `${former} does not have ${path} any more, where the image keeps its data. The data goes on in the volume ${name}, but after ` +
-      `an \`npm stop\` the app would start with an empty one; set it again, under the name ${entry}.`,
-  ];
+function unlistedWarning({ path, name }: Mount, group: string): string {
+  const { key, isShared } = entryOf(name, group);
+  return (
+    `groups.${group}.app.${isShared ? "sharedVolumes" : "volumes"} does not have ${path} any more, where the image keeps its data. ` +
+    `The app still uses the volume ${name}, but could not find it after an \`npm stop\`; set it again, under the name ${key}.`
+  );
 }
 
 /** The folders in which an image keeps data; undefined if the engine does not have it. */
@@ -130,7 +123,7 @@ export async function keepUnnamedData(labels: Labels): Promise<void> {
 const longest = 86_400;
 
 /** Makes the volumes that do not exist yet, with the labels by which they are found. */
-export async function makeVolumes(folders: readonly DataFolder[], labels: Labels): Promise<void> {
+export async function makeVolumes(folders: readonly Mount[], labels: Labels): Promise<void> {
   for (const { name } of folders) {
     const body = { Name: name, Labels: labels };
     await engine({ method: "POST", path: "/volumes/create", body });

@@ -66,6 +66,17 @@ export function readingEntryIn(entry: readonly string[] | null): readonly string
   return end === 0 ? [] : entry!.slice(end - 4, end);
 }
 
+/**
+ * What sets the variables again that a shell may have dropped: dash passes on none with a name such as `discovery.type`. Empty if
+ * there are none.
+ *
+ * @param variables as `NAME=value`. Of two with the same name the later one counts.
+ */
+export function restoringEntry(variables: readonly string[]): string[] {
+  const dropped = variables.filter((variable) => !/^[a-zA-Z_]\w*=/.test(variable));
+  return dropped.length > 0 ? ["env", "--", ...dropped] : [];
+}
+
 export function isWaitingEntry(entry: readonly string[]): boolean {
   return entry[3] === waitingName;
 }
@@ -75,17 +86,20 @@ export function isWaitingEntry(entry: readonly string[]): boolean {
  * arguments.
  *
  * @param command the arguments instead of the image's own; empty if there are none.
+ * @param variables those of the container, as `NAME=value`.
  * @param former what the container had before. Default: an engine that cannot say what the image has is an error.
  */
 export async function programBehind(
   image: string,
   command: readonly string[],
+  variables: readonly string[],
   former?: readonly string[],
 ): Promise<readonly string[]> {
   try {
     const found = await engine({ method: "GET", path: `/images/${image}/json` });
-    const { Entrypoint, Cmd } = (found as EngineImage).Config;
-    return [...(Entrypoint ?? []), ...(command.length > 0 ? command : (Cmd ?? []))];
+    const { Entrypoint, Cmd, Env } = (found as EngineImage).Config;
+    const program = [...(Entrypoint ?? []), ...(command.length > 0 ? command : (Cmd ?? []))];
+    return [...restoringEntry([...(Env ?? []), ...variables]), ...program];
   } catch (error) {
     if (former !== undefined && error instanceof EngineError) return former;
     throw error;

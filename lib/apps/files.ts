@@ -3,13 +3,13 @@ import { constants, readFileSync, statSync } from "node:fs";
 import { dirname } from "node:path/posix";
 import { onThisMachine } from "../cluster/image.ts";
 import { type Labels, roleLabel } from "../cluster/labels.ts";
-import { engineIfThere, withContainer } from "../containers/lifecycle.ts";
-import { engine, query } from "../engine/api.ts";
+import { getArchive, putArchive } from "../containers/archive.ts";
+import { withContainer } from "../containers/lifecycle.ts";
 import { inspect } from "../engine/inventory.ts";
 import { onEngine } from "../engine/scope.ts";
 import { findImage } from "../image/pull.ts";
 import type { App } from "../settings/app.ts";
-import type { ReleaseInput } from "./site.ts";
+import type { ReleaseInput } from "./releaseInput.ts";
 import type { Version } from "./versions.ts";
 
 /** The files of the project that an app gets. The state has their content, and not where they were. */
@@ -44,12 +44,11 @@ export async function addFormerAssets(
         const images = await Promise.all(references.map(findImage));
         const former = images.find((one) => one !== undefined && one.Id !== image);
         if (former === undefined) return;
-        const own = await readFolder(container, folder);
+        const own = await getArchive(container, folder);
         const added = await filesIn(former.Id, folder, labels);
         // Its own ones last, since some may have the same name.
         for (const body of [added, own]) {
-          const path = `/containers/${container}/archive?${query({ path: dirname(folder) })}`;
-          if (body !== undefined) await engine({ method: "PUT", path, body, timeout });
+          if (body !== undefined) await putArchive(container, dirname(folder), body);
         }
       });
     }
@@ -57,7 +56,11 @@ export async function addFormerAssets(
 }
 
 /** A file or a folder of an image as an archive, which the engine shows only in a container; undefined if there is none. */
-export async function filesIn(image: string, path: string, labels: Labels): Promise<unknown> {
+export async function filesIn(
+  image: string,
+  path: string,
+  labels: Labels,
+): Promise<Buffer | undefined> {
   const body = {
     Image: image,
     // Some images name no program; it is never started.
@@ -65,14 +68,5 @@ export async function filesIn(image: string, path: string, labels: Labels): Prom
     Labels: { ...labels, [roleLabel]: "writer" },
     HostConfig: { NetworkMode: "none" },
   };
-  return await withContainer(body, (container) => readFolder(container, path));
+  return await withContainer(body, (container) => getArchive(container, path));
 }
-
-/** A folder as an archive; undefined if the container does not have it. */
-export async function readFolder(container: string, folder: string): Promise<unknown> {
-  const path = `/containers/${container}/archive?${query({ path: folder })}`;
-  return await engineIfThere({ method: "GET", path, timeout });
-}
-
-/** Milliseconds. There may be many files. */
-const timeout = 600_000;

@@ -2,12 +2,10 @@ import { anyHost } from "../balancer/backends.ts";
 import { mainHost } from "../balancer/routes.ts";
 import { engineIfThere } from "../containers/lifecycle.ts";
 import { engine, type EngineError } from "../engine/api.ts";
-import { containerLog, execute } from "../engine/exec.ts";
+import { execute } from "../engine/exec.ts";
 import { inspect } from "../engine/inventory.ts";
 import type { NamedEngine } from "../engine/scope.ts";
-import { quoted } from "../host/printable.ts";
 import type { App } from "../settings/app.ts";
-import { shell } from "./entry.ts";
 
 /** An instance of an app, and the container that was made for it. */
 export interface InstanceContainer {
@@ -34,29 +32,60 @@ export function isAnonymous(volume: string): boolean {
   return /^[0-9a-f]{64}$/.test(volume);
 }
 
-/**
- * What an engine says of the container of an instance.
- *
- * @param shared the names of volumes that do not count, since several containers may use them at the same time.
- */
-export async function instanceState(container: string, shared: readonly string[] = []) {
-  const { Id, State, Config, HostConfig, NetworkSettings, Mounts } = await inspect(container);
+/** What an engine says of the container of an instance. */
+export interface InstanceState {
+  /** Also while it is paused, and while Docker waits to restart it. */
+  readonly isRunning: boolean;
+  readonly isPaused: boolean;
+  readonly isRestarting: boolean;
+  /** How often Docker has restarted it after it exited by itself. */
+  readonly restarts: number;
+  readonly restartsAlways: boolean;
+  /** In milliseconds of the engine's clock, as the next. */
+  readonly createdAt: number;
+  readonly startedAt: number;
+  /** Of the last run, if it does not run. */
+  readonly exitCode: number;
+  /** On its network; empty if it does not run. */
+  readonly address: string;
+  /** Its names on that network. */
+  readonly aliases: readonly string[];
+  /** The names of the volumes with its data. */
+  readonly volumes: readonly string[];
+  /** Seconds that it has to stop. */
+  readonly stopTimeout: number;
+}
+
+/** @param shared the names of volumes that do not count, since several containers may use them at the same time. */
+export async function instanceState(
+  container: string,
+  shared: readonly string[] = [],
+): Promise<InstanceState> {
+  const { Created, State, RestartCount, Config, HostConfig, NetworkSettings, Mounts } =
+    await inspect(container);
+  const [endpoint] = Object.values(NetworkSettings.Networks ?? {});
   return {
-    container: Id,
     isRunning: State.Running,
+    isPaused: State.Status === "paused",
+    isRestarting: State.Status === "restarting",
+    restarts: RestartCount,
     restartsAlways: HostConfig.RestartPolicy.Name === "always",
-    /** Of the last run, if it does not run. */
+    createdAt: Date.parse(Created),
+    startedAt: Date.parse(State.StartedAt),
     exitCode: State.ExitCode,
-    /** On the cluster's network; empty if it does not run. */
-    address: Object.values(NetworkSettings.Networks ?? {})[0]?.IPAddress ?? "",
-    /** The names of the volumes with its data. */
+    address: endpoint?.IPAddress ?? "",
+    aliases: endpoint?.Aliases ?? [],
     volumes: Mounts.flatMap(({ Type, Name = "", Destination }) => {
       const isScratch = isAnonymous(Name) && isTemporary(Destination);
       return Type !== "volume" || isScratch || shared.includes(Name) ? [] : [Name];
     }),
-    /** Seconds that it has for its end. */
     stopTimeout: Config.StopTimeout ?? usualStopTimeout,
   };
+}
+
+/** The name that Docker's DNS gives every container: the beginning of its ID. */
+export function dnsName(container: string): string {
+  return container.slice(0, 12);
 }
 
 /**
@@ -71,13 +100,7 @@ export async function startContainer(container: string, setting: string): Promis
     const [, program, fault] =
       /exec: "(.*?)": (.*?)(: unknown)?$/.exec((error as EngineError).reason) ?? [];
     if (program === undefined) throw error;
-    throw new Error(
-      program === shell
-        ? `${setting}.secretEnvironment needs ${shell}, which the image does not have; remove it, and let the app read the ` +
-            "files of its secrets"
-        : `${setting}: the image cannot run ${program}: ${fault!}`,
-      { cause: error },
-    );
+    throw new Error(`${setting}: the image cannot run ${program}: ${fault!}`, { cause: error });
   }
 }
 
@@ -89,23 +112,6 @@ export async function startContainer(container: string, setting: string): Promis
 export async function stopContainer(container: string, seconds: number): Promise<void> {
   const timeout = (seconds + 30) * 1000;
   await engineIfThere({ method: "POST", path: `/containers/${container}/stop`, timeout });
-}
-
-/**
- * Completes the sentence on why a release has failed.
- *
- * @param lines the most of the container's log. Default: that of {@link containerLog}.
- */
-export async function withAdvice(
-  fault: string,
-  container: string,
-  lines?: number,
-): Promise<string> {
-  const log = await containerLog(container, lines);
-  return (
-    `${fault}. Everything goes on as before. Mend the setting or the app, and run \`up\` again.` +
-    (log === "" ? " Its log is empty." : ` Its log ends:\n${quoted(log)}`)
-  );
 }
 
 // Finds out whether an instance of an app can take requests, from inside the cluster's network.

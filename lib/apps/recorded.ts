@@ -21,8 +21,8 @@ import {
   type RecordedResource,
 } from "../cluster/resourceTypes.ts";
 import type { CurrentImage } from "../image/pull.ts";
-import type { ReleaseInput } from "./site.ts";
-import { readRecord } from "./versions.ts";
+import type { ReleaseInput } from "./releaseInput.ts";
+import { readRecord } from "./releaseRecord.ts";
 
 export const releaseName = "release";
 
@@ -66,8 +66,8 @@ export function recordedApps(resources: readonly RecordedResource[]) {
       name: String(name),
       labels: labelsIn(labels),
     })),
-    /** The last versions of the apps, the newest first. */
-    versions: readRecord(release["stdout"]).versions,
+    /** That of the last release that Pulumi has seen succeed. */
+    releaseRecord: readRecord(release["stdout"]),
     /** The IDs of the containers that the last successful release had, by member. */
     releasedContainers: releasedContainers(release["stdin"]),
   };

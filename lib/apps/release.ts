@@ -1,27 +1,33 @@
 /**
- * An `up` is one release: the containers of all apps change over at the same moment, or everything is as before.
+ * An `up` is one release: the balancers switch all apps to their new containers at the same moment, or the release is rolled back.
  *
- * Pulumi makes the new containers beside the old ones without starting them, and deletes the old ones at its end. What lies
- * between is here: new ones start on trial, the balancers change over once all of them answer, and the old ones end after
+ * Pulumi creates the new containers beside the old ones without starting them, and deletes the old ones at its end. What lies
+ * between is here: the candidates start, the balancers switch once all of them are healthy, and the old containers stop after
  * their last request. Two containers that claim the same, such as a volume, never run at the same time.
+ *
+ * An app with volumes is the exception. Its new version may have upgraded the data, so once it is healthy it is never rolled back.
  */
+import { type Outcome, rollbackError } from "./releaseOutcome.ts";
 
 export interface AppContainer {
   /** Its ID on the engine. */
   readonly container: string;
+  readonly group: string;
   readonly isRunning: boolean;
   /** Whether a release has taken it over. The engine then starts it again when it ends, or after a restart of the host. */
   readonly isReleased: boolean;
-  /** What only one running container may have, such as its volumes. */
+  /** The volumes that only one running container may have. */
+  readonly volumes: readonly string[];
+  /** What else only one running container may have. */
   readonly claims: readonly string[];
 }
 
 export interface ReleasedApp {
   readonly group: string;
   readonly instances: readonly Pick<AppContainer, "container">[];
-  /** The groups whose apps must answer before it starts, without a circle. Default: none. */
+  /** The groups whose apps must be healthy before it starts, without a circle. Default: none. */
   readonly after?: readonly string[] | undefined;
-  /** How many instances that end before their successors start may be down at once. Default: one after the other. */
+  /** How many instances that stop before their successors start may be down at once. Default: one after the other. */
   readonly atOnce?: number | undefined;
 }
 
@@ -29,172 +35,255 @@ export interface ReleasedApp {
 export interface Refusal {
   /** A sentence, or several. */
   readonly reason: string;
-  /** Whether it ended by itself. It may have needed another one that did not answer yet. */
+  /** Whether it exited by itself. It may have needed another one that was not ready yet. */
   readonly hasEnded: boolean;
 }
 
-/** What a release changes: the containers, by their IDs, and the balancers in front of them. */
+/** What a release changes: the containers, by their IDs, and what leads to them. Calls take effect in their order. */
 export interface Site {
   /** Every container of the stack's apps. */
   containers(): Promise<readonly AppContainer[]>;
   /** Runs what an app needs once before its first instance of a version starts, and throws if that fails. */
   prepare(group: string): Promise<void>;
+  /** A candidate first gets its files that lie in volumes. */
   start(container: string): Promise<void>;
-  /** Lets it end in its own time. */
+  /** Lets it stop in its own time. */
   stop(container: string): Promise<void>;
+  /** Gives volumes the files back that these stopped candidates have replaced. */
+  restoreFiles(candidates: readonly string[]): Promise<void>;
   /** Makes these the released containers, and all others not, in one step; see {@link AppContainer}. */
   setReleased(containers: readonly string[]): Promise<void>;
+  /** Records, for rollbacks and later releases, that these groups have their declared version. */
+  record(groups: readonly string[]): Promise<void>;
   /**
    * Waits until a running instance passes its health check, unless it is released and was not started anew.
    *
    * @throws as soon as the signal aborts.
    */
   tryOut(container: string, signal: AbortSignal): Promise<Refusal | undefined>;
-  /** Sends all requests to the released instances from now on, those of all apps from the same moment. */
+  /** Waits for the health checks of released containers, and says what is wrong with those that fail. */
+  findUnhealthy(containers: readonly string[]): Promise<readonly string[]>;
+  /** Lets a group's name lead to these containers, and to those on standby while none of them runs. */
+  route(group: string, containers: readonly string[], standby: readonly string[]): Promise<void>;
+  /** Lets the balancers send all requests to the declared instances from now on, those of all apps from the same moment. */
   changeOver(): Promise<void>;
-  /** Waits until the balancers have no request left at a container, for as long as its app allows. */
+  /** Waits until a container has no request left, for as long as its app allows. */
   drain(container: string): Promise<void>;
 }
 
 /**
  * @param signal rolls the release back, unless all new instances have passed their health checks by then.
- * @throws Error with the reason of each instance that was not accepted; everything is then as it was before.
+ * @throws Error with the reason of each instance that was not accepted, and with what is serving or down after the rollback.
  */
 export async function release(
   apps: readonly ReleasedApp[],
   site: Site,
   signal: AbortSignal,
 ): Promise<void> {
-  const before = await site.containers();
-  const found = new Map(before.map((one) => [one.container, one]));
-  const appOf = new Map(
-    apps.flatMap((app) => app.instances.map(({ container }) => [container, app] as const)),
-  );
-  const all = [...appOf.keys()];
-  const former = before.filter(({ container }) => !appOf.has(container));
-  const isNew = (container: string) => {
-    const one = found.get(container);
-    return !one?.isRunning || !one.isReleased;
-  };
-  const rivalsOf = (container: string) =>
-    idsOf(former.filter((one) => haveSameClaim(one, found.get(container))));
-  const previous = idsOf(before.filter(({ isReleased }) => isReleased));
-  const trials = all.filter(isNew);
-  const rivals = [...new Set(trials.flatMap(rivalsOf))];
-  const preparations = new Map<ReleasedApp, Promise<void>>();
-  const prepare = async (app: ReleasedApp) => {
-    if (app.instances.some(({ container }) => found.get(container)?.isReleased)) return;
-    signal.throwIfAborted();
-    const preparation = preparations.get(app) ?? site.prepare(app.group);
-    preparations.set(app, preparation);
-    await preparation;
-  };
-  const tryOut = async (container: string) => {
-    if (isNew(container)) {
-      await prepare(appOf.get(container)!);
-      signal.throwIfAborted();
-      await site.start(container);
-    }
-    return await site.tryOut(container, signal);
-  };
+  await new Release(apps, await site.containers(), site, signal).run();
+}
 
-  // Before anything starts: Docker must not restart a candidate that exits.
-  await site.setReleased(previous);
-  try {
-    for (let waiting = all; waiting.length > 0;) {
-      const missing = new Set(waiting.map((one) => appOf.get(one)!.group));
-      const ready = waiting.filter(
-        (one) => !appOf.get(one)!.after?.some((group) => missing.has(group)),
-      );
-      // What can fail without the end of anything comes first.
-      const beside = ready.filter((one) => !isNew(one) || rivalsOf(one).length === 0);
-      const done = beside.length > 0 ? await tryAll(beside, tryOut) : await succeed(ready);
-      waiting = waiting.filter((one) => !done.includes(one));
-    }
-    // Without the conflicting ones: after a restart of the host, Docker must not start two containers on the same data.
-    await site.setReleased([...all, ...previous.filter((one) => !rivals.includes(one))]);
-    await site.changeOver();
-  } catch (error) {
-    const isInterrupted = signal.aborted && error === signal.reason;
-    await rollBack(error);
-    if (!isInterrupted) throw error;
-    throw new Error(
-      "The release was interrupted and has been rolled back: the previous containers are running, and the new ones are " +
-        "stopped. Run `up` again to release them.",
-      { cause: error },
-    );
-  }
-  const ending = idsOf(former.filter(({ isRunning, isReleased }) => isRunning || isReleased));
-  await site.setReleased(all);
-  await each(ending, async (one) => {
-    await site.drain(one);
-    await site.stop(one);
-  });
+class Release {
+  readonly #apps: readonly ReleasedApp[];
+  readonly #site: Site;
+  readonly #signal: AbortSignal;
+  /** As the containers were when the release began. */
+  readonly #found: ReadonlyMap<string, AppContainer>;
+  /** By the IDs of the declared containers. */
+  readonly #appOf: ReadonlyMap<string, ReleasedApp>;
+  readonly #preparations = new Map<ReleasedApp, Promise<void>>();
+  readonly #passed = new Set<string>();
+  /** The previous containers that were stopped to make way for a successor. */
+  readonly #displaced = new Set<string>();
+  /** The apps with volumes whose new version is healthy. */
+  readonly #kept: ReleasedApp[] = [];
 
-  /** Lets new instances take the place of those that have to end first, and returns them. */
-  async function succeed(successors: readonly string[]): Promise<readonly string[]> {
-    await each(apps, async (app) => {
-      const own = idsOf(app.instances).filter((one) => successors.includes(one));
-      if (own.length > 0) await prepare(app);
-      for (const batch of inBatches(own, app.atOnce ?? 1)) {
-        signal.throwIfAborted();
-        await each(batch.flatMap(rivalsOf), (one) => site.stop(one));
-        for (let waiting = batch; waiting.length > 0;) {
-          const done = await tryAll(waiting, tryOut);
-          waiting = waiting.filter((one) => !done.includes(one));
-        }
-      }
-    });
-    return successors;
+  constructor(
+    apps: readonly ReleasedApp[],
+    containers: readonly AppContainer[],
+    site: Site,
+    signal: AbortSignal,
+  ) {
+    this.#apps = apps;
+    this.#site = site;
+    this.#signal = signal;
+    this.#found = new Map(containers.map((found) => [found.container, found]));
+    this.#appOf = new Map(apps.flatMap((app) => idsOf(app.instances).map((id) => [id, app])));
   }
 
-  /** @throws Error that says what is down. */
-  async function rollBack(cause: unknown): Promise<void> {
-    const others = idsOf(before.filter(({ isReleased }) => !isReleased));
+  async run(): Promise<void> {
+    const site = this.#site;
+    const declared = [...this.#appOf.keys()];
+    // Before anything starts: Docker must not restart a candidate that exits.
+    await site.setReleased(this.#fallback());
     try {
-      await site.setReleased(previous);
-      await each(others, (one) => site.stop(one));
-      await each(previous, (one) => site.start(one));
+      await each(this.#apps, (app) => this.#route(app));
+      await this.#startInOrder(declared);
+      // Without the conflicting ones: after a restart of the host, Docker must not start two containers on the same data.
+      const conflicting = declared.flatMap((id) => this.#conflictsOf(id));
+      const beside = this.#fallback().filter((id) => !conflicting.includes(id));
+      await site.setReleased([...new Set([...declared, ...beside])]);
+      await site.changeOver();
     } catch (error) {
-      const stopped = apps.filter(({ instances }) =>
-        idsOf(instances).some((one) => trials.includes(one) && rivalsOf(one).length > 0),
+      const isInterrupted = this.#signal.aborted && error === this.#signal.reason;
+      throw rollbackError(error, isInterrupted, await this.#rollBack());
+    }
+    await site.record(this.#apps.map(({ group }) => group));
+    await site.setReleased(declared);
+    await each(this.#apps, ({ group, instances }) => site.route(group, idsOf(instances), []));
+    const previous = this.#undeclared().filter((found) => found.isRunning || found.isReleased);
+    await each(idsOf(previous), async (id) => {
+      await site.drain(id);
+      await site.stop(id);
+    });
+  }
+
+  async #startInOrder(declared: readonly string[]): Promise<void> {
+    for (let waiting = declared; waiting.length > 0;) {
+      const unready = new Set(waiting.map((id) => this.#appOf.get(id)!.group));
+      const startable = waiting.filter(
+        (id) => !this.#appOf.get(id)!.after?.some((group) => unready.has(group)),
       );
-      const groups = stopped.map(({ group }) => group).join(", ");
-      throw new Error(
-        `The release could not be rolled back: ${(error as Error).message}\n` +
-          (groups === "" ? "" : `These apps may be down: ${groups}. `) +
-          "`npm run status` shows what runs. Fix the error, and run `up` again.\n" +
-          `The release was stopped by: ${(cause as Error).message}`,
-        { cause: error },
-      );
+      // What can fail without stopping anything comes first.
+      const beside = startable.filter((id) => this.#conflictsOf(id).length === 0);
+      if (beside.length > 0) await this.#tryAll(beside);
+      else await each(this.#apps, (app) => this.#replaceInBatches(app, startable));
+      waiting = waiting.filter((id) => !this.#passed.has(id));
     }
   }
-}
 
-/**
- * Starts new instances, and returns those that answer. One that ended may have needed another, such as its database: it is
- * to be started again as long as others have answered meanwhile.
- */
-async function tryAll(
-  instances: readonly string[],
-  tryOut: (container: string) => Promise<Refusal | undefined>,
-): Promise<readonly string[]> {
-  const refusals = new Map<string, Refusal>();
-  await each(instances, async (one) => {
-    const refusal = await tryOut(one);
-    if (refusal !== undefined) refusals.set(one, refusal);
-  });
-  const isHopeless = refusals.size === instances.length;
-  if (refusals.size > 0 && (isHopeless || [...refusals.values()].some((one) => !one.hasEnded))) {
-    throw new Error([...refusals.values()].map(({ reason }) => reason).join("\n"));
+  /** Lets an app's candidates take the place of containers that have to stop first. */
+  async #replaceInBatches(app: ReleasedApp, candidates: readonly string[]): Promise<void> {
+    const own = idsOf(app.instances).filter((id) => candidates.includes(id));
+    if (own.length === 0) return;
+    await this.#prepare(app);
+    for (const batch of inBatches(own, app.atOnce ?? 1)) {
+      this.#signal.throwIfAborted();
+      const conflicting = batch.flatMap((id) => this.#conflictsOf(id));
+      for (const id of conflicting) this.#displaced.add(id);
+      await this.#route(app);
+      await each(conflicting, (id) => this.#site.stop(id));
+      for (let waiting = batch; waiting.length > 0;) {
+        await this.#tryAll(waiting);
+        waiting = waiting.filter((id) => !this.#passed.has(id));
+      }
+    }
+    if (!own.some((id) => this.#hasTakenOverData(id))) return;
+    this.#kept.push(app);
+    await this.#site.setReleased(this.#fallback());
+    await this.#site.record(this.#kept.map(({ group }) => group));
   }
-  return instances.filter((one) => !refusals.has(one));
+
+  /**
+   * Starts candidates. One that exits may have needed another, such as its database: it is left for another try as long as
+   * others have become healthy meanwhile.
+   */
+  async #tryAll(instances: readonly string[]): Promise<void> {
+    const refusals: Refusal[] = [];
+    await each(instances, async (id) => {
+      const app = this.#appOf.get(id)!;
+      if (this.#isCandidate(id)) {
+        await this.#prepare(app);
+        this.#signal.throwIfAborted();
+        await this.#site.start(id);
+      }
+      const refusal = await this.#site.tryOut(id, this.#signal);
+      if (refusal !== undefined) return void refusals.push(refusal);
+      this.#passed.add(id);
+      await this.#route(app);
+    });
+    if (refusals.length === instances.length || refusals.some(({ hasEnded }) => !hasEnded)) {
+      throw new Error(refusals.map(({ reason }) => reason).join("\n"));
+    }
+  }
+
+  async #prepare(app: ReleasedApp): Promise<void> {
+    if (idsOf(app.instances).some((id) => this.#found.get(id)?.isReleased)) return;
+    this.#signal.throwIfAborted();
+    const preparation = this.#preparations.get(app) ?? this.#site.prepare(app.group);
+    this.#preparations.set(app, preparation);
+    await preparation;
+  }
+
+  /**
+   * A candidate joins its group's name when it is healthy. The previous containers leave it when all candidates are,
+   * but stay on standby: if the host restarts now, Docker starts only them.
+   */
+  async #route({ group, instances }: ReleasedApp): Promise<void> {
+    const passed = idsOf(instances).filter((id) => this.#passed.has(id));
+    const previous = this.#fallbackOf(group).filter((id) => !passed.includes(id));
+    const hasLeft = (id: string) => passed.length === instances.length || this.#displaced.has(id);
+    const serving = [...previous.filter((id) => !hasLeft(id)), ...passed];
+    await this.#site.route(group, serving, previous.filter(hasLeft));
+  }
+
+  async #rollBack(): Promise<Outcome> {
+    const site = this.#site;
+    const fallback = this.#fallback();
+    const rejected = [...this.#found.keys()].filter((id) => !fallback.includes(id));
+    const kept = this.#kept.map(({ group }) => group);
+    try {
+      await site.setReleased(fallback);
+      // A group's proxy that has failed must not keep the previous containers from starting.
+      const routing = this.#apps.map(({ group }) => site.route(group, this.#fallbackOf(group), []));
+      await Promise.allSettled(routing);
+      await each(rejected, async (id) => {
+        if (this.#passed.has(id) && this.#conflictsOf(id).length === 0) await site.drain(id);
+        await site.stop(id);
+      });
+      await site.restoreFiles(rejected);
+      await each(fallback, (id) => site.start(id));
+      await Promise.all(routing);
+      const unhealthy = await site.findUnhealthy(fallback);
+      const isPrevious = (id: string) => !kept.includes(this.#found.get(id)!.group);
+      return { kept, unhealthy, hasPrevious: fallback.some(isPrevious) };
+    } catch (error) {
+      const stopped = [...this.#displaced].map((id) => this.#found.get(id)!.group);
+      const atRisk = [...new Set(stopped)].filter((group) => !kept.includes(group));
+      return { kept, error: error as Error, atRisk };
+    }
+  }
+
+  /** The containers that run after a rollback. */
+  #fallback(): string[] {
+    const kept = this.#kept.flatMap(({ instances }) => idsOf(instances));
+    const replaced = kept.flatMap((id) => this.#conflictsOf(id));
+    const released = idsOf([...this.#found.values()].filter(({ isReleased }) => isReleased));
+    return [...new Set([...released.filter((id) => !replaced.includes(id)), ...kept])];
+  }
+
+  #fallbackOf(group: string): string[] {
+    return this.#fallback().filter((id) => this.#found.get(id)!.group === group);
+  }
+
+  #undeclared(): AppContainer[] {
+    return [...this.#found.values()].filter(({ container }) => !this.#appOf.has(container));
+  }
+
+  #isCandidate(id: string): boolean {
+    const found = this.#found.get(id);
+    return !found?.isRunning || !found.isReleased;
+  }
+
+  /** The containers that have to stop before a declared one starts. */
+  #conflictsOf(id: string): string[] {
+    const own = this.#found.get(id);
+    if (own === undefined || !this.#isCandidate(id)) return [];
+    const conflicts = ({ volumes, claims }: AppContainer) =>
+      overlap(volumes, own.volumes) || overlap(claims, own.claims);
+    return idsOf(this.#undeclared().filter(conflicts));
+  }
+
+  #hasTakenOverData(id: string): boolean {
+    const { volumes } = this.#found.get(id)!;
+    return this.#undeclared().some((other) => other.isReleased && overlap(other.volumes, volumes));
+  }
 }
 
-/** Waits until all work has ended, also if some has failed: what goes on could not be undone. */
+/** Waits until all work has ended, also if some has failed: work that is still running could not be undone. */
 async function each<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
   const results = await Promise.allSettled(items.map(work));
-  const failed = results.find((one) => one.status === "rejected");
+  const failed = results.find((result) => result.status === "rejected");
   if (failed !== undefined) throw failed.reason;
 }
 
@@ -202,8 +291,8 @@ function idsOf(containers: readonly Pick<AppContainer, "container">[]): string[]
   return containers.map(({ container }) => container);
 }
 
-function haveSameClaim(one: AppContainer, other: AppContainer | undefined): boolean {
-  return one.claims.some((claim) => other?.claims.includes(claim));
+function overlap(names: readonly string[], others: readonly string[]): boolean {
+  return names.some((name) => others.includes(name));
 }
 
 /** The first item alone, and the others in order with at most `size` together. */

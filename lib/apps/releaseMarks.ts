@@ -4,9 +4,8 @@
  * Each Docker engine has these marks in a file of the configuration volume, which members can only read. No property of
  * a container can hold them: a refresh would record it, and the provider would set it back.
  */
-import { configFolder, dataFolder } from "../agents/config.ts";
 import { appRole, groupLabel, type Labels, memberLabel, roleLabel } from "../cluster/labels.ts";
-import { readFiles, withWriter, writeFiles } from "../containers/configVolume.ts";
+import { readFiles, writeBeside } from "../containers/configVolume.ts";
 import { agentsAmong, type FoundContainer } from "../engine/found.ts";
 import { inspect } from "../engine/inventory.ts";
 import { onEngine } from "../engine/scope.ts";
@@ -41,15 +40,10 @@ export async function writeMarks(
 ): Promise<void> {
   await onTheirEngines(containers, async (agent, instances) => {
     if (agent === undefined) return;
-    const { Config, Mounts } = await inspect(agent.id);
-    const volumeAt = (path: string) => Mounts.find((mount) => mount.Destination === path)!.Name!;
-    const volumes = { config: volumeAt(configFolder), data: volumeAt(dataFolder) };
     const content = JSON.stringify(
       Object.fromEntries(instances.map(({ id }) => [id, marks.get(id)])),
     );
-    await withWriter({ image: Config.Image, volumes, labels }, (writer) =>
-      writeFiles(writer, [[marksFile, content]]),
-    );
+    await writeBeside(agent.id, [[marksFile, content]], labels);
   });
 }
 

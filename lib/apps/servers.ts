@@ -17,10 +17,27 @@ export async function openConnections(balancer: string): Promise<OpenConnections
 /** The certificate of a host, as the balancer has it. */
 export interface HostCertificate {
   readonly host: string;
-  /** In ISO 8601. Default: there is none. */
+  /** In ISO 8601, as the next. Default: there is none. */
   readonly until?: string;
+  /** Default: there is none, or the balancer is of an older version. */
+  readonly from?: string;
   /** Why the last order for it has failed; empty if it has not. */
   readonly fault: string;
+}
+
+/** In milliseconds. */
+const twoWeeks = 14 * 86_400_000;
+
+/** Whether a certificate has less than two weeks left, or a sixth of a short life. It is renewed when a third is left. */
+export function isOverdue({ from, until }: HostCertificate, now = Date.now()): boolean {
+  if (until === undefined) return false;
+  const life = from === undefined ? Infinity : Date.parse(until) - Date.parse(from);
+  return Date.parse(until) - now < Math.min(life / 6, twoWeeks);
+}
+
+/** Lets a balancer repeat at once the orders of certificates that have failed; see `balancer/issuance.go`. */
+export async function retryOrders(balancer: string): Promise<void> {
+  await execute(balancer, ["touch", "/run/serf/retry-orders"]);
 }
 
 /** @param balancer as for {@link balancedServers}; one of an older version does not say it. */

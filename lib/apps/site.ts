@@ -1,304 +1,255 @@
-/** The containers of a stack's apps on its engines, and the balancers in front of them: what a release changes. */
+/** The containers of a stack's apps on its engines, and what leads to them: the real thing that a release changes. */
 import { isDeepStrictEqual } from "node:util";
-import type { BalancedApp, BalancedInstance } from "../balancer/apps.ts";
-import { balancerConfig } from "../balancer/config.ts";
-import { type BalancerPlace, deliverConfig, hasDoor, lineFaults } from "../balancer/deliver.ts";
-import type { Balancer } from "../balancer/settings.ts";
-import { groupLabel, type Labels, memberLabel, releaseRole, roleLabel } from "../cluster/labels.ts";
-import type { SubnetPlan } from "../cluster/subnet.ts";
-import { engine, EngineError } from "../engine/api.ts";
-import type { FoundContainer } from "../engine/found.ts";
-import { listOwnContainers } from "../engine/inventory.ts";
-import { type NamedEngine, onEach, onEngine } from "../engine/scope.ts";
-import { forEachParallel, lookUntil, pause } from "../host/run.ts";
-import type { App } from "../settings/app.ts";
-import {
-  type AppCheck,
-  faultAt,
-  hasFormerWorker,
-  peersOf,
-  type InstanceContainer,
-  instanceState,
-  startContainer,
-  stopContainer,
-  withAdvice,
-} from "./instances.ts";
-import type { ReleasedApp, Site } from "./release.ts";
+import { groupLabel, memberLabel, stopFirstLabel } from "../cluster/labels.ts";
+import { engine } from "../engine/api.ts";
+import { agentsAmong, type FoundContainer } from "../engine/found.ts";
+import { inspect } from "../engine/inventory.ts";
+import { onEngine } from "../engine/scope.ts";
+import { tell } from "../host/printable.ts";
+import { forEachParallel, inTurn } from "../host/run.ts";
+import { switchTraffic } from "./balancing.ts";
+import { drain } from "./drain.ts";
+import { routeTo } from "./groupProxy.ts";
+import { awaitHealthy, type CheckedInstance, checkedInstances, describeFailure } from "./health.ts";
+import { type InstanceState, instanceState, startContainer, stopContainer } from "./instances.ts";
+import { runMigration } from "./migration.ts";
+import type { AppContainer, Refusal, Site } from "./release.ts";
+import type { AppRelease, ReleaseInput } from "./releaseInput.ts";
 import { readMarks, type ReleaseMarks, writeMarks } from "./releaseMarks.ts";
+import type { Checks } from "./releaseRecord.ts";
+import { findUnhealthy } from "./siteHealth.ts";
+import { installStagedFiles, restoreReplacedFiles } from "./volumeFiles.ts";
 
-export interface ReleaseInput {
-  readonly labels: Labels;
-  /** The engines that have containers of apps; empty if the stack has one. */
-  readonly engines: readonly NamedEngine[];
-  readonly apps: readonly AppRelease[];
-  /** Default: the stack has no balancer. */
-  readonly balancing?: Balancing | undefined;
+export interface DockerSiteArgs {
+  readonly input: ReleaseInput;
+  /** All containers of the stack's state, also on engines that are being taken out. */
+  readonly containers: readonly FoundContainer[];
+  /**
+   * The health checks that the released instances have passed. Undefined: not known. They are then taken as they are, since an
+   * unhealthy one must not prevent the release that fixes it.
+   */
+  readonly passedChecks: Checks | undefined;
+  readonly record: Site["record"];
 }
 
-/** The app of a group. What is not set has the default of its setting. */
-export interface AppRelease
-  extends ReleasedApp, Pick<App, "assets" | "startTimeout" | "stopTimeout"> {
-  readonly stopFirst?: boolean | undefined;
-  readonly instances: readonly InstanceContainer[];
-  /** What is done once before a new version starts, such as a database's migration. Default: nothing. */
-  readonly release?: ReleaseCommand | undefined;
-  /** Default: a worker, which must only run. */
-  readonly check?: AppCheck | undefined;
-  /** The container on its network that asks it. Default: its member's. */
-  readonly askedBy?: string | undefined;
-  /** Whether the cluster has pulled its image. Default: the engine had it before, or it was built. */
-  readonly isPulled?: boolean | undefined;
-  /** The names of the volumes that several containers may use at the same time. Default: none. */
-  readonly sharedVolumes?: readonly string[] | undefined;
+/** A container of an app as it was when the release began. */
+interface FoundInstance extends FoundContainer {
+  readonly group: string;
+  readonly isReleased: boolean;
+  readonly details: InstanceState;
 }
-
-interface ReleaseCommand extends Pick<InstanceContainer, "container" | "engine"> {
-  /** Seconds until it must have ended. */
-  readonly timeout: number;
-}
-
-/** Who sends which requests to the apps. */
-export interface Balancing {
-  readonly settings: Balancer;
-  /** Of the cluster's network. */
-  readonly subnet: Pick<SubnetPlan, "cidr" | "gateway">;
-  /** Without the instances of the apps that are released. */
-  readonly apps: readonly BalancedApp[];
-  /** The certificates and the private key in PEM, a secret. Default: there is no HTTPS. */
-  readonly certificate?: string | undefined;
-  readonly balancers: readonly BalancerPlace[];
-}
-
-/** Milliseconds between two looks at an instance. */
-const pollInterval = 200;
 
 /** How many containers get a new restart policy at once. */
 const parallelUpdates = 8;
 
-/** Milliseconds that a worker must run without ending. */
-const workerTrial = 2000;
+/** Seconds that the previous instance of an app that has been taken out has for its health check. */
+const defaultStartTimeout = 60;
 
-/** Milliseconds that a client has for the first request of a connection: HAProxy's `timeout http-request`. */
-const requestTime = 10_000;
+export class DockerSite implements Site {
+  readonly #args: DockerSiteArgs;
+  readonly #apps: ReadonlyMap<string, AppRelease>;
+  /** By container, as the next two. */
+  readonly #declared: ReadonlyMap<string, CheckedInstance>;
+  readonly #found = new Map<string, FoundInstance>();
+  readonly #restartsAlways = new Map<string, boolean>();
+  /** The containers that have passed their declared health check. */
+  readonly #passed = new Set<string>();
+  /** The last route of each group. */
+  readonly #routes = new Map<string, unknown>();
+  /** Apps advance concurrently, but files and routes are written one after the other. */
+  readonly #inTurn = inTurn();
+  #marks: ReleaseMarks | undefined;
+  #switchedAt = 0;
 
-/** What the instances of each app have to answer, by the group. */
-export type Checks = Readonly<Record<string, AppCheck | null>>;
-
-export function checksOf({ apps }: ReleaseInput): Checks {
-  return Object.fromEntries(apps.map(({ group, check = null }) => [group, check]));
-}
-
-/** A container of an app as it was when the release began, but for its restart policy. */
-interface FoundInstance extends FoundContainer {
-  readonly isReleased: boolean;
-  readonly stopTimeout: number;
-  restartsAlways: boolean;
-}
-
-/**
- * @param answered what the released instances have answered already. Default: not known; they are taken as they are, since one
- *   that is ill must not prevent the release that heals it.
- */
-export function siteOf(input: ReleaseInput, answered?: Checks): Site {
-  const { labels, engines, apps, balancing } = input;
-  const found = new Map<string, FoundInstance>();
-  const appOf = new Map(apps.map((app) => [app.group, app]));
-  const on = <T>(container: string, work: (container: string) => Promise<T>) =>
-    onEngine(found.get(container)?.engine, () => work(container));
-  // The settings may say something else by now, or have no such app any more.
-  const timeOf = (container: string) => found.get(container)!.stopTimeout;
-  const shared = apps.flatMap(({ sharedVolumes = [] }) => sharedVolumes);
-  const setRestartPolicy = async (ids: readonly string[], restartsAlways: boolean) => {
-    const body = { RestartPolicy: { Name: restartsAlways ? "always" : "no" } };
-    const differing = ids.filter((id) => found.get(id)!.restartsAlways !== restartsAlways);
-    await forEachParallel(differing, parallelUpdates, async (id) => {
-      await on(id, () => engine({ method: "POST", path: `/containers/${id}/update`, body }));
-      found.get(id)!.restartsAlways = restartsAlways;
-    });
-  };
-  let changedOver = 0;
-  let containers: readonly FoundContainer[] = [];
-  let writtenMarks: ReleaseMarks | undefined;
-
-  return {
-    containers: async () => {
-      containers = (await onEach(engines, () => listOwnContainers(labels))).flat();
-      const marks = await readMarks(containers);
-      const instances = containers.filter(({ id }) => marks.has(id));
-      return await Promise.all(
-        instances.map(async (instance) => {
-          const { id, engine, labels } = instance;
-          const state = await onEngine(engine, () => instanceState(id, shared));
-          const { volumes, stopTimeout, isRunning, restartsAlways } = state;
-          const isReleased = marks.get(id)!;
-          found.set(id, { ...instance, isRunning, isReleased, stopTimeout, restartsAlways });
-          const isAlone = appOf.get(labels[groupLabel] ?? "")?.stopFirst ?? false;
-          const claims = isAlone ? [...volumes, `the place of ${labels[memberLabel]!}`] : volumes;
-          return { container: id, isRunning, isReleased, claims };
-        }),
-      );
-    },
-    prepare: async (group) => {
-      const app = appOf.get(group)!;
-      if (app.release) await runCommand(app.release, app, input);
-    },
-    start: (one) =>
-      on(one, () => startContainer(one, `groups.${found.get(one)?.labels[groupLabel] ?? ""}.app`)),
-    stop: (one) => on(one, () => stopContainer(one, timeOf(one))),
-    setReleased: async (released) => {
-      const wanted = new Map([...found.keys()].map((id) => [id, released.includes(id)]));
-      const others = [...found.keys()].filter((id) => !released.includes(id));
-      // In this order Docker never restarts a container that is not marked as released, wherever this process is killed.
-      await setRestartPolicy(others, false);
-      if (!isDeepStrictEqual(wanted, writtenMarks)) await writeMarks(containers, wanted, labels);
-      writtenMarks = wanted;
-      await setRestartPolicy(released, true);
-    },
-    tryOut: (container, signal) =>
-      on(container, async () => {
-        const isThat = (one: InstanceContainer) => one.container === container;
-        const app = apps.find(({ instances }) => instances.some(isThat))!;
-        const { group, check = null } = app;
-        const isKnown = answered === undefined || isDeepStrictEqual(answered[group], check);
-        const { isReleased, isRunning } = found.get(container)!;
-        if (isKnown && isReleased && isRunning) return undefined;
-        const instance = app.instances.find(isThat)!;
-        const fault = await faultOf(instance, app, signal);
-        if (fault === undefined) return undefined;
-        const what = `groups.${group}.app: the instance ${instance.id} ${fault.what}`;
-        return { hasEnded: fault.hasEnded, reason: await withAdvice(what, container) };
-      }),
-    changeOver: async () => {
-      if (balancing !== undefined) await direct(balancing, apps, labels);
-      changedOver = Date.now();
-    },
-    drain: async (one) => {
-      const { address } = await on(one, instanceState);
-      const balancers = balancing?.balancers ?? [];
-      const isBusy = async () => {
-        const busy = balancers.map(({ container, engine }) =>
-          onEngine(engine, async () => {
-            if ((await peersOf(container)).includes(address)) return true;
-            // Clients that have opened a connection before may send their first request now, and it takes the old way.
-            const isAwaited = Date.now() < changedOver + requestTime;
-            return isAwaited && (await hasFormerWorker(container));
-          }).catch((error: unknown) => {
-            // A balancer that does not run has no connections.
-            if (error instanceof EngineError) return false;
-            throw error;
-          }),
-        );
-        return (await Promise.all(busy)).includes(true);
-      };
-      const deadline = Date.now() + timeOf(one) * 1000;
-      while (address !== "" && Date.now() < deadline && (await isBusy())) await pause(pollInterval);
-    },
-  };
-}
-
-/** As many lines of a command's output as an error shows. */
-const shownLines = 40;
-
-/** @throws Error with the output of an app's command `release` if it fails. */
-async function runCommand(
-  { container, engine, timeout }: ReleaseCommand,
-  { group, stopTimeout }: AppRelease,
-  { labels, engines }: ReleaseInput,
-): Promise<void> {
-  // One that an interrupted `up` has left would work on the same data.
-  await onEach(engines, async () => {
-    const left = (await listOwnContainers(labels)).filter(
-      ({ isRunning, labels }) =>
-        isRunning && labels[roleLabel] === releaseRole && labels[groupLabel] === group,
-    );
-    await Promise.all(left.map(({ id }) => stopContainer(id, stopTimeout)));
-  });
-  await onEngine(engine, async () => {
-    await startContainer(container, `groups.${group}.app`);
-    const hasEnded = ({ isRunning }: { readonly isRunning: boolean }) => !isRunning;
-    const look = () => instanceState(container);
-    const { isRunning, exitCode } = await lookUntil(hasEnded, timeout * 1000, look);
-    if (!isRunning && exitCode === 0) return;
-    await stopContainer(container, stopTimeout);
-    const what = isRunning
-      ? `has not ended after ${timeout} s, which releaseTimeout allows, and was stopped`
-      : `has ended with exit code ${exitCode}`;
-    const fault = `groups.${group}.app.release: the command ${what}`;
-    throw new Error(await withAdvice(fault, container, shownLines));
-  });
-}
-
-/** What is wrong with an instance that was started, once it is clear. */
-async function faultOf(
-  { container, member }: InstanceContainer,
-  { check, startTimeout, askedBy = member }: AppRelease,
-  signal: AbortSignal,
-): Promise<{ readonly what: string; readonly hasEnded: boolean } | undefined> {
-  const begin = Date.now();
-  for (;;) {
-    signal.throwIfAborted();
-    const { isRunning, exitCode, address } = await instanceState(container);
-    if (!isRunning) return { what: `has ended with exit code ${exitCode}`, hasEnded: true };
-    const fault = check && (await faultAt(address, check, askedBy));
-    if (fault === undefined && (check || Date.now() > begin + workerTrial)) return undefined;
-    if (fault !== undefined && Date.now() > begin + startTimeout * 1000) {
-      const where = `at port ${check!.port}${check!.path ?? ""}`;
-      return { what: `${fault} ${where}, and ${startTimeout} s are over`, hasEnded: false };
-    }
-    await pause(pollInterval);
+  constructor(args: DockerSiteArgs) {
+    const { apps } = args.input;
+    this.#args = args;
+    this.#apps = new Map(apps.map((app) => [app.group, app]));
+    this.#declared = new Map(apps.flatMap(checkedInstances).map((one) => [one.container, one]));
   }
-}
 
-/** @throws Error if a balancer's HAProxy refuses lines that users have set. A release asks it before it starts anything. */
-export async function checkLines(balancing: Balancing | undefined): Promise<void> {
-  if (balancing === undefined) return;
-  const { balancers, settings, apps, subnet } = balancing;
-  const found = await Promise.all(
-    balancers.map(({ container, engine }) =>
-      onEngine(engine, () => lineFaults(container, settings, apps, subnet)),
-    ),
-  );
-  const faults = [...new Set(found.flat())];
-  if (faults.length > 0) throw new Error(`${faults.join("\n")}\nEverything goes on as before.`);
-}
+  async containers(): Promise<AppContainer[]> {
+    const { containers, input } = this.#args;
+    const marks = await readMarks(containers);
+    const shared = input.apps.flatMap(({ sharedVolumes = [] }) => sharedVolumes);
+    const instances = await Promise.all(
+      containers
+        .filter(({ id }) => marks.has(id))
+        .map(async (found): Promise<FoundInstance> => {
+          const details = await onEngine(found.engine, () => instanceState(found.id, shared));
+          const group = found.labels[groupLabel] ?? "";
+          return { ...found, group, isReleased: marks.get(found.id)!, details };
+        }),
+    );
+    for (const instance of instances) {
+      this.#found.set(instance.id, instance);
+      this.#restartsAlways.set(instance.id, instance.details.restartsAlways);
+    }
+    return instances.map((instance) => {
+      const { id: container, group, isReleased, details } = instance;
+      const { isRunning, volumes } = details;
+      return { container, group, isRunning, isReleased, volumes, claims: this.#claimsOf(instance) };
+    });
+  }
 
-/** Gives all balancers the configuration with the instances of the release. */
-async function direct(
-  { settings, subnet, apps, certificate, balancers }: Balancing,
-  released: readonly AppRelease[],
-  labels: Labels,
-): Promise<void> {
-  const directed = apps.map(async (app) => {
-    const own = released.find(({ group }) => group === app.group);
-    const instances = own?.instances.map((one) => balanced(one, own));
-    return { ...app, instances: instances && (await Promise.all(instances)) };
-  });
-  const directedApps = await Promise.all(directed);
-  // Two of them are on the same engine, and share its volumes.
-  const { engine, ...place } = balancers[0]!;
-  const containers = balancers.map(({ container }) => container);
-  await onEngine(engine, async () => {
-    // One that is alone listens for holders of its ports as well: they come with a second balancer, before the next release.
-    const count = settings.count ?? ((await hasDoor(place.container)) ? 1 : undefined);
-    const config = balancerConfig({ ...settings, count }, directedApps, subnet);
-    await deliverConfig({ ...place, containers, config, certificate, labels });
-  });
-}
+  /** With `stopFirst` an instance claims its member. A group that appears while another disappears may be that one, renamed. */
+  #claimsOf({ group, labels }: FoundInstance): string[] {
+    const app = this.#apps.get(group);
+    const renamed = "a renamed group";
+    if (app === undefined) return labels[stopFirstLabel] === undefined ? [] : [renamed];
+    if (!app.stopFirst) return [];
+    const hasRun = [...this.#found.values()].some((one) => one.group === group && one.isReleased);
+    return [labels[memberLabel]!, ...(hasRun ? [] : [renamed])];
+  }
 
-/** As many characters of a container's ID as the engine makes a name on its networks of. */
-const shortId = 12;
+  async prepare(group: string): Promise<void> {
+    const app = this.#apps.get(group)!;
+    if (app.release) await runMigration(app.release, app, this.#args.input);
+  }
 
-/**
- * How the balancer finds an instance: by its container, so that no other one gets its requests. Containers that come one after
- * the other are found by their member's name, also while one takes over.
- */
-async function balanced(
-  { id, member, container, engine }: InstanceContainer,
-  { stopFirst, sharedVolumes }: AppRelease,
-): Promise<BalancedInstance> {
-  const { address, volumes } = await onEngine(engine, () =>
-    instanceState(container, sharedVolumes),
-  );
-  const isAlone = volumes.length > 0 || stopFirst;
-  return { id, host: isAlone ? `${member}.internal` : container.slice(0, shortId), address };
+  async start(id: string): Promise<void> {
+    const { group, isReleased, details, engine } = this.#found.get(id)!;
+    await onEngine(engine, async () => {
+      const hasVolumes = details.volumes.length > 0 || this.#apps.get(group)?.sharedVolumes;
+      if (hasVolumes && !isReleased && !this.#passed.has(id)) {
+        await this.#inTurn(group, () => installStagedFiles(id));
+      }
+      await startContainer(id, `groups.${group}.app`);
+    });
+  }
+
+  async stop(id: string): Promise<void> {
+    // Its own timeout: the settings may say something else by now, or have no such app any more.
+    const { engine, details } = this.#found.get(id)!;
+    await onEngine(engine, () => stopContainer(id, details.stopTimeout));
+  }
+
+  async restoreFiles(candidates: readonly string[]): Promise<void> {
+    const { containers, input } = this.#args;
+    const newestFirst = [...this.#found.values()].sort(
+      (a, b) => b.details.createdAt - a.details.createdAt,
+    );
+    // What is older than a released container has been superseded, and so has its backup.
+    const settled = new Set<string>();
+    for (const { id, group, engine } of newestFirst) {
+      if (!candidates.includes(id)) settled.add(group);
+      const [agent] = agentsAmong(containers.filter((one) => one.engine?.name === engine?.name));
+      if (settled.has(group) || agent === undefined) continue;
+      await onEngine(engine, async () =>
+        restoreReplacedFiles(id, (await inspect(agent.id)).Image, input.labels),
+      );
+    }
+  }
+
+  setReleased(released: readonly string[]): Promise<void> {
+    const all = [...this.#found.keys()];
+    const marks = new Map(all.map((id) => [id, released.includes(id)]));
+    const others = all.filter((id) => !marks.get(id));
+    return this.#inTurn(this, async () => {
+      // In this order Docker never restarts a container that is not marked as released, wherever this process is killed.
+      await this.#setRestartPolicy(others, false);
+      if (!isDeepStrictEqual(marks, this.#marks)) {
+        await writeMarks(this.#args.containers, marks, this.#args.input.labels);
+      }
+      this.#marks = marks;
+      await this.#setRestartPolicy(released, true);
+    });
+  }
+
+  async #setRestartPolicy(ids: readonly string[], restartsAlways: boolean): Promise<void> {
+    const body = { RestartPolicy: { Name: restartsAlways ? "always" : "no" } };
+    const differing = ids.filter((id) => this.#restartsAlways.get(id) !== restartsAlways);
+    await forEachParallel(differing, parallelUpdates, async (id) => {
+      const update = () => engine({ method: "POST", path: `/containers/${id}/update`, body });
+      await onEngine(this.#found.get(id)!.engine, update);
+      this.#restartsAlways.set(id, restartsAlways);
+    });
+  }
+
+  record(groups: readonly string[]): Promise<void> {
+    return this.#inTurn(this, () => this.#args.record(groups));
+  }
+
+  async tryOut(id: string, signal: AbortSignal): Promise<Refusal | undefined> {
+    const instance = this.#declared.get(id)!;
+    const { isReleased, details } = this.#found.get(id)!;
+    const { passedChecks } = this.#args;
+    const isSameCheck =
+      passedChecks === undefined ||
+      isDeepStrictEqual(passedChecks[instance.group], instance.check ?? null);
+    const isKnown = isSameCheck && isReleased && details.isRunning;
+    const failure = isKnown ? undefined : await awaitHealthy(instance, signal);
+    if (failure !== undefined) {
+      return { hasEnded: failure.hasEnded, reason: await describeFailure(instance, failure) };
+    }
+    this.#passed.add(id);
+    return undefined;
+  }
+
+  findUnhealthy(ids: readonly string[]): Promise<string[]> {
+    const instances = ids.map((id) => this.#asReleased(id));
+    return findUnhealthy(instances, this.#args.input.balancing?.balancers);
+  }
+
+  /** An instance with the health check that it has passed, which the settings may no longer have. */
+  #asReleased(id: string): CheckedInstance {
+    const { group, labels, engine, networks = [] } = this.#found.get(id)!;
+    if (this.#passed.has(id)) return this.#declared.get(id)!;
+    const member = labels[memberLabel] ?? id;
+    const neighbours = agentsAmong(this.#args.containers).filter(
+      (agent) =>
+        agent.isRunning &&
+        agent.engine?.name === engine?.name &&
+        agent.networks?.some((network) => networks.includes(network)),
+    );
+    const asker = neighbours.find(({ name }) => name === member) ?? neighbours[0];
+    const app = this.#apps.get(group);
+    return {
+      id: member.slice(Math.max(0, member.lastIndexOf(`${group}-`))),
+      group,
+      container: id,
+      engine,
+      check: this.#args.passedChecks?.[group] ?? undefined,
+      askedBy: asker?.name ?? member,
+      minUptime: app?.minUptime,
+      startTimeout: app?.startTimeout ?? defaultStartTimeout,
+    };
+  }
+
+  route(group: string, ids: readonly string[], standby: readonly string[]): Promise<void> {
+    const instances = [...ids, ...standby].map((id) => {
+      const { check } = this.#asReleased(id);
+      return { container: id, check, isStandby: standby.includes(id) };
+    });
+    return this.#inTurn(group, async () => {
+      if (isDeepStrictEqual(instances, this.#routes.get(group))) return;
+      this.#routes.delete(group);
+      for (const { container, engine } of this.#apps.get(group)!.proxies ?? []) {
+        await onEngine(engine, () => routeTo(container, group, instances));
+      }
+      this.#routes.set(group, instances);
+    });
+  }
+
+  async changeOver(): Promise<void> {
+    const { balancing, apps, labels } = this.#args.input;
+    if (balancing !== undefined) await switchTraffic(balancing, apps, labels);
+    this.#switchedAt = Date.now();
+  }
+
+  async drain(id: string): Promise<void> {
+    const { group, engine, labels } = this.#found.get(id)!;
+    const { address, stopTimeout } = await onEngine(engine, () => instanceState(id));
+    if (address === "") return;
+    const open = await drain(address, stopTimeout, {
+      balancers: this.#args.input.balancing?.balancers ?? [],
+      proxies: this.#apps.get(group)?.proxies ?? [],
+      switchedAt: this.#switchedAt,
+    });
+    if (open === 0) return;
+    tell(
+      `groups.${group}.app.stopTimeout: after ${stopTimeout} s the outgoing container of ${labels[memberLabel]!} is stopped ` +
+        `with ${open === 1 ? "1 open connection" : `${open} open connections`}, whose requests may fail.`,
+    );
+  }
 }

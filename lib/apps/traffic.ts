@@ -12,7 +12,7 @@ import { balancerGroup } from "../settings/groups.ts";
 import { listInSwarm, readSwarm, type SwarmTask, taskLog } from "../swarm/api.ts";
 import { localViews } from "../swarm/members.ts";
 import { type AppCheck, faultAt } from "./instances.ts";
-import type { AppRelease } from "./site.ts";
+import type { AppRelease } from "./releaseInput.ts";
 
 export interface ServiceTraffic
   extends SwarmTasksInput, Pick<AppRelease, "group" | "check" | "startTimeout" | "stopTimeout"> {
@@ -26,38 +26,53 @@ const pollInterval = 500;
 /** How many lines of the log of an instance that does not answer are shown. */
 const logLines = 10;
 
-/** @throws Error with the reason of Swarm or of a balancer, and the end of a task's log. */
-export async function waitForTraffic(input: ServiceTraffic): Promise<void> {
-  const { group, isBalanced, check, startTimeout, stopTimeout } = input;
-  const failure = `groups.${group}.app: the new version does not run, and the old one goes on. `;
-  const { expected } = await waitForTasks(input).catch((error: unknown) => {
-    throw new Error(failure + (error as Error).message);
-  });
-  if (!isBalanced && check === undefined) return;
-  const addresses = expected.map(({ address }) => address);
+/** Waits until all instances of a service are healthy, and otherwise says why not, with the end of a task's log. */
+export async function findServiceFailure(input: ServiceTraffic): Promise<string | undefined> {
+  const { group, isBalanced, check, startTimeout } = input;
+  const tasks = await waitForTasks(input).catch((error: unknown) => error as Error);
+  if (tasks instanceof Error) return tasks.message;
+  if (!isBalanced && check === undefined) return undefined;
+  const addresses = tasks.expected.map(({ address }) => address);
   const [view] = (await localViews(input.labels)) as [View];
-  const faults =
+  const [fault] =
     check === undefined
       ? await order(view, ["await", group], addresses, startTimeout)
       : await faultsOf(addresses, check, view.name, startTimeout);
-  // The former ones among them.
-  const instances = (await readSwarm(input)).tasks.filter(
-    ({ isRunning, address, labels }) =>
-      isRunning && address && labels[roleLabel] === appRole && labels[groupLabel] === group,
+  if (fault === undefined) return undefined;
+  const instance = (await runningInstances(input)).find(({ address }) =>
+    addresses.includes(address!),
   );
-  const isNew = ({ address }: SwarmTask) => addresses.includes(address!);
-  const [fault] = faults;
-  if (fault !== undefined) {
-    const log = await taskLog(instances.find(isNew)?.id ?? "", logLines);
+  const log = await taskLog(instance?.id ?? "", logLines);
+  return (
+    `${fault[0]} ${isBalanced ? "sends it no requests: " : ""}${fault[1]}. Fix the setting or the app, and run \`up\` again.` +
+    (log === "" ? "" : ` The log of an instance ends:\n${quoted(log)}`)
+  );
+}
+
+/** Those of the former service as well. */
+async function runningInstances(input: ServiceTraffic): Promise<SwarmTask[]> {
+  return (await readSwarm(input)).tasks.filter(
+    ({ isRunning, address, labels }) =>
+      isRunning && address && labels[roleLabel] === appRole && labels[groupLabel] === input.group,
+  );
+}
+
+/** @throws Error with the reason of Swarm or of a balancer, and the end of a task's log. */
+export async function waitForTraffic(input: ServiceTraffic): Promise<void> {
+  const { group, isBalanced, stopTimeout } = input;
+  const failure = await findServiceFailure(input);
+  if (failure !== undefined) {
     throw new Error(
-      `${failure}${fault[0]} ${isBalanced ? "sends it no requests: " : ""}${fault[1]}. Mend the setting or the app, and run \`up\` again.` +
-        (log === "" ? "" : ` The log of an instance ends:\n${quoted(log)}`),
+      `groups.${group}.app: the new version does not run, and the previous one was not stopped. ${failure}`,
     );
   }
   if (!isBalanced) return;
-  const old = instances.filter((one) => !isNew(one)).map(({ address }) => address!);
+  const current = (await waitForTasks(input)).expected.map(({ address }) => address);
+  const addresses = (await runningInstances(input)).map(({ address }) => address!);
+  const previous = addresses.filter((address) => !current.includes(address));
+  const [view] = (await localViews(input.labels)) as [View];
   // Whoever has requests left at the deadline loses them when Pulumi deletes the service.
-  await order(view, ["drain"], old, stopTimeout);
+  await order(view, ["drain"], previous, stopTimeout);
 }
 
 /**

@@ -9,17 +9,19 @@ import {
   type Labels,
   projectLabel,
   roleLabel,
+  specLabel,
   stackLabel,
   stateLabel,
 } from "../cluster/labels.ts";
 import { isAppImage, namesOf } from "../cluster/names.ts";
 import { unlessGone } from "../containers/lifecycle.ts";
 import { engine, pingEngine } from "../engine/api.ts";
-import { inspect, listImages, listOwnContainers, stackImage } from "../engine/inventory.ts";
+import type { FoundContainer } from "../engine/found.ts";
+import { inspect, listImages, stackImage } from "../engine/inventory.ts";
 import { type NamedEngine, onEach, onEngine, takenOut } from "../engine/scope.ts";
 import { findImage, nameOnEngine, registryDigests } from "../image/pull.ts";
 import type { InstanceContainer } from "./instances.ts";
-import type { Checks, ReleaseInput } from "./site.ts";
+import type { ReleaseInput } from "./releaseInput.ts";
 
 export interface AppImage {
   /** The one that the settings named. Of a built image it has a hash of the content. */
@@ -28,24 +30,8 @@ export interface AppImage {
   readonly reference: string;
   /** Whether the cluster has pulled it; all other images that it has not built are the user's. */
   readonly isPulled: boolean;
-}
-
-/** What a release leaves for the next one. */
-interface ReleaseRecord {
-  /** Undefined if there was no release. */
-  readonly checks: Checks | undefined;
-  readonly versions: readonly Version[];
-  /** The engines that had containers of apps. Default: not known, or the stack had one. */
-  readonly engines?: readonly NamedEngine[];
-}
-
-/** @param text what the last release has printed: until it wrote down versions, only the checks. */
-export function readRecord(text: unknown): ReleaseRecord {
-  const isText = typeof text === "string" && text !== "";
-  const found = isText ? (JSON.parse(text) as Checks | ReleaseRecord) : undefined;
-  const isWhole = (one: object): one is ReleaseRecord =>
-    "versions" in one && Array.isArray(one.versions);
-  return found && isWhole(found) ? found : { checks: found, versions: [] };
+  /** A hash of the app's settings when the site got this version. Default: not known. */
+  readonly spec?: string | undefined;
 }
 
 /** Milliseconds for an engine that has been taken out to answer. */
@@ -66,34 +52,22 @@ export async function formerEngines(
   return former.filter((_, index) => answers[index]!.status === "fulfilled");
 }
 
-/**
- * Notes the version that runs before a release, unless it is known.
- *
- * @returns the versions until now, and what to do after the release: `record` removes the images that are not kept any more, and
- *   returns the versions that are.
- */
-export async function recordVersions(
-  { labels, engines, apps }: ReleaseInput,
-  known: readonly Version[],
-) {
-  const found = known.length > 0 ? [] : await onEach(engines, () => listOwnContainers(labels));
-  const running = found
-    .flat()
+/** The versions until now. A stack whose releases have recorded none has the one that runs. */
+export async function earlierVersions(
+  recorded: readonly Version[],
+  containers: readonly FoundContainer[],
+): Promise<readonly Version[]> {
+  const running = containers
     .filter((one) => one.isRunning && one.labels[roleLabel] === appRole)
     .map(({ id, labels, engine }) => ({ group: labels[groupLabel]!, container: id, engine }));
-  const earlier = running.length > 0 ? [await versionOf(running)] : known;
-  const record = async () => {
-    const places = apps.map(({ group, isPulled, instances: [one] }) => ({
-      ...one!,
-      group,
-      isPulled,
-    }));
-    const kept = lastVersions(await versionOf(places), earlier);
-    // The release has succeeded, whatever the engine says to this.
-    await removeOldImages(labels, engines, kept, earlier).catch(() => undefined);
-    return kept;
-  };
-  return { earlier, record };
+  return recorded.length === 0 && running.length > 0 ? [await versionOf(running)] : recorded;
+}
+
+/** The images that the declared containers of apps have. */
+export function declaredVersion(apps: ReleaseInput["apps"]): Promise<Version> {
+  return versionOf(
+    apps.map(({ group, isPulled, instances: [first] }) => ({ ...first!, group, isPulled })),
+  );
 }
 
 /** The images of all apps, by their groups. */
@@ -115,19 +89,36 @@ export function formerVersion([now = {}, ...earlier]: readonly Version[]): Versi
   return former && { ...now, ...former };
 }
 
+/** The groups that run with other settings than when the site got this version. */
+export function reconfiguredGroups(
+  version: Version,
+  containers: readonly FoundContainer[],
+): string[] {
+  const running = containers.filter(
+    ({ isRunning, labels }) => isRunning && labels[roleLabel] === appRole,
+  );
+  const specs = new Set(running.map(({ labels }) => labels[specLabel]));
+  const runs = (group: string) => running.some(({ labels }) => labels[groupLabel] === group);
+  return Object.entries(version).flatMap(([group, { spec }]) =>
+    spec !== undefined && runs(group) && !specs.has(spec) ? group : [],
+  );
+}
+
 /** The last versions after a release, the newest first. One to which the site has gone back is listed once. */
 export function lastVersions(now: Version, earlier: readonly Version[]): Version[] {
   const others = earlier.filter((one) =>
     Object.entries(one).some(([group, { reference }]) => now[group]?.reference !== reference),
   );
+  const isSameVersion = others[0] !== earlier[0];
   const pulled = new Set(
     earlier.flatMap(Object.values<AppImage>).flatMap((one) => (one.isPulled ? one.reference : [])),
   );
   // The engine had it already when the site went back to it.
-  const known = Object.entries(now).map(([group, one]) => [
-    group,
-    { ...one, isPulled: one.isPulled || pulled.has(one.reference) },
-  ]);
+  const known = Object.entries(now).map(([group, one]) => {
+    const isPulled = one.isPulled || pulled.has(one.reference);
+    const spec = (isSameVersion && earlier[0]?.[group]?.spec) || one.spec;
+    return [group, { ...one, isPulled, spec }];
+  });
   return [Object.fromEntries(known) as Version, ...others].slice(0, 1 + keptVersions);
 }
 
@@ -145,7 +136,10 @@ async function versionOf(places: readonly Place[]): Promise<Version> {
       const isBuiltHere = engine === undefined && image?.Config.Labels?.[stackLabel] !== undefined;
       const digest = isBuiltHere || !image ? undefined : registryDigests(image)[0];
       const name = Config.Labels?.[appLabel] ?? id;
-      return [group, { name, reference: digest ?? id, isPulled }] as const;
+      return [
+        group,
+        { name, reference: digest ?? id, isPulled, spec: Config.Labels?.[specLabel] },
+      ] as const;
     }),
   );
   return Object.fromEntries(await Promise.all(found));
@@ -155,7 +149,7 @@ async function versionOf(places: readonly Place[]): Promise<Version> {
  * Removes the images of versions that are not kept: those that this state has built, and those that it has pulled. An image that
  * any container has stays, and so does one with another name, which is its user's.
  */
-async function removeOldImages(
+export async function removeOldImages(
   labels: Labels,
   engines: readonly NamedEngine[],
   kept: readonly Version[],

@@ -32,18 +32,25 @@ export function isAgentRole(role: unknown): boolean {
 }
 
 // The roles of other containers: an app of the users' own, its command `release`, an app with a schedule, what starts such
-// apps at their time, and what holds a port of the host for several balancers.
+// apps at their time, what holds a port of the host for several balancers, and what holds the stable address of a group.
 export const appRole = "app";
 export const releaseRole = "release";
 export const jobRole = "job";
 export const clockRole = "clock";
 export const portRole = "port";
+export const proxyRole = "proxy";
 
 // On an app's container: the name of its image with the tag, the member beside which it runs, and that it ends before its
 // successor starts.
 export const appLabel = "serf.app";
 export const memberLabel = "serf.member";
 export const stopFirstLabel = "serf.stop-first";
+
+/** On a volume that an app's settings name: the folder for which it was created. */
+export const pathLabel = "serf.path";
+
+/** On a volume with data: who owned the stack when it was created. {@link ownerLabel} marks the lease alone. */
+export const creatorLabel = "serf.creator";
 
 // On a job's container: the time zone and the schedule, as `lib/settings/schedule.ts` writes it, and the most seconds of a run.
 export const scheduleLabel = "serf.schedule";
@@ -134,6 +141,11 @@ export interface LeaseTerms {
   readonly ttl: string | undefined;
   /** Default: none. */
   readonly ports?: readonly number[];
+}
+
+/** The labels by which a volume with data says whose it is, also when its state and the lease are gone. */
+export function originLabels({ owner, backend }: LeaseTerms): Record<string, string> {
+  return { [creatorLabel]: owner, ...(backend !== undefined && { [backendLabel]: backend }) };
 }
 
 export function leaseLabels(

@@ -53,6 +53,11 @@ export function joinerId(group: string, index: number): string {
   return `${group}-${index}`;
 }
 
+/** The name of the resource of a group's proxy. A group that moves to another network has two for a while. */
+export function proxyId(group: string, network: string | undefined): string {
+  return `${group}${network === undefined ? "" : `.${network}`}-proxy`;
+}
+
 const departure = "-departure";
 
 /** The name of the resource that lets a joiner leave in turn, by that of the joiner's. */
@@ -101,10 +106,17 @@ export function imageName(prefix: string, contentHash: string): string {
   return `${prefix}:${contentHash}`;
 }
 
+/** What the tag of the group proxies' image begins with. No group can have this name. */
+export const proxyImage = "group.proxy";
+
 /** Whether an image was built for an app: its tag then begins with the group, and the balancer is no group with an app. */
 export function isAppImage(prefix: string, image: string): boolean {
   const [, group] = /^(.+)-[0-9a-f]{12}$/.exec(image.slice(prefix.length + 1)) ?? [];
-  return image.startsWith(`${prefix}:`) && group !== undefined && group !== "balancer";
+  return (
+    image.startsWith(`${prefix}:`) &&
+    group !== undefined &&
+    !["balancer", proxyImage].includes(group)
+  );
 }
 
 /** The project's name in Pulumi.yaml, the first part of every name and configuration key. */

@@ -1,10 +1,12 @@
 import { basename } from "node:path";
-import { buffer, text } from "node:stream/consumers";
-import { extract, type Pack, pack } from "tar-stream";
+import { buffer } from "node:stream/consumers";
+import { type Pack, pack } from "tar-stream";
 import { agentUser, configFolder, dataFolder } from "../agents/config.ts";
 import { roleLabel } from "../cluster/labels.ts";
 import { type VolumeNames } from "../cluster/names.ts";
 import { engine } from "../engine/api.ts";
+import { inspect } from "../engine/inventory.ts";
+import { filesOfArchive, putArchive } from "./archive.ts";
 import { engineMounts } from "./description.ts";
 import { withContainer } from "./lifecycle.ts";
 
@@ -25,17 +27,23 @@ export function withWriter<T>(
   return withContainer({ Image: image, Labels, HostConfig: { NetworkMode: "none", Mounts } }, work);
 }
 
+/** Writes files into the configuration volume of an agent's container, which can only read it. */
+export async function writeBeside(
+  agent: string,
+  files: Files,
+  labels: WriterArgs["labels"],
+): Promise<void> {
+  const { Config, Mounts } = await inspect(agent);
+  const volumeAt = (path: string) => Mounts.find((mount) => mount.Destination === path)!.Name!;
+  const volumes = { config: volumeAt(configFolder), data: volumeAt(dataFolder) };
+  await withWriter({ image: Config.Image, volumes, labels }, (writer) => writeFiles(writer, files));
+}
+
 /** The contents of the files in the configuration volume, by name. */
 export async function readFiles(container: string): Promise<Map<string, string>> {
   const path = `/containers/${container}/archive?path=${configFolder}`;
-  const entries = extract();
-  entries.end(await engine({ method: "GET", path }));
-  const files = new Map<string, string>();
-  for await (const entry of entries) {
-    const content = await text(entry);
-    if (entry.header.type === "file") files.set(basename(entry.header.name), content);
-  }
-  return files;
+  const files = await filesOfArchive((await engine({ method: "GET", path })) as Buffer);
+  return new Map(files.map(({ path, content }) => [basename(path), content.toString()]));
 }
 
 type Files = Iterable<readonly [name: string, content: string]>;
@@ -67,6 +75,5 @@ export async function writeConfigFiles(container: string, files: Files): Promise
 
 async function send(container: string, path: string, archive: Pack): Promise<void> {
   archive.finalize();
-  const body = await buffer(archive);
-  await engine({ method: "PUT", path: `/containers/${container}/archive?path=${path}`, body });
+  await putArchive(container, path, await buffer(archive));
 }

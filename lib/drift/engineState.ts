@@ -1,9 +1,23 @@
+import type { Mount } from "../apps/dataGuard.ts";
+import { newerRecord } from "../apps/releaseRecord.ts";
 import { type AppImage, formerVersion, rollbackVariable } from "../apps/versions.ts";
 import { sealedGeneration } from "../agents/keyring.ts";
-import { generationLabel, jobRole, memberLabel, roleLabel, specLabel } from "../cluster/labels.ts";
+import {
+  engineLabel,
+  generationLabel,
+  jobRole,
+  memberLabel,
+  roleLabel,
+  specLabel,
+} from "../cluster/labels.ts";
 import type { ExpectedMember } from "../cluster/members.ts";
 import type { Edit } from "../containers/facts.ts";
-import { agentsThatRun, type FoundContainer, type FoundLabels } from "../engine/found.ts";
+import {
+  agentsThatRun,
+  type FoundContainer,
+  type FoundLabels,
+  type FoundVolume,
+} from "../engine/found.ts";
 import type { Secrets } from "../membership/configurations.ts";
 import { compareMembers, unexpectedAmong } from "../membership/judge.ts";
 import type { RecordedState } from "../record/recorded.ts";
@@ -62,6 +76,7 @@ export class EngineState {
     const { apps, releasedContainers } = this.recorded;
     const recorded = apps.get(member);
     if (recorded === undefined || recorded.isStartedByPulumi) return false;
+    if (recorded.labels.get(roleLabel) === jobRole) return false;
     if (releasedContainers.get(member) === recorded.container) return false;
     // A release may have completed after Pulumi was killed, without being recorded.
     const running = (this.#found.inventory?.containers ?? []).filter(
@@ -87,7 +102,63 @@ export class EngineState {
   /** The image that an app gets back when this is a rollback. */
   rollbackImage(group: string): AppImage | undefined {
     const isRollback = Boolean(process.env[rollbackVariable]);
-    return isRollback ? formerVersion(this.recorded.versions)?.[group] : undefined;
+    const { versions } = newerRecord(this.recorded.releaseRecord, this.#found.files);
+    return isRollback ? formerVersion(versions)?.[group] : undefined;
+  }
+
+  /** The serial number of the last release that has changed the site without Pulumi's knowledge, as after a Ctrl-C. */
+  get unrecordedRelease(): number | undefined {
+    const { releaseRecord } = this.recorded;
+    const latest = newerRecord(releaseRecord, this.#found.files);
+    return latest === releaseRecord ? releaseRecord.unrecorded : latest.serial;
+  }
+
+  /** Where the container of a member's app that has last served has its data; undefined if there is none, or if that is not known. */
+  releasedContainer(
+    member: string,
+  ): { readonly engine: string | undefined; readonly mounts: readonly Mount[] } | undefined {
+    const mountsOf = (volumes: Iterable<readonly [string, string]>) =>
+      [...volumes].map(([path, name]) => ({ path, name }));
+    if (!this.awaitsRelease(member)) {
+      const recorded = this.recorded.apps.get(member);
+      return (
+        recorded && { engine: recorded.labels.get(engineLabel), mounts: mountsOf(recorded.volumes) }
+      );
+    }
+    // The state has a candidate in its place. The engine lists the newest container first.
+    const all = this.#found.inventory?.containers ?? [];
+    const found =
+      all.findLast(({ labels, isRunning }) => isRunning && labels[memberLabel] === member) ??
+      all.find(({ id }) => id === this.recorded.releasedContainers.get(member));
+    return (
+      found && { engine: found.engine?.name, mounts: mountsOf(Object.entries(found.volumes ?? {})) }
+    );
+  }
+
+  /** The volumes of the stack that its engines have, also those that an earlier state has left. */
+  get storedVolumes(): readonly FoundVolume[] {
+    const { volumes = [], namesakes } = this.#found.inventory ?? {};
+    return [...volumes, ...(namesakes?.volumes ?? [])];
+  }
+
+  /** The state's volume with this name, if an app's settings name it or once did. */
+  recordedVolume(name: string) {
+    return [...this.recorded.appVolumes.values()].find((volume) => volume.name === name);
+  }
+
+  /** Whether the state or an engine has an app's volume. */
+  hasVolume(name: string): boolean {
+    return this.recordedVolume(name) !== undefined || this.#isOnEngine(name);
+  }
+
+  /** Whether an app's volume is in the state, but was removed from its engine. */
+  hasLostVolume(name: string): boolean {
+    return !this.isOffline && this.recordedVolume(name) !== undefined && !this.#isOnEngine(name);
+  }
+
+  #isOnEngine(name: string): boolean {
+    const { volumes = [], foreign } = this.#found.inventory ?? {};
+    return volumes.some((volume) => volume.name === name) || !!foreign?.volumes.includes(name);
   }
 
   /**

@@ -6,6 +6,7 @@ import {
   projectLabel,
   stackLabel,
   backendLabel,
+  creatorLabel,
   ownerLabel,
   stateLabel,
 } from "../cluster/labels.ts";
@@ -108,7 +109,7 @@ export function statesOf(
       /** Undefined for what was created before there were identities. */
       identity,
       /** Who brought the stack up first; undefined if that does not show, as of the others. */
-      owner: labelled(ownerLabel),
+      owner: labelled(ownerLabel) ?? labelled(creatorLabel),
       /** The backend that has the state. */
       backend: labelled(backendLabel),
       /** When its oldest object was created, in milliseconds. */
@@ -157,16 +158,24 @@ export function inheritedVolumes(things: Things, labels: Labels): FoundVolume[] 
   return volumes.filter(({ name }) => isAppVolume(labels, name));
 }
 
-/** Says which volumes are kept, and how to remove them: a sentence for each engine that has some. */
+/** Says which volumes are kept, and how to delete them: a sentence for each stack and engine that has some. */
 export function keptNotes(volumes: readonly FoundVolume[]): string[] {
-  const byEngine = Map.groupBy(volumes, ({ engine }) => engine?.name);
-  return [...byEngine.values()].map((kept) => {
+  const byPlace = Map.groupBy(volumes, ({ engine, labels }) =>
+    [engine?.name, labels[stackLabel]].join(),
+  );
+  return [...byPlace.values()].map((kept) => {
     const names = kept.map(({ name }) => name);
-    const engine = kept[0]!.engine ?? chosenEngine();
+    const { engine = chosenEngine(), labels } = kept[0]!;
     const client = ["docker", ...(engine === undefined ? [] : clientArguments(engine))];
     const command = [...client, "volume", "rm", ...names].join(" ");
-    return names.length === 1
-      ? `Data is kept in the volume ${names.join()}; \`${command}\` removes it.`
-      : `Data is kept in the volumes ${names.join(", ")}; \`${command}\` removes them.`;
+    return (
+      `Stack ${labels[stackLabel]!} keeps data in the ${names.length === 1 ? "volume" : "volumes"} ${names.join(", ")}, for ` +
+      `apps that start again. \`${command}\` deletes that data for good.`
+    );
   });
+}
+
+/** The names of the volumes that these containers have. */
+export function mountedBy(containers: readonly FoundContainer[]): Set<string> {
+  return new Set(containers.flatMap(({ volumes = {} }) => Object.values(volumes)));
 }

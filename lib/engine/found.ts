@@ -24,6 +24,8 @@ export interface FoundContainer extends FoundVolume {
   readonly networks?: readonly string[];
   /** Its present addresses, by the names of its networks. Default: not needed. */
   readonly addresses?: Readonly<Record<string, string>>;
+  /** The names of its volumes, by their folders. Default: not needed. */
+  readonly volumes?: Readonly<Record<string, string>>;
   /** The published host addresses, as `address:port/protocol`. */
   readonly published: readonly string[];
 }
@@ -44,6 +46,7 @@ export interface FoundImage {
 /** The place of a container on a network. */
 export interface EngineEndpoint {
   readonly IPAddress: string;
+  readonly Aliases?: readonly string[] | null;
   readonly IPAMConfig?: { readonly IPv4Address?: string } | null;
 }
 
@@ -51,6 +54,7 @@ export interface EngineEndpoint {
 export interface InspectedContainer {
   readonly Id: string;
   readonly Name: string;
+  readonly Created: string;
   /** The image's ID. */
   readonly Image: string;
   readonly State: {

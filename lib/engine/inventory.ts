@@ -128,7 +128,7 @@ export async function findContainers(
 ): Promise<FoundContainer[]> {
   const path = `/containers/json?${query({ ...(isAll && { all: "1" }), filters })}`;
   const found = (await engine({ method: "GET", path })) as ApiContainer[];
-  return found.map(({ Id, Names, State, Labels, Ports, NetworkSettings, Created }) => ({
+  return found.map(({ Id, Names, State, Labels, Ports, NetworkSettings, Created, Mounts }) => ({
     engine: currentEngine(),
     id: Id,
     name: (Names[0] ?? "").replace(/^\//, ""),
@@ -139,6 +139,9 @@ export async function findContainers(
     networks: Object.values(NetworkSettings.Networks).map(({ NetworkID }) => NetworkID),
     addresses: Object.fromEntries(
       Object.entries(NetworkSettings.Networks).map(([name, { IPAddress }]) => [name, IPAddress]),
+    ),
+    volumes: Object.fromEntries(
+      (Mounts ?? []).flatMap(({ Destination, Name }) => (Name ? [[Destination, Name]] : [])),
     ),
     published: (Ports ?? [])
       .filter(({ PublicPort }) => PublicPort !== undefined)
@@ -160,6 +163,7 @@ interface ApiContainer {
   /** In seconds. */
   readonly Created: number;
   readonly Labels: FoundLabels;
+  readonly Mounts?: InspectedContainer["Mounts"] | null;
   readonly Ports: readonly { IP?: string; PublicPort?: number; Type: string }[] | null;
   readonly NetworkSettings: {
     readonly Networks: Readonly<Record<string, EngineEndpoint & { readonly NetworkID: string }>>;

@@ -51,6 +51,12 @@ export async function engineFacts(): Promise<EngineFacts> {
   return (await askOnce()).facts;
 }
 
+/** The time on the engine's host in milliseconds. Its clock may differ from this machine's. */
+export async function engineTime(): Promise<number> {
+  const { clockOffset } = await askOnce();
+  return Date.now() + clockOffset;
+}
+
 function askOnce() {
   const host = chosenEngine()?.host ?? defaultHost;
   const known = answers.get(host) ?? askEngine();
@@ -78,14 +84,16 @@ async function askEngine() {
       ({ Id, Options }) => Options?.["com.docker.network.bridge.name"] ?? `br-${Id.slice(0, 12)}`,
     ),
   };
+  const clockOffset = Date.parse(info.SystemTime) - Date.now();
   // Networks come and go meanwhile.
-  return { facts, interfaces: [...before, ...readInterfaces()] };
+  return { facts, clockOffset, interfaces: [...before, ...readInterfaces()] };
 }
 
 interface Info {
   readonly Name: string;
   readonly KernelVersion: string;
   readonly OperatingSystem: string;
+  readonly SystemTime: string;
   readonly SecurityOptions: readonly string[] | null;
   readonly Swarm?: { readonly LocalNodeState?: string };
 }

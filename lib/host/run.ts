@@ -99,6 +99,16 @@ export async function forEachParallel<T>(
   if (errors.length > 0) throw errors[0];
 }
 
+/** Returns a function that runs work after all earlier work with the same key has ended, whether that failed or not. */
+export function inTurn(): (key: unknown, work: () => Promise<void>) => Promise<void> {
+  const last = new Map<unknown, Promise<void>>();
+  return (key, work) => {
+    const next = (last.get(key) ?? Promise.resolve()).then(work, work);
+    last.set(key, next);
+    return next;
+  };
+}
+
 /** The first answer of those that are asked one after the other; `undefined` is none. If none answers, the last error is thrown. */
 export async function firstAnswer<One, Answer>(
   [one, ...others]: readonly One[],

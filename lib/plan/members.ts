@@ -104,6 +104,27 @@ export function assignAddresses(
   return new Map(names.map((name) => [name, addressOfIndex(subnet, kept.get(name) ?? nextFree())]));
 }
 
+/**
+ * Fixed addresses for other containers than members, from the end of the members' range. One for which no address is free is left
+ * out, and gets one from Docker.
+ *
+ * @param found the addresses that are taken, by the names of their containers.
+ */
+export function addressesFromTop(
+  names: readonly string[],
+  subnet: SubnetPlan,
+  found: ReadonlyMap<string, string>,
+): Map<string, string> {
+  const holders = holdersIn(subnet, found);
+  let free = subnet.capacity;
+  for (const name of names.filter((name) => ![...holders.values()].includes(name))) {
+    while (holders.has(free)) free--;
+    if (free > 0) holders.set(free, name);
+  }
+  const own = [...holders].filter(([, name]) => names.includes(name));
+  return new Map(own.map(([index, name]) => [name, addressOfIndex(subnet, index)]));
+}
+
 /** Says that the new members, apart from the seed, do not fit beside those that leave. */
 export function lackOfRoom(
   members: readonly { readonly name: string }[],

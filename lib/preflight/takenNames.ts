@@ -1,10 +1,11 @@
 import { heldPorts, holderOf } from "../balancer/ports.ts";
 import { type Owner, owns, type Labels, stackLabel, stateLabel } from "../cluster/labels.ts";
-import { type Names, serviceName } from "../cluster/names.ts";
+import { type Names, proxyId, serviceName } from "../cluster/names.ts";
 import { statesOf, whose } from "../drift/leftovers.ts";
 import type { FoundNetwork, Inventory, Namesakes } from "../engine/found.ts";
 import { wayToShare } from "../host/backend.ts";
 import type { DeclaredJoiner } from "../plan/members.ts";
+import { hasInstances } from "../settings/app.ts";
 import { balancedApps, balancerGroup, joinerNames } from "../settings/groups.ts";
 import type { Settings } from "../settings/types.ts";
 
@@ -95,6 +96,9 @@ export function containerNames(
     ...joinerNames(groups, prefix),
     ...(hostAgent && hostAgentIn === "container" ? [host] : []),
     ...(groups.some(({ app }) => app?.schedule !== undefined) ? [clock] : []),
+    ...groups
+      .filter(({ count, app }) => count > 0 && app && hasInstances(app) && !app.schedule)
+      .map(({ name, app }) => `${prefix}-${proxyId(name, app!.network)}`),
     ...ports.map((port) => holderOf(balancers, port)),
   ];
 }

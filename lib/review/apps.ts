@@ -1,4 +1,6 @@
 /** What a preview does to the apps; each a sentence. */
+import { entryOf } from "../apps/dataGuard.ts";
+import { irreversibleNote } from "../apps/releaseOutcome.ts";
 import { unreleasedIn } from "../apps/unreleased.ts";
 import {
   appLabel,
@@ -35,6 +37,8 @@ interface InstanceChange {
   readonly group: string;
   /** How the version changes, as the end of a sentence; empty if it stays. */
   readonly version: string;
+  /** Whether a container with volumes is replaced. Default: no. */
+  readonly hasData?: boolean;
 }
 
 /** What happens to instances, by what is done to their containers. */
@@ -98,7 +102,11 @@ export function appNotes(steps: readonly PreviewStep[]): string[] {
         (action === "create" || action === "replace"),
     );
     const first = isPrepared ? ", after its command `release`" : "";
-    return [`The app of ${group}: ${parts.join(", ")}${version}${first}.`];
+    const hasData = own.some((app) => app.hasData && app.count > 0);
+    return [
+      `The app of ${group}: ${parts.join(", ")}${version}${first}.`,
+      ...(hasData ? [irreversibleNote(group)] : []),
+    ];
   });
   return [...sentences, ...balancerNotes(changes)];
 }
@@ -187,11 +195,13 @@ function instancesIn(step: PreviewStep): InstanceChange[] {
   const action = actionOf(step);
   const change = { role: labels.get(roleLabel), group: groupOf(step, labels), version };
   if (action !== "replace") return [{ ...change, action, count: action === "delete" ? had : has }];
-  const isRenewed =
-    labels.has(stopFirstLabel) ||
-    [step.oldState, step.newState].some((state) => volumesIn(state).length > 0);
+  // A shared volume lets the old and the new container run side by side.
+  const hasData = volumesIn(step.oldState).some(
+    ([, name]) => !entryOf(name, change.group).isShared,
+  );
+  const isRenewed = labels.has(stopFirstLabel) || hasData;
   return [
-    { ...change, action: isRenewed ? "renew" : action, count: Math.min(had, has) },
+    { ...change, hasData, action: isRenewed ? "renew" : action, count: Math.min(had, has) },
     { ...change, action: has > had ? "create" : "delete", count: Math.abs(has - had) },
   ];
 }

@@ -30,16 +30,21 @@ const port = wholeNumber(1, 65535);
 
 const absolutePath = { allowed: "an absolute path below /", parse: matching(/^\/./) };
 
-function volumes(description: string, change: string) {
+const volumeName: Form<string> = {
+  allowed: "lower-case letters, digits and dashes, beginning with a letter",
+  parse: matching(/^[a-z][a-z0-9-]{0,30}$/),
+};
+
+function volumes(description: string, change: string, names = volumeName) {
   return textsByName(
     { description, change, allowed: "a map from names to absolute paths in the container" },
-    {
-      allowed: "lower-case letters, digits and dashes, beginning with a letter",
-      parse: matching(/^[a-z][a-z0-9-]{0,30}$/),
-    },
+    names,
     absolutePath,
   );
 }
+
+/** In MB, of all `files` of an app. Pulumi keeps their content in the state, and needs about 60 times as much memory. */
+export const filesLimit = 10;
 
 export const appSettings = {
   image: optionalText({
@@ -157,7 +162,7 @@ export const appSettings = {
   }),
   files: textsByName(
     {
-      description: "Files in the container, which have the content of files of this machine",
+      description: `Files in the container, which have the content of files of this machine; at most ${filesLimit} MB together`,
       allowed: "a map from absolute paths to paths such as ./site.conf",
     },
     { ...absolutePath, allowed: "absolute paths below /" },
@@ -167,6 +172,12 @@ export const appSettings = {
   sharedVolumes: volumes(
     "Volumes that all instances use at the same time, during a release the old ones beside the new",
     newInstances,
+  ),
+  detachedVolumes: volumes(
+    "Former entries of volumes or sharedVolumes without whose data the app may start; the volumes stay on the engine",
+    "nothing by itself",
+    // The volume for a folder of an image is named after the folder.
+    { allowed: "letters, digits and dashes", parse: matching(/^[a-zA-Z0-9-]+$/) },
   ),
   assets: optionalText({
     description:
@@ -208,6 +219,12 @@ export const appSettings = {
   startTimeout: integer([1, 3600], {
     description: "Seconds until a new instance must answer",
     default: "60",
+  }),
+  minUptime: optionalText({
+    ...wholeNumber(0, 3600),
+    description: "Seconds that an instance must run without exiting before it counts as healthy",
+    meaning: "5 for a worker, 0 for an app with a port",
+    change: "nothing, until the next release",
   }),
   stopTimeout: integer([0, 86_400], {
     description: "Seconds that an instance has for its last requests, and then for its end",

@@ -13,7 +13,7 @@ import type { BalancerTls } from "../balancer/settings.ts";
 import { unknownText } from "../cluster/resourceTypes.ts";
 import { dynamicCapacity, prefixFor } from "../cluster/subnet.ts";
 import { quote } from "../values/reader.ts";
-import { hasInstances } from "./app.ts";
+import { type App, filesLimit, hasInstances } from "./app.ts";
 import { appTag, balancedApps, type JoinerGroup, mostInstances } from "./groups.ts";
 import { appPlaceFaults, balancerPlaceFaults, isSpread } from "./placeRules.ts";
 import { setSecret } from "./texts.ts";
@@ -41,20 +41,16 @@ export function appFaults(settings: Settings, place: DeploymentFacts): string[] 
 function groupFaults(
   { name, app, tags }: JoinerGroup,
   settings: Settings,
-  { hasFile, secretFileIn }: DeploymentFacts,
+  { sizeOf = () => 0, secretFileIn }: DeploymentFacts,
 ): (string | false | undefined)[] {
   if (app === undefined) return [];
   const setting = `groups.${name}.app`;
   const { build, network, port } = app;
   const dockerfile = build && `${build.context}/${build.dockerfile ?? "Dockerfile"}`;
-  const isMissing = dockerfile !== undefined && hasFile?.(dockerfile) === false;
+  const isMissing = dockerfile !== undefined && typeof sizeOf(dockerfile) !== "number";
   const secretFile = build && !isMissing && secretFileIn?.(build.context, build.dockerfile);
-  const secrets = [
-    ...app.secrets.map((secret) => ["secrets has", secret] as const),
-    ...Object.entries(app.secretEnvironment).map(
-      ([variable, secret]) => [`secretEnvironment.${variable} is`, secret] as const,
-    ),
-  ];
+  const isUnknown = (secret: string) => !Object.hasOwn(settings.secrets, secret);
+  const known = Object.keys(settings.secrets).join(", ") || "there is none";
   return [
     ...appPlaceFaults(app, settings).map((fault) => `${setting}.${fault}`),
     // Nobody else could ask whether the app answers.
@@ -69,22 +65,47 @@ function groupFaults(
     secretFile &&
       `${setting}.build is ${build.context}, and the image could get ${secretFile} from there, which holds secrets of this ` +
         "deployment; name a folder with nothing but the app, for example ./web",
-    ...Object.entries(app.files)
-      .filter(([, source]) => hasFile?.(source) === false)
-      .map(
-        ([path, source]) =>
-          `${setting}.files has ${path}: ${source}, but there is no such file; name another`,
-      ),
+    ...filesFaults(app, sizeOf).map((fault) => `${setting}.files ${fault}`),
     appTag in tags &&
       port !== undefined &&
       `groups.${name}.tags.${appTag} is ${JSON.stringify(tags[appTag])}, but the group has an app, whose port is in ` +
         "that tag; rename the tag",
-    ...secrets
-      .filter(([, secret]) => !Object.hasOwn(settings.secrets, secret))
+    ...app.secrets
+      .filter(isUnknown)
       .map(
-        ([where, secret]) =>
-          `${setting}.${where} ${secret}, which is not in secrets; set it with ${setSecret(secret)}`,
+        (secret) =>
+          `${setting}.secrets has ${secret}, which is not in secrets; set it with ${setSecret(secret)}`,
       ),
+    // Without the value: users put the secret itself there.
+    ...Object.entries(app.secretEnvironment)
+      .filter(([, secret]) => isUnknown(secret))
+      .map(
+        ([variable]) =>
+          `${setting}.secretEnvironment.${variable} is not the name of an entry of secrets (${known}); store the text with ` +
+          `${setSecret("NAME")}, and put NAME here`,
+      ),
+  ];
+}
+
+/** Each as the rest of a sentence that begins with the setting. */
+function filesFaults({ files }: App, sizeOf: NonNullable<DeploymentFacts["sizeOf"]>): string[] {
+  const entries = Object.entries(files).map(([path, source]) => ({
+    path,
+    source,
+    size: sizeOf(source),
+  }));
+  const faults = entries.flatMap(({ path, source, size }) => {
+    if (size === undefined)
+      return `has ${path}: ${source}, but there is no such file; name another`;
+    return size === "folder"
+      ? `has ${path}: ${source}, which is a folder; list its files one by one, or copy it into the image`
+      : [];
+  });
+  const megabytes = entries.reduce((sum, { size }) => sum + Number(size), 0) / 2 ** 20;
+  if (faults.length > 0 || megabytes <= filesLimit) return faults;
+  const { source } = entries.toSorted((a, b) => Number(b.size) - Number(a.size))[0]!;
+  return [
+    `has ${Math.ceil(megabytes)} MB, allowed are ${filesLimit} MB together; copy ${source} into the image instead`,
   ];
 }
 

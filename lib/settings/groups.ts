@@ -167,7 +167,9 @@ function partFaults(app: App, keys: readonly string[]): string[] {
   const folders = [app.volumes, app.sharedVolumes].flatMap(Object.values<string>);
   const shared = folders.find((folder, index) => folders.indexOf(folder) !== index);
   const twice = Object.keys(app.secretEnvironment).find((name) => name in app.environment);
-  const ofOthers = ["port", "after", "release", "stopFirst"].find((key) => keys.includes(key));
+  const ofOthers = ["port", "after", "release", "stopFirst", "minUptime"].find((key) =>
+    keys.includes(key),
+  );
   const ofSchedule = Object.keys(scheduleSettings).find(
     (key) => key !== "schedule" && keys.includes(key),
   );

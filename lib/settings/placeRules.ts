@@ -139,6 +139,7 @@ const ofServices = (reason: string) =>
 const asServices = {
   volumes: ofServices("Swarm may start a task on a node that does not have its data"),
   assets: ofServices("Swarm starts the tasks before they can get files"),
+  minUptime: ofServices("Swarm decides when a task is running"),
   stopFirst: ofServices("the new service of an app answers before the old one ends"),
   release: ofServices("Swarm starts the instances by itself, so run the command before `up`"),
   schedule: ofServices("Swarm starts a task again or never, but not by the clock"),

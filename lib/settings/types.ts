@@ -46,8 +46,8 @@ export interface DeploymentFacts {
   readonly taken?: Taken | undefined;
   /** The value of `pulumi:autonaming` as JSON. Default: not set. */
   readonly autonaming?: string | undefined;
-  /** Whether there is a file at a path. Default: there is. */
-  readonly hasFile?: (path: string) => boolean;
+  /** The bytes of the file at a path; `folder`, or undefined if there is nothing. Default: there is a small file. */
+  readonly sizeOf?: (path: string) => number | "folder" | undefined;
   /** A file with secrets of the deployment that an image could get. Default: there is none. */
   readonly secretFileIn?: (folder: string, dockerfile?: string) => string | undefined;
   /** Whether Pulumi stores a setting, or a part of it, encrypted. Default: only the gossip key. */

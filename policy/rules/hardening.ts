@@ -1,5 +1,6 @@
 /** Containers that cannot do more than they need, and whom nobody reaches who need not. */
-import { clockRole, groupLabel, roleLabel } from "../../lib/cluster/labels.ts";
+import { isDeepStrictEqual } from "node:util";
+import { clockRole, groupLabel, proxyRole, roleLabel } from "../../lib/cluster/labels.ts";
 import { containerRule, type Faults, found, labelsIn, listIn, mapIn } from "./rule.ts";
 
 /** The addresses that stand for all addresses of a host. The provider's default is the first. */
@@ -27,11 +28,20 @@ export const hardening = [
 
   containerRule({
     name: "no-capabilities",
-    description: "A container has none of the kernel's capabilities, except that of an app.",
+    description:
+      "A container has none of the kernel's capabilities, except that of an app, and NET_ADMIN for a group's proxy.",
     ofApps: false,
-    container: ({ capabilities }) => {
-      const { drops, adds } = mapIn(capabilities);
-      return capabilityFaults("capabilities.drops", drops, "capabilities.adds", adds);
+    container: (inputs) => {
+      const { drops, adds } = mapIn(inputs["capabilities"]);
+      // The proxy sets NAT rules, which concern only its own network namespace.
+      const isProxy = labelsIn(inputs).get(roleLabel) === proxyRole;
+      const isAllowed = isProxy && isDeepStrictEqual(adds, ["CAP_NET_ADMIN"]);
+      return capabilityFaults(
+        "capabilities.drops",
+        drops,
+        "capabilities.adds",
+        isAllowed ? [] : adds,
+      );
     },
     service: ({ capDrops, capAdds }) => {
       const spec = "taskSpec.containerSpec";

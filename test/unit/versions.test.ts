@@ -68,7 +68,7 @@ describe("Go", () => {
 });
 
 test("Serf and the programs in Go are compiled in the same image", () => {
-  const images = ["docker", "balancer", "clock"].map((folder) =>
+  const images = ["docker", "balancer", "clock", "images/proxy"].map((folder) =>
     /^ARG BUILDER_IMAGE=.*$/m.exec(read(`${folder}/Dockerfile`))!.toString(),
   );
   expect(new Set(images).size).toBe(1);
@@ -115,6 +115,7 @@ describe("the update bot", () => {
     ["docker/Dockerfile", 2],
     ["balancer/Dockerfile", 2],
     ["clock/Dockerfile", 1],
+    ["images/proxy/Dockerfile", 1],
   ])("finds the base images in %s", (file, count) => {
     const tags = [...read(file).matchAll(/^ARG \w+_IMAGE=[^:]+:([^@]+)@/gm)];
     expect(tags).toHaveLength(count);

@@ -41,7 +41,7 @@ const rowOf =
   (what: string, declared: string, found: string): DriftRow => ({ what, declared, found, side });
 const configurationRow = rowOf("configuration");
 export const stateRow = rowOf("state");
-const engineRow = rowOf("engine");
+export const engineRow = rowOf("engine");
 const membershipRow = rowOf("membership");
 
 /** @param isHere whether the engine's host is this machine. */

@@ -13,6 +13,7 @@ import { namesOf } from "../../../lib/cluster/names.ts";
 import { lookAtSwarm, type SwarmFormationInput } from "../../../lib/convergence/services.ts";
 import {
   describe,
+  mountedBy,
   readThings,
   select,
   statesWith,
@@ -123,7 +124,7 @@ async function keysOf(stack: string, members: number) {
 /**
  * What the engines have of the stack, but its state has not; if that was lost, everything.
  *
- * @returns a row for each thing; the other states that have made some of it; and the volumes with data that outlives its app
+ * @returns a row for each thing; the other states that have made some of it; and the volumes with data that has outlived its app
  *   or the stack, which differ from nothing.
  */
 export async function unrecorded(place: Stack) {
@@ -135,12 +136,13 @@ export async function unrecorded(place: Stack) {
   const isFormer = ({ labels }: Labelled) => !isLost && labels[roleLabel] === jobRole;
   const unknown = select(things, (found) => !recorded.has(found.id) && !isFormer(found));
   const isKept = keptVolumes(place);
+  const inUse = mountedBy(things.containers);
   const left = withoutVolumes(unknown, isKept);
   // The state records an image by its name as well.
   const lines = describe(isLost ? left : { ...left, images: [] });
   return {
     rows: lines.map((what) => stateRow(what, "not in the state", "present")),
     others: isLost ? statesWith(left).filter(({ identity }) => identity !== own[stateLabel]) : [],
-    kept: unknown.volumes.filter(({ name }) => isKept(name)),
+    kept: unknown.volumes.filter(({ name }) => isKept(name) && !inUse.has(name)),
   };
 }

@@ -10,10 +10,10 @@ import {
 import { unfinishedGroups } from "../../../lib/apps/releaseMarks.ts";
 import { clockRole, roleLabel } from "../../../lib/cluster/labels.ts";
 import { whose } from "../../../lib/drift/leftovers.ts";
-import { onEngine } from "../../../lib/engine/scope.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { unknownIfRefused } from "../../../lib/image/pull.ts";
 import { recordedIn } from "../../../lib/record/recorded.ts";
+import { answersOf, restartedInstances } from "../drift/health.ts";
 import { isComplete, lookAtCluster, type Sight, unrecorded } from "../drift/sight.ts";
 import { notUp, type Stack } from "../stack/state.ts";
 import { jobsOf } from "./jobs.ts";
@@ -35,27 +35,27 @@ export async function look(place: Stack): Promise<Status> {
 
 async function statusOf(sight: Sight, hasServices: boolean): Promise<Status> {
   const { members = [], containers, views, balancers, faults } = sight;
-  const ask = async <T>(question: (balancer: string) => Promise<T>) => {
-    const asked = balancers.map(({ engine, name }) => onEngine(engine, () => question(name)));
-    const answers = await Promise.allSettled(asked);
-    return answers.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
-  };
+  const ask = <T>(question: (balancer: string) => Promise<T>) =>
+    answersOf(balancers, ({ name }) => question(name));
   const clocks = containers.filter((one) => one.labels[roleLabel] === clockRole && one.isRunning);
-  const [answers, connections, certificates, sights, jobs, unfinished] = await Promise.all([
-    ask(async (name) => ({ name, servers: await balancedServers(name) })),
-    ask(openConnections).then(connectionsOfAll),
-    ask(hostCertificates).then(certificatesOfAll),
-    sightsOf(members, views),
-    jobsOf(clocks),
-    // No release marks the tasks of services. A container that an `up` removes meanwhile is no error.
-    hasServices ? [] : unfinishedGroups(containers).catch(unknownIfRefused),
-  ]);
+  const [answers, connections, certificates, sights, jobs, restarted, unfinished] =
+    await Promise.all([
+      ask(async (name) => ({ name, servers: await balancedServers(name) })),
+      ask(openConnections).then(connectionsOfAll),
+      ask(hostCertificates).then(certificatesOfAll),
+      sightsOf(members, views),
+      jobsOf(clocks),
+      restartedInstances(containers),
+      // No release marks the tasks of services. A container that an `up` removes meanwhile is no error.
+      hasServices ? [] : unfinishedGroups(containers).catch(unknownIfRefused),
+    ]);
   const servers = serversOfAll(answers.map((one) => one.servers));
   const found = { ...sight, servers };
   return {
     groups: groupsOf(found),
     members: membersOf(found, sights),
-    jobs,
+    ...jobs,
+    restarted,
     unfinished,
     silent: balancers
       .map(({ name }) => name)

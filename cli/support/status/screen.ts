@@ -1,9 +1,11 @@
-import type {
-  BalancedServer,
-  HostCertificate,
-  OpenConnections,
+import {
+  type BalancedServer,
+  type HostCertificate,
+  isOverdue,
+  type OpenConnections,
 } from "../../../lib/apps/servers.ts";
 import { formatTable } from "../../../lib/host/table.ts";
+import type { RestartedInstance } from "../drift/health.ts";
 import type { DriftRow } from "../drift/rows.ts";
 import { groupRows, type GroupStatus, type MemberStatus } from "./members.ts";
 import { type JobStatus, jobNotes, jobRows } from "./jobs.ts";
@@ -14,6 +16,10 @@ export interface Status {
   readonly members: readonly MemberStatus[];
   /** Default: there are none. */
   readonly jobs?: readonly JobStatus[];
+  /** Why a scheduler cannot list its jobs; a sentence each. Default: all can. */
+  readonly schedulerErrors?: readonly string[];
+  /** The instances that Docker has restarted. Default: none. */
+  readonly restarted?: readonly RestartedInstance[];
   /** The groups whose release is in progress or was killed. Default: none. */
   readonly unfinished?: readonly string[] | undefined;
   /** The balancers that run, but in which HAProxy does not answer. Default: none. */
@@ -33,7 +39,7 @@ export const noStatus: Status = { groups: [], members: [], waiting: [], faults: 
 /** Whether every app has all of its instances, and there is nothing to say but that hosts have their certificates. */
 export function isWell(status: Status): boolean {
   const isWhole = ({ expected, app }: GroupStatus) => (app?.running ?? expected) >= expected;
-  const certificates = status.certificates?.filter(isRefused);
+  const certificates = status.certificates?.filter((one) => isRefused(one) || isOverdue(one));
   return status.groups.every(isWhole) && notesOn({ ...status, certificates }, false).length === 0;
 }
 
@@ -80,7 +86,13 @@ export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
         "it to an end: it completes the release or rolls it back.",
     );
   }
-  for (const text of jobs.flatMap(jobNotes)) say(text);
+  for (const { member, restarts, isCrashLooping } of status.restarted ?? []) {
+    if (!isCrashLooping) continue;
+    say(
+      `The app of ${member} has just exited, and is at restart number ${restarts}; \`npm run logs -- ${member}\` shows why.`,
+    );
+  }
+  for (const text of [...(status.schedulerErrors ?? []), ...jobs.flatMap(jobNotes)]) say(text);
   if (waiting.length > 0) {
     const rows = waiting.map(({ member, address, port, status, check }) => [
       member,
@@ -103,6 +115,12 @@ export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
       rows,
     );
   }
+  const overdue = certificates.filter((one) => isOverdue(one)).map(({ host }) => host);
+  if (overdue.length > 0) {
+    say(
+      `The certificate of ${overdue.join(", ")} is overdue for renewal. Browsers refuse it once it has expired.`,
+    );
+  }
   if (faults.length > 0) {
     const rows = faults.map(({ what, declared, found }) => [
       what,
@@ -119,8 +137,12 @@ export function headlineOf(stack: string, status: Status): string {
 
 /** The status as text for people. {@link notesOn} describes the last argument, which is false by default. */
 export function screenOf(stack: string, status: Status, isUnderMaintenance = false): string {
-  const { groups, jobs = [] } = status;
+  const { groups, jobs = [], restarted = [] } = status;
   const parts = [headlineOf(stack, status), formatTable(groupRows(groups))];
+  if (restarted.length > 0) {
+    const rows = restarted.map(({ member, restarts }) => [member, String(restarts)]);
+    parts.push(formatTable([["APP OF", "RESTARTS"], ...rows]));
+  }
   if (jobs.length > 0) parts.push(formatTable(jobRows(jobs)));
   for (const { text, rows } of notesOn(status, isUnderMaintenance)) {
     parts.push(text);

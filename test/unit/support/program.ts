@@ -40,9 +40,13 @@ vi.mock("../../../lib/engine/fallbackImages.ts", async (original) => ({
 }));
 vi.mock("../../../lib/membership/watch.ts", () => ({ watch: vi.fn() }));
 vi.mock("../../../lib/apps/dataFolders.ts", () => ({
-  dataFolders: () => Promise.resolve({ folders: [], warnings: [] }),
+  dataFolders: () => Promise.resolve({ mounts: [], warnings: [] }),
   keptFolders: () => Promise.resolve([]),
   makeVolumes: () => Promise.resolve(),
+}));
+vi.mock("../../../lib/apps/siteHealth.ts", () => ({ findUnhealthy: () => Promise.resolve([]) }));
+vi.mock("../../../lib/apps/traffic.ts", () => ({
+  findServiceFailure: () => Promise.resolve(undefined),
 }));
 vi.mock("../../../lib/apps/files.ts", async (original) => ({
   ...(await original<object>()),
@@ -50,7 +54,12 @@ vi.mock("../../../lib/apps/files.ts", async (original) => ({
 }));
 vi.mock("../../../lib/apps/entry.ts", async (original) => ({
   ...(await original<object>()),
-  programBehind: (_: string, command: readonly string[], former?: readonly string[]) => {
+  programBehind: (
+    _: string,
+    command: readonly string[],
+    __: unknown,
+    former?: readonly string[],
+  ) => {
     const known = engine.isReached ? command : former;
     return known ? Promise.resolve(known) : Promise.reject(new Error("no engine can be asked"));
   },

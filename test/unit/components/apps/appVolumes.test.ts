@@ -24,16 +24,16 @@ afterEach(() => engine.stop());
 /** Declares the volume of a database on one of several engines, or on the only one. */
 async function declareVolume(place: string | undefined, preview = false) {
   const plan = {
-    names: { prefix: "serf-test" },
+    lease: { owner: "ops", backend: "file:///state" },
     labels,
     engineState: new EngineState(recordedIn([])),
   };
-  const instance = { id: "db-1", named: place === undefined ? undefined : { name: place, host } };
+  const named = place === undefined ? undefined : { name: place, host };
   const program = async () => {
     // Only after the mocks are set.
     const { declareAppVolumes } = await import("../../../../components/apps/appVolumes.ts");
-    const volumes = { data: "/data" };
-    const [one] = declareAppVolumes(plan as unknown as StackPlan, instance, volumes, {});
+    const mounts = [{ path: "/data", name: "serf-test-db-1-data", resource: "db-1-data" }];
+    const [one] = declareAppVolumes(plan as unknown as StackPlan, mounts, named, {});
     return await new Promise((resolve) => one!.name.apply(resolve));
   };
   const { declared, returned } = await declare(program, { preview });
@@ -45,7 +45,13 @@ test("the engine of an instance gets its volumes, with the labels that Pulumi de
   const { declared, returned, made } = await declareVolume("b");
   expect(returned).toBe("serf-test-db-1-data");
   const declaredLabels = labelsIn(ofType(declared, types.volume)["db-1-data"]!);
-  expect(declaredLabels).toEqual({ ...labels, "serf.generation": "1" });
+  expect(declaredLabels).toEqual({
+    ...labels,
+    "serf.generation": "1",
+    "serf.path": "/data",
+    "serf.creator": "ops",
+    "serf.backend": "file:///state",
+  });
   expect(made).toEqual([{ Name: "serf-test-db-1-data", Labels: declaredLabels }]);
 });
 

@@ -16,14 +16,16 @@ const groups = (count: number, app: object = {}) =>
   JSON.stringify({ web: { count, app: { image: "nginx:1.29", port: 80, check: "/", ...app } } });
 
 describe("the app of a group", () => {
-  test("is a container beside each member, found by its member's name and its group's", async () => {
+  test("is a container beside each member, found by its member's name and with the other instances", async () => {
     const { declared } = await deploy({ config: { groups: groups(2) } });
     const apps = appsIn(declared);
     expect(Object.keys(apps)).toEqual(["web-1-app", "web-2-app"]);
     expect(ofType(declared, types.container)).not.toHaveProperty("clock");
     expect(apps["web-2-app"]!.inputs).toMatchObject({
       image: "sha256:0123",
-      networksAdvanced: [{ name: "serf-test", aliases: ["serf-test-web-2.internal", "web"] }],
+      networksAdvanced: [
+        { name: "serf-test", aliases: ["serf-test-web-2.internal", "instances.web"] },
+      ],
       // The release starts it.
       start: false,
       mustRun: false,

@@ -26,13 +26,32 @@ const anonymous = "4269972659c3bcdb1c8771e995d32375e807fbafac3eec54911eb567fca13
 const image = (...folders: string[]) => ({
   Config: { Volumes: Object.fromEntries(folders.map((folder) => [folder, {}])) },
 });
-const instance = {
-  setting: "groups.db.app.volumes",
-  volumes: {},
-  former: undefined,
-  prefix: "serf-dev-db-1",
-};
-const former = (volumes: readonly object[] = []) => recordedInstance({ id: "old", volumes });
+const prefix = "serf-dev-db-1";
+const ofImage = `${prefix}-var-lib-postgresql-data`;
+
+/** @param before the volumes of the last container by path; undefined if there is none. */
+function folders(
+  id: string,
+  volumes: Readonly<Record<string, string>> = {},
+  before?: Readonly<Record<string, string>>,
+  detached = {},
+) {
+  const mounts = Object.entries(before ?? {});
+  const recorded = mounts.map(([containerPath, volumeName]) => ({ containerPath, volumeName }));
+  const instance = {
+    group: "db",
+    detached,
+    declared: Object.entries(volumes).map(([key, path]) => ({ path, name: `${prefix}-${key}` })),
+    previous: before && mounts.map(([path, name]) => ({ path, name, isDeclared: false })),
+    stored: [],
+  };
+  return dataFolders(
+    id,
+    instance,
+    prefix,
+    before && recordedInstance({ id: "old", volumes: recorded }),
+  );
+}
 
 beforeEach(() => {
   for (const path of Object.keys(answers)) Reflect.deleteProperty(answers, path);
@@ -40,72 +59,60 @@ beforeEach(() => {
 });
 
 test("a folder with data has a volume that outlives its containers; temporary ones have none", async () => {
-  expect(await dataFolders("new", instance)).toEqual({
-    folders: [{ path: data, name: "serf-dev-db-1-var-lib-postgresql-data" }],
-    warnings: [],
-  });
-  expect((await dataFolders("new", { ...instance, volumes: { data } })).folders).toEqual([]);
+  expect(await folders("new")).toEqual({ mounts: [{ path: data, name: ofImage }], warnings: [] });
+  expect((await folders("new", { data })).mounts).toEqual([]);
 });
 
 test("the data of a container that has no named volume there goes on", async () => {
   answers["/containers/old/json"] = { Mounts: [{ Destination: data, Name: anonymous }] };
-  const going = { ...instance, volumes: { files: "/var/lib/postgresql" }, former: former() };
-  expect(await dataFolders("new", going)).toEqual({
-    folders: [{ path: data, name: anonymous }],
+  expect(await folders("new", { files: "/var/lib/postgresql" }, {})).toEqual({
+    mounts: [{ path: data, name: anonymous }],
     warnings: [],
   });
 });
 
 test("a new volume must not hide it, since the engine would delete the old one", async () => {
   answers["/containers/old/json"] = { Mounts: [{ Destination: data, Name: anonymous }] };
-  await expect(
-    dataFolders("new", { ...instance, volumes: { data }, former: former() }),
-  ).rejects.toThrow(
-    "groups.db.app.volumes.data is /var/lib/postgresql/data, where the app has its data in the volume 426997265" +
-      "9c3, and a new volume would be empty; leave it out: the data goes on without it",
+  await expect(folders("new", { data }, {})).rejects.toThrow(
+    `groups.db.app would start without its data in ${data}, which is in the unnamed volume 4269972659c3`,
   );
 });
 
 test("an image that keeps its data elsewhere gets the folder of the former one as well", async () => {
   answers["/images/new/json"] = image("/var/lib/postgresql");
-  answers["/containers/old/json"] = { Mounts: [] };
-  const name = "serf-dev-db-1-var-lib-postgresql-data";
-  const going = {
-    ...instance,
-    former: former([
-      { containerPath: data, volumeName: name },
-      { containerPath: "/set", volumeName: "serf-dev-db-1-files" },
-    ]),
-  };
-  expect((await dataFolders("new", going)).folders).toEqual([
-    { path: "/var/lib/postgresql", name: "serf-dev-db-1-var-lib-postgresql" },
-    { path: data, name },
+  const before = { [data]: ofImage, "/set": `${prefix}-files` };
+  expect((await folders("new", {}, before)).mounts).toEqual([
+    { path: "/var/lib/postgresql", name: `${prefix}-var-lib-postgresql` },
+    { path: data, name: ofImage },
   ]);
   // Nor may a volume of the settings take its place.
-  await expect(dataFolders("new", { ...going, volumes: { data } })).rejects.toThrow(
-    `where the app has its data in the volume ${name}, and a new volume would be empty`,
+  await expect(folders("new", { data }, before)).rejects.toThrow(
+    `in the volume ${ofImage}. To keep the data, set \`volumes: { var-lib-postgresql-data: ${data} }\``,
   );
 });
 
+test("a volume with the name of its folder leaves that folder when it moves or is detached", async () => {
+  answers["/images/new/json"] = image();
+  const before = { "/x": `${prefix}-x` };
+  expect((await folders("new", { x: "/y" }, before)).mounts).toEqual([]);
+  expect((await folders("new", {}, before, { x: "/x" })).mounts).toEqual([]);
+});
+
 test("data in a volume that the settings do not name any more goes on, but a later state would not find it", async () => {
-  const going = (name: string) => ({
-    ...instance,
-    former: former([{ containerPath: data, volumeName: name }]),
-  });
-  const own = "serf-dev-db-1-data";
-  expect(await dataFolders("new", going(own))).toEqual({
-    folders: [{ path: data, name: own }],
+  const own = `${prefix}-data`;
+  expect(await folders("new", {}, { [data]: own })).toEqual({
+    mounts: [{ path: data, name: own }],
     warnings: [
-      `groups.db.app.volumes does not have ${data} any more, where the image keeps its data. The data goes on in the volume ${own}, ` +
-        "but after an `npm stop` the app would start with an empty one; set it again, under the name data.",
+      `groups.db.app.volumes does not have ${data} any more, where the image keeps its data. The app still uses the volume ${own}, ` +
+        "but could not find it after an `npm stop`; set it again, under the name data.",
     ],
   });
-  expect((await dataFolders("new", going("serf-dev-db-0-data"))).warnings[0]).toMatch(
+  expect((await folders("new", {}, { [data]: "serf-dev-db-0-data" })).warnings[0]).toMatch(
     /^groups\.db\.app\.sharedVolumes does not .* under the name data\.$/,
   );
   // Without an engine the state says which volumes there are, but not whether the image keeps data there.
-  expect(await dataFolders("gone", going(own))).toEqual({
-    folders: [{ path: data, name: own }],
+  expect(await folders("gone", {}, { [data]: own })).toEqual({
+    mounts: [{ path: data, name: own }],
     warnings: [],
   });
 });

@@ -11,8 +11,10 @@ import {
   readingEntry,
   readingEntryIn,
   secretsFolder,
+  restoringEntry,
   waitingEntry,
 } from "../../../../lib/apps/entry.ts";
+import { run as runProgram } from "../../../../lib/host/run.ts";
 import { randomNumbers } from "../../../support/random.ts";
 
 vi.mock("../../../../lib/engine/api.ts", async (original) => {
@@ -111,11 +113,27 @@ test("a program beside the app gets its variables, and waits for nobody", () => 
 });
 
 test("the image's own program is behind it", async () => {
-  expect(await programBehind("known", [])).toEqual(["/entry", "serve"]);
-  expect(await programBehind("known", ["migrate"])).toEqual(["/entry", "migrate"]);
-  expect(await programBehind("gone", ["migrate"], ["/entry", "serve"])).toEqual([
+  expect(await programBehind("known", [], [])).toEqual(["/entry", "serve"]);
+  expect(await programBehind("known", ["migrate"], ["PLAIN=1"])).toEqual(["/entry", "migrate"]);
+  expect(await programBehind("gone", ["migrate"], [], ["/entry", "serve"])).toEqual([
     "/entry",
     "serve",
   ]);
-  await expect(programBehind("gone", [])).rejects.toThrow("no such image");
+  await expect(programBehind("gone", [], [])).rejects.toThrow("no such image");
+});
+
+test("variables whose names a shell drops reach the program", async () => {
+  const env = { "discovery.type": "single node", "-odd": "a=b", "my-name": "", PLAIN: "$x" };
+  const variables = Object.entries(env).map((variable) => variable.join("="));
+  const printing = [process.execPath, "-p", "JSON.stringify(process.env)"];
+  const [file, ...args] = [...waitingEntry([]), ...restoringEntry(variables), ...printing];
+  const printed = await runProgram(file!, args, { env: { ...process.env, ...env } });
+  expect(JSON.parse(printed)).toMatchObject(env);
+  expect(await programBehind("known", [], ["a.b=1"])).toEqual([
+    "env",
+    "--",
+    "a.b=1",
+    "/entry",
+    "serve",
+  ]);
 });

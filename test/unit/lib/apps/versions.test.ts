@@ -1,10 +1,11 @@
 import { describe, expect, test } from "vitest";
+import { newerRecord, readRecord } from "../../../../lib/apps/releaseRecord.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import {
   formerEngines,
   formerVersion,
   lastVersions,
-  readRecord,
+  reconfiguredGroups,
 } from "../../../../lib/apps/versions.ts";
 
 const image = (reference: string, isPulled = false) => ({
@@ -55,6 +56,30 @@ test("a release knows what one has printed that wrote down no versions", () => {
   expect(readRecord("")).toEqual({ checks: undefined, versions: [] });
   const record = { checks, versions: [one] };
   expect(readRecord(JSON.stringify(record))).toEqual(record);
+});
+
+test("the record on the engine counts if Pulumi has missed its release", () => {
+  const inState = { serial: 2, checks: {}, versions: [one] };
+  const stored = (text: string) => newerRecord(inState, new Map([["release-record", text]]));
+  const later = { serial: 3, checks: {}, versions: [two, one] };
+  expect(stored(JSON.stringify(later))).toEqual(later);
+  for (const text of [JSON.stringify({ ...later, serial: 2 }), "", "{", "[]"]) {
+    expect(stored(text)).toBe(inState);
+  }
+});
+
+test("a version keeps the settings with which it came, so that a rollback notices others", () => {
+  const withSpec = (reference: string, spec: string) => ({ web: { ...image(reference), spec } });
+  const running = (spec: string) => {
+    const labels = { "serf.role": "app", "serf.group": "web", "serf.spec": spec };
+    return [{ id: "1", name: "1", isRunning: true, published: [], labels }];
+  };
+  const [now] = lastVersions(withSpec("2", "b"), [withSpec("2", "a"), one]);
+  expect(reconfiguredGroups(now!, running("b"))).toEqual(["web"]);
+  expect(reconfiguredGroups(now!, running("a"))).toEqual([]);
+  const [next] = lastVersions(withSpec("3", "b"), [now!]);
+  expect(reconfiguredGroups(next!, running("b"))).toEqual([]);
+  expect(reconfiguredGroups(one, running("b"))).toEqual([]);
 });
 
 test("a release also knows the engines that have been taken out and answer", async () => {

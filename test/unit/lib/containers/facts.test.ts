@@ -27,6 +27,7 @@ const made = madeOf(seed);
 /** The engine's description of a container that was created from this. */
 const found: InspectedContainer = {
   Id: "0123",
+  Created: "2026-01-01T00:00:00Z",
   Name: "/serf-test-seed",
   Image: "sha256:0123",
   State: { Status: "running", Running: true, Error: "", ExitCode: 0, StartedAt: "2026-01-01" },

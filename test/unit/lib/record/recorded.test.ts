@@ -105,7 +105,7 @@ test("a state has the generations and addresses of everything in a stack", () =>
     appArguments: new Map(),
     appImages: new Map(),
     appVolumes: new Map(),
-    versions: [],
+    releaseRecord: { checks: undefined, versions: [] },
     releasedContainers: new Map(),
     containerIds: new Map(
       members.map((name) => [name, name.endsWith("seed") ? "4f0c" : undefined]),

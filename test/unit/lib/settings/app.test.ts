@@ -66,10 +66,10 @@ describe("the app of a group", () => {
     [`.limits.cpus is "many", allowed is a number`, { limits: { cpus: "many" } }],
     [
       '.schedule is "0 25 * * *", allowed is the five fields of a crontab, minute, hour, day, month and ' +
-        "weekday, for example 0 3 * * *; its hour is 25, and hours are 0 to 23",
+        "weekday, for example 0 3 * * MON-FRI; or a shortcut such as @daily; its hour is 25, and hours are 0 to 23",
       { schedule: "0 25 * * *" },
     ],
-    ["* * *; that day never comes", { schedule: "0 0 30 2 *" }],
+    ["@daily; that day never comes", { schedule: "0 0 30 2 *" }],
     ['.timeZone is "Mars", allowed is the name of a', { schedule: "0 3 * * *", timeZone: "Mars" }],
     [".schedule is set, but a job gets no requests and", { schedule: "0 3 * * *", port: 80 }],
     [".timeZone is set, but schedule is not; set it, for example", { timeZone: "UTC" }],
@@ -77,7 +77,10 @@ describe("the app of a group", () => {
     [".environment.VERSION is 1.1, which is not a string, and", { environment: { VERSION: 1.1 } }],
     [".ports is not a setting; the settings are image, build, container, port", { ports: 1 }],
     [".secrets has token, which is not in secrets; set it with `pulumi", { secrets: ["token"] }],
-    [".secretEnvironment.TOKEN is token, which is not", { secretEnvironment: { TOKEN: "token" } }],
+    [
+      ".secretEnvironment.TOKEN is not the name of an entry of secrets",
+      { secretEnvironment: { TOKEN: "token" } },
+    ],
     [`.secretEnvironment has the name "A-B", allowed`, { secretEnvironment: { "A-B": "token" } }],
     [".secretEnvironment has A, and", { secretEnvironment: { A: "b" }, environment: { A: "1" } }],
   ])("%s", (expected, app) => {
@@ -88,12 +91,14 @@ describe("the app of a group", () => {
 
   test("needs a Dockerfile in the folder from which it is built", () => {
     const app = configured({ build: "web" });
-    expect(faultsOf(app, { hasFile: (path: string) => path === "web/Dockerfile" })).toEqual([]);
-    expect(faultsOf(app, { hasFile: () => false })).toEqual([
+    expect(
+      faultsOf(app, { sizeOf: (path: string) => (path === "web/Dockerfile" ? 1 : undefined) }),
+    ).toEqual([]);
+    expect(faultsOf(app, { sizeOf: () => undefined })).toEqual([
       "groups.web.app.build is web, but there is no file web/Dockerfile; name the folder that has one",
     ]);
     const named = configured({ build: { context: "../web", dockerfile: "Dockerfile.prod" } });
-    expect(faultsOf(named, { hasFile: () => false })).toEqual([
+    expect(faultsOf(named, { sizeOf: () => undefined })).toEqual([
       "groups.web.app.build is ../web, but there is no file ../web/Dockerfile.prod; name the folder that has one",
     ]);
   });
@@ -109,9 +114,25 @@ describe("the app of a group", () => {
   test("needs the files that it gets", () => {
     const app = configured({ ...web, files: { "/etc/site.conf": "./site.conf" } });
     expect(faultsOf(app)).toEqual([]);
-    expect(faultsOf(app, { hasFile: () => false })).toEqual([
+    expect(faultsOf(app, { sizeOf: () => undefined })).toEqual([
       "groups.web.app.files has /etc/site.conf: ./site.conf, but there is no such file; name another",
     ]);
+    expect(faultsOf(app, { sizeOf: () => "folder" })).toEqual([
+      "groups.web.app.files has /etc/site.conf: ./site.conf, which is a folder; list its files one by one, or copy it into the image",
+    ]);
+    expect(faultsOf(app, { sizeOf: () => 10 * 2 ** 20 })).toEqual([]);
+    expect(faultsOf(app, { sizeOf: () => 200 * 2 ** 20 })).toEqual([
+      "groups.web.app.files has 200 MB, allowed are 10 MB together; copy ./site.conf into the image instead",
+    ]);
+  });
+
+  test("does not print a secret that stands in place of its name", () => {
+    const secretEnvironment = { DATABASE_URL: "postgres://u:PASSWORD@db/x" };
+    const [fault] = faultsOf(configured({ ...web, secretEnvironment }));
+    expect(fault).toContain(
+      "secretEnvironment.DATABASE_URL is not the name of an entry of secrets",
+    );
+    expect(fault).not.toContain("PASSWORD");
   });
 
   test("is not built from a folder with secrets of the deployment", () => {

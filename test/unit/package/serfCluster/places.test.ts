@@ -33,6 +33,8 @@ describe("several engines", () => {
       "app-web-1-app app-engine-a",
       "app-web-2 app-engine-b",
       "app-web-2-app app-engine-b",
+      "app-web-proxy-a app-engine-a",
+      "app-web-proxy-b app-engine-b",
     ]);
     expect(outputs).toMatchObject([{ network: "serf-test-app", apps: { web: "web:80" } }]);
   });

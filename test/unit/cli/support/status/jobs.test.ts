@@ -18,7 +18,7 @@ test("a job is shown with its last run and its next one", () => {
   expect(screen).toContain("Stack dev is well.");
   const lines = screen.split("\n").map((line) => line.split(/ {2,}/));
   expect(lines.slice(-4)).toEqual([
-    ["JOB", "LAST RUN", "ENDED", "NEXT RUN"],
+    ["JOB", "LAST RUN", "ENDED", "NEXT RUN", "LAST FAILURE"],
     ["nightly", "2026-12-30 03:00", "2026-12-30 03:04, exit code 0", "2026-12-31 03:00"],
     ["hourly", "2026-12-30 03:00", "runs", "2026-12-31 03:00"],
     ["new", "never", "2026-12-31 03:00"],
@@ -36,4 +36,24 @@ test("a run that was missed or failed is named", () => {
   expect(screen).toContain(
     "The last run of nightly ended with exit code 3; `npm run logs -- nightly`",
   );
+});
+
+test("a failure is named until a later run has succeeded, and listed after that", () => {
+  const failure = { started: good.started!, exitCode: 0, timedOut: true, isLatest: true };
+  const statusWith = (job: Partial<JobStatus>) => ({ ...noStatus, jobs: [{ ...good, ...job }] });
+  for (const isRunning of [false, true]) {
+    const screen = screenOf("dev", statusWith({ isRunning, lastFailure: failure }));
+    expect(screen).toMatch(/not well[^]*The last run of nightly was stopped by runTimeout/);
+    expect(screen).not.toContain("exit code 0");
+  }
+  const past = statusWith({ lastFailure: { ...failure, isLatest: false } });
+  expect(screenOf("dev", past)).toMatch(/is well[^]*exit code 0 .* 2026-12-30 03:00, timed out$/);
+});
+
+test("a job that cannot start, and a scheduler that cannot list its jobs, are named with the reason", () => {
+  const job = { ...good, exitCode: 127, error: 'exec: "report": executable file not found' };
+  const screen = screenOf("dev", { ...noStatus, jobs: [job] });
+  expect(screen).toContain(`nightly cannot start: ${job.error}`);
+  expect(screen).not.toContain("npm run logs");
+  expect(isWell({ ...noStatus, schedulerErrors: ["unknown time zone"] })).toBe(false);
 });

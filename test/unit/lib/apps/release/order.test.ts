@@ -9,13 +9,14 @@ test("an old container ends only after the new one gets the requests, and after 
       did.push([what, containers].flat().join(" "));
       return Promise.resolve(undefined);
     };
+  const web = { group: "web", volumes: [], claims: [] };
   await release(
     [{ group: "web", instances: [{ container: "new" }] }],
     {
       containers: () =>
         Promise.resolve([
-          { container: "old", isRunning: true, isReleased: true, claims: [] },
-          { container: "new", isRunning: false, isReleased: false, claims: [] },
+          { ...web, container: "old", isRunning: true, isReleased: true },
+          { ...web, container: "new", isRunning: false, isReleased: false },
         ]),
       start: doing("start"),
       stop: doing("stop"),
@@ -24,17 +25,25 @@ test("an old container ends only after the new one gets the requests, and after 
       changeOver: doing("change over"),
       drain: doing("drain"),
       prepare: doing("prepare"),
+      record: doing("record"),
+      route: (_, containers) => doing("route")(containers),
+      restoreFiles: doing("restore"),
+      findUnhealthy: () => Promise.resolve([]),
     },
     new AbortController().signal,
   );
   expect(did).toEqual([
     "released old",
+    "route old",
     "prepare web",
     "start new",
     "try out new",
+    "route new",
     "released new old",
     "change over",
+    "record web",
     "released new",
+    "route new",
     "drain old",
     "stop old",
   ]);

@@ -1,0 +1,72 @@
+/** What is wrong with apps, balancers and certificates although everything runs. Both `status` and `drift` report it. */
+import { isCrashLooping } from "../../../lib/apps/health.ts";
+import { instanceState } from "../../../lib/apps/instances.ts";
+import {
+  balancedServers,
+  certificatesOfAll,
+  hostCertificates,
+  isOverdue,
+} from "../../../lib/apps/servers.ts";
+import { appRole, memberLabel, roleLabel } from "../../../lib/cluster/labels.ts";
+import type { FoundContainer } from "../../../lib/engine/found.ts";
+import { engineTime } from "../../../lib/engine/place.ts";
+import { onEngine } from "../../../lib/engine/scope.ts";
+import { type DriftRow, engineRow } from "./rows.ts";
+import type { Sight } from "./sight.ts";
+
+/** An instance that Docker has restarted after it exited by itself. */
+export interface RestartedInstance {
+  readonly member: string;
+  readonly restarts: number;
+  readonly isCrashLooping: boolean;
+}
+
+export async function restartedInstances(
+  containers: readonly FoundContainer[],
+): Promise<RestartedInstance[]> {
+  const instances = containers.filter(
+    ({ labels, isRunning, state }) =>
+      labels[roleLabel] === appRole &&
+      memberLabel in labels &&
+      (isRunning || state === "restarting"),
+  );
+  const found = await answersOf(instances, async ({ id, labels }) => {
+    const state = await instanceState(id);
+    const isLooping = state.restarts > 0 && isCrashLooping(state, await engineTime());
+    return { member: labels[memberLabel]!, restarts: state.restarts, isCrashLooping: isLooping };
+  });
+  return found.filter(({ restarts }) => restarts > 0);
+}
+
+/** Asks about each container on its engine. One that does not answer, or that an `up` removes meanwhile, is left out. */
+export async function answersOf<T>(
+  containers: readonly FoundContainer[],
+  question: (container: FoundContainer) => Promise<T>,
+): Promise<T[]> {
+  const asked = containers.map((container) =>
+    onEngine(container.engine, () => question(container)),
+  );
+  const answers = await Promise.allSettled(asked);
+  return answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
+}
+
+export async function healthRows({ containers, balancers }: Sight): Promise<DriftRow[]> {
+  const [restarted, answering, certificates = []] = await Promise.all([
+    restartedInstances(containers),
+    answersOf(balancers, ({ name }) => balancedServers(name).then(() => name)),
+    answersOf(balancers, ({ name }) => hostCertificates(name)).then(certificatesOfAll),
+  ]);
+  return [
+    ...restarted
+      .filter(({ isCrashLooping }) => isCrashLooping)
+      .map(({ member }) => engineRow(`app of ${member}`, "running", "keeps exiting")),
+    ...balancers
+      .filter(({ name }) => !answering.includes(name))
+      .map(({ name }) => engineRow(`HAProxy in ${name}`, "answering", "not answering")),
+    ...certificates
+      .filter((certificate) => isOverdue(certificate))
+      .map(({ host, until = "" }) =>
+        engineRow(`certificate of ${host}`, "renewed in time", `valid until ${until.slice(0, 10)}`),
+      ),
+  ];
+}

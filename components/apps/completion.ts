@@ -1,0 +1,65 @@
+/** The last step of an `up` with apps. Pulumi runs the release only if its input has changed, but this runs every time. */
+import type { local } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+import { checkedInstances } from "../../lib/apps/health.ts";
+import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
+import { findUnhealthy } from "../../lib/apps/siteHealth.ts";
+import { findServiceFailure, type ServiceTraffic } from "../../lib/apps/traffic.ts";
+import { knownValue } from "../stack/outputValues.ts";
+import { changesNothing } from "../stack/unitTest.ts";
+
+/**
+ * Fails unless the declared containers are released, and every app is healthy. Pulumi deletes nothing if the program fails, so the
+ * previous containers stay.
+ *
+ * @param containers the IDs of all instances.
+ */
+export async function verifyRelease(
+  release: local.Command,
+  containers: readonly pulumi.Output<string>[],
+): Promise<void> {
+  if (changesNothing()) return;
+  // Pulumi returns no outputs for a resource that has failed, and the recorded ones for one that was left out.
+  const input = await knownValue(release.stdin);
+  const ids = await Promise.all(containers.map(knownValue));
+  if (ids.some((id) => id !== undefined && !input?.includes(id))) {
+    throw new pulumi.RunError(
+      input === undefined
+        ? "The release of the apps did not complete, so no container was deleted."
+        : "The apps have new containers, but the release that starts them is not among the resources that this `up` may change. " +
+            "Leave `--target` and `--exclude` out, or add `--target-dependents`. The previous containers keep running.",
+    );
+  }
+  if (input === undefined) return;
+  const { apps, balancing } = JSON.parse(input) as ReleaseInput;
+  refuseUnhealthy(await findUnhealthy(apps.flatMap(checkedInstances), balancing?.balancers));
+}
+
+/**
+ * Fails unless every app that is a service of a Swarm is healthy.
+ *
+ * @param gates the last command of each app.
+ * @param formed known when the cluster has formed.
+ */
+export async function verifyServices(
+  gates: readonly local.Command[],
+  formed: pulumi.Output<unknown>,
+): Promise<void> {
+  if (changesNothing() || (await knownValue(formed)) === undefined) return;
+  const failures = gates.map(async ({ stdin }) => {
+    const input = await knownValue(stdin);
+    if (input === undefined) return [];
+    const service = JSON.parse(input) as ServiceTraffic;
+    const failure = await findServiceFailure(service);
+    return failure === undefined ? [] : [`groups.${service.group}.app: ${failure}`];
+  });
+  refuseUnhealthy((await Promise.all(failures)).flat());
+}
+
+function refuseUnhealthy(failures: readonly string[]): void {
+  if (failures.length === 0) return;
+  throw new pulumi.RunError(
+    `The apps are deployed as declared, but these are down:\n${failures.join("\n")}\n` +
+      "Fix the cause, and run `up` again. An instance whose container you remove is replaced.",
+  );
+}

@@ -1,0 +1,128 @@
+/**
+ * An app never starts without its data, unless its setting `detachedVolumes` says so.
+ *
+ * Most cases follow from the settings alone, and are refused before anything is created. The others depend on the folders in
+ * which the image keeps data, and are refused as soon as the image is known.
+ */
+import type { App } from "../settings/app.ts";
+import { isAnonymous, isTemporary } from "./instances.ts";
+
+/** A folder of an instance, and the name of its volume on the engine. */
+export interface Mount {
+  readonly path: string;
+  readonly name: string;
+}
+
+export interface PreviousMount extends Mount {
+  /** Whether the settings had named it. Otherwise the image keeps data in that folder. */
+  readonly isDeclared: boolean;
+}
+
+/** A volume with an instance's name that its engine has. */
+export interface StoredVolume {
+  readonly name: string;
+  /** Where the settings had it when it was created. Undefined for a folder of an image, and if an older version created it. */
+  readonly path: string | undefined;
+}
+
+export interface InstanceData {
+  readonly group: string;
+  readonly detached: App["detachedVolumes"];
+  /** The mounts that the settings name now. */
+  readonly declared: readonly Mount[];
+  /** Those of the instance's last released container; undefined if there is none, as after a destroy. */
+  readonly previous: readonly PreviousMount[] | undefined;
+  readonly stored: readonly StoredVolume[];
+  /** The engine that the instance is leaving. Default: it stays. */
+  readonly leftEngine?: string | undefined;
+}
+
+/** What an instance's image adds. */
+export interface ImageData {
+  /** The folders in which it keeps data. */
+  readonly folders: readonly string[];
+  /** The mounts for those of them that the settings do not name. */
+  readonly mounts: readonly Mount[];
+}
+
+/**
+ * Says which data an instance would start without; a sentence each, with both ways out.
+ *
+ * @param image default: not known yet.
+ */
+export function dataLosses(instance: InstanceData, image?: ImageData): string[] {
+  const { group, detached, declared, leftEngine } = instance;
+  const isLost = ({ path, name, isDeclared }: PreviousMount) => {
+    if (leftEngine !== undefined) return true;
+    if (image?.mounts.some((mount) => mount.path === path && mount.name === name)) return false;
+    const successor = declared.find((mount) => mount.path === path);
+    if (successor !== undefined) return successor.name !== name;
+    // A volume may move to another folder, unless the image still keeps its data in this one.
+    const hasMoved = declared.some((mount) => mount.name === name);
+    return hasMoved ? (image?.folders.includes(path) ?? false) : isDeclared;
+  };
+  const previous = instance.previous ?? mountsAsStored(instance);
+  const lost = [...previous.filter(isLost), ...(image ? passedOver(instance, image) : [])];
+  const isConfirmed = ({ path, name }: Mount) =>
+    !isAnonymous(name) && detached[entryOf(name, group).key] === path;
+  return lost
+    .filter((mount) => !isTemporary(mount.path) && !isConfirmed(mount))
+    .map((mount) => describeLoss(mount, instance));
+}
+
+/** What the labels of the volumes say of the last container. */
+function mountsAsStored({ stored, declared }: InstanceData): PreviousMount[] {
+  const isInPlace = (path: string) =>
+    declared.some(
+      (mount) =>
+        mount.path === path && stored.some((one) => one.name === mount.name && one.path === path),
+    );
+  return stored.flatMap(({ name, path }) =>
+    path === undefined || isInPlace(path) ? [] : [{ name, path, isDeclared: true }],
+  );
+}
+
+/** The volumes without a known folder that an instance without a container would leave unused, while it gets a new one. */
+function passedOver(
+  { group, previous, stored, declared, detached }: InstanceData,
+  image: ImageData,
+) {
+  const mounts = [...declared, ...image.mounts];
+  const empty = mounts.find(({ name }) => !stored.some((volume) => volume.name === name));
+  if (previous !== undefined || empty === undefined) return [];
+  return stored
+    .filter(({ name, path }) => path === undefined && !mounts.some((one) => one.name === name))
+    .filter(({ name }) => !Object.hasOwn(detached, entryOf(name, group).key))
+    .map(({ name }): Mount => ({ name, path: empty.path }));
+}
+
+/** The entry of the settings that a volume is named after: `PREFIX-GROUP-INDEX-KEY`, with the index 0 if it is shared. */
+export function entryOf(
+  volume: string,
+  group: string,
+): { readonly key: string; readonly isShared: boolean } {
+  // A key may have a number between dashes too. The volume of a renamed group has another group's name.
+  const [, index, key = volume] =
+    new RegExp(`-${group}-(\\d+)-(.+)$`).exec(volume) ?? /^.+-(\d+)-(.+)$/.exec(volume) ?? [];
+  return { key, isShared: index === "0" };
+}
+
+function describeLoss({ path, name }: Mount, { group, leftEngine }: InstanceData): string {
+  const loss = `groups.${group}.app would start without its data in ${path}, which is`;
+  if (isAnonymous(name)) {
+    return (
+      `${loss} in the unnamed volume ${name.slice(0, 12)}, and Docker deletes that with the container. To keep the data, take ` +
+      `${path} out of volumes. To start without it, remove the container with \`docker rm --force --volumes\`.`
+    );
+  }
+  const { key, isShared } = entryOf(name, group);
+  const entry = `{ ${key}: ${path} }`;
+  const keep =
+    leftEngine === undefined
+      ? `in the volume ${name}. To keep the data, set \`${isShared ? "sharedVolumes" : "volumes"}: ${entry}\``
+      : `in the volume ${name} on the engine ${leftEngine}. To keep the data, leave the group there`;
+  return (
+    `${loss} ${keep}, or copy it as docs/apps.md#data shows. To start without it, add \`detachedVolumes: ${entry}\`; ` +
+    "the volume stays on the engine."
+  );
+}

@@ -1,0 +1,125 @@
+/** Whether the instances of apps are healthy. Releases, the end of every `up`, `status` and `drift` share this definition. */
+import { containerLog } from "../engine/exec.ts";
+import { engineTime } from "../engine/place.ts";
+import { onEngine } from "../engine/scope.ts";
+import { quoted } from "../host/printable.ts";
+import { pause } from "../host/run.ts";
+import {
+  type AppCheck,
+  faultAt,
+  type InstanceContainer,
+  type InstanceState,
+  instanceState,
+} from "./instances.ts";
+import type { AppRelease } from "./releaseInput.ts";
+
+/** An instance, and what it has to pass. */
+export interface CheckedInstance extends Omit<InstanceContainer, "member"> {
+  readonly group: string;
+  /** Undefined for a worker, which must only run. */
+  readonly check: AppCheck | undefined;
+  /** The container on its network that runs the check. */
+  readonly askedBy: string;
+  /** In seconds, as the next. Undefined: the setting's default. */
+  readonly minUptime: number | undefined;
+  readonly startTimeout: number;
+}
+
+export interface HealthFailure {
+  /** The rest of a sentence that begins with the instance. */
+  readonly what: string;
+  /** Whether it has exited by itself. */
+  readonly hasEnded: boolean;
+}
+
+/** Milliseconds between two inspections of an instance. */
+export const pollInterval = 200;
+
+/** The default of `minUptime` for an app without a health check, in seconds. */
+const workerUptime = 5;
+
+export function checkedInstances(app: AppRelease): CheckedInstance[] {
+  const { group, check, minUptime, startTimeout } = app;
+  return app.instances.map(({ member, ...instance }) => {
+    return { ...instance, group, check, askedBy: app.askedBy ?? member, minUptime, startTimeout };
+  });
+}
+
+/** Whether Docker keeps restarting a container: after each restart it has to run 10 s longer to count as stable, up to a minute. */
+export function isCrashLooping(
+  {
+    isRestarting,
+    restarts,
+    startedAt,
+  }: Pick<InstanceState, "isRestarting" | "restarts" | "startedAt">,
+  now: number,
+): boolean {
+  return isRestarting || (restarts > 0 && now - startedAt < Math.min(restarts, 6) * 10_000);
+}
+
+/**
+ * Waits until an instance is healthy, or until it is clear that it is not.
+ *
+ * @throws as soon as the signal aborts.
+ */
+export function awaitHealthy(
+  { container, engine, check, askedBy, minUptime, startTimeout }: CheckedInstance,
+  signal?: AbortSignal,
+): Promise<HealthFailure | undefined> {
+  const uptime = (minUptime ?? (check ? 0 : workerUptime)) * 1000;
+  return onEngine(engine, async () => {
+    const deadline = Date.now() + startTimeout * 1000;
+    const first = await instanceState(container);
+    for (let state = first; ; state = await instanceState(container)) {
+      signal?.throwIfAborted();
+      const { isRunning, isPaused, isRestarting, exitCode, restarts, address } = state;
+      const isLate = Date.now() > deadline;
+      if (!isRunning) return { what: `has ended with exit code ${exitCode}`, hasEnded: true };
+      if (isPaused) return { what: "is paused", hasEnded: false };
+      // One more exit is allowed: the app may just have lost its connection to a database that was replaced.
+      if (restarts > first.restarts + 1 || (isRestarting && isLate)) {
+        return { what: `keeps exiting, and was restarted ${restarts} times`, hasEnded: true };
+      }
+      const fault = check && !isRestarting ? await faultAt(address, check, askedBy) : undefined;
+      if (fault !== undefined && isLate) {
+        const where = `at port ${check!.port}${check!.path ?? ""}`;
+        return { what: `${fault} ${where}, and ${startTimeout} s are over`, hasEnded: false };
+      }
+      if (fault === undefined && (await isStable(state, uptime))) return undefined;
+      await pause(pollInterval);
+    }
+  });
+}
+
+/** @param uptime in milliseconds. */
+async function isStable(state: InstanceState, uptime: number): Promise<boolean> {
+  if (uptime === 0 && state.restarts === 0) return true;
+  const now = await engineTime();
+  return now - state.startedAt >= uptime && !isCrashLooping(state, now);
+}
+
+/** A sentence that names the instance, with the end of its log. */
+export async function describeFailure(
+  { group, id, container, engine }: CheckedInstance,
+  { what }: HealthFailure,
+): Promise<string> {
+  const log = await onEngine(engine, () => logEnding(container));
+  return `groups.${group}.app: the instance ${id} ${what}. ${log}`;
+}
+
+/** How many lines of a log are read, so that some are left without the stack frames. */
+const searchedLines = 200;
+
+/** A sentence with the last lines of a container's log. */
+export async function logEnding(container: string, lines = 12): Promise<string> {
+  const log = withoutStackFrames(await containerLog(container, searchedLines));
+  const ending = log.split("\n").slice(-lines).join("\n");
+  return ending === "" ? "Its log is empty." : `Its log ends:\n${quoted(ending)}`;
+}
+
+/** Keeps only the first frame of each stack trace of Node.js, Java, .NET and Ruby. Their error message comes before the frames. */
+export function withoutStackFrames(log: string): string {
+  const isFrame = (line = "") => /^\s+(at|from) \S/.test(line);
+  const lines = log.split("\n");
+  return lines.filter((line, index) => !isFrame(line) || !isFrame(lines[index - 1])).join("\n");
+}

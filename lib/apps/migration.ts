@@ -1,0 +1,58 @@
+/** Runs an app's command `release`, such as the migration of its database. */
+import { groupLabel, releaseRole, roleLabel } from "../cluster/labels.ts";
+import { containerLog } from "../engine/exec.ts";
+import { listOwnContainers } from "../engine/inventory.ts";
+import { onEach, onEngine } from "../engine/scope.ts";
+import { quoted, tell } from "../host/printable.ts";
+import { lookUntil } from "../host/run.ts";
+import { logEnding } from "./health.ts";
+import { type InstanceState, instanceState, startContainer, stopContainer } from "./instances.ts";
+import type { AppRelease, ReleaseCommand, ReleaseInput } from "./releaseInput.ts";
+
+/** As many lines of the command's output are shown. */
+const shownLines = 40;
+
+/** @throws Error with the command's output if it fails. */
+export async function runMigration(
+  { container, engine, timeout }: ReleaseCommand,
+  { group, stopTimeout }: AppRelease,
+  { labels, engines }: ReleaseInput,
+): Promise<void> {
+  const setting = `groups.${group}.app.release`;
+  // A run that a killed `up` has left would work on the same data. Stopping it could leave a migration half done.
+  await onEach(engines, async () => {
+    const left = (await listOwnContainers(labels)).filter(
+      ({ isRunning, labels }) =>
+        isRunning && labels[roleLabel] === releaseRole && labels[groupLabel] === group,
+    );
+    for (const { id } of left) {
+      tell(`${setting}: the command of an interrupted \`up\` is still running; waiting for it.`);
+      const ending = describeEnding(await finish(id, timeout, stopTimeout), timeout);
+      tell(`${setting}: that command ${ending}. It now runs again.`);
+    }
+  });
+  await onEngine(engine, async () => {
+    await startContainer(container, `groups.${group}.app`);
+    const state = await finish(container, timeout, stopTimeout);
+    if (state.isRunning || state.exitCode !== 0) {
+      const log = await logEnding(container, shownLines);
+      throw new Error(`${setting}: the command ${describeEnding(state, timeout)}. ${log}`);
+    }
+    const log = await containerLog(container, shownLines);
+    tell(`${setting}: the command has succeeded.${log && ` Its log ends:\n${quoted(log)}`}`);
+  });
+}
+
+/** Waits for a container's exit, and stops it after the timeout. Returns its state before that; both times are in seconds. */
+async function finish(container: string, timeout: number, stopTimeout: number) {
+  const hasExited = ({ isRunning }: InstanceState) => !isRunning;
+  const state = await lookUntil(hasExited, timeout * 1000, () => instanceState(container));
+  if (state.isRunning) await stopContainer(container, stopTimeout);
+  return state;
+}
+
+function describeEnding({ isRunning, exitCode }: InstanceState, timeout: number): string {
+  return isRunning
+    ? `has not ended after ${timeout} s, which releaseTimeout allows, and was stopped`
+    : `has ended with exit code ${exitCode}`;
+}

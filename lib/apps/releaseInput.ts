@@ -1,0 +1,58 @@
+/** What the Pulumi program tells a release. The state stores it, so a default is never written out. */
+import type { BalancedApp } from "../balancer/apps.ts";
+import type { BalancerPlace } from "../balancer/deliver.ts";
+import type { Balancer } from "../balancer/settings.ts";
+import type { Labels } from "../cluster/labels.ts";
+import type { SubnetPlan } from "../cluster/subnet.ts";
+import type { NamedEngine } from "../engine/scope.ts";
+import type { App } from "../settings/app.ts";
+import type { AppCheck, InstanceContainer } from "./instances.ts";
+import type { ReleasedApp } from "./release.ts";
+
+export interface ReleaseInput {
+  readonly labels: Labels;
+  /** The engines that have containers of apps; empty if the stack has one. */
+  readonly engines: readonly NamedEngine[];
+  readonly apps: readonly AppRelease[];
+  /** Default: the stack has no balancer. */
+  readonly balancing?: Balancing | undefined;
+  /** The serial number of a release that Pulumi did not record. A change of it runs the release again. Default: none. */
+  readonly unrecorded?: number | undefined;
+}
+
+/** The app of a group. What is not set has the default of its setting. */
+export interface AppRelease
+  extends ReleasedApp, Pick<App, "assets" | "startTimeout" | "stopTimeout"> {
+  readonly stopFirst?: boolean | undefined;
+  readonly instances: readonly InstanceContainer[];
+  /** What is done once before a new version starts, such as a database's migration. Default: nothing. */
+  readonly release?: ReleaseCommand | undefined;
+  /** Default: a worker, which must only run. */
+  readonly check?: AppCheck | undefined;
+  readonly minUptime?: number | undefined;
+  /** The container on its network that runs its health check. Default: its member's. */
+  readonly askedBy?: string | undefined;
+  /** The containers that hold the group's name, one on each engine. Default: the instances hold it themselves. */
+  readonly proxies?: readonly Pick<InstanceContainer, "container" | "engine">[] | undefined;
+  /** Whether the cluster has pulled its image. Default: the engine had it before, or it was built. */
+  readonly isPulled?: boolean | undefined;
+  /** The names of the volumes that several containers may use at the same time. Default: none. */
+  readonly sharedVolumes?: readonly string[] | undefined;
+}
+
+export interface ReleaseCommand extends Pick<InstanceContainer, "container" | "engine"> {
+  /** Seconds until it must have exited. */
+  readonly timeout: number;
+}
+
+/** Who sends which requests to the apps. */
+export interface Balancing {
+  readonly settings: Balancer;
+  /** Of the cluster's network. */
+  readonly subnet: Pick<SubnetPlan, "cidr" | "gateway">;
+  /** Without the instances of the apps that are released. */
+  readonly apps: readonly BalancedApp[];
+  /** The certificates and the private key in PEM, a secret. Default: there is no HTTPS. */
+  readonly certificate?: string | undefined;
+  readonly balancers: readonly BalancerPlace[];
+}

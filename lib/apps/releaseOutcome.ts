@@ -1,0 +1,59 @@
+/** What a failed release says about the site. It claims only what it has checked. */
+
+interface RolledBack {
+  /** What is wrong with instances that should be serving now; a sentence each. */
+  readonly unhealthy: readonly string[];
+  /** Whether any app has gone back to a previous version. */
+  readonly hasPrevious: boolean;
+}
+
+interface NotRolledBack {
+  readonly error: Error;
+  /** The groups whose previous containers were stopped. */
+  readonly atRisk: readonly string[];
+}
+
+export type Outcome = (RolledBack | NotRolledBack) & {
+  /** The groups that stay at their new version, because they have volumes. */
+  readonly kept: readonly string[];
+};
+
+/** What a preview says of an app with volumes whose instances are replaced. */
+export function irreversibleNote(group: string): string {
+  return (
+    `${group} has volumes: its new version gets requests as soon as it is healthy, before the release is complete, and stays ` +
+    "if another app fails. If it fails itself, the previous version starts again, but changes to the data are not undone."
+  );
+}
+
+/** @param cause what has stopped the release. */
+export function rollbackError(cause: unknown, isInterrupted: boolean, outcome: Outcome): Error {
+  const lines = [
+    isInterrupted ? "The release was interrupted." : (cause as Error).message,
+    ...outcome.kept.map(
+      (group) =>
+        `${group} stays at its new version, which is healthy and may have changed the data in its volumes.`,
+    ),
+  ];
+  if ("error" in outcome) {
+    const { error, atRisk } = outcome;
+    lines.push(
+      `The release could not be rolled back: ${error.message}`,
+      (atRisk.length > 0 ? `These apps may be down: ${atRisk.join(", ")}. ` : "") +
+        "`npm run status` shows what runs. Fix the error, and run `up` again.",
+    );
+    return new Error(lines.join("\n"), { cause: error });
+  }
+  const advice = isInterrupted
+    ? "Run `up` again to release the new version."
+    : "Fix the setting or the app, and run `up` again.";
+  if (outcome.unhealthy.length > 0) {
+    lines.push("The release was rolled back, but these are down:", ...outcome.unhealthy, advice);
+  } else if (outcome.hasPrevious) {
+    const others = outcome.kept.length > 0 ? " of the other apps" : "";
+    lines.push(
+      `The release was rolled back. The previous version${others} is still serving. ${advice}`,
+    );
+  } else lines.push(advice);
+  return new Error(lines.join("\n"), { cause });
+}

@@ -1,0 +1,80 @@
+/**
+ * What a release leaves for the next one, and for `npm run rollback`.
+ *
+ * The release prints its record, which Pulumi stores. Pulumi stores nothing of a command that fails or is interrupted, so the
+ * release also writes the record into each engine's configuration volume as soon as a new version is serving.
+ */
+import type { Labels } from "../cluster/labels.ts";
+import { readFiles, writeBeside } from "../containers/configVolume.ts";
+import { agentsAmong, type FoundContainer } from "../engine/found.ts";
+import { type NamedEngine, onEngine } from "../engine/scope.ts";
+import { isMap, parseJson } from "../host/json.ts";
+import type { AppCheck } from "./instances.ts";
+import type { Version } from "./versions.ts";
+
+/** The health check of each app, by its group; null for a worker. */
+export type Checks = Readonly<Record<string, AppCheck | null>>;
+
+export interface ReleaseRecord {
+  /** Counts the releases. Default: 0. */
+  readonly serial?: number;
+  /** What the released instances have passed. Undefined if there was no release. */
+  readonly checks: Checks | undefined;
+  /** The newest first. */
+  readonly versions: readonly Version[];
+  /** The engines that had containers of apps. Default: not known, or the stack had one. */
+  readonly engines?: readonly NamedEngine[];
+  /** As in the release's input. */
+  readonly unrecorded?: number | undefined;
+}
+
+/** Without `.json`, which the configuration of a group with this name would have. */
+const recordFile = "release-record";
+
+/** @param text what the last release has printed: until it wrote down versions, only the checks. */
+export function readRecord(text: unknown): ReleaseRecord {
+  const found = typeof text === "string" ? parseJson(text) : undefined;
+  if (!isMap(found)) return { checks: undefined, versions: [] };
+  const isWhole = Array.isArray(found["versions"]);
+  return isWhole ? (found as unknown as ReleaseRecord) : { checks: found as Checks, versions: [] };
+}
+
+/** @param files those of a configuration volume; undefined if it could not be read. */
+export function newerRecord(
+  record: ReleaseRecord,
+  files: ReadonlyMap<string, string> | undefined,
+): ReleaseRecord {
+  const stored = readRecord(files?.get(recordFile));
+  return (stored.serial ?? 0) > (record.serial ?? 0) ? stored : record;
+}
+
+/**
+ * @param record that of the state.
+ * @param containers all of a state's, on any number of engines.
+ */
+export async function latestRecord(
+  record: ReleaseRecord,
+  containers: readonly FoundContainer[],
+): Promise<ReleaseRecord> {
+  const reads = agentOfEachEngine(containers).map(({ id, engine }) =>
+    onEngine(engine, () => readFiles(id)),
+  );
+  return (await Promise.all(reads)).reduce(newerRecord, record);
+}
+
+/** @param containers as for {@link latestRecord}. */
+export async function storeRecord(
+  record: ReleaseRecord,
+  containers: readonly FoundContainer[],
+  labels: Labels,
+): Promise<void> {
+  const writes = agentOfEachEngine(containers).map(({ id, engine }) =>
+    onEngine(engine, () => writeBeside(id, [[recordFile, JSON.stringify(record)]], labels)),
+  );
+  await Promise.all(writes);
+}
+
+function agentOfEachEngine(containers: readonly FoundContainer[]): FoundContainer[] {
+  const byEngine = Map.groupBy(agentsAmong(containers), ({ engine }) => engine?.name);
+  return [...byEngine.values()].map(([agent]) => agent!);
+}

@@ -1,0 +1,67 @@
+/** A release on real Docker engines, with what comes before and after it. */
+import { listOwnContainers } from "../engine/inventory.ts";
+import { onEach } from "../engine/scope.ts";
+import { checkLines } from "./balancing.ts";
+import { addFormerAssets } from "./files.ts";
+import { release } from "./release.ts";
+import type { ReleaseInput } from "./releaseInput.ts";
+import { latestRecord, type ReleaseRecord, storeRecord } from "./releaseRecord.ts";
+import { DockerSite } from "./site.ts";
+import {
+  declaredVersion,
+  earlierVersions,
+  formerEngines,
+  lastVersions,
+  removeOldImages,
+} from "./versions.ts";
+
+/**
+ * @param recorded what the last release has left in Pulumi's state.
+ * @param signal as for {@link release}.
+ */
+export async function runRelease(
+  input: ReleaseInput,
+  recorded: ReleaseRecord,
+  signal: AbortSignal,
+): Promise<ReleaseRecord> {
+  const { labels, apps } = input;
+  await checkLines(input.balancing);
+  const engines = [...input.engines, ...(await formerEngines(input, recorded.engines))];
+  const containers = (await onEach(engines, () => listOwnContainers(labels))).flat();
+  const previous = await latestRecord(recorded, containers);
+  const earlier = await earlierVersions(previous.versions, containers);
+  await addFormerAssets(input, earlier);
+
+  let current = previous;
+  const record = async (groups: readonly string[]) => {
+    const released = apps.filter(({ group }) => groups.includes(group));
+    // Until the whole release has succeeded, the other apps have their previous version.
+    const isWhole = released.length === apps.length;
+    const checks = Object.fromEntries(released.map(({ group, check = null }) => [group, check]));
+    const version = { ...(!isWhole && earlier[0]), ...(await declaredVersion(released)) };
+    current = {
+      serial: (current.serial ?? 0) + 1,
+      checks: isWhole ? checks : previous.checks && { ...previous.checks, ...checks },
+      versions: lastVersions(version, earlier),
+      engines: input.engines,
+      unrecorded: input.unrecorded,
+    };
+    await storeRecord(current, containers, labels);
+  };
+  const site = new DockerSite({
+    input: { ...input, engines },
+    containers,
+    passedChecks: previous.checks,
+    record,
+  });
+  await release(apps, site, signal);
+  if (signal.aborted) {
+    throw new Error(
+      "The release was complete before it could be rolled back, and the new version is serving. Run `up` again to " +
+        "record it and to remove the previous containers.",
+    );
+  }
+  // The release has succeeded, whatever the engine says to this.
+  await removeOldImages(labels, input.engines, current.versions, earlier).catch(() => undefined);
+  return current;
+}

@@ -1,0 +1,50 @@
+/** Checks a whole site: its instances, and the balancers in front of them. */
+import { onEngine } from "../engine/scope.ts";
+import { forEachParallel, lookUntil } from "../host/run.ts";
+import { awaitHealthy, type CheckedInstance, describeFailure } from "./health.ts";
+import type { Balancing } from "./releaseInput.ts";
+import { type BalancedServer, balancedServers } from "./servers.ts";
+
+/** How many instances are checked at once. */
+const parallelChecks = 16;
+
+/** Milliseconds in which a balancer notices that an instance is healthy. It has to find its address first. */
+const noticeTime = 10_000;
+
+/** Waits until everything is healthy, and otherwise says what is not: a sentence for each instance or balancer. */
+export async function findUnhealthy(
+  instances: readonly CheckedInstance[],
+  balancers: Balancing["balancers"] = [],
+): Promise<string[]> {
+  const failures = new Map<CheckedInstance, string>();
+  const healthy = new Set<string>();
+  await forEachParallel(instances, parallelChecks, async (instance) => {
+    const failure = await awaitHealthy(instance);
+    if (failure !== undefined) failures.set(instance, await describeFailure(instance, failure));
+    else healthy.add(instance.id);
+  });
+  const ofBalancers = balancers.map(({ container, engine }) =>
+    onEngine(engine, () => balancerFailures(container, healthy)),
+  );
+  return [
+    ...instances.flatMap((instance) => failures.get(instance) ?? []),
+    ...(await Promise.all(ofBalancers)).flat(),
+  ];
+}
+
+/** @param healthy the instances that should get its requests, for example `web-1`. */
+async function balancerFailures(balancer: string, healthy: ReadonlySet<string>): Promise<string[]> {
+  const isLeftOut = ({ member, status }: BalancedServer) =>
+    status === "down" && healthy.has(member);
+  const servers = await lookUntil(
+    (found) => found !== undefined && !found.some(isLeftOut),
+    noticeTime,
+    () => balancedServers(balancer).catch(() => undefined),
+  );
+  if (servers === undefined) {
+    return [`${balancer}: HAProxy does not answer; \`docker restart ${balancer}\` restarts it.`];
+  }
+  return servers
+    .filter(isLeftOut)
+    .map(({ member, check }) => `${balancer} sends no requests to ${member}: ${check}.`);
+}

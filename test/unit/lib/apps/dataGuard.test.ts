@@ -1,0 +1,105 @@
+import { expect, test } from "vitest";
+import {
+  dataLosses,
+  entryOf,
+  type InstanceData,
+  type Mount,
+} from "../../../../lib/apps/dataGuard.ts";
+import { randomNumbers } from "../../../support/random.ts";
+
+const nameOf = (key: string) => `serf-dev-db-1-${key}`;
+const mountsOf = (volumes: Readonly<Record<string, string>>): Mount[] =>
+  Object.entries(volumes).map(([key, path]) => ({ path, name: nameOf(key) }));
+const instance: InstanceData = {
+  group: "db",
+  detached: {},
+  declared: [],
+  previous: undefined,
+  stored: [],
+};
+
+test("a refusal names the data and both ways out", () => {
+  const previous = [{ path: "/var/lib/mysql", name: nameOf("db"), isDeclared: true }];
+  const declared = mountsOf({ data: "/var/lib/mysql" });
+  expect(dataLosses({ ...instance, previous, declared })).toEqual([
+    "groups.db.app would start without its data in /var/lib/mysql, which is in the volume serf-dev-db-1-db. To keep the data, set " +
+      "`volumes: { db: /var/lib/mysql }`, or copy it as docs/apps.md#data shows. To start without it, add " +
+      "`detachedVolumes: { db: /var/lib/mysql }`; the volume stays on the engine.",
+  ]);
+});
+
+test("an instance cannot leave the engine with its data", () => {
+  const declared = mountsOf({ db: "/data" });
+  const moving = {
+    ...instance,
+    declared,
+    previous: [{ ...declared[0]!, isDeclared: true }],
+    leftEngine: "b",
+  };
+  expect(dataLosses(moving).join()).toContain("on the engine b");
+  expect(dataLosses({ ...moving, detached: { db: "/data" } })).toEqual([]);
+});
+
+test("after a stop, a volume of an older version must not be passed over for an empty one", () => {
+  const stopped = { ...instance, stored: [{ name: nameOf("db"), path: undefined }] };
+  const image = { folders: ["/data"], mounts: mountsOf({ data: "/data" }) };
+  expect(dataLosses(stopped, image).join()).toContain("`volumes: { db: /data }`");
+  expect(dataLosses({ ...stopped, detached: { db: "/data" } }, image)).toEqual([]);
+  const named = { ...stopped, declared: mountsOf({ db: "/data", more: "/more" }) };
+  expect(dataLosses(named, { ...image, mounts: [] })).toEqual([]);
+});
+
+test.each([
+  ["serf-pr-12-db-1-data", "data", false],
+  ["serf-dev-web-0-user-uploads", "user-uploads", true],
+  ["serf-dev-db-1-var-lib-postgresql-18-docker", "var-lib-postgresql-18-docker", false],
+])("the volume %s is the entry %s", (name, key, isShared) => {
+  expect(entryOf(name, name.includes("web") ? "web" : "db")).toEqual({ key, isShared });
+});
+
+test.each([1, 2, 3, 4, 5])(
+  "whatever is accepted leaves each folder its data or moves it along (seed %i)",
+  (seed) => {
+    const random = randomNumbers(seed);
+    const paths = ["/a", "/b", "/c"];
+    /** The folder for which each volume was created. */
+    const stored = new Map<string, string>();
+    let served: Mount[] = [];
+    const counts = { accepted: 0, refused: 0, confirmed: 0 };
+    for (let step = 0; step < 300; step++) {
+      const shuffled = paths.toSorted(() => random() - 0.5);
+      const entries = ["x", "y", "z"].map((key, at) => [key, shuffled[at]!] as const);
+      const declared =
+        random() < 0.2
+          ? served
+          : mountsOf(Object.fromEntries(entries.filter(() => random() < 0.6)));
+      const wanted: InstanceData = {
+        ...instance,
+        declared,
+        previous: served.map((mount) => ({ ...mount, isDeclared: true })),
+        stored: [...stored].map(([name, path]) => ({ name, path })),
+      };
+      const isSafe = served.every(({ path, name }) => {
+        const there = declared.find((mount) => mount.path === path);
+        return there ? there.name === name : declared.some((mount) => mount.name === name);
+      });
+      const losses = dataLosses(wanted);
+      expect(losses.length === 0, JSON.stringify(wanted)).toBe(isSafe);
+      if (!isSafe && random() < 0.7) {
+        counts.refused++;
+        continue;
+      }
+      // What the refusals advise is enough.
+      const advice = losses.map((loss) =>
+        /detachedVolumes: \{ (\w+): (\S+) \}/.exec(loss)!.slice(1),
+      );
+      expect(
+        dataLosses({ ...wanted, detached: Object.fromEntries(advice) as Record<string, string> }),
+      ).toEqual([]);
+      counts[isSafe ? "accepted" : "confirmed"]++;
+      served = declared;
+      for (const { name, path } of declared) stored.set(name, stored.get(name) ?? path);
+    }
+    expect(Math.min(...Object.values(counts))).toBeGreaterThan(10);
+  },
+);

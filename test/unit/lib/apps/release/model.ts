@@ -1,0 +1,230 @@
+import { expect } from "vitest";
+import type { AppContainer, Refusal, ReleasedApp, Site } from "../../../../../lib/apps/release.ts";
+
+/** How a version behaves when it is started. */
+type Behaviour = "good" | "ends" | "hangs" | "needs the database";
+
+interface Container extends AppContainer {
+  readonly place: string;
+  readonly version: number;
+  readonly behaviour: Behaviour;
+  isRunning: boolean;
+  isReleased: boolean;
+  /** Whether a release has found that it answers. */
+  hasAnswered: boolean;
+  wasStarted: boolean;
+}
+
+export interface App {
+  readonly after: readonly string[];
+  readonly version: number;
+  readonly count: number;
+  readonly behaviour: Behaviour;
+  readonly hasVolumes: boolean;
+}
+
+export type Apps = Readonly<Record<string, App>>;
+
+interface DeclaredApp extends ReleasedApp {
+  readonly instances: readonly Container[];
+}
+
+export class Killed extends Error {}
+
+/** An engine with the containers of apps, Pulumi's part of an `up`, and where the balancer sends requests. */
+export class Model {
+  readonly containers = new Map<string, Container>();
+  /** What Pulumi's state has, by the place of the instance. */
+  readonly recorded = new Map<string, string>();
+  /** To where the balancer sends requests: containers, and places whose container has volumes. */
+  directed: readonly string[] = [];
+  /** To which containers the name of each group leads. */
+  readonly routes = new Map<string, readonly string[]>();
+  /** The groups that the last release has recorded with their declared version. */
+  recordedGroups: readonly string[] = [];
+  /** How many things a release may still do before it is killed. */
+  left = Infinity;
+  /** How many things it does before it is interrupted, as by Ctrl-C. */
+  untilInterrupt = Infinity;
+  interruption = new AbortController();
+  /** The apps for which what has to be done before their new version fails. */
+  unprepared = new Set<string>();
+  readonly violations: unknown[] = [];
+  onChange: () => void = () => undefined;
+  #made = 0;
+
+  /** The versions that answer for an app. */
+  answers(app: string): Set<number> {
+    const running = [...this.containers.values()].filter(
+      (one) =>
+        one.isRunning &&
+        one.place.startsWith(`${app}-`) &&
+        this.directed.includes(one.volumes.length > 0 ? one.place : one.container),
+    );
+    return new Set(running.map(({ version }) => version));
+  }
+
+  /** Whether a client gets an answer by a group's name, perhaps only from a released container. */
+  isReachable(group: string, isReleaseNeeded = false): boolean {
+    const routed = (this.routes.get(group) ?? []).map((one) => this.containers.get(one));
+    return routed.some((one) => one?.isRunning && (one.isReleased || !isReleaseNeeded));
+  }
+
+  /** Makes the containers that differ, as Pulumi does before the release. */
+  declare(apps: Apps): DeclaredApp[] {
+    const all = Object.entries(apps).map(([name, app]) => ({
+      group: name,
+      after: app.after,
+      instances: Array.from({ length: app.count }, (_, index) => {
+        const place = `${name}-${index}`;
+        const last = this.containers.get(this.recorded.get(place) ?? "");
+        const isSame =
+          last?.isRunning &&
+          last.version === app.version &&
+          last.behaviour === app.behaviour &&
+          last.volumes.length > 0 === app.hasVolumes;
+        return isSame ? last : this.#make(place, app);
+      }),
+    }));
+    const places = all.flatMap(({ instances }) => instances.map(({ place }) => place));
+    for (const place of this.recorded.keys())
+      if (!places.includes(place)) this.recorded.delete(place);
+    return all;
+  }
+
+  #make(place: string, { version, behaviour, hasVolumes }: App): Container {
+    const container = `c${(this.#made += 1)}`;
+    const made: Container = {
+      container,
+      place,
+      version,
+      behaviour,
+      group: place.split("-")[0]!,
+      volumes: hasVolumes ? [place] : [],
+      claims: [],
+      isRunning: false,
+      isReleased: false,
+      hasAnswered: false,
+      wasStarted: false,
+    };
+    this.containers.set(container, made);
+    this.recorded.set(place, container);
+    return made;
+  }
+
+  /** Deletes what the state does not have, as Pulumi does after the release. */
+  finish(): void {
+    const kept = [...this.recorded.values()];
+    for (const container of this.containers.keys()) {
+      if (!kept.includes(container)) this.containers.delete(container);
+    }
+  }
+
+  restartHost(): void {
+    for (const one of this.containers.values()) one.isRunning = one.isReleased;
+    this.onChange();
+  }
+
+  site(apps: readonly DeclaredApp[]): Site {
+    const act = async (work: () => void) => {
+      if (this.left <= 0) throw new Killed();
+      this.left -= 1;
+      if (this.untilInterrupt-- <= 0) this.interruption.abort();
+      try {
+        work();
+        this.onChange();
+      } catch (error) {
+        if ((error as Error).name === "AssertionError") this.violations.push(error);
+        throw error;
+      }
+      await Promise.resolve();
+    };
+    const the = (container: string) => this.containers.get(container)!;
+    const prepared = new Set<string>();
+    return {
+      containers: () => Promise.resolve([...this.containers.values()].map((one) => ({ ...one }))),
+      prepare: (group) =>
+        act(() => {
+          expect(prepared.has(group), `${group} was prepared`).toBe(false);
+          prepared.add(group);
+          if (this.unprepared.has(group)) throw new Error(`${group} cannot be prepared`);
+        }),
+      start: (one) =>
+        act(() => {
+          if (!the(one).wasStarted) {
+            const app = apps.find(({ instances }) => instances.includes(the(one)))!;
+            const { group, after = [], instances } = app;
+            expect(prepared.has(group) || instances.some(({ isReleased }) => isReleased)).toBe(
+              true,
+            );
+            const awaited = apps.filter(({ group }) => after.includes(group));
+            const all = awaited.flatMap(({ instances }) => instances);
+            expect(all.every(({ hasAnswered }) => hasAnswered)).toBe(true);
+          }
+          the(one).wasStarted = true;
+          the(one).isRunning = true;
+        }),
+      stop: (one) => act(() => (the(one).isRunning = false)),
+      setReleased: (released) =>
+        act(() => {
+          for (const one of this.containers.values()) {
+            one.isReleased = released.includes(one.container);
+            expect(one.hasAnswered || !one.isReleased, "released without a check").toBe(true);
+          }
+        }),
+      tryOut: async (container, signal): Promise<Refusal | undefined> => {
+        signal.throwIfAborted();
+        const one = the(container);
+        if (one.isReleased) return undefined;
+        const refused = (hasEnded: boolean) => ({ reason: `${one.place} is refused`, hasEnded });
+        if (one.behaviour === "hangs") return refused(false);
+        const isFine =
+          one.behaviour === "good" ||
+          (one.behaviour !== "ends" &&
+            [...this.containers.values()].some(
+              (other) => other.isRunning && other.place === "db-0" && other.behaviour === "good",
+            ));
+        // The database answers later than the app asks for it.
+        if (isFine) {
+          one.hasAnswered = true;
+          return undefined;
+        }
+        await act(() => (one.isRunning = false));
+        return refused(true);
+      },
+      changeOver: () =>
+        act(() => {
+          this.directed = apps.flatMap(({ instances }) =>
+            instances.map((one) => (one.volumes.length > 0 ? one.place : one.container)),
+          );
+        }),
+      drain: () => act(() => undefined),
+      restoreFiles: (candidates) =>
+        act(() => {
+          const running = candidates.filter((one) => the(one).isRunning);
+          expect(running, "files are restored under a running candidate").toEqual([]);
+        }),
+      record: (groups) =>
+        act(() => {
+          const recorded = apps.filter(({ group }) => groups.includes(group));
+          const instances = recorded.flatMap(({ instances }) => instances);
+          expect(
+            instances.every(({ isReleased }) => isReleased),
+            "recorded too early",
+          ).toBe(true);
+          this.recordedGroups = groups;
+        }),
+      route: (group, serving, standby) =>
+        act(() => {
+          const containers = [...serving, ...standby];
+          const unchecked = containers.filter((one) => !the(one).hasAnswered);
+          expect(unchecked, `${group} leads to instances without a check`).toEqual([]);
+          this.routes.set(group, containers);
+        }),
+      findUnhealthy: (containers) =>
+        Promise.resolve(
+          containers.filter((one) => !the(one).isRunning).map((one) => `${one} is down`),
+        ),
+    };
+  }
+}
