@@ -43,9 +43,8 @@ export function configText(config: Config): string {
 }
 
 /** What a clone has that its commands need. */
-const folders = "balancer cli clock components docker examples lib policy programs setup".split(
-  " ",
-);
+const folders =
+  "balancer cli clock components docker examples images lib policy programs setup".split(" ");
 
 /** A copy of the project with its own state, whose commands are run as a user runs them. */
 export class Project {

@@ -128,7 +128,7 @@ describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
     configure(2, { user: "77777" });
     await underLoad(async () => {
       expect(await project.refuse("start", "--stack", stack)).toContain(
-        "groups.web.app: the new version does not run, and the old one",
+        "groups.web.app: the new version does not run, and the previous one",
       );
     });
     expect(await answers()).toEqual(onAll(helloFrom("Hello", 3)));
@@ -176,7 +176,7 @@ describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
   test("without a balancer an app's check is asked as well", async () => {
     configure(1, { check: "/missing", startTimeout: 3 }, {}, false);
     expect(await project.refuse("start", "--stack", stack)).toMatch(
-      /the old one goes on\. \S+ answers with 404 Not Found\. Mend the setting/,
+      /the previous one was not stopped\. \S+ answers with 404 Not Found\. Fix the setting/,
     );
     configure(1, {}, {}, false);
     await start();

@@ -90,7 +90,7 @@ test("the program passes its own tests", async () => {
   const dockerfile = readFileSync(resolve(folder, "Dockerfile"), "utf8");
   writeFileSync(
     resolve(folder, "Dockerfile"),
-    dockerfile.replace("RUN go build", "RUN go test . && go build"),
+    dockerfile.replace("RUN go build", "COPY zones.txt .\nRUN go test . && go build"),
   );
   const { SERF_BUILDER_IMAGE: builder } = (await toolchain()).env;
   const args = builder === undefined ? [] : ["--build-arg", `BUILDER_IMAGE=${builder}`];
@@ -141,6 +141,9 @@ test("a run that takes too long is stopped", async () => {
     const { isRunning, exitCode } = await jobNamed("minutely");
     return !isRunning && exitCode === 137 ? true : undefined;
   });
+  // The next run does not hide it.
+  await until("next run", async () => ((await jobNamed("minutely")).isRunning ? true : undefined));
+  expect(await project.exit(1, "status", "--stack", stack)).toContain("was stopped by runTimeout");
 });
 
 test("a clock that ends starts again, and a job goes on", async () => {
@@ -177,6 +180,19 @@ test("a job whose container is gone is made again", async () => {
   expect((await status()).found.faults).toMatchObject([{ found: "removed" }]);
   await start();
   await begun("begin 6");
+});
+
+test("a job whose program is missing is named with Docker's reason", async () => {
+  project.writeImage("empty", []);
+  configure(
+    { version: 6 },
+    { missing: { count: 1, app: { schedule: "@yearly", build: "./empty", command: ["/report"] } } },
+  );
+  await start();
+  await project.refuse("shell", "--stack", stack, "clock", "run", "missing");
+  expect(await project.exit(1, "status", "--stack", stack)).toMatch(
+    /missing cannot start: .*\/report/,
+  );
 });
 
 test("a stop leaves nothing but the data", async () => {

@@ -7,7 +7,7 @@ import { projectWith } from "../../support/stack.ts";
 
 const stack = "e2e-app-data";
 const volume = `serf-${stack}-db-1-data`;
-const note = `Data is kept in the volume ${volume}; \`docker volume rm ${volume}\` removes it.`;
+const note = `Stack ${stack} keeps data in the volume ${volume}, for apps that start again. \`docker volume rm ${volume}\` deletes`;
 const app = { build: "./examples/web", stopTimeout: 1, user: "0", volumes: { data: "/data" } };
 
 const settings = (groups: object) => ({ hostAgent: false, joiners: 0, groups });

@@ -120,7 +120,9 @@ describe("an interrupted release", () => {
     child.kill("SIGINT");
     const { code, output } = await ended;
     expect(code).not.toBe(0);
-    expect(output).toContain("The release was interrupted and has been rolled back");
+    expect(output).toMatch(
+      /The release was interrupted\.\s+The release was rolled back\. The previous version is still serving/,
+    );
     expect(await site.running("web")).toHaveLength(2);
     await expectGoodVersions();
   });

@@ -45,7 +45,11 @@ export class Site {
     this.#project.writeImage(group, steps, { entry, content });
   }
 
-  declare(versions: Versions, startTimeout = 4): void {
+  /**
+   * @param db more settings of the database.
+   * @param others more groups.
+   */
+  declare(versions: Versions, startTimeout = 4, db: object = {}, others: object = {}): void {
     const app = (group: Group) => ({
       build: `./${group}`,
       port: 8000,
@@ -59,7 +63,8 @@ export class Site {
       joiners: 0,
       groups: {
         web: { count: 2, app: app("web") },
-        db: { count: 1, app: { ...app("db"), internal: true, volumes: { data: "/data" } } },
+        db: { count: 1, app: { ...app("db"), internal: true, volumes: { data: "/data" }, ...db } },
+        ...others,
       },
       balancer: { port: this.#port },
     });

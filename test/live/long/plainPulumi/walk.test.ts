@@ -8,12 +8,15 @@ import { killTree } from "../../support/hosts/processes.ts";
 import { atOnce, containerUrn } from "../../support/plainPulumi.ts";
 import { remainsOf, type Result } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
+import { idle, proxyTo, ScriptedStack } from "../apps/scripted.ts";
 import { type Group, groups, Site, type Versions } from "./site.ts";
 
 // A seeded random walk through Pulumi's own commands, on a site that is under load all the time. After every step:
 // - exit code 0 of an `up` means that the declared versions answer;
 // - no version is switched to that has never passed its health check, and no request fails;
 // - the database's volume has never had two writers;
+// - the database has its data and the configuration file of its own version, whatever the settings have tried with its volumes;
+// - a proxy that has resolved the web app's name only once reaches it, and a worker that exits late is never released;
 // - the review has not crashed, and has named the apps that the `up` then changed.
 
 const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
@@ -24,11 +27,36 @@ const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.lengt
 const stack = "e2e-plain-walk";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new Site(project, stack, 18_161);
+const scripted = new ScriptedStack(project, stack);
 const { pulumi } = site;
 
 let declared: Versions = { web: "0", db: "0" };
 /** Whether a release was killed with all its processes, and none has ended since. The database may be down then. */
 let isReleaseAbandoned = false;
+
+let worker = "0";
+
+const volumes = { data: "/data", logs: "/logs" };
+const losingVolumes = [
+  { store: "/data", logs: "/logs" },
+  { data: "/logs", logs: "/data" },
+  { logs: "/logs" },
+];
+
+function declare(dbVolumes: object = volumes): void {
+  project.write("db.conf", declared.db);
+  const db = { volumes: dbVolumes, files: { "/data/db.conf": "./db.conf" } };
+  const front = { port: 8000, check: "/", path: "/front", stripPath: true, after: ["web"] };
+  site.declare(declared, 4, db, {
+    front: ScriptedStack.group(proxyTo("web"), front),
+    worker: ScriptedStack.group(isBad(worker) ? "sleep 3; exit 1" : idle, {
+      environment: { worker },
+      minUptime: 4,
+    }),
+  });
+}
+
+const inDatabase = (script: string) => scripted.exec("db", script);
 
 const isBad = (version: string) => version.startsWith("bad");
 
@@ -39,7 +67,10 @@ function changeSomething(step: number): void {
     else if (change < 0.55) declared = { ...declared, [group]: String(step) };
     else if (change < 0.7) site.writeImage(group, String(step));
   }
-  site.declare(declared);
+  const change = random();
+  if (change < 0.1) worker = `bad-${step}`;
+  else if (change < 0.2 || isBad(worker)) worker = String(step);
+  declare();
 }
 
 const runningContainers = () => Promise.all(groups.map((group) => site.running(group)));
@@ -49,10 +80,13 @@ async function fullUp(up: () => Promise<Result>): Promise<void> {
   const review = await site.review();
   const before = await runningContainers();
   const { code, output } = await up();
-  expect(code === 0, output).toBe(!Object.values(declared).some(isBad));
+  expect(code === 0, output).toBe(![...Object.values(declared), worker].some(isBad));
   isReleaseAbandoned = false;
   if (code !== 0) {
-    expect(output).toMatch(/the instance \S+ does not answer/);
+    expect(output).toMatch(
+      /the instance (\S+ does not answer|worker-1 has ended)[^]*is still serving/,
+    );
+    expect(Object.values(await site.answers())).not.toContain("down");
     return;
   }
   expect(await site.answers()).toEqual(declared);
@@ -108,6 +142,11 @@ const operations: Readonly<Record<string, () => Promise<unknown>>> = {
       await pulumi.succeed("preview", "--save-plan", "plan.json");
       return await pulumi.run("up", "--plan", "plan.json", ...atOnce);
     }),
+  "up that would lose data": async () => {
+    declare(pick(losingVolumes));
+    const output = await pulumi.fail("up", ...atOnce, ...pick([[], ["--refresh"]]));
+    expect(output).toContain("groups.db.app would start without its data in /data");
+  },
   refresh: () => pulumi.succeed("refresh", ...atOnce, ...pick([[], ["--run-program"]])),
   "up --target": () => targetedUp(pick(groups), ...pick([[], ["--target-dependents"]])),
   SIGINT: () => interruptedUp((pid) => process.kill(pid, "SIGINT")),
@@ -125,6 +164,9 @@ async function expectInvariants(): Promise<void> {
   if (!isReleaseAbandoned) {
     expect(await site.liveBadContainers()).toEqual([]);
     await expect.poll(async () => (await site.answers()).db, { timeout: 10_000 }).not.toBe("down");
+    expect(await inDatabase("cat /data/rows /data/db.conf")).toBe(
+      `rows\n${(await site.answers()).db}`,
+    );
   } else if ((await site.answers()).db === "down" || (await site.running("web")).length > 2) {
     expect(await project.exit(1, "status", "--stack", stack)).toMatch(
       /has not finished|db is down/,
@@ -134,35 +176,39 @@ async function expectInvariants(): Promise<void> {
 
 beforeAll(async () => {
   for (const group of groups) site.writeImage(group, "first");
-  site.declare(declared);
+  declare();
   await pulumi.select();
   await pulumi.succeed("up", ...atOnce);
+  await inDatabase("echo rows > /data/rows");
 });
 
 test(
   `${steps} random steps keep the invariants (SERF_RANDOM_SEED=${seed})`,
   { timeout: steps * 120_000 },
   async () => {
-    const load = new Load(site.url, 2, 50);
+    const loads = [site.url, `${site.url}front/`].map((url) => new Load(url, 2, 100));
     try {
       for (let step = 1; step <= steps; step++) {
         changeSomething(step);
         const [name, operation] = pick(Object.entries(operations));
-        console.log(`${step}: ${name} with ${JSON.stringify(declared)}`);
+        console.log(`${step}: ${name} with ${JSON.stringify({ ...declared, worker })}`);
         await operation();
         await expectInvariants();
       }
     } finally {
-      expect.soft((await load.end()).failures).toEqual({});
+      for (const load of loads) expect.soft((await load.end()).failures).toEqual({});
     }
   },
 );
 
 test("an `up` of good versions ends it in order, and a destroy leaves only the data", async () => {
   declared = { web: "last", db: "last" };
-  site.declare(declared);
+  worker = "last";
+  declare();
   await operations["up"]!();
   await pulumi.succeed("preview", "--expect-no-changes");
   await pulumi.succeed("destroy", ...atOnce);
-  expect(await remainsOf(stack)).toEqual([`volume serf-${stack}-db-1-data`]);
+  expect(await remainsOf(stack)).toEqual(
+    ["data", "logs"].map((name) => `volume serf-${stack}-db-1-${name}`),
+  );
 });

@@ -1,6 +1,8 @@
 import { beforeAll, expect, test } from "vitest";
+import { docker } from "../../../../lib/host/run.ts";
+import { servedDuring } from "../../support/load.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
-import { containersOf, remainsOf } from "../../support/project.ts";
+import { containersOf, containersWith, remainsOf } from "../../support/project.ts";
 import { checkOutReleased, releasedWithReleases, update } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 import { groups, Site } from "../plainPulumi/site.ts";
@@ -44,6 +46,21 @@ test("what the released version has rejected stays rejected, and what it has rel
   for (let round = 0; round < 3; round++) await site.pulumi.fail("up", "--refresh", ...atOnce);
   expect(await site.answers()).toEqual(good);
   expect(await site.liveBadContainers()).toEqual([]);
+});
+
+test("the next release gives the groups their stable addresses, and the data stays", async () => {
+  const [db = ""] = await site.running("db");
+  await docker(["exec", db, "sh", "-c", "echo rows > /data/rows"]);
+  const next = { web: "2", db: "2" };
+  site.declare(next);
+  const up = () => site.pulumi.succeed("up", ...atOnce);
+  const { failures, done: output } = await servedDuring(site.url, 51, up, 50);
+  expect(failures).toEqual({});
+  expect(output).toContain("db gets a stable address with this release");
+  expect(await site.answers()).toEqual(next);
+  expect(await docker(["exec", ...(await site.running("db")), "cat", "/data/rows"])).toBe("rows\n");
+  expect(await containersWith(stack, { role: "proxy" })).toHaveLength(2);
+  await site.pulumi.succeed("preview", "--expect-no-changes");
 });
 
 test("a destroy leaves only the data", async () => {

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:http2";
 import { beforeAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { checkLines } from "../../../../lib/apps/site.ts";
+import { checkLines } from "../../../../lib/apps/balancing.ts";
 import { lineFaults } from "../../../../lib/balancer/deliver.ts";
 import type { BalancedApp, BalancedInstance } from "../../../../lib/balancer/apps.ts";
 import { groupLabel } from "../../../../lib/cluster/labels.ts";

@@ -1,0 +1,75 @@
+import { docker } from "../../../../lib/host/run.ts";
+import { PlainPulumi } from "../../support/plainPulumi.ts";
+import { containersWith, type Project } from "../../support/project.ts";
+
+/** Keeps a script's container running until it is told to stop. */
+export const idle = "trap 'exit 0' TERM; while :; do sleep 1 & wait $!; done";
+
+/** Serves `$VERSION` at these ports. */
+export const serve = (...ports: readonly number[]) =>
+  `mkdir -p /www; echo "$VERSION" > /www/index.html; ${ports.map((port) => `httpd -p ${port} -h /www`).join("; ")}; ${idle}`;
+
+/** A reverse proxy at port 8000 that resolves its upstream only once, as nginx does. */
+export const proxyTo = (group: string) =>
+  `address=$(nslookup -type=a ${group}. | sed -n 's/^Address: //p' | tail -n 1); [ -n "$address" ] || exit 1
+echo "P:/:$address:8000/" > /proxy.conf; httpd -p 8000 -c /proxy.conf; ${idle}`;
+
+/** A stack whose apps are shell scripts in one small image. */
+export class ScriptedStack {
+  readonly pulumi: PlainPulumi;
+  readonly #project: Project;
+  readonly #stack: string;
+
+  constructor(project: Project, stack: string) {
+    this.pulumi = new PlainPulumi(project, stack);
+    this.#project = project;
+    this.#stack = stack;
+    this.writeImage("plain");
+  }
+
+  writeImage(folder: string, ...steps: readonly string[]): void {
+    this.#project.writeImage(folder, steps);
+  }
+
+  /** A group whose app runs a script. */
+  static group(script: string, app: object = {}, count = 1) {
+    const command = ["sh", "-c", script];
+    return { count, app: { build: "./plain", command, startTimeout: 4, stopTimeout: 2, ...app } };
+  }
+
+  declare(groups: object, others: object = {}): void {
+    this.#project.configure(this.#stack, { hostAgent: false, joiners: 0, groups, ...others });
+  }
+
+  start(): Promise<string> {
+    return this.#project.succeed("start", "--stack", this.#stack);
+  }
+
+  refuse(): Promise<string> {
+    return this.#project.refuse("start", "--stack", this.#stack);
+  }
+
+  running(group: string): Promise<string[]> {
+    return containersWith(this.#stack, { role: "app", group });
+  }
+
+  /** Runs a script in a running instance of a group. */
+  async exec(group: string, script: string): Promise<string> {
+    const [instance = ""] = await this.running(group);
+    return (await docker(["exec", instance, "sh", "-c", script], 60_000)).trim();
+  }
+
+  /** What another container on the cluster's network gets from `HOST:PORT`; `down` if it gets no answer. */
+  async get(place: string): Promise<string> {
+    const get = [
+      "exec",
+      `serf-${this.#stack}-seed`,
+      "timeout",
+      "5",
+      "wget",
+      "-qO-",
+      `http://${place}`,
+    ];
+    return (await docker(get).catch(() => "down")).trim();
+  }
+}
