@@ -19,7 +19,7 @@ export interface PreviousMount extends Mount {
 }
 
 /** A volume with an instance's name that its engine has. */
-export interface StoredVolume {
+interface StoredVolume {
   readonly name: string;
   /** Where the settings had it when it was created. Undefined for a folder of an image, and if an older version created it. */
   readonly path: string | undefined;

@@ -1,4 +1,5 @@
 /** Checks a whole site: its instances, and the balancers in front of them. */
+import { isUnconfigured } from "../balancer/deliver.ts";
 import { onEngine } from "../engine/scope.ts";
 import { forEachParallel, lookUntil } from "../host/run.ts";
 import { awaitHealthy, type CheckedInstance, describeFailure } from "./health.ts";
@@ -34,6 +35,8 @@ export async function findUnhealthy(
 
 /** @param healthy the instances that should get its requests, for example `web-1`. */
 async function balancerFailures(balancer: string, healthy: ReadonlySet<string>): Promise<string[]> {
+  // HAProxy starts with the first release that succeeds.
+  if (await isUnconfigured(balancer)) return [];
   const isLeftOut = ({ member, status }: BalancedServer) =>
     status === "down" && healthy.has(member);
   const servers = await lookUntil(

@@ -1,4 +1,5 @@
 /** Brings the configuration of a running balancer up to date. */
+import { configFolder } from "../agents/config.ts";
 import type { SubnetPlan } from "../cluster/subnet.ts";
 import { readFiles, type WriterArgs, withWriter, writeFiles } from "../containers/configVolume.ts";
 import { EngineError } from "../engine/api.ts";
@@ -102,6 +103,15 @@ async function reload(container: string): Promise<void> {
     const isStopped = [404, 409].includes(error.status ?? 0);
     if (!isStopped) throw new EngineError(`balancer reload in ${container}`, error.reason);
   }
+}
+
+/** Whether a balancer runs, but has no configuration yet. */
+export async function isUnconfigured(container: string): Promise<boolean> {
+  const look = execute(container, ["test", "!", "-e", `${configFolder}/${balancerConfigFile}`]);
+  return await look.then(
+    () => true,
+    () => false,
+  );
 }
 
 /** Whether a balancer can listen for containers that hold its ports. One of the first versions cannot. */

@@ -3,7 +3,7 @@ import { docker } from "../../../../lib/host/run.ts";
 import { servedDuring } from "../../support/load.ts";
 import { addressesOf, remainsOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
-import { proxyTo, ScriptedStack, serve } from "./scripted.ts";
+import { proxyTo, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 
 // A group's name stays usable for a client that has resolved it once. The tests run in order.
 
@@ -13,14 +13,13 @@ const url = `http://127.0.0.1:${port}/`;
 const proxy = `serf-${stack}-api-proxy`;
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new ScriptedStack(project, stack);
-const { group } = ScriptedStack;
 
 function declare(VERSION: string, script = serve(8000, 9000), count = 2): void {
   const api = { port: 8000, check: "/", internal: true, environment: { VERSION } };
   site.declare(
     {
-      api: group(script, api, count),
-      front: group(proxyTo("api"), { port: 8000, check: "/", after: ["api"] }),
+      api: scriptedGroup(script, api, count),
+      front: scriptedGroup(proxyTo("api"), { port: 8000, check: "/", after: ["api"] }),
     },
     { balancer: { port } },
   );

@@ -67,7 +67,13 @@ async function certificates() {
 beforeAll(async () => {
   const [address = ""] = await addressesOf(`serf-${stack}-balancer-port-${port}`);
   // As if DNS led to the balancers, of which any may get its request; one host is elsewhere.
-  const hosts = { [site]: address, [other]: address, [late]: address, [away]: "127.0.0.1" };
+  const hosts = {
+    [site]: address,
+    [other]: address,
+    [late]: address,
+    [`www.${away}`]: address,
+    [away]: "127.0.0.1",
+  };
   // That of the container that holds it, since no port of the host is 80 here.
   const place = { name: pebble, network: `serf-${stack}`, httpPort: 8080, folder };
   const started = await startPebble({ ...place, hosts, validity });
@@ -161,4 +167,38 @@ test("a new balancer has the certificates at once, which only balancers can read
   const others = await docker(["ps", "--quiet", "--filter", `volume=${balancer}-certificates`]);
   expect(others.trim().split("\n")).toHaveLength(2);
   expect(await docker(["inspect", "--format", volumes, balancer])).toContain("-certificates");
+});
+
+test("nobody is redirected to HTTPS of a host that has no certificate", async () => {
+  const www = `www.${away}`;
+  await set("groups.away.app.host", JSON.stringify([away, www]));
+  await set("groups.away.app.redirect", "true");
+  await start();
+  await renewed(www, "", 150_000);
+  const place = { host: "127.0.0.1", port: tlsPort };
+  expect((await askSecurely(www, place, authority)).text).toBe("Hello from away-1");
+});
+
+test("`npm start` repeats failed orders at once", async () => {
+  const attempts = async () => {
+    const { output } = await project.run("logs", "balancer", "--tail", "all", "--stack", stack);
+    return output.split(` ${away} gets no certificate`).length;
+  };
+  // The balancers themselves wait a minute at least, so they could not try so often.
+  const before = await attempts();
+  const began = Date.now();
+  for (let round = 0; round < 4; round++) {
+    const last = await attempts();
+    await start();
+    await expect.poll(attempts, { timeout: 20_000, interval: 1000 }).toBeGreaterThan(last);
+  }
+  expect((await attempts()) - before).toBeGreaterThan((Date.now() - began) / 60_000);
+});
+
+test("the hosts keep their certificates while another authority has issued none", async () => {
+  await set("balancer.tls.directory", `https://${pebble}:1/dir`);
+  await start();
+  expect(await serialOf(site)).not.toBe("");
+  await docker(["restart", balancer, `serf-${stack}-balancer-2`], 60_000);
+  await renewed(site, "", 30_000);
 });

@@ -3,7 +3,7 @@ import { docker } from "../../../../lib/host/run.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
 import { containersOf, Project, remainsOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
-import { ScriptedStack, serve } from "./scripted.ts";
+import { scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 
 // An app never starts without its data, unless its user has said so. The tests run in order.
 
@@ -14,7 +14,7 @@ const volumes = { db: "/data", x: "/x" };
 const loss = "groups.db.app would start without its data in /data";
 
 const groupOf = (app: object) =>
-  ScriptedStack.group(serve(8000), { port: 8000, build: "./keeping", ...app });
+  scriptedGroup(serve(8000), { port: 8000, build: "./keeping", ...app });
 const declare = (app: object) => site.declare({ db: groupOf(app) });
 const stop = (...options: string[]) =>
   project.succeed("stop", "--yes", "--stack", stack, ...options);
@@ -108,7 +108,9 @@ test("another state deletes the data only with --state", async () => {
   other.configure(stack, { hostAgent: false, joiners: 0 });
   const deleteData = ["--volumes", "--yes", "--stack", stack];
   const refusal = await other.refuse("stop", ...deleteData);
-  expect(refusal).toMatch(/The engine has the stack e2e-data-guard of \S+, .*with its state in/);
+  expect(refusal).toMatch(
+    /The engine has the stack e2e-data-guard of .+, created .*with its state in/,
+  );
   await other.succeed("start", "--stack", stack);
   expect(await other.succeed("stop", ...deleteData)).toContain("Not removed, since they belong to");
   expect(await docker(["volume", "ls", "--quiet"])).toContain(`serf-${stack}-db-1-db`);

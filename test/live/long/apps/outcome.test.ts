@@ -3,7 +3,7 @@ import { docker, pause } from "../../../../lib/host/run.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
 import { containersWith } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
-import { idle, ScriptedStack, serve } from "./scripted.ts";
+import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 
 // What an `up` says about its outcome is true. The tests run in order.
 
@@ -11,12 +11,11 @@ const stack = "e2e-outcome";
 const port = 18_172;
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new ScriptedStack(project, stack);
-const { group } = ScriptedStack;
 const stillServing = "is still serving";
 const balancer = { balancer: { port } };
 
 const web = (VERSION: string, app: object = {}) =>
-  group(VERSION === "bad" ? idle : serve(8000), {
+  scriptedGroup(VERSION === "bad" ? idle : serve(8000), {
     port: 8000,
     check: "/",
     environment: { VERSION },
@@ -32,7 +31,7 @@ describe.each([
     for (const [file, text] of Object.entries(files)) project.write(file, text);
     const paths = Object.keys(files).map((file) => [`/data/conf.d/${file}`, `./${file}`] as const);
     const app = { port: 8000, [setting]: { data: `/data/` }, files: Object.fromEntries(paths) };
-    site.declare({ [name]: group(script, app, 2) });
+    site.declare({ [name]: scriptedGroup(script, app, 2) });
   }
 
   test("change with the version, and a rollback restores them", async () => {
@@ -59,7 +58,7 @@ describe("a database that upgrades its data", () => {
   const script = `[ "$(cat /db/format || echo 0)" -le "$VERSION" ] || { echo "the data is newer"; exit 1; }
 echo "$VERSION" > /db/format; [ "$VERSION" != 3 ] || exit 2; ${serve(8000)}`;
   const db = (VERSION: number) =>
-    group(script, {
+    scriptedGroup(script, {
       port: 8000,
       internal: true,
       volumes: { data: "/db" },
@@ -126,10 +125,10 @@ describe("an `up` without changes fails", () => {
 });
 
 test("a worker that exits late is refused, and a crash loop is never healthy", async () => {
-  site.declare({ worker: group("sleep 4; exit 3") });
+  site.declare({ worker: scriptedGroup("sleep 4; exit 3") });
   expect(await site.refuse()).toContain("the instance worker-1 has ended with exit code 3");
   site.declare({
-    worker: group(`[ ! -e /crash ] || { sleep 4; exit 3; }; ${idle}`, { minUptime: 1 }),
+    worker: scriptedGroup(`[ ! -e /crash ] || { sleep 4; exit 3; }; ${idle}`, { minUptime: 1 }),
   });
   await site.start();
   await site.exec("worker", "touch /crash; kill 1");
@@ -146,7 +145,7 @@ describe("`npm run rollback`", () => {
   function declare(version: string, GREETING = "hello"): void {
     site.writeImage("versioned", `ENV VERSION=${version}`);
     const app = { build: "./versioned", port: 8000, stopTimeout: 8, environment: { GREETING } };
-    site.declare({ api: group(serve(8000), app) });
+    site.declare({ api: scriptedGroup(serve(8000), app) });
   }
   const rollback = (...options: string[]) => project.run("rollback", "--stack", stack, ...options);
 
@@ -191,7 +190,7 @@ describe("`npm run rollback`", () => {
 });
 
 test("a renamed group with stopFirst never runs twice", async () => {
-  const worker = group(idle, { stopFirst: true, minUptime: 2 });
+  const worker = scriptedGroup(idle, { stopFirst: true, minUptime: 2 });
   site.declare({ beat: worker });
   await site.start();
   site.declare({ pulse: worker });

@@ -12,7 +12,18 @@ export const serve = (...ports: readonly number[]) =>
 /** A reverse proxy at port 8000 that resolves its upstream only once, as nginx does. */
 export const proxyTo = (group: string) =>
   `address=$(nslookup -type=a ${group}. | sed -n 's/^Address: //p' | tail -n 1); [ -n "$address" ] || exit 1
-echo "P:/:$address:8000/" > /proxy.conf; httpd -p 8000 -c /proxy.conf; ${idle}`;
+mkdir -p /www/cgi-bin; cat > /www/cgi-bin/index.cgi << END
+#!/bin/sh
+page=\\$(timeout 3 wget -qO- http://$address:8000/) && status="200 OK" || status="502 Bad Gateway"
+printf 'HTTP/1.1 %s\\r\\nconnection: close\\r\\n\\r\\n%s' "\\$status" "\\$page"
+END
+chmod +x /www/cgi-bin/index.cgi; httpd -p 8000 -h /www; ${idle}`;
+
+/** A group whose app runs a script. */
+export function scriptedGroup(script: string, app: object = {}, count = 1) {
+  const command = ["sh", "-c", script];
+  return { count, app: { build: "./plain", command, startTimeout: 4, stopTimeout: 2, ...app } };
+}
 
 /** A stack whose apps are shell scripts in one small image. */
 export class ScriptedStack {
@@ -29,12 +40,6 @@ export class ScriptedStack {
 
   writeImage(folder: string, ...steps: readonly string[]): void {
     this.#project.writeImage(folder, steps);
-  }
-
-  /** A group whose app runs a script. */
-  static group(script: string, app: object = {}, count = 1) {
-    const command = ["sh", "-c", script];
-    return { count, app: { build: "./plain", command, startTimeout: 4, stopTimeout: 2, ...app } };
   }
 
   declare(groups: object, others: object = {}): void {

@@ -8,7 +8,7 @@ import { killTree } from "../../support/hosts/processes.ts";
 import { atOnce, containerUrn } from "../../support/plainPulumi.ts";
 import { remainsOf, type Result } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
-import { idle, proxyTo, ScriptedStack } from "../apps/scripted.ts";
+import { idle, proxyTo, scriptedGroup, ScriptedStack } from "../apps/scripted.ts";
 import { type Group, groups, Site, type Versions } from "./site.ts";
 
 // A seeded random walk through Pulumi's own commands, on a site that is under load all the time. After every step:
@@ -48,8 +48,8 @@ function declare(dbVolumes: object = volumes): void {
   const db = { volumes: dbVolumes, files: { "/data/db.conf": "./db.conf" } };
   const front = { port: 8000, check: "/", path: "/front", stripPath: true, after: ["web"] };
   site.declare(declared, 4, db, {
-    front: ScriptedStack.group(proxyTo("web"), front),
-    worker: ScriptedStack.group(isBad(worker) ? "sleep 3; exit 1" : idle, {
+    front: scriptedGroup(proxyTo("web"), front),
+    worker: scriptedGroup(isBad(worker) ? "sleep 3; exit 1" : idle, {
       environment: { worker },
       minUptime: 4,
     }),

@@ -26,7 +26,8 @@ export async function provideImage(): Promise<void> {
 export const files = {
   "db.sh": `set -eu
 [ -d /var/lib/mysql/mysql ] || mariadb-install-db --user=mysql --skip-test-db
-echo "CREATE DATABASE IF NOT EXISTS blog; GRANT ALL ON blog.* TO blog IDENTIFIED BY '$PASSWORD';" > /tmp/init.sql
+echo "CREATE DATABASE IF NOT EXISTS blog;
+GRANT ALL ON blog.* TO blog IDENTIFIED BY '$PASSWORD';" > /tmp/init.sql
 mkdir -p /run/mysqld && chown mysql /run/mysqld
 exec mariadbd --user=mysql --bind-address=0.0.0.0 --init-file=/tmp/init.sql`,
   "fpm.conf": `[global]
