@@ -60,17 +60,27 @@ function readConfigFiles(): ConfigFiles {
   // Pulumi writes no file that it cannot read.
   return Object.fromEntries(
     configFiles().flatMap((file) => {
-      const text = yamlText(file);
+      const text = textIfThere(file);
       return text === undefined ? [] : [[file, text]];
     }),
   );
+}
+
+/** Another run removes a file that has only a salt at any time. */
+function textIfThere(file: string): string | undefined {
+  try {
+    return yamlText(file);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    throw error;
+  }
 }
 
 async function restore(before: ConfigFiles): Promise<void> {
   for (const [name, salted] of Object.entries(readConfigFiles())) {
     const text = unsalted(before[name], salted);
     if (text === salted) continue;
-    if (text === undefined) await rm(name);
+    if (text === undefined) await rm(name, { force: true });
     else await replaceFile(name, text);
   }
 }

@@ -3,7 +3,7 @@ import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Status } from "../../../../cli/support/status/screen.ts";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker, pause } from "../../../../lib/host/run.ts";
 import { selfSigned, startPebble } from "../../support/pebble/pebble.ts";
 import { ask, askSecurely } from "../../support/ask.ts";
 import { addressesOf } from "../../support/project.ts";
@@ -156,10 +156,15 @@ test("a certificate is renewed while a connection is open, past those lines", as
 });
 
 test("a new balancer has the certificates at once, which only balancers can read", async () => {
+  // Certificates with so short a life are renewed at every opportunity. Both balancers soon have the last one.
+  await docker(["pause", pebble]);
+  await pause(5000);
   const before = await serialOf(site);
   await docker(["rm", "--force", balancer], 30_000);
   await start();
-  expect(await serialOf(site)).toBe(before);
+  const after = await serialOf(site);
+  await docker(["unpause", pebble]);
+  expect(after).toBe(before);
   const open = ["find", "/var/lib/certificates", "-type", "f", "-perm", "/077", "-name", "*.key"];
   expect(await docker(["exec", balancer, ...open])).toBe("");
   expect(await docker(["logs", balancer])).not.toContain("PRIVATE");

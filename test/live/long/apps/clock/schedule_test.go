@@ -41,7 +41,7 @@ func TestNext(t *testing.T) {
 
 func TestIsDue(t *testing.T) {
 	at := func(text string) time.Time {
-		time, _ := time.Parse("15:04:05", text)
+		time, _ := time.Parse(time.DateTime, "2026-01-01 "+text)
 		return time
 	}
 	made := func(created, schedule string) container {
