@@ -14,7 +14,6 @@ import {
 } from "../../lib/cluster/labels.ts";
 import { namesOf, project } from "../../lib/cluster/names.ts";
 import { type RecordedResource, volumeType } from "../../lib/cluster/resourceTypes.ts";
-import { guestsInTheWay } from "../../lib/containers/guests.ts";
 import {
   describe,
   inheritedVolumes,
@@ -30,21 +29,19 @@ import {
   withoutVolumes,
 } from "../../lib/drift/leftovers.ts";
 import { chosenEngine } from "../../lib/engine/context.ts";
-import { defaultHost } from "../../lib/engine/host.ts";
 import { readInventories } from "../../lib/engine/inventory.ts";
 import { type NamedEngine, onEach } from "../../lib/engine/scope.ts";
 import { backendName, isLostIn } from "../../lib/host/backend.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { print } from "../../lib/host/printable.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
-import { hasAnyOf, mayBeElsewhere } from "../../lib/preflight/enginesObstacles.ts";
 import { destroyVariable } from "../../lib/preflight/offline.ts";
-import { recordedIn } from "../../lib/record/recorded.ts";
 import { preparedVariable } from "../../lib/teardown/teardown.ts";
+import { refuseGuests } from "./destroyChecks.ts";
 import { askAtTerminal } from "./stack/question.ts";
 import { deploy } from "./stack/stack.ts";
 import { editDeployment, keptVolumes, ownerOf, type Stack } from "./stack/state.ts";
-import { hasMoved, readingOptions } from "./up.ts";
+import { readingOptions } from "./up.ts";
 
 /**
  * Destroys what a state has, and what it made without recording it. Returns Pulumi's exit code.
@@ -154,75 +151,6 @@ async function ownThings(owner: Owner, engines: readonly NamedEngine[]): Promise
   const all = await readThings(labelsOf(project, stack), engines);
   const own = select(all, (found) => owns(owner, found));
   return { ...own, volumes: [...own.volumes, ...inheritedVolumes(all, owner.labels)] };
-}
-
-/**
- * Refuses to remove a stack while containers of others use its network or volumes: the engine would refuse that when
- * the members are gone.
- */
-async function refuseGuests(
-  stack: string,
-  labels: Labels,
-  { networks, volumes, engines }: Things,
-): Promise<void> {
-  const removed = {
-    networks: networks.map(({ name }) => name),
-    volumes: volumes.map(({ name }) => name),
-  };
-  const guests = await onEach(engines, () =>
-    guestsInTheWay(removed, labels, "is removed with the stack"),
-  );
-  const lines = guests.flat().map((guest) => `  - ${guest}\n`);
-  if (lines.length === 0) return;
-  throw new UserError(
-    `Stack ${stack} was not removed, since other containers use its network or its volumes:\n` +
-      `${lines.join("")}Then run this command again.`,
-  );
-}
-
-/** Refuses to destroy a protected stack. The state counts as well: the configuration may be in another clone. */
-export function refuseProtected({ stack, settings, resources }: Stack): void {
-  const isSet = settings.wants("protect");
-  const isRecorded = resources.some(({ protect = false }) => protect);
-  if (!isRecorded && !(isSet && recordedIn(resources).hasThings)) return;
-  const steps = [
-    ...(isSet ? [`\`npm run pulumi -- config set --stack ${stack} protect false\``] : []),
-    `\`npm start -- --stack ${stack}\``,
-  ];
-  throw new UserError(
-    `Stack ${stack} is protected, and nothing was removed. To remove it, run ${steps.join(", ")}, and then this ` +
-      "command again.",
-  );
-}
-
-/**
- * Refuses to destroy a stack that is on another engine than the one that this command uses: Pulumi would go to the
- * former, and all else to the latter. Behind the same socket of another machine Pulumi would find nothing, and forget the stack.
- *
- * @param isSure whether the user knows that the engine has lost what the state lists.
- * @returns whether the engine, or its certificates, have another address than when the stack was brought up.
- */
-export async function refuseOtherEngine(place: Stack, isSure: boolean): Promise<boolean> {
-  const { stack, env, settings, resources } = place;
-  const { engineHost, ids } = recordedIn(resources);
-  const present = chosenEngine()?.host ?? defaultHost;
-  if (engineHost === undefined || settings.engines.length > 0 || ids.size === 0) return false;
-  if (await hasMoved(resources)) return true;
-  if (engineHost.host !== present) {
-    throw new UserError(
-      `Stack ${stack} is on the engine ${engineHost.host}, but this command uses ${present}, and nothing was removed. ` +
-        "Name the stack's engine as for the `npm start` that brought it up, by DOCKER_HOST, a docker context or the " +
-        "setting dockerHost, and run this command again.",
-    );
-  }
-  if (isSure || !mayBeElsewhere(present, env)) return false;
-  // Without an answer the next step says why.
-  const found = await readInventories([], ownerOf(place)).catch(() => undefined);
-  if (found === undefined || hasAnyOf(ids, found)) return false;
-  throw new UserError(
-    `This machine's engine has nothing of what the state of stack ${stack} lists, and nothing was removed. If the stack runs ` +
-      "on another machine, run this command there. If its engine has lost everything, add --yes.",
-  );
 }
 
 // Removes what a state that is not here any more has left, once it is clear that nobody else has it.

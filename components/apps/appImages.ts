@@ -100,15 +100,21 @@ function isDeployedAs({ name, reference }: AppImage, plan: StackPlan, source: Ap
   return name === image && recorded.every(({ digest, id }) => [digest, id].includes(wanted));
 }
 
+/** A folder may be large, and is read once in each run. */
+const hashes = new WeakMap<ImageSource, string>();
+
 /** The tag is a hash of the folder: only a change there builds the image again, and a preview shows the new name. */
 function builtImage(
   { names, standIns: { runtimeImage } }: StackPlan,
   { group, buildArgs: own }: AppSource,
-  { context, dockerfile, target, args }: ImageSource,
+  build: ImageSource,
 ) {
+  const { context, dockerfile, target, args } = build;
   const standIn = runtimeImage === undefined ? {} : { RUNTIME_IMAGE: runtimeImage };
   const buildArgs = own ?? { ...standIn, ...args };
-  const hash = hashBuild(onThisMachine(context), buildArgs, { dockerfile, target });
+  const hash =
+    hashes.get(build) ?? hashBuild(onThisMachine(context), buildArgs, { dockerfile, target });
+  hashes.set(build, hash);
   return { ref: imageName(names.prefix, `${group}-${hash}`), buildArgs };
 }
 

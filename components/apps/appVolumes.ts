@@ -32,13 +32,13 @@ export function declareAppVolumes(
   opts: pulumi.CustomResourceOptions,
 ): AppVolume[] {
   return mounts.map(({ path, name, resource }) => {
-    if (engineState.hasLostVolume(name)) {
+    if (engineState.appVolumes.isLost(name)) {
       void pulumi.log.warn(
         `The volume ${name} is gone from the engine, so its app starts with an empty ${path}.`,
       );
     }
     const generation = engineState.ofVolume(name);
-    const recorded = engineState.recordedVolume(name);
+    const recorded = engineState.appVolumes.recorded(name);
     // The engine never changes the labels of an existing volume.
     const origin = recorded
       ? Object.fromEntries([...recorded.labels].filter(([label]) => fixedLabels.includes(label)))

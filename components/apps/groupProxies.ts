@@ -10,7 +10,7 @@ import type { StackEngines } from "../members/engines.ts";
 import { after, type StackPlan } from "../stack/plan.ts";
 import { declareOwnImage, ownArgs } from "./ownContainers.ts";
 
-export interface GroupProxy {
+interface GroupProxy {
   /** Its ID on the engine. */
   readonly container: pulumi.Output<string>;
   readonly engine: NamedEngine | undefined;

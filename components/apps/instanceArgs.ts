@@ -28,9 +28,9 @@ import { orUnknown } from "../../lib/cluster/resourceTypes.ts";
 import { cpuPeriod, cpuQuota } from "../../lib/containers/description.ts";
 import { type NamedEngine, onEngine } from "../../lib/engine/scope.ts";
 import { forReader } from "../../lib/host/wording.ts";
-import { throwInputError } from "../stack/inputError.ts";
+import { runError } from "../stack/inputError.ts";
 import type { StackPlan } from "../stack/plan.ts";
-import { changesNothing, isUnitTest } from "../stack/unitTest.ts";
+import { changesNothing, isUnitTest, startsNothing } from "../stack/unitTest.ts";
 import type { AppVolume } from "./appVolumes.ts";
 import { instanceData } from "./instanceData.ts";
 import { othersBefore, secretFiles, specOf, withSameSettings } from "./instanceSpec.ts";
@@ -185,9 +185,8 @@ async function foldersOf(
   const data = instanceData(plan, groupApp, instance);
   const prefix = `${plan.names.prefix}-${instance.id}`;
   return await onEngine(named, async () => {
-    const { mounts, warnings } = await dataFolders(image, data, prefix, former).catch(
-      throwInputError,
-    );
+    const { mounts, losses, warnings } = await dataFolders(image, data, prefix, former);
+    if (losses.length > 0 && !startsNothing()) throw runError([...new Set(losses)].join("\n"));
     for (const warning of warnings) void pulumi.log.warn(forReader(warning));
     if (!changesNothing())
       await makeVolumes(mounts, { ...plan.labels, ...originLabels(plan.lease) });

@@ -10,6 +10,7 @@ import { groupLabel, pathLabel } from "../../lib/cluster/labels.ts";
 import { joinerId } from "../../lib/cluster/names.ts";
 import type { DeclaredJoiner, GroupApp } from "../../lib/plan/members.ts";
 import type { StackPlan } from "../stack/plan.ts";
+import { startsNothing } from "../stack/unitTest.ts";
 import { withSameSettings } from "./instanceSpec.ts";
 
 /** A volume that the settings of an instance name. */
@@ -26,7 +27,7 @@ export function sharedMounts(
   const { names, nameOf, engineState } = plan;
   return Object.entries(app.sharedVolumes).map(([key, path]) => {
     const [all, first] = [`${joinerId(group, 0)}-${key}`, `${instances[0]!.id}-${key}`];
-    const exists = (volume: string) => engineState.hasVolume(`${names.prefix}-${volume}`);
+    const exists = (volume: string) => engineState.appVolumes.exists(`${names.prefix}-${volume}`);
     return !exists(all) && exists(first) && !Object.hasOwn(app.volumes, key)
       ? { path, name: `${names.prefix}-${first}`, resource: first }
       : { path, name: `${names.prefix}-${all}`, resource: nameOf(all) };
@@ -53,15 +54,15 @@ export function instanceData(
   const { group, app } = groupApp;
   const declared = [...sharedMounts(plan, groupApp), ...ownMounts(plan, groupApp, instance)];
   const owners = [instance.id, joinerId(group, 0)].map((id) => `${names.prefix}-${id}-`);
-  const stored = engineState.storedVolumes
+  const stored = engineState.appVolumes.stored
     .filter(({ name }) => owners.some((owner) => name.startsWith(owner)))
     .map(({ name, labels }) => ({ name, path: labels[pathLabel] }));
   const released = engineState.releasedContainer(instance.name);
   const withOrigin = (mount: Mount) => ({
     ...mount,
-    isDeclared: engineState.recordedVolume(mount.name) !== undefined,
+    isDeclared: engineState.appVolumes.recorded(mount.name) !== undefined,
   });
-  const isNew = (mount: Mount) => !engineState.hasVolume(mount.name);
+  const isNew = (mount: Mount) => !engineState.appVolumes.exists(mount.name);
   const inherited = mountsOfRemovedGroups(plan, declared.filter(isNew));
   const hasMoved =
     released?.engine !== undefined &&
@@ -93,6 +94,7 @@ function mountsOfRemovedGroups(
 
 /** @throws pulumi.RunError if the settings would let an app start without its data. */
 export function refuseDataLoss(plan: StackPlan): void {
+  if (startsNothing()) return;
   const losses = plan.agents.apps.flatMap((app) =>
     app.instances
       .filter((instance) => withSameSettings(plan, app, instance) === undefined)

@@ -11,5 +11,10 @@ export function isUnitTest(): boolean {
 
 /** Whether nothing outside of the program may be changed: in all but an `up`. */
 export function changesNothing(): boolean {
-  return pulumi.runtime.isDryRun() || isUnitTest() || pulumiCommand().operation !== undefined;
+  return pulumi.runtime.isDryRun() || isUnitTest() || startsNothing();
+}
+
+/** Whether the program runs for a refresh or a destroy, which apply nothing that it declares. */
+export function startsNothing(): boolean {
+  return pulumiCommand().operation !== undefined;
 }

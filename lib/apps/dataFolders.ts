@@ -13,20 +13,26 @@ import { dataLosses, entryOf, type InstanceData, type Mount } from "./dataGuard.
 import type { RecordedInstance } from "./recorded.ts";
 import { isAnonymous, isTemporary, stopContainer } from "./instances.ts";
 
+interface DataFolders {
+  readonly mounts: readonly Mount[];
+  /** The data that the instance would start without; see {@link dataLosses}. */
+  readonly losses: readonly string[];
+  readonly warnings: readonly string[];
+}
+
 /**
  * The volumes for the folders that the app's settings do not name.
  *
  * @param image its ID.
  * @param prefix what the names of the instance's volumes begin with.
  * @param former the instance's container in the state.
- * @throws UserError if the instance would start without its data.
  */
 export async function dataFolders(
   image: string,
   instance: InstanceData,
   prefix: string,
   former: RecordedInstance | undefined,
-): Promise<{ readonly mounts: readonly Mount[]; readonly warnings: readonly string[] }> {
+): Promise<DataFolders> {
   const { declared, detached, previous: served } = instance;
   const folders = await keptFolders(image);
   const recorded = [...(former?.volumes ?? [])].map(([path, name]) => ({ path, name }));
@@ -54,12 +60,15 @@ export async function dataFolders(
       return { path, name: name ?? volumeOf(prefix, path) };
     });
   const losses = folders ? dataLosses({ ...instance, previous }, { folders, mounts }) : [];
-  if (losses.length > 0) throw new UserError([...new Set(losses)].join("\n"));
   const unlisted = mounts.filter(
     ({ path, name }) =>
       folders?.includes(path) && name !== volumeOf(prefix, path) && !isAnonymous(name),
   );
-  return { mounts, warnings: unlisted.map((mount) => unlistedWarning(mount, instance.group)) };
+  return {
+    mounts,
+    losses,
+    warnings: unlisted.map((mount) => unlistedWarning(mount, instance.group)),
+  };
 }
 
 function unlistedWarning({ path, name }: Mount, group: string): string {

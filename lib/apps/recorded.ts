@@ -26,6 +26,12 @@ import { readRecord } from "./releaseRecord.ts";
 
 export const releaseName = "release";
 
+export interface RecordedVolume {
+  /** On the engine. */
+  readonly name: string;
+  readonly labels: ReadonlyMap<string, string>;
+}
+
 export function recordedApps(resources: readonly RecordedResource[]) {
   /** What is in the component of an app, whose type is a part of the URN. */
   const ofApps = <T>(wanted: string, read: (outputs: Outputs) => T) =>
@@ -61,8 +67,7 @@ export function recordedApps(resources: readonly RecordedResource[]) {
     /** The images of apps that were pulled, by the names of their resources. */
     appImages: ofApps(imageType, recordedImage),
     /** The volumes of instances, which may have been taken out since, by the names of their resources. */
-    appVolumes: ofApps(volumeType, ({ name, labels }) => ({
-      /** On the engine. */
+    appVolumes: ofApps(volumeType, ({ name, labels }): RecordedVolume => ({
       name: String(name),
       labels: labelsIn(labels),
     })),

@@ -1,3 +1,4 @@
+import { AppVolumes } from "../apps/appVolumes.ts";
 import type { Mount } from "../apps/dataGuard.ts";
 import { newerRecord } from "../apps/releaseRecord.ts";
 import { type AppImage, formerVersion, rollbackVariable } from "../apps/versions.ts";
@@ -12,12 +13,7 @@ import {
 } from "../cluster/labels.ts";
 import type { ExpectedMember } from "../cluster/members.ts";
 import type { Edit } from "../containers/facts.ts";
-import {
-  agentsThatRun,
-  type FoundContainer,
-  type FoundLabels,
-  type FoundVolume,
-} from "../engine/found.ts";
+import { agentsThatRun, type FoundContainer, type FoundLabels } from "../engine/found.ts";
 import type { Secrets } from "../membership/configurations.ts";
 import { compareMembers, unexpectedAmong } from "../membership/judge.ts";
 import type { RecordedState } from "../record/recorded.ts";
@@ -37,12 +33,14 @@ import { hasSecrets, type Snapshot } from "./snapshot.ts";
  */
 export class EngineState {
   readonly recorded: RecordedState;
+  readonly appVolumes: AppVolumes;
   readonly #found: Partial<Snapshot>;
 
   /** @param found default: the engine was not inspected, and only the state counts. */
   constructor(recorded: RecordedState, found?: Snapshot) {
     this.recorded = recorded;
     this.#found = found ?? {};
+    this.appVolumes = new AppVolumes(recorded.appVolumes.values(), found?.inventory);
   }
 
   /** Whether the engine was not inspected. */
@@ -133,32 +131,6 @@ export class EngineState {
     return (
       found && { engine: found.engine?.name, mounts: mountsOf(Object.entries(found.volumes ?? {})) }
     );
-  }
-
-  /** The volumes of the stack that its engines have, also those that an earlier state has left. */
-  get storedVolumes(): readonly FoundVolume[] {
-    const { volumes = [], namesakes } = this.#found.inventory ?? {};
-    return [...volumes, ...(namesakes?.volumes ?? [])];
-  }
-
-  /** The state's volume with this name, if an app's settings name it or once did. */
-  recordedVolume(name: string) {
-    return [...this.recorded.appVolumes.values()].find((volume) => volume.name === name);
-  }
-
-  /** Whether the state or an engine has an app's volume. */
-  hasVolume(name: string): boolean {
-    return this.recordedVolume(name) !== undefined || this.#isOnEngine(name);
-  }
-
-  /** Whether an app's volume is in the state, but was removed from its engine. */
-  hasLostVolume(name: string): boolean {
-    return !this.isOffline && this.recordedVolume(name) !== undefined && !this.#isOnEngine(name);
-  }
-
-  #isOnEngine(name: string): boolean {
-    const { volumes = [], foreign } = this.#found.inventory ?? {};
-    return volumes.some((volume) => volume.name === name) || !!foreign?.volumes.includes(name);
   }
 
   /**

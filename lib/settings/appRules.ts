@@ -16,7 +16,7 @@ import { quote } from "../values/reader.ts";
 import { type App, filesLimit, hasInstances } from "./app.ts";
 import { appTag, balancedApps, type JoinerGroup, mostInstances } from "./groups.ts";
 import { appPlaceFaults, balancerPlaceFaults, isSpread } from "./placeRules.ts";
-import { setSecret } from "./texts.ts";
+import { isSecretName, setSecret } from "./texts.ts";
 import type { DeploymentFacts, Settings } from "./types.ts";
 
 export function appFaults(settings: Settings, place: DeploymentFacts): string[] {
@@ -51,6 +51,9 @@ function groupFaults(
   const secretFile = build && !isMissing && secretFileIn?.(build.context, build.dockerfile);
   const isUnknown = (secret: string) => !Object.hasOwn(settings.secrets, secret);
   const known = Object.keys(settings.secrets).join(", ") || "there is none";
+  // Without the value: users put the secret itself there.
+  const notAName = (key: string) =>
+    `${setting}.${key} is not the name of an entry of secrets (${known}); store the text with ${setSecret("NAME")}, and put NAME here`;
   return [
     ...appPlaceFaults(app, settings).map((fault) => `${setting}.${fault}`),
     // Nobody else could ask whether the app answers.
@@ -72,18 +75,14 @@ function groupFaults(
         "that tag; rename the tag",
     ...app.secrets
       .filter(isUnknown)
-      .map(
-        (secret) =>
-          `${setting}.secrets has ${secret}, which is not in secrets; set it with ${setSecret(secret)}`,
+      .map((secret) =>
+        isSecretName(secret)
+          ? `${setting}.secrets has ${secret}, which is not in secrets; set it with ${setSecret(secret)}`
+          : notAName(`secrets[${app.secrets.indexOf(secret)}]`),
       ),
-    // Without the value: users put the secret itself there.
     ...Object.entries(app.secretEnvironment)
       .filter(([, secret]) => isUnknown(secret))
-      .map(
-        ([variable]) =>
-          `${setting}.secretEnvironment.${variable} is not the name of an entry of secrets (${known}); store the text with ` +
-          `${setSecret("NAME")}, and put NAME here`,
-      ),
+      .map(([variable]) => notAName(`secretEnvironment.${variable}`)),
   ];
 }
 

@@ -80,7 +80,7 @@ export function readSecrets(reader: SettingsReader, key: string): Readonly<Recor
   }
   return Object.fromEntries(
     Object.entries(values).flatMap(([name, value]) => {
-      if (!/^[\w.-]+$/.test(name)) {
+      if (!isSecretName(name)) {
         reader.report(
           `${key} has the name ${JSON.stringify(name)}, allowed are letters, digits, dots, dashes and underscores`,
         );
@@ -92,6 +92,10 @@ export function readSecrets(reader: SettingsReader, key: string): Readonly<Recor
       return [];
     }),
   );
+}
+
+export function isSecretName(text: string): boolean {
+  return /^[\w.-]+$/.test(text);
 }
 
 /** How a secret is set: by standard input, since other users see a program's arguments. */

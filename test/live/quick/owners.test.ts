@@ -118,7 +118,7 @@ test("retainData holds from the moment that it is set", async () => {
 
   first.configure(stack, { ...small, retainData: true });
   const output = await first.succeed("stop", "--stack", stack);
-  const [, removed = ""] = /`docker volume rm ([^`]+)` removes them/.exec(output) ?? [];
+  const [, removed = ""] = /`docker volume rm ([^`]+)` deletes/.exec(output) ?? [];
   expect(removed.split(" ").sort()).toEqual([data, appData]);
   expect(await remainsOf(stack)).toEqual([`volume ${data}`, `volume ${appData}`]);
 });

@@ -11,6 +11,7 @@ leaveOutPromiseStacks();
 // These mocks stand for a real deployment; test/unit/package/program.test.ts has those of a user.
 vi.mock("../../../components/stack/unitTest.ts", () => ({
   isUnitTest: () => false,
+  startsNothing: () => false,
   changesNothing: () => pulumi.runtime.isDryRun(),
 }));
 

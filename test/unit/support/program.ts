@@ -40,7 +40,7 @@ vi.mock("../../../lib/engine/fallbackImages.ts", async (original) => ({
 }));
 vi.mock("../../../lib/membership/watch.ts", () => ({ watch: vi.fn() }));
 vi.mock("../../../lib/apps/dataFolders.ts", () => ({
-  dataFolders: () => Promise.resolve({ mounts: [], warnings: [] }),
+  dataFolders: () => Promise.resolve({ mounts: [], losses: [], warnings: [] }),
   keptFolders: () => Promise.resolve([]),
   makeVolumes: () => Promise.resolve(),
 }));

@@ -55,6 +55,10 @@ test.each(Object.entries(losing))(
 test("so is a renamed group", async () => {
   site.declare({ store: groupOf({ volumes }) });
   expect(await site.refuse()).toContain("groups.store.app would start without its data in /data");
+  // Neither of these starts anything.
+  for (const command of ["refresh", "destroy"]) {
+    await site.pulumi.succeed(command, "--run-program", "--preview-only");
+  }
 });
 
 test("a volume cannot leave the folder in which the image keeps its data, and the error is printed once", async () => {

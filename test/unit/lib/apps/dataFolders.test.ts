@@ -59,7 +59,11 @@ beforeEach(() => {
 });
 
 test("a folder with data has a volume that outlives its containers; temporary ones have none", async () => {
-  expect(await folders("new")).toEqual({ mounts: [{ path: data, name: ofImage }], warnings: [] });
+  expect(await folders("new")).toEqual({
+    mounts: [{ path: data, name: ofImage }],
+    losses: [],
+    warnings: [],
+  });
   expect((await folders("new", { data })).mounts).toEqual([]);
 });
 
@@ -67,13 +71,14 @@ test("the data of a container that has no named volume there goes on", async () 
   answers["/containers/old/json"] = { Mounts: [{ Destination: data, Name: anonymous }] };
   expect(await folders("new", { files: "/var/lib/postgresql" }, {})).toEqual({
     mounts: [{ path: data, name: anonymous }],
+    losses: [],
     warnings: [],
   });
 });
 
 test("a new volume must not hide it, since the engine would delete the old one", async () => {
   answers["/containers/old/json"] = { Mounts: [{ Destination: data, Name: anonymous }] };
-  await expect(folders("new", { data }, {})).rejects.toThrow(
+  expect((await folders("new", { data }, {})).losses.join()).toContain(
     `groups.db.app would start without its data in ${data}, which is in the unnamed volume 4269972659c3`,
   );
 });
@@ -86,7 +91,7 @@ test("an image that keeps its data elsewhere gets the folder of the former one a
     { path: data, name: ofImage },
   ]);
   // Nor may a volume of the settings take its place.
-  await expect(folders("new", { data }, before)).rejects.toThrow(
+  expect((await folders("new", { data }, before)).losses.join()).toContain(
     `in the volume ${ofImage}. To keep the data, set \`volumes: { var-lib-postgresql-data: ${data} }\``,
   );
 });
@@ -102,6 +107,7 @@ test("data in a volume that the settings do not name any more goes on, but a lat
   const own = `${prefix}-data`;
   expect(await folders("new", {}, { [data]: own })).toEqual({
     mounts: [{ path: data, name: own }],
+    losses: [],
     warnings: [
       `groups.db.app.volumes does not have ${data} any more, where the image keeps its data. The app still uses the volume ${own}, ` +
         "but could not find it after an `npm stop`; set it again, under the name data.",
@@ -113,6 +119,7 @@ test("data in a volume that the settings do not name any more goes on, but a lat
   // Without an engine the state says which volumes there are, but not whether the image keeps data there.
   expect(await folders("gone", {}, { [data]: own })).toEqual({
     mounts: [{ path: data, name: own }],
+    losses: [],
     warnings: [],
   });
 });

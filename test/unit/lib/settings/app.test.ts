@@ -133,6 +133,8 @@ describe("the app of a group", () => {
       "secretEnvironment.DATABASE_URL is not the name of an entry of secrets",
     );
     expect(fault).not.toContain("PASSWORD");
+    const [listed] = faultsOf(configured({ ...web, secrets: [secretEnvironment.DATABASE_URL] }));
+    expect(listed).toMatch(/^groups\.web\.app\.secrets\[0\] is not the name(?!.*PASSWORD)/);
   });
 
   test("is not built from a folder with secrets of the deployment", () => {

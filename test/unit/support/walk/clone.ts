@@ -2,7 +2,8 @@
 import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { vi } from "vitest";
-import { destroy, refuseProtected, removeLost } from "../../../../cli/support/destroy.ts";
+import { destroy, removeLost } from "../../../../cli/support/destroy.ts";
+import { refuseProtected } from "../../../../cli/support/destroyChecks.ts";
 import { StackSettings } from "../../../../cli/support/stack/settings.ts";
 import { noState } from "../../../../cli/support/stack/state.ts";
 import { backendOf } from "../../../../components/stack/identity.ts";

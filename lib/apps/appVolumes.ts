@@ -1,0 +1,39 @@
+import type { FoundVolume, Inventory } from "../engine/found.ts";
+import type { RecordedVolume } from "./recorded.ts";
+
+/** Which volumes of apps there are, by their names: in the state, and on the engines. */
+export class AppVolumes {
+  readonly #recorded: ReadonlyMap<string, RecordedVolume>;
+  readonly #inventory: Inventory | undefined;
+
+  /** @param inventory undefined if the engines were not inspected. */
+  constructor(recorded: Iterable<RecordedVolume>, inventory: Inventory | undefined) {
+    this.#recorded = new Map([...recorded].map((volume) => [volume.name, volume]));
+    this.#inventory = inventory;
+  }
+
+  /** The volumes of the stack that its engines have, also those that an earlier state has left. */
+  get stored(): readonly FoundVolume[] {
+    const { volumes = [], namesakes } = this.#inventory ?? {};
+    return [...volumes, ...(namesakes?.volumes ?? [])];
+  }
+
+  /** The state has those that an app's settings name, or once did. */
+  recorded(name: string): RecordedVolume | undefined {
+    return this.#recorded.get(name);
+  }
+
+  exists(name: string): boolean {
+    return this.#recorded.has(name) || this.#isOnEngine(name);
+  }
+
+  /** Whether the state has it, but somebody has removed it from its engine. */
+  isLost(name: string): boolean {
+    return this.#inventory !== undefined && this.#recorded.has(name) && !this.#isOnEngine(name);
+  }
+
+  #isOnEngine(name: string): boolean {
+    const { volumes = [], foreign } = this.#inventory ?? {};
+    return [...volumes.map((volume) => volume.name), ...(foreign?.volumes ?? [])].includes(name);
+  }
+}
