@@ -168,6 +168,12 @@ describeUnless(obstacleToHosts(), "an app", () => {
       configure({ GREETING: "Hi" }, ["a", "b"], { on: { disk: "large" } });
       await project.succeed("start", "--stack", stack);
       configure({ GREETING: "Hi" }, ["a"], {});
+      expect(await project.refuse("start", "--stack", stack)).toMatch(
+        /without its data in \/data, .* on the engine b/,
+      );
+      configure({ GREETING: "Hi" }, ["a"], {
+        app: { ...worker, detachedVolumes: { data: "/data" } },
+      });
       const seen = new Set<string>();
       const until = new AbortController();
       const watch = (async () => {

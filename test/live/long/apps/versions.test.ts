@@ -128,7 +128,9 @@ test("a changed file is released like a version, and the old instance goes on be
 test("`npm run rollback` says what it does, and brings the former version back without a failed request", async () => {
   // Not released: a rollback must not build it.
   write(3);
-  const back = project.succeed("rollback", "--stack", stack);
+  // The last release has changed only a file, which a rollback would not undo.
+  expect(await project.refuse("rollback", "--stack", stack)).toContain("add --older");
+  const back = project.succeed("rollback", "--older", "--stack", stack);
   expect(await whileAsked(back)).toEqual([]);
   expect(await back).toMatch(/^APP +NOW +FORMER\nweb +serf-\S+ +serf-\S+$/m);
   expect(await back).toContain("The configuration still names the newer version");
