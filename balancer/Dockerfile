@@ -12,6 +12,8 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY *.go ./
 RUN go build -trimpath -mod=readonly -ldflags "-s -w" -o /out/balancer .
+# The authorities, for the certificate of an ACME server. Not every image of HAProxy has them, nor every builder at this path.
+RUN mkdir /out/certs && { cp /etc/ssl/certs/ca-certificates.crt /out/certs || true; }
 
 FROM ${SERF_IMAGE} AS serf
 
@@ -21,6 +23,7 @@ COPY --from=serf /usr/local/bin /usr/local/bin
 COPY --from=serf /usr/local/libexec /usr/local/libexec
 COPY --from=serf /etc/serf /etc/serf
 COPY --from=build /out/balancer /usr/local/bin/balancer
+COPY --from=build /out/certs /etc/ssl/certs
 COPY port.cfg /etc/port.cfg
 # The group 7947 may read the private key of HTTPS, in the volume with the configurations of all members.
 RUN echo 'serf:x:7946:' >> /etc/group \

@@ -11,7 +11,7 @@ import { buildSavings } from "../tools/goTools.ts";
 import { during, say } from "../tools/progress.ts";
 import type { Part, Provider } from "./part.ts";
 
-const standIns = {
+const fallbacks = {
   // The smaller one first: if no registry can be reached, its pull fails soon.
   RUNTIME_IMAGE: fallbackImages.runtimeImage,
   BUILDER_IMAGE: fallbackImages.builderImage,
@@ -20,7 +20,7 @@ const standIns = {
 /** The images that Serf is compiled in and runs in. */
 export const baseImageProvider = imageProvider(
   "docker",
-  standIns,
+  fallbacks,
   "Debian's busybox and this machine's Go",
   make,
 );
@@ -36,26 +36,27 @@ export const haproxyImageProvider = imageProvider(
 );
 
 /**
- * Provides the images that a Dockerfile pins or, when no image registry can be reached, stand-ins. Programs find the
- * name of a stand-in in the variable `SERF_` with the Dockerfile's argument, which is its key here. The same name with
+ * Provides the images that a Dockerfile pins or, when no image registry can be reached, fallback images. Programs find the
+ * name of a fallback image in the variable `SERF_` with the Dockerfile's argument, which is its key here. The same name with
  * `_PINNED` says that the pinned image is to be used.
  */
 function imageProvider(
   context: string,
-  standIns: Readonly<Record<string, string>>,
+  fallbacks: Readonly<Record<string, string>>,
   source: string,
   make: () => Promise<void>,
 ): Provider {
-  const pinned = Object.keys(standIns).map((name) => pinnedImage(context, name));
-  const made = Object.values(standIns);
-  const variables = Object.entries(standIns).map(
+  const pinned = Object.keys(fallbacks).map((name) => pinnedImage(context, name));
+  const pulls = pinned.map((image) => `\`docker pull ${image}\``).join(", ");
+  const made = Object.values(fallbacks);
+  const variables = Object.entries(fallbacks).map(
     ([name, image]) => [`SERF_${name}`, image] as const,
   );
   const pinnedPart: Part = {
     tools: toolsOf(pinned, "image registry"),
     env: Object.fromEntries(variables.map(([variable]) => [`${variable}_PINNED`, "true"])),
   };
-  const standInPart: Part = {
+  const fallbackPart: Part = {
     tools: toolsOf(made, `made from ${source}`),
     env: Object.fromEntries(variables),
   };
@@ -65,7 +66,7 @@ function imageProvider(
       // The engine's name for an image has no tag when there is a digest.
       const names = pinned.map((image) => image.replace(/:[^:@/]+(?=@)/, ""));
       if (names.every((name) => present.has(name))) return pinnedPart;
-      return made.every((image) => present.has(image)) ? standInPart : undefined;
+      return made.every((image) => present.has(image)) ? fallbackPart : undefined;
     },
     provide: async () => {
       try {
@@ -75,13 +76,21 @@ function imageProvider(
         }
         return pinnedPart;
       } catch (error) {
-        say(`${reasonOf(error as Error)}, so base images are made from ${source}`);
+        const { message } = error as Error;
+        if (!isUnreachable(message)) {
+          throw new UserError(
+            `A base image cannot be pulled. Fix that, and run this command again. ${message}`,
+          );
+        }
+        say(
+          `no image registry can be reached from here, so base images are made from ${source}; once one can be reached, ` +
+            `${pulls} switches to the official images`,
+        );
       }
       await during("making base images", make);
-      return standInPart;
+      return fallbackPart;
     },
-    missing: () =>
-      `Base images are missing on the engine: ${pinned.map((image) => `\`docker pull ${image}\``).join(", ")}.`,
+    missing: () => `Base images are missing on the engine: ${pulls}.`,
   };
 }
 
@@ -98,13 +107,14 @@ function toolsOf(images: readonly string[], source: string) {
   });
 }
 
-/** Why an image cannot be pulled. That no registry is reached is usual where setup makes images itself, and no error. */
-function reasonOf({ message }: Error): string {
-  const isUnreachable =
-    /no such host|connection refused|i\/o timeout|deadline exceeded|did not answer in time|unreachable|Client\.Timeout/;
-  return isUnreachable.test(message)
-    ? "no image registry can be reached from here"
-    : `the image cannot be pulled (${message})`;
+/**
+ * Whether a pull has failed before it reached a registry: in the network, or at a proxy that blocks it. Any other error, such as a
+ * rate limit, can be fixed, whereas the fallback images would stay in use.
+ */
+export function isUnreachable(message: string): boolean {
+  const inTransport =
+    /\b(Get|Head) "?https?:\/\/\S+?"?: (?!unauthorized|denied|toomanyrequests|received unexpected)/;
+  return inTransport.test(message) || /did not answer in time|HTTP 403|403 Forbidden/.test(message);
 }
 
 // Makes images from Debian's packages, for machines that reach no image registry.
@@ -123,13 +133,13 @@ async function make(): Promise<void> {
     );
   });
   await withBusyboxRoot(async (root) => {
-    await importImage(root, standIns.RUNTIME_IMAGE, { PATH: "/usr/local/bin:/bin:/usr/bin" });
+    await importImage(root, fallbacks.RUNTIME_IMAGE, { PATH: "/usr/local/bin:/bin:/usr/bin" });
     await cp(go.root, join(root, "usr/local/go"), {
       recursive: true,
       filter: (path) => !goTests.test(relative(go.root, path)),
     });
     await cp(certificates, join(root, certificates), { dereference: true });
-    await importImage(root, standIns.BUILDER_IMAGE, {
+    await importImage(root, fallbacks.BUILDER_IMAGE, {
       PATH: "/usr/local/go/bin:/bin:/usr/bin",
       GOPROXY: go.proxy,
       ...buildSavings,

@@ -106,6 +106,11 @@ test("each host gets a certificate, and one that the server does not reach stays
   await expect.poll(statuses, { timeout: 60_000 }).toEqual([308, 308, 308, 200]);
 });
 
+test("the balancer knows the public authorities, which have signed Let's Encrypt's own certificate", async () => {
+  const count = ["grep", "-c", "BEGIN CERTIFICATE", "/etc/ssl/certs/ca-certificates.crt"];
+  expect(Number(await docker(["exec", balancer, ...count]))).toBeGreaterThan(50);
+});
+
 test("`status` says until when each is valid, and why one is missing", async () => {
   const output = await project.exit(1, "status", "--stack", stack);
   for (const host of [site, other, own]) {
