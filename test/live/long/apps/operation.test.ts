@@ -81,7 +81,7 @@ test("`refresh` and `up --target` work with an app", async () => {
   // The container alone would be made, but not started.
   const up = ["up", "--yes", "--skip-preview", "--target", "**::web-2-app"];
   const output = await project.refuse("pulumi", ...up, "--stack", stack);
-  expect(output).toContain("add `--target-dependents`. The old containers go on.");
+  expect(output).toContain("add `--target-dependents`. The previous containers keep running.");
   await pulumi(...up, "--target-dependents");
   expect(await instance("web-2")).not.toBe("");
   await start();
