@@ -5,7 +5,7 @@ import { dataFolders, makeVolumes } from "../../lib/apps/dataFolders.ts";
 import type { Mount } from "../../lib/apps/dataGuard.ts";
 import { readFiles } from "../../lib/apps/files.ts";
 import { goesOn, type RecordedInstance } from "../../lib/apps/recorded.ts";
-import { isInVolume, stagedPath } from "../../lib/apps/volumeFiles.ts";
+import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
 import type { GroupApp, DeclaredJoiner } from "../../lib/plan/members.ts";
 import {
   appLabel,
@@ -91,22 +91,22 @@ export function instanceArgs(
   // Nothing releases a job. A container whose settings are unchanged is not replaced for the sake of staging.
   const isDirect = (path: string) =>
     schedule !== undefined || !!withSameSettings(plan, groupApp, instance)?.files.has(path);
-  const mountPoints = folders.apply((folders) => [...volumes, ...folders].map(({ path }) => path));
-  const uploadPath = (mountPoints: readonly string[]) => (path: string) =>
-    isInVolume(path, mountPoints) && !isDirect(path) ? stagedPath(path) : path;
+  // Not inside the `apply`, which a preview skips for a new image: a saved plan would lack the dependencies on the volumes.
+  const mounts = pulumi.all([pulumi.output([...volumes]), folders]).apply((all) => all.flat());
+  const uploadPath = (mounts: readonly Mount[]) => (file: string) =>
+    mounts.some(({ path }) => isInFolder(file, path)) && !isDirect(file) ? stagedPath(file) : file;
   return {
     ...commonArgs(place),
     ...(hasAny(app.files) && {
-      uploads: mountPoints.apply((mountPoints) => uploadsOf(place, uploadPath(mountPoints))),
+      uploads: mounts.apply((mounts) => uploadsOf(place, uploadPath(mounts))),
     }),
     ...programArgs(place, app.command, spec, former, others),
     hostname: instance.id,
-    volumes: folders.apply((folders) => {
-      const all = [...volumes, ...folders];
-      return all.length > 0
-        ? all.map(({ path, name }) => ({ containerPath: path, volumeName: name }))
-        : undefined;
-    }),
+    volumes: mounts.apply((mounts) =>
+      mounts.length > 0
+        ? mounts.map(({ path, name }) => ({ containerPath: path, volumeName: name }))
+        : undefined,
+    ),
     labels: labelList(labels),
     restart: schedule === undefined ? "always" : "no",
     start: isFormer,

@@ -18,8 +18,8 @@ const backupFile = "/.serf/replaced.json";
 /** What was at each path, as a tar archive in base64; null if there was nothing. */
 type Backup = Readonly<Record<string, string | null>>;
 
-export function isInVolume(path: string, mountPoints: readonly string[]): boolean {
-  return mountPoints.some((folder) => normalize(path).startsWith(normalize(`${folder}/`)));
+export function isInFolder(path: string, folder: string): boolean {
+  return normalize(path).startsWith(normalize(`${folder}/`));
 }
 
 export function stagedPath(path: string): string {

@@ -88,6 +88,14 @@ describe("a rejected version stays rejected", () => {
   });
 });
 
+test("a saved plan applies a new image of an app with volumes", async () => {
+  site.writeImage("db", "planned");
+  site.declare(good);
+  await pulumi.succeed("preview", "--save-plan", "plan.json");
+  await pulumi.succeed("up", "--plan", "plan.json", ...atOnce);
+  await expectGoodVersions();
+});
+
 describe("the review", () => {
   test("names what a failed `up` has left in the state without releasing it", async () => {
     expect(await site.review()).toContain("The app of db: 1 instance ends before a new one starts");
