@@ -55,7 +55,10 @@ test.each(Object.entries(losing))(
 test("so is a renamed group", async () => {
   site.declare({ store: groupOf({ volumes }) });
   expect(await site.refuse()).toContain("groups.store.app would start without its data in /data");
-  // Neither of these starts anything.
+});
+
+test("a refresh and a destroy start nothing, and so are not refused", async () => {
+  declare(losing.swapped);
   for (const command of ["refresh", "destroy"]) {
     await site.pulumi.succeed(command, "--run-program", "--preview-only");
   }
