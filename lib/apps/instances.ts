@@ -5,6 +5,7 @@ import { engine, type EngineError } from "../engine/api.ts";
 import { execute } from "../engine/exec.ts";
 import { inspect } from "../engine/inventory.ts";
 import type { NamedEngine } from "../engine/scope.ts";
+import { askThrough, connectFrom, ConnectionError } from "../engine/tunnel.ts";
 import type { App } from "../settings/app.ts";
 
 /** An instance of an app, and the container that was made for it. */
@@ -131,22 +132,14 @@ export function checkOf(app: App): AppCheck | undefined {
   return port === undefined ? undefined : { port, path, host: mainHost(app) };
 }
 
-/** Seconds that a single request may take. */
-const patience = 5;
+/** Milliseconds that an app may take to answer. */
+const answerTimeout = 5000;
+
+/** A status line is far shorter. */
+const longestLine = 8192;
 
 /**
- * Ends after the first line of the answer, even if the app sends more, or keeps the connection. Until then `sleep` keeps our side
- * open: a server in Node.js takes its end for the client's, and drops an answer that takes a moment.
- */
-const asking = `trap : TERM
-line=$({ printf %s "$4"; sleep "$1"; } | { timeout "$1" nc "$2" "$3" | head -n 1; kill 0; })
-echo "$line"; [ -n "$line" ]`;
-
-/** An app that accepts the connection may keep it until the time is over. */
-const connecting = 'timeout "$1" nc -w 2 "$2" "$3" < /dev/null > /dev/null; [ $? != 1 ]';
-
-/**
- * Sends one request from a container on the same network, which has busybox. It is the one that HAProxy sends as well.
+ * Sends one request from a container on the same network. It is the one that HAProxy sends as well.
  *
  * @param from the container of a member.
  * @returns undefined if the app answers as it should, else what it does instead.
@@ -156,16 +149,18 @@ export async function faultAt(
   { port, path, host = anyHost }: AppCheck,
   from: string,
 ): Promise<string | undefined> {
-  const script = path === undefined ? connecting : asking;
-  const request = `GET ${path ?? ""} HTTP/1.1\r\nhost: ${host}\r\nconnection: close\r\n\r\n`;
-  const command = ["sh", "-c", script, "sh", String(patience), address, String(port), request];
-  const asked = execute(from, command, (patience + 5) * 1000);
-  const answer = await asked.catch((error: unknown) => error as Error);
-  if (answer instanceof Error) {
-    const reason = /refused|timed out|unreachable|reset/i.exec(answer.message)?.[0].toLowerCase();
-    return reason === undefined ? "does not answer" : `does not answer: connection ${reason}`;
+  try {
+    const connection = await connectFrom(from, address, port);
+    if (path === undefined) return void connection.destroy();
+    const request = `GET ${path} HTTP/1.1\r\nhost: ${host}\r\nconnection: close\r\n\r\n`;
+    const hasLine = (answer: string) => answer.includes("\n") || answer.length > longestLine;
+    const answer = await askThrough(connection, request, answerTimeout, hasLine);
+    return answer === "" ? "does not answer" : statusFault(answer.split("\n")[0]!);
+  } catch (error) {
+    return error instanceof ConnectionError
+      ? `does not answer: ${error.message}`
+      : "does not answer";
   }
-  return path === undefined ? undefined : statusFault(answer);
 }
 
 /** The fault in the first line of an answer by HTTP. */

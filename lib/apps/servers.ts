@@ -1,5 +1,6 @@
 /** What HAProxy says of the instances to which it sends requests. */
 import { execute } from "../engine/exec.ts";
+import { askThrough, connectFrom } from "../engine/tunnel.ts";
 import { statusPort } from "../balancer/ports.ts";
 
 /** @param balancer the name of the balancer's container. */
@@ -50,8 +51,8 @@ export async function hostCertificates(balancer: string): Promise<HostCertificat
 const selections = { frontends: 1, servers: 4 };
 
 async function statistics(balancer: string, of: keyof typeof selections): Promise<string> {
-  const command = `echo "show stat -1 ${selections[of]} -1" | nc -w 5 127.0.0.1 ${statusPort}`;
-  const answer = await execute(balancer, ["sh", "-c", command]);
+  const connection = await connectFrom(balancer, "127.0.0.1", statusPort);
+  const answer = await askThrough(connection, `show stat -1 ${selections[of]} -1\n`, 5000);
   if (/^\s*# /.test(answer)) return answer;
   throw new Error(`HAProxy does not answer in ${balancer}`);
 }

@@ -82,11 +82,12 @@ async function write(
 /**
  * Lets HAProxy go on with the present files. The process that has the connections until then closes all that have no request
  * at that moment: one that has just been opened as well, whose first request is on its way. So new ones wait before HAProxy
- * for a moment. Its clients open a kept one again.
+ * for a moment. Its clients open a kept one again. It is one script, so that an interrupted `up` cannot leave them waiting.
  */
 const reloadScript = `
 hold() {
-  echo "set maxconn frontend http_in $1; set maxconn frontend https_in $1" | nc -w 5 127.0.0.1 ${statusPort} >/dev/null 2>&1
+  command="set maxconn frontend http_in $1; set maxconn frontend https_in $1"
+  timeout 5 nc 127.0.0.1 ${statusPort} -e sh -c 'echo "$0"; exec cat > /dev/null' "$command" 2> /dev/null
 }
 hold 1
 sleep 0.1

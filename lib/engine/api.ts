@@ -24,6 +24,7 @@ export interface EngineRequest {
   readonly path: string;
   /** A value is sent as JSON, a buffer as a tar archive. Default: no body. */
   readonly body?: unknown;
+  readonly headers?: Readonly<Record<string, string>>;
   /** Timeout of the whole request in milliseconds. Over SSH it begins when it is the request's turn. Default: 30,000. */
   readonly timeout?: number;
 }
@@ -51,7 +52,7 @@ export async function upgrade(wanted: EngineRequest): Promise<EngineStream> {
 
 /** @param upgrading the headers that ask for a stream. Default: none is asked for. */
 async function send(
-  { method, path, body, timeout = usualTimeout }: EngineRequest,
+  { method, path, body, headers: given, timeout = usualTimeout }: EngineRequest,
   upgrading?: { readonly connection: string; readonly upgrade: string },
 ) {
   const name = `${method} ${path.replace(/\?.*/, "")}`;
@@ -59,7 +60,7 @@ async function send(
   const content = body === undefined || isArchive ? body : Buffer.from(JSON.stringify(body));
   const type = isArchive ? "application/x-tar" : "application/json";
   const described = content && { "content-type": type, "content-length": content.length };
-  const headers = { ...described, ...upgrading };
+  const headers = { ...given, ...described, ...upgrading };
   try {
     const answer = await withSlot(async (connection) => {
       const signal = AbortSignal.timeout(timeout);
@@ -86,6 +87,12 @@ async function send(
 export async function pingEngine(timeout = usualTimeout): Promise<string> {
   const answer = await engine({ method: "GET", path: "/version", timeout });
   return (answer as { readonly Version: string }).Version;
+}
+
+/** The N of the API version 1.N that is used with the engine. Errors as of {@link engine}. */
+export async function apiVersion(): Promise<number> {
+  if (!agreed.has(connectEngine())) await pingEngine();
+  return Number(agreed.get(connectEngine())!.split(".")[1]);
 }
 
 /** Builds a query string: strings as they are, other values as JSON, which is the form of the engine's filters. */
@@ -125,11 +132,11 @@ function reasonIn(data: Buffer, status: number): string {
 // Negotiates the version of the engine's HTTP API.
 
 /**
- * The supported API versions 1.N: from that of Docker 20.10 to that of Docker 28.5. Newer engines still support
+ * The supported API versions 1.N: from that of Docker 20.10 to that of Docker 29.2. Newer engines still support
  * older versions, but not all of them: the first releases of Docker 29 refuse versions before 1.44
  * (https://docs.docker.com/engine/release-notes/29/).
  */
-const [oldest, newest] = [41, 51];
+const [oldest, newest] = [41, 53];
 
 const agreed = new WeakMap<EngineConnection, string>();
 

@@ -1,7 +1,7 @@
 /** Opens connections to an agent's RPC. An idle connection does not keep this process running. */
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
-import { containerStream } from "../engine/exec.ts";
+import { openTunnel } from "../engine/tunnel.ts";
 import type { RpcOptions } from "./connection.ts";
 import { SerfRpc } from "./rpc.ts";
 
@@ -10,14 +10,26 @@ export function toHostAgent(port: number): Duplex {
   return connect({ host: "127.0.0.1", port }).unref();
 }
 
+/**
+ * Prints the files at its arguments and in folders there, each as a line `file BASE64 PATH`, and a line `token TOKEN`. Then it
+ * connects to the agent.
+ */
+const script = `[ $# -eq 0 ] || find "$@" -type f 2> /dev/null | while IFS= read -r file; do
+  printf 'file %s %s\\n' "$(base64 "$file" | tr -d '\\n')" "$file"
+done
+token=$(cat /etc/serf/config/rpc-token) || exit
+echo "token $token"
+address=\${SERF_RPC_ADDR:-127.0.0.1:7373}
+connect "\${address%:*}" "\${address##*:}"`;
+
 /** The timeout also applies to each step of connecting. */
 type Options = Pick<RpcOptions, "timeout" | "signal">;
 
 /**
- * Opens a connection to the agent in a container. The agent listens on the container's own loopback, so a program
+ * Opens a connection to the agent in a container. The agent listens on the container's own loopback, so a script
  * in the container prints the token and forwards the bytes.
  *
- * @throws RpcError when the agent does not answer, EngineError when the engine does not, or the container does not run.
+ * @throws RpcError or ConnectionError when the agent does not answer, EngineError when the engine does not, or the container does not run.
  */
 export async function openInContainer(container: string, options?: Options): Promise<SerfRpc> {
   return (await openWithFiles(container, [], options)).rpc;
@@ -35,33 +47,12 @@ export async function openWithFiles(
   paths: readonly string[],
   options: Options = {},
 ): Promise<{ rpc: SerfRpc; files: ReadonlyMap<string, string> }> {
-  const stream = await containerStream(container, ["rpc", ...paths], options.timeout);
-  const { token, files } = await readHead(stream, options.timeout);
-  return { rpc: await SerfRpc.open(stream, { ...options, name: container, token }), files };
-}
-
-/** Reads what docker/rpc prints first. If no token arrives in time or the stream fails, the stream is destroyed. */
-async function readHead(stream: Duplex, timeout = 10_000) {
-  const late = () => stream.destroy(new Error("the program rpc did not send the token in time"));
-  const timer = setTimeout(late, timeout);
-  const chunks: Buffer[] = [];
-  try {
-    // The token is the last: the agent says nothing before it is asked.
-    for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
-      chunks.push(chunk as Buffer);
-      const head = Buffer.concat(chunks).toString();
-      const [, token] = /^token (.*)\n/m.exec(head) ?? [];
-      if (token === undefined) continue;
-      const files = [...head.matchAll(/^file (\S*) (.*)$/gm)].map(
-        ([, content = "", path = ""]) => [path, Buffer.from(content, "base64").toString()] as const,
-      );
-      return { token, files: new Map(files) };
-    }
-    throw new Error("the program rpc ended without a token");
-  } catch (error) {
-    stream.destroy();
-    throw error;
-  } finally {
-    clearTimeout(timer);
-  }
+  const { timeout } = options;
+  const { stream, head } = await openTunnel(container, script, { args: paths, timeout });
+  const [, token] = /^token (.*)$/m.exec(head) ?? [];
+  const files = [...head.matchAll(/^file (\S*) (.*)$/gm)].map(
+    ([, content = "", path = ""]) => [path, Buffer.from(content, "base64").toString()] as const,
+  );
+  const rpc = await SerfRpc.open(stream, { ...options, name: container, token });
+  return { rpc, files: new Map(files) };
 }

@@ -87,7 +87,7 @@ class Monitor {
 /** The processes that forward RPC in a container. */
 async function tunnelsIn(container: string): Promise<string[]> {
   const list = await docker(["exec", container, "ps", "-o", "args"]);
-  return list.split("\n").filter((line) => line.startsWith("nc "));
+  return list.split("\n").filter((line) => /tunnel: connected|^dd /.test(line.trim()));
 }
 
 async function expectNoTunnels(): Promise<void> {

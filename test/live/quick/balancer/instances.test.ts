@@ -1,8 +1,10 @@
+import { text } from "node:stream/consumers";
 import { beforeAll, expect, test } from "vitest";
 import { Load } from "../../../../bench/apps/load.ts";
 import { faultAt } from "../../../../lib/apps/instances.ts";
 import { balancedServers } from "../../../../lib/apps/servers.ts";
 import type { BalancedInstance } from "../../../../lib/balancer/apps.ts";
+import { connectFrom } from "../../../../lib/engine/tunnel.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { ask } from "../../support/ask.ts";
 import { balancerWith, Bed } from "./bed.ts";
@@ -112,4 +114,33 @@ test.each([
   const script = `cat > /tmp/serve << 'END'\n${serve}END\nchmod +x /tmp/serve; exec nc -ll -p 8080 -e /tmp/serve`;
   await bed.startApp(`check-${host}`, `check-${host}`, host, script);
   await expect.poll(() => asked(host), { timeout: 20_000 }).toBeUndefined();
+});
+
+test("a check ends with the answer, and not with its time limit of 5 s", async () => {
+  await startSite("quick", 113);
+  await expect.poll(() => asked(113), { timeout: 20_000 }).toBeUndefined();
+  const times: number[] = [];
+  for (const host of [112, 113, 112, 113]) {
+    const began = Date.now();
+    await asked(host);
+    times.push(Date.now() - began);
+  }
+  expect(times.toSorted((a, b) => a - b)[2]).toBeLessThan(2500);
+});
+
+test.each([{ port: 9 }, { port: 9, path: "/" }])(
+  "a refused connection is named: %j",
+  async (check) => {
+    expect(await faultAt(bed.address(113), check, bed.balancer)).toBe(
+      "does not answer: connection refused",
+    );
+  },
+);
+
+test("a connection through a container ends when the server closes it, and leaves no process", async () => {
+  await bed.startApp("greeter", "greeter", 114, "exec nc -ll -p 8080 -e echo hello");
+  const greeting = async () => await text(await connectFrom(bed.balancer, bed.address(114), 8080));
+  await expect.poll(greeting, { timeout: 20_000 }).toBe("hello\n");
+  const processes = () => docker(["exec", bed.balancer, "ps", "-o", "stat,args"]);
+  await expect.poll(processes, { timeout: 10_000 }).not.toMatch(/tunnel|\bdd\b|^Z/m);
 });

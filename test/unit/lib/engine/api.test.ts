@@ -31,7 +31,7 @@ test("sends values as JSON and archives unchanged, and parses JSON", async () =>
 test.each([
   ["1.51", "1.51"],
   ["1.44", "1.44"],
-  ["1.99", "1.51"],
+  ["1.99", "1.53"],
   ["1.24", "1.41"],
   ["2.0", "1.41"],
   [undefined, "1.41"],
@@ -121,7 +121,13 @@ describe("containerStream", () => {
   test("uses the token that the program sends first, before any files", async () => {
     const agent = await FakeAgent.start();
     onUpgrade((socket) => {
-      const said = ["file b25lCg== /etc/a b", "file  /etc/empty", "token secret", ""].join("\n");
+      const said = [
+        "file b25lCg== /etc/a b",
+        "file  /etc/empty",
+        "token secret",
+        "tunnel: connected",
+        "",
+      ].join("\n");
       for (const byte of Buffer.from(said)) socket.write(frame(1, Buffer.of(byte)));
       const carrier = connect(agent.port);
       socket.pipe(carrier);
@@ -136,7 +142,7 @@ describe("containerStream", () => {
         ["/etc/empty", ""],
       ]),
     );
-    expect(fake.asked[0]!.body).toContain('"Cmd":["rpc","/etc"]');
+    expect(fake.asked[0]!.body).toContain(',"sh","/etc"]');
     expect(agent.requests.map(({ command, body }) => [command, body])).toEqual([
       ["handshake", { Version: 1 }],
       ["auth", { AuthKey: "secret" }],
@@ -147,9 +153,7 @@ describe("containerStream", () => {
 
   test("does not wait for a token for ever", async () => {
     onUpgrade(() => undefined);
-    await expect(openInContainer("c", { timeout: 50 })).rejects.toThrow(
-      "the program rpc did not send the token in time",
-    );
+    await expect(openInContainer("c", { timeout: 50 })).rejects.toThrow("connection timed out");
   });
 
   test("stays open after the time in which the engine must answer", async () => {
