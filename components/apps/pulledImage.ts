@@ -2,13 +2,14 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { pulledMark } from "../../lib/apps/recorded.ts";
 import { plannedTriggers, readSavedPlan } from "../../lib/apps/savedPlan.ts";
-import { type ResolvedTag, resolveTag } from "../../lib/apps/tags.ts";
+import { type ResolvedTag, resolveTag, stableId } from "../../lib/apps/tags.ts";
+import { engineLabel, groupLabel } from "../../lib/cluster/labels.ts";
 import { nameOn } from "../../lib/cluster/names.ts";
 import { unknownText } from "../../lib/cluster/resourceTypes.ts";
 import { engineEnvironment } from "../../lib/engine/host.ts";
 import { onEngine } from "../../lib/engine/scope.ts";
 import { pulumiCommand } from "../../lib/host/pulumiCommand.ts";
-import { loginFor, loginVariable } from "../../lib/image/pull.ts";
+import { loginFor, loginVariable } from "../../lib/image/logins.ts";
 import type { StackEngine } from "../members/engines.ts";
 import { throwInputError } from "../stack/inputError.ts";
 import type { StackPlan } from "../stack/plan.ts";
@@ -83,8 +84,16 @@ export function declarePulledImage(
     },
     { parent, provider: link.providers.docker, dependsOn: puller },
   );
+  const deployed = [...engineState.recorded.apps.values()].find(
+    ({ labels }) => labels.get(groupLabel) === group && labels.get(engineLabel) === named?.name,
+  );
   return {
-    id: resource.imageId.apply(async (id) => (await resolved).reviewed?.id ?? id),
+    id: resource.imageId.apply(async (found) => {
+      const id = (await resolved).reviewed?.id ?? found;
+      return engineState.isOffline
+        ? id
+        : await onEngine(named, () => stableId(id, deployed?.image));
+    }),
     repoDigest: resource.repoDigest.apply(
       async (digest) => (await resolved).reviewed?.repoDigest ?? digest,
     ),

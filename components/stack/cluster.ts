@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../lib/cluster/resourceTypes.ts";
 import type { EngineHost } from "../../lib/engine/host.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
-import type { RegistryLogin } from "../../lib/image/pull.ts";
+import type { RegistryLogin } from "../../lib/image/logins.ts";
 import { configuredEngine } from "../../lib/settings/settings.ts";
 import { stackFileFaults } from "../../lib/settings/stackFile.ts";
 

@@ -2,7 +2,7 @@ import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { namePart } from "../../lib/cluster/names.ts";
 import { containerType, unknownText } from "../../lib/cluster/resourceTypes.ts";
-import type { RegistryLogin } from "../../lib/image/pull.ts";
+import type { RegistryLogin } from "../../lib/image/logins.ts";
 import { offlineEngine } from "../../lib/preflight/offline.ts";
 import { clusterLabel, ownResources } from "../../lib/record/ownResources.ts";
 import { configurationOf, secretArguments, inputAt } from "../../lib/settings/arguments.ts";

@@ -6,7 +6,7 @@ import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
 import { registryOf } from "../../lib/cluster/image.ts";
-import { loginFor } from "../../lib/image/pull.ts";
+import { loginFor } from "../../lib/image/logins.ts";
 import type { SwarmLoginInput } from "../../lib/swarm/inventory.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { ProgramRun } from "../stack/runProgram.ts";

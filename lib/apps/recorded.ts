@@ -20,7 +20,7 @@ import {
   type Outputs,
   type RecordedResource,
 } from "../cluster/resourceTypes.ts";
-import type { CurrentImage } from "../image/pull.ts";
+import type { CurrentImage } from "../image/currentImage.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 import { readRecord } from "./releaseRecord.ts";
 

@@ -38,7 +38,7 @@ export async function runRelease(
     // Until the whole release has succeeded, the other apps have their previous version.
     const isWhole = released.length === apps.length;
     const checks = Object.fromEntries(released.map(({ group, check = null }) => [group, check]));
-    const version = { ...(!isWhole && earlier[0]), ...(await declaredVersion(released)) };
+    const version = { ...(!isWhole && earlier[0]), ...(await declaredVersion(released, earlier)) };
     current = {
       serial: (current.serial ?? 0) + 1,
       checks: isWhole ? checks : previous.checks && { ...previous.checks, ...checks },

@@ -2,13 +2,14 @@
 import { isDeepStrictEqual } from "node:util";
 import { unknownText } from "../cluster/resourceTypes.ts";
 import { UserError } from "../host/errors.ts";
+import { currentImage, isSameImage } from "../image/currentImage.ts";
+import type { RegistryLogin } from "../image/logins.ts";
 import {
-  currentImage,
   findImage,
   type ImagePullInput,
   pullImage,
-  type RegistryLogin,
   repositoryOf,
+  unknownIfRefused,
 } from "../image/pull.ts";
 import { pullTriggers, type RecordedImage } from "./recorded.ts";
 
@@ -42,9 +43,22 @@ export async function resolveTag(lookup: TagLookup): Promise<ResolvedTag> {
   const isImmutable = /@|^sha256:/.test(image);
   if (isImmutable || !followsTag) return unchanged;
   if (planned === undefined) {
-    return { triggers: pullTriggers(recorded, await currentImage(image, mayPull, login)) };
+    const current = await currentImage(image, mayPull, login);
+    if (await isSameImage(current?.onEngine, recorded.id)) return unchanged;
+    return { triggers: pullTriggers(recorded, current) };
   }
   return mayPull ? await pullAsPlanned(lookup, planned) : { triggers: planned };
+}
+
+/**
+ * The ID that containers get for an image: the one that they have, if that is the same image. A refresh or a saved plan can give
+ * the image's resource the ID of another index.
+ *
+ * @param deployed undefined if there is no container yet.
+ */
+export async function stableId(id: string, deployed: string | undefined): Promise<string> {
+  if (deployed === undefined || deployed === id) return id;
+  return (await isSameImage(await findImage(id).catch(unknownIfRefused), deployed)) ? deployed : id;
 }
 
 async function pullAsPlanned(lookup: TagLookup, triggers: readonly string[]): Promise<ResolvedTag> {

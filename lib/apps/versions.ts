@@ -19,7 +19,13 @@ import { engine, pingEngine } from "../engine/api.ts";
 import type { FoundContainer } from "../engine/found.ts";
 import { inspect, listImages, stackImage } from "../engine/inventory.ts";
 import { type NamedEngine, onEach, onEngine, takenOut } from "../engine/scope.ts";
-import { findImage, nameOnEngine, registryDigests } from "../image/pull.ts";
+import {
+  type EngineImage,
+  findImage,
+  hasUnknownOrigin,
+  nameOnEngine,
+  registryDigests,
+} from "../image/pull.ts";
 import type { InstanceContainer } from "./instances.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 
@@ -60,13 +66,17 @@ export async function earlierVersions(
   const running = containers
     .filter((one) => one.isRunning && one.labels[roleLabel] === appRole)
     .map(({ id, labels, engine }) => ({ group: labels[groupLabel]!, container: id, engine }));
-  return recorded.length === 0 && running.length > 0 ? [await versionOf(running)] : recorded;
+  return recorded.length === 0 && running.length > 0 ? [await versionOf(running, [])] : recorded;
 }
 
 /** The images that the declared containers of apps have. */
-export function declaredVersion(apps: ReleaseInput["apps"]): Promise<Version> {
+export function declaredVersion(
+  apps: ReleaseInput["apps"],
+  earlier: readonly Version[],
+): Promise<Version> {
   return versionOf(
     apps.map(({ group, isPulled, instances: [first] }) => ({ ...first!, group, isPulled })),
+    earlier,
   );
 }
 
@@ -127,22 +137,33 @@ interface Place extends Pick<InstanceContainer, "container" | "engine"> {
   readonly isPulled?: boolean | undefined;
 }
 
-async function versionOf(places: readonly Place[]): Promise<Version> {
+async function versionOf(places: readonly Place[], earlier: readonly Version[]): Promise<Version> {
   const found = places.map(({ group, container, engine, isPulled = false }) =>
     onEngine(engine, async () => {
       const { Image: id, Config } = await inspect(container);
       const image = await findImage(id);
-      // Some engines give a digest to an image that they have built, which no registry has.
-      const isBuiltHere = engine === undefined && image?.Config.Labels?.[stackLabel] !== undefined;
-      const digest = isBuiltHere || !image ? undefined : registryDigests(image)[0];
+      const known = earlier.flatMap((version) => version[group]?.reference ?? []);
+      const reference = image ? referenceOf(image, known, engine === undefined) : id;
       const name = Config.Labels?.[appLabel] ?? id;
-      return [
-        group,
-        { name, reference: digest ?? id, isPulled, spec: Config.Labels?.[specLabel] },
-      ] as const;
+      return [group, { name, reference, isPulled, spec: Config.Labels?.[specLabel] }] as const;
     }),
   );
   return Object.fromEntries(await Promise.all(found));
+}
+
+/**
+ * See {@link AppImage.reference}.
+ *
+ * @param known the references of earlier versions. An image keeps its own when it gains or loses a digest.
+ * @param isAlone whether the stack has no other engine, which could only find the image by a digest.
+ */
+function referenceOf(image: EngineImage, known: readonly string[], isAlone: boolean): string {
+  // Some engines give a digest to an image that they have built, which no registry has.
+  const mayBeLocal = hasUnknownOrigin(image) || image.Config.Labels?.[stackLabel] !== undefined;
+  const digests = isAlone && mayBeLocal ? [] : registryDigests(image);
+  const isOwn = (reference: string) =>
+    digests.includes(reference) || reference.split("@").at(-1) === image.Id;
+  return known.find(isOwn) ?? digests[0] ?? image.Id;
 }
 
 /**

@@ -24,7 +24,7 @@ export const hostSource = "SERF_DOCKER_HOST_SOURCE";
 export function chosenEngine(env = currentEnvironment()): ChosenEngine | undefined {
   const named = env["DOCKER_HOST"];
   if (!named) {
-    const context = env["DOCKER_CONTEXT"] || currentContext(env);
+    const context = env["DOCKER_CONTEXT"] || clientConfig(env).currentContext;
     if (context && context !== "default") return contextEngine(context, clientFolder(env));
   }
   const tlsVariable = ["DOCKER_TLS_VERIFY", "DOCKER_TLS"].find((name) => env[name]);
@@ -52,12 +52,21 @@ function certFolder(env: NodeJS.ProcessEnv): string {
   return env["DOCKER_CERT_PATH"] || clientFolder(env);
 }
 
-function currentContext(env: NodeJS.ProcessEnv): string | undefined {
+/** The docker client's `config.json`, as far as this project reads it. */
+interface ClientConfig {
+  readonly currentContext?: string;
+  readonly auths?: Readonly<
+    Record<string, { readonly auth?: string; readonly identitytoken?: string }>
+  >;
+  readonly credsStore?: string;
+  readonly credHelpers?: Readonly<Record<string, string>>;
+}
+
+export function clientConfig(env = currentEnvironment()): ClientConfig {
   const file = join(clientFolder(env), "config.json");
   // The docker client accepts an empty file, too.
-  if (!existsSync(file) || readFileSync(file, "utf8").trim() === "") return undefined;
-  const advice = "repair it, or remove it, which also removes the logins to registries";
-  return (readJson(file, advice) as { readonly currentContext?: string }).currentContext;
+  if (!existsSync(file) || readFileSync(file, "utf8").trim() === "") return {};
+  return readJson(file, "repair it, or remove it, which also removes the logins to registries");
 }
 
 function contextEngine(name: string, folder: string): ChosenEngine {

@@ -1,10 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { engineIfThere } from "../containers/lifecycle.ts";
-import { engine, EngineError } from "../engine/api.ts";
+import { apiVersion, EngineError } from "../engine/api.ts";
 import { currentEnvironment } from "../engine/scope.ts";
 import { CommandError, docker } from "../host/run.ts";
+import { type RegistryLogin, withLogin } from "./logins.ts";
 
 export interface ImagePullInput {
   /** Its name with the tag or the digest. */
@@ -17,24 +15,31 @@ export interface EngineImage {
   readonly Id: string;
   readonly RepoDigests: readonly string[] | null;
   readonly RepoTags: readonly string[] | null;
-  /**
-   * Where it comes from. Engines with containerd's image store say it since version 1.53 of the API, but not of images that were
-   * loaded or committed.
-   */
+  /** Only containerd's image store has it. */
+  readonly Descriptor?: object;
+  /** Where it comes from. Engines with containerd's image store say so since version 1.53 of the API. */
   readonly Identity?: { readonly Pull?: readonly { readonly Repository: string }[] };
+  readonly Created?: string;
+  readonly RootFS?: object;
+  /** Since version 1.52 of the API, fields without a value are left out. */
   readonly Config: {
-    readonly Entrypoint: readonly string[] | null;
-    readonly Cmd: readonly string[] | null;
+    readonly Entrypoint?: readonly string[] | null;
+    readonly Cmd?: readonly string[] | null;
     readonly Env?: readonly string[] | null;
-    readonly Volumes: object | null;
-    readonly Labels: Readonly<Record<string, string>> | null;
+    readonly Volumes?: object | null;
+    readonly Labels?: Readonly<Record<string, string>> | null;
   };
 }
+
+const identityApi = 53;
 
 /** Undefined if the engine does not have the image, which may be so although a container was made from it. */
 export async function findImage(reference: string): Promise<EngineImage | undefined> {
   const path = `/images/${reference}/json`;
-  return (await engineIfThere({ method: "GET", path })) as EngineImage | undefined;
+  const found = (await engineIfThere({ method: "GET", path })) as EngineImage | undefined;
+  // The engine leaves an empty identity out, as for an image that was loaded or committed.
+  const isEmpty = found && hasUnknownOrigin(found) && (await apiVersion()) >= identityApi;
+  return isEmpty ? { ...found, Identity: {} } : found;
 }
 
 /** Milliseconds. A large image on a slow line takes minutes. */
@@ -65,57 +70,24 @@ export async function pullImage(
   }
 }
 
-/** Gets what the registry has now. */
-async function pullByClient(image: string, login?: RegistryLogin): Promise<void> {
-  await withLogin(login, (options) =>
-    docker([...options, "pull", "--quiet", image], pullTimeout, currentEnvironment()),
-  );
-}
-
-// What a tag names at the moment: it can move, by a push to its registry or a new build on the engine.
-
-/** Milliseconds that a registry may take to name the digest of a tag. */
-const patience = 5000;
-
-export interface CurrentImage {
-  /** The digest in the registry, or the ID of an image that only the engine has. */
-  readonly id: string;
-  /** Whether the engine did not have it, so that the cluster pulls it. */
-  readonly isPulled: boolean;
-}
-
 /**
- * Looks what a tag names at the moment. Undefined if the engine does not have an image of that name yet.
+ * Gets what the registry has now.
  *
- * @param isPulled whether the engine gets the image that the registry has now. Otherwise the registry is only asked.
- * @param login default: the docker client's.
+ * @returns its digest. The engine may list several for the same image, and does not say which is the latest.
  */
-export async function currentImage(
+export async function pullByClient(
   image: string,
-  isPulled: boolean,
   login?: RegistryLogin,
-): Promise<CurrentImage | undefined> {
-  const found = await findImage(image).catch(unknownIfRefused);
-  if (found === undefined) return undefined;
-  const digest = digestOf(found, image);
-  // An image that did not come from a registry stays as it is: somebody else may have one of that name there.
-  if (digest === undefined) return { id: found.Id, isPulled: false };
-  const changed = (id = digest) => ({ id, isPulled: id !== digest });
-  if (!isPulled) {
-    const path = `/distribution/${image}/json`;
-    const asked = engine({ method: "GET", path, timeout: patience }).catch(unknownIfRefused);
-    const there = (await asked) as { readonly Descriptor: { readonly digest: string } } | undefined;
-    return changed(there?.Descriptor.digest);
-  }
-  try {
-    await pullByClient(image, login);
-  } catch (error) {
-    // The registry may be out of reach, and the engine has an image.
-    if (!(error instanceof CommandError)) throw error;
-    return changed();
-  }
-  const pulled = await findImage(image).catch(unknownIfRefused);
-  return pulled && changed(digestOf(pulled, image));
+): Promise<string | undefined> {
+  const printed = await withLogin(login, (options) =>
+    docker([...options, "pull", image], pullTimeout, currentEnvironment()),
+  );
+  return /^Digest: (\S+)$/m.exec(printed)?.[1];
+}
+
+/** Whether the engine lists a digest for an image whether a registry has it or not; see {@link EngineImage.Identity}. */
+export function hasUnknownOrigin({ Descriptor, Identity }: EngineImage): boolean {
+  return Descriptor !== undefined && Identity === undefined;
 }
 
 /**
@@ -132,14 +104,11 @@ export function registryDigests({
   return digests.filter((one) => repositories.includes(one.split("@")[0]!));
 }
 
-/** The digest of an image in the repository of its name. */
-export function digestOf(
-  found: Parameters<typeof registryDigests>[0],
-  image: string,
-): string | undefined {
+/** The digests of an image in the repository of its name: one for each index in which it was pulled. */
+export function digestsOf(found: Parameters<typeof registryDigests>[0], image: string): string[] {
   return registryDigests(found)
-    .map((one) => one.split("@") as [string, string])
-    .find(([name]) => name === repositoryOf(image))?.[1];
+    .map((reference) => reference.split("@") as [string, string])
+    .flatMap(([name, digest]) => (name === repositoryOf(image) ? digest : []));
 }
 
 export function repositoryOf(image: string): string {
@@ -155,59 +124,4 @@ export function nameOnEngine(image: string): string {
 /** For what an engine or a registry cannot say, as in a preview without an engine. */
 export function unknownIfRefused(error: unknown): undefined {
   if (!(error instanceof EngineError)) throw error;
-}
-
-// Logins to registries that the program gives to its provider, of which the docker client knows nothing.
-
-export interface RegistryLogin {
-  /** The registry's host with its port, also as a URL. */
-  readonly address: string;
-  readonly username: string;
-  /** A secret. */
-  readonly password: string;
-}
-
-/** The variable with the login that a program uses, as JSON. */
-export const loginVariable = "SERF_REGISTRY_LOGIN";
-
-/** How the docker client calls Docker Hub, whose images have no host in their names. */
-const dockerHub = "https://index.docker.io/v1/";
-
-/** The key of a registry in the settings of the docker client. */
-function keyOf(address: string): string {
-  const host = address.replace(/^https?:\/\//, "").replace(/\/.*$/, "");
-  return /^(.+\.)?docker\.io$/.test(host) ? dockerHub : host;
-}
-
-export function loginFor<Login extends Pick<RegistryLogin, "address">>(
-  image: string,
-  logins: readonly Login[],
-): Login | undefined {
-  const [first = "", ...path] = image.split("/");
-  const hasHost = path.length > 0 && /[.:]|^localhost$/.test(first);
-  const registry = keyOf(hasHost ? first : "docker.io");
-  return logins.find(({ address }) => keyOf(address) === registry);
-}
-
-/**
- * Does something with the docker client's options for a login.
- *
- * @param login default: the client's own logins.
- */
-export async function withLogin<T>(
-  login: RegistryLogin | undefined,
-  work: (options: readonly string[]) => Promise<T>,
-): Promise<T> {
-  if (login === undefined) return await work([]);
-  // Only this user can read it.
-  const folder = mkdtempSync(join(tmpdir(), "serf-login-"));
-  try {
-    const { address, username, password } = login;
-    const auth = Buffer.from(`${username}:${password}`).toString("base64");
-    const settings = JSON.stringify({ auths: { [keyOf(address)]: { auth } } });
-    writeFileSync(join(folder, "config.json"), settings, { mode: 0o600 });
-    return await work(["--config", folder]);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
 }

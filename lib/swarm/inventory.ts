@@ -6,7 +6,7 @@ import type { FoundLabels } from "../engine/found.ts";
 import { listContainers } from "../engine/inventory.ts";
 import { currentEnvironment } from "../engine/scope.ts";
 import { docker, lookUntil } from "../host/run.ts";
-import { type RegistryLogin, withLogin } from "../image/pull.ts";
+import { type RegistryLogin, withLogin } from "../image/logins.ts";
 import {
   listInSwarm,
   readSwarm,

@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
+import { hash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
@@ -67,6 +68,43 @@ const config = {
 const project = projectWith({ [stack]: config }, { isUp: false, timeout: 600_000 });
 const program = programFor("registry-login");
 
+const manifests = `http://${registry}/v2/team/greeter/manifests`;
+const authorization = `Basic ${btoa(`team:${password}`)}`;
+const indexType = "application/vnd.oci.image.index.v1+json";
+const accept = [
+  "application/vnd.docker.distribution.manifest.v2+json",
+  "application/vnd.oci.image.manifest.v1+json",
+  indexType,
+].join(", ");
+
+async function getManifest(tag: string) {
+  const found = await fetch(`${manifests}/${tag}`, { headers: { authorization, accept } });
+  return { type: found.headers.get("content-type")!, body: await found.text() };
+}
+
+async function putManifest(type: string, body: string): Promise<void> {
+  const headers = { authorization, "content-type": type };
+  expect((await fetch(`${manifests}/latest`, { method: "PUT", headers, body })).status).toBe(201);
+}
+
+const digestOf = (body: string) => `sha256:${hash("sha256", body)}`;
+
+/** Moves the tag to another index with the same image, whose digest begins as given. */
+async function moveIndex(beginning: string): Promise<void> {
+  const { type: mediaType, body } = await getManifest("latest");
+  const platform = { os: "linux", architecture: process.arch === "x64" ? "amd64" : process.arch };
+  const entry = { mediaType, digest: digestOf(body), size: Buffer.byteLength(body), platform };
+  const index =
+    mediaType === indexType
+      ? (JSON.parse(body) as object)
+      : { schemaVersion: 2, mediaType: indexType, manifests: [entry] };
+  let moved = "";
+  for (let attempt = 0; !moved || !digestOf(moved).startsWith(`sha256:${beginning}`); attempt++) {
+    moved = JSON.stringify({ ...index, annotations: { attempt: String(attempt) } });
+  }
+  await putManifest(indexType, moved);
+}
+
 /** Moves the tag in the registry alone to a new image, and returns its ID. */
 async function push(greeting: string): Promise<string> {
   const base = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
@@ -75,13 +113,8 @@ async function push(greeting: string): Promise<string> {
   const pushed = `${repository}:pushed`;
   const id = (await docker(["build", "--quiet", "--tag", pushed, folder], 60_000)).trim();
   await docker(["--config", member, "push", "--quiet", pushed], 60_000);
-  const manifest = `http://${registry}/v2/team/greeter/manifests`;
-  const authorization = `Basic ${Buffer.from(`team:${password}`).toString("base64")}`;
-  const usual = "application/vnd.docker.distribution.manifest.v2+json";
-  const accept = `${usual}, application/vnd.oci.image.manifest.v1+json`;
-  const found = await fetch(`${manifest}/pushed`, { headers: { authorization, accept } });
-  const headers = { authorization, "content-type": found.headers.get("content-type")! };
-  await fetch(`${manifest}/latest`, { method: "PUT", headers, body: await found.text() });
+  const { type, body } = await getManifest("pushed");
+  await putManifest(type, body);
   await docker(["rmi", "--force", id]);
   return id;
 }
@@ -148,12 +181,25 @@ test("a saved plan deploys the image that was reviewed, wherever its tag has mov
   };
   // As a plan that was saved offline, this one knows of no other image.
   expect(await applyAfter("reviewed")).toBe("two\n");
-  // A preview does not log in to the registry, so it sees what the engine has pulled.
-  await docker(["--config", member, "pull", image]);
+  // Only the registry has that image, so this preview has to log in.
   expect(await applyAfter("later")).toBe("reviewed\n");
   await project.succeed("start", "--stack", stack);
   expect(await greeting()).toBe("later\n");
   await release("two");
+});
+
+test("a tag that moves to another index with the same image replaces nothing", async () => {
+  const instances = () => containersWith(stack, { role: "app" });
+  const before = await instances();
+  // The classic image store sorts an image's digests by the alphabet.
+  for (const beginning of ["ff", "00"]) {
+    await moveIndex(beginning);
+    await project.succeed("start", "--stack", stack);
+    await project.expectNoChange(stack);
+  }
+  await project.succeed("pulumi", "up", "--refresh", "--yes", "--skip-preview", "--stack", stack);
+  await project.expectNoChange(stack);
+  expect(await instances()).toEqual(before);
 });
 
 test("an image that somebody has removed with its container is pulled again", async () => {

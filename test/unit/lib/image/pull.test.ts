@@ -1,20 +1,5 @@
-import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
-import { digestOf, loginFor, nameOnEngine, withLogin } from "../../../../lib/image/pull.ts";
-
-const login = (address: string) => ({ address, username: "me", password: "sesame" });
-
-test.each([
-  ["registry.example/team/web:1", "https://registry.example"],
-  ["localhost:5000/web", "localhost:5000"],
-  ["team/web:1", "registry-1.docker.io"],
-  ["postgres", "https://index.docker.io/v1/"],
-])("the login for %s is that to %s", (image, address) => {
-  const logins = [login("other.example"), login(address)];
-  expect(loginFor(image, logins)).toBe(logins[1]);
-  expect(loginFor(image, [logins[0]!])).toBeUndefined();
-});
+import { digestsOf, nameOnEngine } from "../../../../lib/image/pull.ts";
 
 test.each([
   ["team/shop:2", "team/shop"],
@@ -25,8 +10,8 @@ test.each([
   ["localhost:5000/shop", "localhost:5000/shop"],
 ])("the digest of %s is that of %s on the engine", (image, repository) => {
   const RepoDigests = ["other@sha256:0", `${repository}@sha256:1`];
-  expect(digestOf({ RepoDigests }, image)).toBe("sha256:1");
-  expect(digestOf({ RepoDigests: null }, image)).toBeUndefined();
+  expect(digestsOf({ RepoDigests }, image)).toEqual(["sha256:1"]);
+  expect(digestsOf({ RepoDigests: null }, image)).toEqual([]);
 });
 
 test("an image that no registry has, or another one than its name says, has no digest there", () => {
@@ -36,8 +21,8 @@ test("an image that no registry has, or another one than its name says, has no d
     Identity: { Pull: from.map((Repository) => ({ Repository })) },
   });
   const images = ["shop", "localhost:5000/shop:2", "nginx:1.29"];
-  const found = (engineImage: Parameters<typeof digestOf>[0]) =>
-    images.filter((image) => digestOf(engineImage, image) !== undefined);
+  const found = (engineImage: Parameters<typeof digestsOf>[0]) =>
+    images.filter((image) => digestsOf(engineImage, image).length > 0);
   expect(found({ RepoDigests, Identity: {} })).toEqual([]);
   expect(found(pulled("localhost:5000/shop"))).toEqual(["localhost:5000/shop:2"]);
   expect(found(pulled("docker.io/library/nginx"))).toEqual(["nginx:1.29"]);
@@ -47,17 +32,4 @@ test("an image that no registry has, or another one than its name says, has no d
 test("the engine calls an image without a tag latest", () => {
   expect(nameOnEngine("localhost:5000/shop")).toBe("localhost:5000/shop:latest");
   expect(nameOnEngine("docker.io/library/nginx:1.29")).toBe("nginx:1.29");
-});
-
-test("the docker client gets a login in a file that is gone afterwards", async () => {
-  const folder = await withLogin(login("registry.example"), ([, folder]) => {
-    const { auths } = JSON.parse(readFileSync(join(folder!, "config.json"), "utf8")) as {
-      readonly auths: Record<string, { readonly auth: string }>;
-    };
-    const { auth } = auths["registry.example"]!;
-    expect(Buffer.from(auth, "base64").toString()).toBe("me:sesame");
-    return Promise.resolve(folder!);
-  });
-  expect(existsSync(folder)).toBe(false);
-  expect(await withLogin(undefined, (options) => Promise.resolve(options))).toEqual([]);
 });
