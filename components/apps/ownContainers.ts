@@ -16,6 +16,9 @@ import {
 import { nameOn, serviceName } from "../../lib/cluster/names.ts";
 import { orUnknown } from "../../lib/cluster/resourceTypes.ts";
 import { type ContainerLimits, cpuPeriod, cpuQuota } from "../../lib/containers/description.ts";
+import { defaultSocket } from "../../lib/engine/host.ts";
+import { onEngine } from "../../lib/engine/scope.ts";
+import { engineSocket } from "../../lib/engine/socket.ts";
 import { ownPath } from "../../lib/host/packageFolder.ts";
 import { balancedApps, balancerGroup } from "../../lib/settings/groups.ts";
 import type { StackEngine, StackEngines } from "../members/engines.ts";
@@ -72,8 +75,6 @@ export function declareOwnImage(
   return declareAppImages(plan.nameOf(`${name}-image`), plan, source, engines, parent).idOn;
 }
 
-const socket = "/var/run/docker.sock";
-
 /**
  * Declares on each engine that has jobs, or on all, what starts these at their time, and what the engine has left
  * behind; the folder `clock` has its program. It finds them by their labels, so that no job changes it.
@@ -86,7 +87,7 @@ export function declareClock(
   engines: StackEngines,
   declared: readonly pulumi.Resource[],
 ): pulumi.Resource {
-  const { names, labels, settings, nameOf } = plan;
+  const { names, labels, settings, nameOf, engineState } = plan;
   const options = after(plan, ...declared);
   const parent = new pulumi.ComponentResource("serf:cluster:Clock", nameOf("clock"), {}, options);
   const isEverywhere = settings.startAfterPowerLoss;
@@ -100,6 +101,8 @@ export function declareClock(
     ...(isEverywhere && { SERF_STRANDED: { label: own, status: ["exited"] } }),
   };
   for (const { named, link } of used) {
+    const socket = engineState.isOffline ? undefined : onEngine(named, engineSocket);
+    const source = pulumi.output(socket).apply((path) => path ?? defaultSocket);
     new docker.Container(
       nameOn(named, nameOf("clock")),
       {
@@ -108,10 +111,16 @@ export function declareClock(
         envs: Object.entries(filters).map(([name, filter]) =>
           orUnknown(`${name}=${JSON.stringify(filter)}`),
         ),
-        mounts: [{ type: "bind", source: socket, target: socket, readOnly: true }],
+        mounts: [{ type: "bind", source, target: defaultSocket, readOnly: true }],
         networkMode: "none",
       },
-      { parent, provider: link.providers.docker, deleteBeforeReplace: true },
+      {
+        parent,
+        provider: link.providers.docker,
+        deleteBeforeReplace: true,
+        // Only the engine can say where its socket is.
+        ignoreChanges: engineState.isOffline ? ["mounts"] : [],
+      },
     );
   }
   return parent;

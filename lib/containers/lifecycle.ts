@@ -190,9 +190,16 @@ export async function limitProcesses({ containers, limit }: ProcessLimitsInput):
       await engine({ method: "POST", path, body: { PidsLimit: limit } });
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
+      if (await hasNoProcessLimits()) return;
       throw new Error(error.message + (await logsOfEnded([container])), { cause: error });
     }
   });
+}
+
+/** A rootless engine may have no control groups. It ignores the other limits then, but fails on an update of this one. */
+async function hasNoProcessLimits(): Promise<boolean> {
+  const info = await engine({ method: "GET", path: "/info" }).catch(() => ({}));
+  return (info as { readonly PidsLimit?: boolean }).PidsLimit === false;
 }
 
 // Jobs: apps with a schedule, whose containers the clock starts. A release leaves the former container to the clock, which lets a

@@ -24,7 +24,7 @@ export type EngineAddress =
       readonly socket: string | undefined;
     };
 
-const defaultSocket = "/var/run/docker.sock";
+export const defaultSocket = "/var/run/docker.sock";
 
 export const defaultHost = `unix://${defaultSocket}`;
 

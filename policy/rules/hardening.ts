@@ -107,7 +107,7 @@ export const hardening = [
         labelsIn(inputs).get(roleLabel) === clockRole && inputs["networkMode"] === "none";
       const paths = listIn(inputs["volumes"]).map((volume) => mapIn(volume)["hostPath"]);
       const mounts = listIn(inputs["mounts"]).filter(
-        (mount) => !isClock || mapIn(mount)["source"] !== "/var/run/docker.sock",
+        (mount) => !isClock || !String(mapIn(mount)["source"]).endsWith(".sock"),
       );
       return [
         ...paths.map(

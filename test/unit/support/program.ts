@@ -28,6 +28,7 @@ vi.mock("../../../components/stack/preflight.ts", () => ({
     engine.advice = advice;
     return Promise.resolve(engine.isReached);
   },
+  checkDocker: () => Promise.resolve(),
   takeSnapshot: () =>
     engine.isReached
       ? Promise.resolve(engine.look)
@@ -39,6 +40,9 @@ vi.mock("../../../lib/engine/fallbackImages.ts", async (original) => ({
   imageNames: () => Promise.resolve(engine.imageNames),
 }));
 vi.mock("../../../lib/membership/watch.ts", () => ({ watch: vi.fn() }));
+vi.mock("../../../lib/engine/socket.ts", () => ({
+  engineSocket: () => Promise.resolve("/var/run/docker.sock"),
+}));
 vi.mock("../../../lib/apps/dataFolders.ts", () => ({
   dataFolders: () => Promise.resolve({ mounts: [], losses: [], warnings: [] }),
   keptFolders: () => Promise.resolve([]),

@@ -1,0 +1,99 @@
+import { once } from "node:events";
+import { chmodSync, chownSync, mkdirSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { run } from "../../../../lib/host/run.ts";
+import { installPackages, isInstalled } from "../../../../setup/tools/debian.ts";
+import { describeUnless } from "../../support/describeUnless.ts";
+import { startService } from "../../support/hosts/service.ts";
+import { obstacleToHosts, Site, siteFolder } from "../../support/hosts/site.ts";
+import { Project } from "../../support/project.ts";
+import { ScriptedStack, scriptedGroup, serve } from "../apps/scripted.ts";
+
+// A stack with a job on an engine of the user nobody. The tests run in order.
+
+const stack = "e2e-rootless";
+const network = { name: "serf-user", prefix: "10.213.91" };
+const home = join(siteFolder(network), "home");
+const socket = join(home, "docker.sock");
+const nobody = 65_534;
+
+/** Starts the engine on a simulated host with this machine's name, so that it counts as local. */
+async function startRootlessEngine(site: Site): Promise<void> {
+  if (!["rootlesskit", "slirp4netns", "newuidmap"].every(isInstalled)) {
+    await installPackages("what a rootless engine needs", "rootlesskit", "slirp4netns", "uidmap");
+  }
+  const host = await site.host(network.name, 2);
+  await host.run("hostname", [hostname()]);
+  chmodSync(siteFolder(network), 0o711);
+  mkdirSync(home);
+  chownSync(home, nobody, nobody);
+  const ranges = join(siteFolder(network), "subids");
+  writeFileSync(ranges, "nobody:200000:65536\n");
+  for (const file of ["/etc/subuid", "/etc/subgid"])
+    await host.run("mount", ["--bind", ranges, file]);
+  // The host gets the device of its own, with the mode that udev gives it on ordinary machines.
+  await host.run("mount", ["-t", "tmpfs", "devices", "/dev/net"]);
+  await host.run("mknod", ["--mode=666", "/dev/net/tun", "c", "10", "200"]);
+  const path = "/usr/share/docker.io/contrib:/usr/sbin:/usr/bin:/sbin:/bin";
+  await startService(host, {
+    command: [
+      "setpriv",
+      `--reuid=${nobody}`,
+      `--regid=${nobody}`,
+      "--clear-groups",
+      "dockerd-rootless.sh",
+    ],
+    env: { HOME: home, XDG_RUNTIME_DIR: home, PATH: path },
+    log: join(siteFolder(network), "dockerd.log"),
+    answers: () => run("docker", ["--host", `unix://${socket}`, "version"]),
+  });
+}
+
+describeUnless(obstacleToHosts(), "a rootless engine", () => {
+  const project = new Project(900_000);
+  const apps = new ScriptedStack(project, stack);
+  let site: Site | undefined;
+
+  beforeAll(async () => {
+    site = await Site.open(network);
+    await startRootlessEngine(site);
+    apps.declare({
+      web: scriptedGroup(serve(8000), { port: 8000, check: "/", environment: { VERSION: "one" } }),
+      report: scriptedGroup("echo got $(wget -qO- http://web:8000)", { schedule: "@yearly" }),
+    });
+  });
+
+  afterAll(async () => {
+    await site?.close();
+    await run("rm", ["-rf", project.dir]);
+  });
+
+  test("runs a job", async () => {
+    project.variables = { DOCKER_HOST: `unix://${socket}` };
+    await apps.start();
+    await project.succeed("shell", "--stack", stack, "clock", "run", "report");
+    const log = () => project.succeed("logs", "report-1", "--stack", stack);
+    await expect.poll(log, { timeout: 30_000 }).toContain("got one");
+    await project.expectNoChange(stack);
+    await project.succeed("stop", "--yes", "--stack", stack);
+  });
+
+  test("refuses a job if its address does not show its socket", async () => {
+    const relay = createServer({ allowHalfOpen: true }, (client) => {
+      const engine = connect(socket);
+      for (const side of [client, engine]) side.on("error", () => undefined);
+      client.pipe(engine).pipe(client);
+    });
+    await once(relay.listen(0, "127.0.0.1"), "listening");
+    project.variables = { DOCKER_HOST: `tcp://127.0.0.1:${(relay.address() as AddressInfo).port}` };
+    try {
+      expect(await apps.refuse()).toContain("groups.report.app.schedule needs the engine's socket");
+    } finally {
+      relay.close();
+    }
+    expect(await run("docker", ["--host", `unix://${socket}`, "ps", "--all", "--quiet"])).toBe("");
+  });
+});
