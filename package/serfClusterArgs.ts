@@ -183,8 +183,8 @@ export interface SerfAppArgs {
   readonly image?: pulumi.Input<string>;
   /**
    * The folder with a Dockerfile from which the image is built: the path of a folder, for example ./web, ../web,
-   * /srv/web or ~/web; or a map with context, dockerfile, target, args. Default: none; then image or container must
-   * be set.
+   * /srv/web or ~/web; or a map with context, dockerfile, target, args, secrets, ssh. Default: none; then image or
+   * container must be set.
    */
   readonly build?: string | SerfBuildArgs;
   /**
@@ -326,6 +326,13 @@ export interface SerfBuildArgs {
   readonly target?: string;
   /** Arguments of the Dockerfile, in plain text: a map from names to texts. Default: none. */
   readonly args?: Readonly<Record<string, string>>;
+  /** Entries of the setting secrets, for RUN --mount=type=secret,id=NAME: a list of names. Default: none. */
+  readonly secrets?: readonly string[];
+  /**
+   * SSH agents or keys, for RUN --mount=type=ssh: a list of default, for your SSH agent, or ID=PATH, for a key.
+   * Default: none.
+   */
+  readonly ssh?: readonly string[];
 }
 
 export interface SerfBalancerArgs {

@@ -1,8 +1,9 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
+import { builtImage } from "../../lib/apps/builtImage.ts";
 import type { AppImage } from "../../lib/apps/versions.ts";
-import { hashBuild, type ImageSource, onThisMachine } from "../../lib/cluster/image.ts";
-import { imageName, nameOn } from "../../lib/cluster/names.ts";
+import type { ImageSource } from "../../lib/cluster/image.ts";
+import { nameOn } from "../../lib/cluster/names.ts";
 import { pluginPath } from "../../lib/host/packageFolder.ts";
 import type { App } from "../../lib/settings/app.ts";
 import { declareImageBuild, PushedImage } from "../image/images.ts";
@@ -100,24 +101,6 @@ function isDeployedAs({ name, reference }: AppImage, plan: StackPlan, source: Ap
   return name === image && recorded.every(({ digest, id }) => [digest, id].includes(wanted));
 }
 
-/** A folder may be large, and is read once in each run. */
-const hashes = new WeakMap<ImageSource, string>();
-
-/** The tag is a hash of the folder: only a change there builds the image again, and a preview shows the new name. */
-function builtImage(
-  { names, standIns: { runtimeImage } }: StackPlan,
-  { group, buildArgs: own }: AppSource,
-  build: ImageSource,
-) {
-  const { context, dockerfile, target, args } = build;
-  const standIn = runtimeImage === undefined ? {} : { RUNTIME_IMAGE: runtimeImage };
-  const buildArgs = own ?? { ...standIn, ...args };
-  const hash =
-    hashes.get(build) ?? hashBuild(onThisMachine(context), buildArgs, { dockerfile, target });
-  hashes.set(build, hash);
-  return { ref: imageName(names.prefix, `${group}-${hash}`), buildArgs };
-}
-
 function build(
   name: string,
   plan: StackPlan,
@@ -126,13 +109,15 @@ function build(
   parent: pulumi.Resource,
 ) {
   const { group, buildArgs: own } = app;
-  const { context, dockerfile, target } = from;
+  const { context, dockerfile, target, secrets, ssh } = from;
   const { ref, buildArgs } = builtImage(plan, app, from);
   const source = {
     image: ref,
     context: pluginPath(context),
     dockerfile,
     target,
+    secrets,
+    ssh,
     buildArgs,
     ...(own === undefined && { setting: `groups.${group}.app.build` }),
     isForApp: true,

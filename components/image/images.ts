@@ -11,8 +11,8 @@ import {
   registryOf,
 } from "../../lib/cluster/image.ts";
 import { generationLabel, type Labels } from "../../lib/cluster/labels.ts";
-import { balancerImageType, serfImageType } from "../../lib/cluster/resourceTypes.ts";
-import type { ImageBuild, ImageRemovalInput } from "../../lib/image/build.ts";
+import { balancerImageType, orUnknown, serfImageType } from "../../lib/cluster/resourceTypes.ts";
+import { type ImageBuild, type ImageRemovalInput, secretVariable } from "../../lib/image/build.ts";
 import type { ImageTrialInput } from "../../lib/image/trial.ts";
 import { after, type StackPlan } from "../stack/plan.ts";
 import { type ProgramInput, runProgram } from "../stack/runProgram.ts";
@@ -167,11 +167,12 @@ interface ImageBuildArgs extends Omit<ImageBuild, "labels"> {
 /** Declares an image that is built on the engine, and removed with the stack. */
 export function declareImageBuild(
   name: string,
-  { labels: ownLabels, engineState, builder }: StackPlan,
+  { labels: ownLabels, engineState, builder, settings }: StackPlan,
   { isForApp = false, after = [], ...args }: ImageBuildArgs,
   opts: pulumi.CustomResourceOptions,
 ): docker.RemoteImage {
-  const { image, context, buildArgs, setting, handlerFolder, dockerfile, target } = args;
+  const { image, context, buildArgs, setting, handlerFolder, dockerfile, target, secrets, ssh } =
+    args;
   const generation = engineState.ofImage(image);
   const labels = { ...ownLabels, [generationLabel]: generation };
   // The provider removes images by name, also the replacement of one that was lost. The image depends on the command
@@ -179,7 +180,7 @@ export function declareImageBuild(
   const removal = declareImageRemoval(name, image, ownLabels, opts);
   // In the order in which the states of running stacks have them.
   const own = { image, context, buildArgs, labels, setting, handlerFolder };
-  const input: ImageBuild = { ...own, dockerfile, target };
+  const input: ImageBuild = { ...own, dockerfile, target, secrets, ssh };
   const isBuilt = isForApp && engineState.recorded.images.get(image) === generation;
   // The provider's own build uses BuildKit on the engine of its process's `DOCKER_HOST`, without TLS. It ignores the
   // provider's `host` and the docker client's contexts
@@ -187,8 +188,18 @@ export function declareImageBuild(
   // If an engine is chosen explicitly, the docker client builds the image instead, and the provider finds it there; see
   // `imageBuilder`. Only the client can add event handlers of the user's.
   const isByClient = isForApp || builder === "client" || handlerFolder !== undefined;
-  const run = { create: "imageBuild", input };
-  const options = { ...opts, dependsOn: [...after], ignoreChanges: isBuilt ? ["stdin"] : [] };
+  const variables = secrets?.map(
+    (secret, index) =>
+      [secretVariable(index), pulumi.secret(orUnknown(settings.secrets[secret]!))] as const,
+  );
+  const run = {
+    create: "imageBuild",
+    input,
+    environment: variables && Object.fromEntries(variables),
+  };
+  // As in Docker's own cache, another value of a secret is no reason to build again.
+  const ignoreChanges = isBuilt ? ["stdin", "environment"] : [];
+  const options = { ...opts, dependsOn: [...after], ignoreChanges };
   const build = isByClient ? [runProgram(`${name}-build`, run, options)] : [];
   const source = isByClient
     ? { triggers: { built: generation } }

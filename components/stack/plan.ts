@@ -20,7 +20,7 @@ import { claim, type Cluster } from "./cluster.ts";
 import { engineToName, imageBuilder, isNamedOffline, linkEngine } from "./engineLink.ts";
 import { backendOf, ownerOf, readState } from "./identity.ts";
 import { loadSettings } from "./loadSettings.ts";
-import { takeSnapshot, volumesOn, type Wanted } from "./preflight.ts";
+import { checkDocker, takeSnapshot, volumesOn, type Wanted } from "./preflight.ts";
 import { changesNothing, isUnitTest } from "./unitTest.ts";
 
 /** The desired state of a cluster, and what its engine has of it. */
@@ -57,6 +57,7 @@ export async function planStack(cluster: Cluster) {
   const isSwarm = settings.swarm === "services";
   const services = isSwarm ? planServices(settings, names.prefix, standIns) : [];
   const wanted: Wanted = { cluster, settings, names, owner, agents, services, standIns, recorded };
+  if (isReached) await checkDocker(wanted, place.builder === "client");
   const snapshot = isReached ? await takeSnapshot(wanted) : undefined;
   if (cluster.mayHaveProcess && !settings.hostAgent && recorded.hostAgentIn !== "process") {
     // Pulumi stops only what the state has, which an interrupted `up` may not have recorded.

@@ -20,6 +20,7 @@ import { forReader } from "../../lib/host/wording.ts";
 import { hostView } from "../../lib/membership/views.ts";
 import { checkNeighbourTable } from "../../lib/neighbourTable/check.ts";
 import { containersOf, specOf } from "../../lib/plan/agents.ts";
+import { dockerObstacles } from "../../lib/preflight/dockerObstacles.ts";
 import {
   checkFormerEngine,
   checkFormerEngines,
@@ -36,7 +37,7 @@ import { engineProvider } from "../../lib/record/recorded.ts";
 import type { Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";
 import { ownInventory } from "./ownInventory.ts";
-import { changesNothing } from "./unitTest.ts";
+import { changesNothing, startsNothing } from "./unitTest.ts";
 
 export interface Wanted extends WantedStack {
   readonly cluster: Cluster;
@@ -48,6 +49,11 @@ export async function takeSnapshot(wanted: Wanted): Promise<Snapshot> {
   const { swarm, engines } = wanted.settings;
   if (swarm === "services") return await lookAtServices(wanted);
   return engines.length > 0 ? await lookAtEngines(wanted) : await lookAtEngine(wanted);
+}
+
+/** Refuses what the docker client, or this kind of engine, would fail at halfway. */
+export async function checkDocker(wanted: Wanted, buildsByClient: boolean): Promise<void> {
+  if (!startsNothing()) refuse(await dockerObstacles(wanted, buildsByClient));
 }
 
 function refuse(obstacles: readonly string[]): void {

@@ -68,6 +68,10 @@ export interface ImageSource {
   /** The stage that becomes the image. Default: the last one. */
   readonly target?: string | undefined;
   readonly args: Readonly<Record<string, string>>;
+  /** The names of the secrets that the build may mount. Default: none, as for the next. */
+  readonly secrets?: readonly string[] | undefined;
+  /** SSH agents and keys, each as `ID` or `ID=PATH`. */
+  readonly ssh?: readonly string[] | undefined;
 }
 
 /** States have the path with `~`, which holds for every user. */

@@ -39,7 +39,8 @@ export function run(
         else reject(new CommandError([file, ...args].join(" "), stdout, stderr, error));
       },
     );
-    if (input !== undefined) child.stdin?.end(input);
+    // A program may exit without reading its input.
+    if (input !== undefined) child.stdin?.on("error", () => undefined).end(input);
   });
 }
 
@@ -59,8 +60,6 @@ export function clientEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   delete kept["DOCKER_CONTENT_TRUST"];
   // It selects images for a platform other than the engine's.
   delete kept["DOCKER_DEFAULT_PLATFORM"];
-  // It fails if the client lacks BuildKit; without it the client uses BuildKit if it can.
-  if (kept["DOCKER_BUILDKIT"] !== "0") delete kept["DOCKER_BUILDKIT"];
   return kept;
 }
 

@@ -1,17 +1,18 @@
 /** Builds images with the docker client, when components/image/images.ts says so, and removes what stacks have given up. */
 import type { ExecFileException } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ImageSource, onThisMachine, sentFiles } from "../cluster/image.ts";
 import { proxyVariables } from "../host/proxies.mjs";
 import { quoted } from "../host/printable.ts";
-import { CommandError, docker } from "../host/run.ts";
+import { clientEnvironment, CommandError, run } from "../host/run.ts";
 import { type Labels, projectLabel, roleLabel, stackLabel } from "../cluster/labels.ts";
 import { isAppImage, namesOf } from "../cluster/names.ts";
 import { engineIfThere, unlessGone } from "../containers/lifecycle.ts";
 import { query } from "../engine/api.ts";
 import { listContainers, listImages } from "../engine/inventory.ts";
+import { type Builder, chooseBuilder, dockerfileOf, sshSource } from "./builder.ts";
 
 export interface ImageBuild extends Omit<ImageSource, "args"> {
   readonly image: string;
@@ -33,14 +34,22 @@ const buildTimeout = 900_000;
  * named).
  */
 export async function buildImage(build: ImageBuild): Promise<void> {
-  const environment = { ...process.env, BUILDX_BUILDER: "default" };
-  const { context, handlerFolder } = build;
-  const joined = handlerFolder === undefined ? undefined : joinedContext(context, handlerFolder);
+  const subject = build.setting ?? `The image ${build.image}`;
+  const builder = await chooseBuilder(build, subject);
+  const env = {
+    ...clientEnvironment(process.env),
+    BUILDX_BUILDER: "default",
+    DOCKER_BUILDKIT: builder.usesBuildKit ? "1" : "0",
+  };
+  const scratch = mkdtempSync(join(tmpdir(), "serf-image-"));
   try {
-    await docker(buildCommand({ ...build, context: joined ?? context }), buildTimeout, environment);
+    const paths = [...dockerfileOption(build, builder, scratch), joinedContext(build, scratch)];
+    await run(builder.client, [...buildCommand(build, builder), ...paths], {
+      timeout: buildTimeout,
+      env,
+    });
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
-    const subject = build.setting ?? `The image ${build.image}`;
     const { killed, message } = error.cause as ExecFileException;
     const reason = killed ? `, since that takes more than ${buildTimeout / 60_000} minutes` : "";
     // The last steps say what has failed. The client prints them on standard output without BuildKit, else on standard error.
@@ -50,13 +59,19 @@ export async function buildImage(build: ImageBuild): Promise<void> {
       { cause: error },
     );
   } finally {
-    if (joined !== undefined) rmSync(joined, { recursive: true });
+    rmSync(scratch, { recursive: true });
   }
 }
 
-/** Copies a context with more handlers, since Docker takes a single folder. */
-function joinedContext(context: string, handlerFolder: string): string {
-  const folder = mkdtempSync(join(tmpdir(), "serf-image-"));
+/** The variable in which a build gets the value of one of its `secrets`. */
+export function secretVariable(index: number): string {
+  return `SERF_BUILD_SECRET_${index}`;
+}
+
+/** The context, or a copy of it with more handlers, since Docker takes a single folder. */
+function joinedContext({ context, handlerFolder }: ImageBuild, scratch: string): string {
+  if (handlerFolder === undefined) return onThisMachine(context);
+  const folder = join(scratch, "context");
   cpSync(context, folder, { recursive: true });
   for (const file of sentFiles(handlerFolder)) {
     const target = join(folder, "handlers", file);
@@ -65,9 +80,19 @@ function joinedContext(context: string, handlerFolder: string): string {
   return folder;
 }
 
-function buildCommand(build: ImageBuild): string[] {
-  const { image, dockerfile, target, buildArgs, labels } = build;
-  const context = onThisMachine(build.context);
+function dockerfileOption(build: ImageBuild, builder: Builder, scratch: string): string[] {
+  const original = dockerfileOf(build);
+  if (builder.dockerfile === undefined) return build.dockerfile ? ["--file", original] : [];
+  const copy = join(scratch, "Dockerfile");
+  writeFileSync(copy, builder.dockerfile);
+  // BuildKit looks for it beside the Dockerfile.
+  if (existsSync(`${original}.dockerignore`))
+    cpSync(`${original}.dockerignore`, `${copy}.dockerignore`);
+  return ["--file", copy];
+}
+
+function buildCommand(build: ImageBuild, { frontend }: Builder): string[] {
+  const { image, target, buildArgs, labels, secrets = [], ssh = [] } = build;
   // Docker leaves these arguments out of the image's history (https://docs.docker.com/reference/dockerfile/#predefined-args).
   // The client reads their values from its environment.
   const proxies = proxyVariables.filter((name) => process.env[name]);
@@ -77,12 +102,12 @@ function buildCommand(build: ImageBuild): string[] {
     "--force-rm",
     "--tag",
     image,
-    ...(dockerfile === undefined ? [] : ["--file", join(context, dockerfile)]),
     ...(target === undefined ? [] : ["--target", target]),
-    ...assigned("--build-arg", buildArgs),
+    ...assigned("--build-arg", { ...(frontend && { BUILDKIT_SYNTAX: frontend }), ...buildArgs }),
     ...proxies.flatMap((name) => ["--build-arg", name]),
+    ...secrets.flatMap((name, index) => ["--secret", `id=${name},env=${secretVariable(index)}`]),
+    ...ssh.flatMap((entry) => ["--ssh", sshSource(entry).join("=")]),
     ...assigned("--label", labels),
-    context,
   ];
 }
 

@@ -54,6 +54,14 @@ function groupFaults(
   // Without the value: users put the secret itself there.
   const notAName = (key: string) =>
     `${setting}.${key} is not the name of an entry of secrets (${known}); store the text with ${setSecret("NAME")}, and put NAME here`;
+  const unknownSecrets = (key: string, names: readonly string[]) =>
+    names
+      .filter(isUnknown)
+      .map((secret) =>
+        isSecretName(secret)
+          ? `${setting}.${key} has ${secret}, which is not in secrets; set it with ${setSecret(secret)}`
+          : notAName(`${key}[${names.indexOf(secret)}]`),
+      );
   return [
     ...appPlaceFaults(app, settings).map((fault) => `${setting}.${fault}`),
     // Nobody else could ask whether the app answers.
@@ -73,13 +81,8 @@ function groupFaults(
       port !== undefined &&
       `groups.${name}.tags.${appTag} is ${JSON.stringify(tags[appTag])}, but the group has an app, whose port is in ` +
         "that tag; rename the tag",
-    ...app.secrets
-      .filter(isUnknown)
-      .map((secret) =>
-        isSecretName(secret)
-          ? `${setting}.secrets has ${secret}, which is not in secrets; set it with ${setSecret(secret)}`
-          : notAName(`secrets[${app.secrets.indexOf(secret)}]`),
-      ),
+    ...unknownSecrets("secrets", app.secrets),
+    ...unknownSecrets("build.secrets", build?.secrets ?? []),
     ...Object.entries(app.secretEnvironment)
       .filter(([, secret]) => isUnknown(secret))
       .map(([variable]) => notAName(`secretEnvironment.${variable}`)),

@@ -3,7 +3,7 @@ import { normalize } from "node:path/posix";
 import type { ImageSource } from "../cluster/image.ts";
 import { optionalText, readAll, type Setting } from "../values/kinds.ts";
 import { matching } from "../values/reader.ts";
-import { newInstances, textsByName } from "./texts.ts";
+import { newInstances, texts, textsByName } from "./texts.ts";
 
 const context = {
   description: "The folder that the build can read",
@@ -11,6 +11,13 @@ const context = {
   // `~ann` would be the home folder of somebody else.
   parse: matching(/^(?!~(?!\/))[^\n]+$/),
   change: newInstances,
+};
+
+const nextBuild = "nothing until the image is built again";
+
+const sshEntry = {
+  allowed: "default, for your SSH agent, or ID=PATH, for a key",
+  pattern: /^[\w.-]+(=[^,\n]+)?$/,
 };
 
 export const buildSettings = {
@@ -42,6 +49,16 @@ export const buildSettings = {
     },
     { allowed: "letters, digits and _", parse: matching(/^[a-zA-Z_]\w*$/) },
   ),
+  secrets: texts({
+    description: "Entries of the setting secrets, for RUN --mount=type=secret,id=NAME",
+    allowed: "a list of names",
+    change: nextBuild,
+  }),
+  ssh: texts({
+    description: "SSH agents or keys, for RUN --mount=type=ssh",
+    allowed: `a list of ${sshEntry.allowed}`,
+    change: nextBuild,
+  }),
 };
 
 export const buildSetting: Setting<ImageSource | undefined> = {
@@ -60,7 +77,15 @@ export const buildSetting: Setting<ImageSource | undefined> = {
     }
     const own = reader.within(key);
     own.refuseOthers(Object.keys(buildSettings));
-    const { context: folder = "", ...others } = readAll(buildSettings, own);
-    return { context: folder, ...others };
+    const { context: folder = "", secrets, ssh, ...others } = readAll(buildSettings, own);
+    for (const [index, entry] of ssh.entries()) {
+      if (!sshEntry.pattern.test(entry)) own.refuse(`ssh[${index}]`, entry, sshEntry.allowed);
+    }
+    return {
+      context: folder,
+      ...others,
+      ...(secrets.length > 0 && { secrets }),
+      ...(ssh.length > 0 && { ssh }),
+    };
   },
 };

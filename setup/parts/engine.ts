@@ -5,7 +5,7 @@ import { chosenEngine } from "../../lib/engine/context.ts";
 import { defaultHost } from "../../lib/engine/host.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { pause, run } from "../../lib/host/run.ts";
-import { installPackages, obstacleToPackages, isInstalled } from "../tools/debian.ts";
+import { hasPackage, installPackages, obstacleToPackages, isInstalled } from "../tools/debian.ts";
 import { during } from "../tools/progress.ts";
 import type { Part, Provider } from "./part.ts";
 
@@ -53,7 +53,10 @@ async function provideEngine(): Promise<Part> {
     throw new UserError(`No Docker engine answers, and ${obstacle} See ${documentation}`);
   }
   const installed = existsSync("/usr/bin/dockerd") || existsSync("/usr/sbin/dockerd");
-  if (!installed) await installPackages("the Docker engine", "docker.io", "iptables", "iproute2");
+  if (!installed) {
+    await installPackages("the Docker engine", "docker.io", "iptables", "iproute2");
+    await installBuildx();
+  }
   if (!isInstalled("docker")) await provideClient();
   await during("starting the Docker engine", startEngine);
   const part = await answeringEngine(installed ? "started" : "Debian's package docker.io");
@@ -70,7 +73,13 @@ async function provideClient(): Promise<Part> {
   for (const name of ["docker.io", "docker-cli"]) {
     if (!isInstalled("docker")) await installPackages("the docker client", name);
   }
+  await installBuildx();
   return { tools: [] };
+}
+
+/** Clients from version 23 on need it for BuildKit. Debian 12 has neither such a client nor the package. */
+async function installBuildx(): Promise<void> {
+  if (await hasPackage("docker-buildx")) await installPackages("buildx", "docker-buildx");
 }
 
 /** Why the engine cannot be installed and started here, as the second half of a sentence. */

@@ -17,6 +17,11 @@ export async function installPackages(what: string, ...packages: string[]): Prom
   await during(`installing ${what} (Debian's package ${packages[0]!})`, () => withLists(install));
 }
 
+/** Whether apt's lists have a package. */
+export async function hasPackage(name: string): Promise<boolean> {
+  return (await run("apt-cache", ["madison", name], { timeout: 60_000 })).trim() !== "";
+}
+
 /** Runs a task; if it fails, updates the package lists and retries. A new machine has no lists, or old ones. */
 export async function withLists(task: () => Promise<unknown>): Promise<void> {
   try {

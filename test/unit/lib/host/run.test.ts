@@ -4,8 +4,8 @@ import { clientEnvironment, firstAnswer, forEachParallel } from "../../../../lib
 test("the docker client treats our images as the provider does, and talks to the user's engine", () => {
   const env = { DOCKER_CONTENT_TRUST: "1", DOCKER_DEFAULT_PLATFORM: "linux/s390x" };
   const kept = { DOCKER_HOST: "tcp://there:2375", DOCKER_CONTEXT: "lab", PATH: "/bin" };
-  expect(clientEnvironment({ ...env, ...kept, DOCKER_BUILDKIT: "1" })).toEqual(kept);
-  expect(clientEnvironment({ DOCKER_BUILDKIT: "0" })).toEqual({ DOCKER_BUILDKIT: "0" });
+  expect(clientEnvironment({ ...env, ...kept })).toEqual(kept);
+  expect(clientEnvironment({ DOCKER_BUILDKIT: "1" })).toEqual({ DOCKER_BUILDKIT: "1" });
 });
 
 test("forEachParallel processes every item, never more at once than allowed", async () => {

@@ -1,36 +1,25 @@
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
-import { homedir, tmpdir } from "node:os";
-import { delimiter, join, relative } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { beforeEach, expect, test } from "vitest";
 import { buildImage } from "../../../../lib/image/build.ts";
+import { fakeClients } from "../../support/fakeClient.ts";
+import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 let folder: string;
 
+const buildWith = (build: string) => fakeClients({ version: "20.10.24", build });
+
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "serf-build-"));
+  folder = temporaryFolder();
   // Says with which builder and arguments it was called.
-  const client = `#!/bin/sh\necho "$BUILDX_BUILDER: $*" > '${folder}/called'\n`;
-  writeFileSync(join(folder, "docker"), client);
-  chmodSync(join(folder, "docker"), 0o755);
-  process.env["PATH"] = [folder, process.env["PATH"]].join(delimiter);
+  buildWith(`echo "$BUILDX_BUILDER $DOCKER_BUILDKIT: $*" > '${folder}/called'`);
   process.env["BUILDX_BUILDER"] = "in-a-container";
 });
 
-afterEach(() => rmSync(folder, { recursive: true }));
-
 test("a build that fails names the setting, and ends with what it has printed", async () => {
-  const client = "#!/bin/sh\necho 'libfoo is missing'\necho 'exit code 4' >&2\nexit 1\n";
-  writeFileSync(join(folder, "docker"), client);
+  buildWith("echo 'libfoo is missing'; echo 'exit code 4' >&2; exit 1");
   const setting = "groups.web.app.build";
-  const build = { image: "serf-test:1", context: "web", buildArgs: {}, labels: {}, setting };
+  const build = { image: "serf-test:1", context: "docker", buildArgs: {}, labels: {}, setting };
   await expect(buildImage(build)).rejects.toThrow(
     /^groups\.web\.app\.build cannot be built\. The output ends:\n  libfoo is missing\s+exit code 4$/,
   );
@@ -44,7 +33,7 @@ test("the image is built on the engine, whatever builder the user has chosen", a
     labels: { "serf.stack": "test" },
   });
   expect(readFileSync(join(folder, "called"), "utf8")).toBe(
-    "default: build --force-rm --tag serf-test:1 --build-arg SERF_VERSION=0.11.0 --label serf.stack=test docker\n",
+    "default 1: build --force-rm --tag serf-test:1 --build-arg SERF_VERSION=0.11.0 --label serf.stack=test docker\n",
   );
 });
 
@@ -52,8 +41,7 @@ test("the user's own handlers join those of the context", async () => {
   const own = join(folder, "own");
   mkdirSync(own);
   writeFileSync(join(own, "deploy"), "", { mode: 0o755 });
-  const client = `#!/bin/sh\nfor context; do :; done\nls -l "$context" "$context/handlers" > '${folder}/called'\n`;
-  writeFileSync(join(folder, "docker"), client);
+  buildWith(`for context; do :; done; ls -l "$context" "$context/handlers" > '${folder}/called'`);
   const handlerFolder = relative(".", own);
   await buildImage({ image: "a:1", context: "docker", buildArgs: {}, labels: {}, handlerFolder });
   const listed = readFileSync(join(folder, "called"), "utf8");
@@ -66,10 +54,14 @@ test("the user's own handlers join those of the context", async () => {
 });
 
 test("the words of Docker Compose become the client's options, and `~` is this user's home folder", async () => {
+  process.env["HOME"] = folder;
+  mkdirSync(join(folder, "web"));
+  for (const file of ["web/Dockerfile.prod", "key"]) writeFileSync(join(folder, file), "");
   const source = { context: "~/web", dockerfile: "Dockerfile.prod", target: "site" };
-  await buildImage({ image: "serf-test:1", ...source, buildArgs: {}, labels: {} });
-  const folderHere = join(homedir(), "web");
+  const mounts = { secrets: ["npm"], ssh: ["git=~/key"] };
+  await buildImage({ image: "serf-test:1", ...source, ...mounts, buildArgs: {}, labels: {} });
   expect(readFileSync(join(folder, "called"), "utf8")).toContain(
-    `--file ${join(folderHere, "Dockerfile.prod")} --target site ${folderHere}\n`,
+    `--target site --secret id=npm,env=SERF_BUILD_SECRET_0 --ssh git=${folder}/key ` +
+      `--file ${folder}/web/Dockerfile.prod ${folder}/web\n`,
   );
 });

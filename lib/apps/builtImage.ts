@@ -1,0 +1,23 @@
+import { hashBuild, type ImageSource, onThisMachine, type StandIns } from "../cluster/image.ts";
+import { imageName, type Names } from "../cluster/names.ts";
+
+/** A folder may be large, and is read once in each run. */
+const hashes = new WeakMap<ImageSource, string>();
+
+/**
+ * The name and the arguments of the image that is built for an app. The tag is a hash of the folder: only a change there builds the
+ * image again, and a preview shows the new name.
+ */
+export function builtImage(
+  { names, standIns: { runtimeImage } }: { readonly names: Names; readonly standIns: StandIns },
+  { group, buildArgs: own }: { readonly group: string; readonly buildArgs?: ImageSource["args"] },
+  build: ImageSource,
+): { readonly ref: string; readonly buildArgs: ImageSource["args"] } {
+  const { context, dockerfile, target, args } = build;
+  const standIn = runtimeImage === undefined ? {} : { RUNTIME_IMAGE: runtimeImage };
+  const buildArgs = own ?? { ...standIn, ...args };
+  const hash =
+    hashes.get(build) ?? hashBuild(onThisMachine(context), buildArgs, { dockerfile, target });
+  hashes.set(build, hash);
+  return { ref: imageName(names.prefix, `${group}-${hash}`), buildArgs };
+}

@@ -1,0 +1,51 @@
+/** What the docker clients of this machine can do with the current engine. */
+import { existsSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { CommandError, docker, run } from "../host/run.ts";
+import { apiVersion } from "./api.ts";
+import { currentEnvironment } from "./scope.ts";
+
+/** The API version 1.N that the clients 29.0 to 29.2 need. Older and newer ones work with Docker 20.10. */
+const commonApi = 44;
+
+/** The engine's answer to a client, or to buildx, that cannot use its API. */
+const tooNew = /client version \S+ is too new\. Maximum supported API version is ([\d.]+\d)/;
+
+/** Why the docker client cannot use the engine, although this project's own requests succeed. */
+export async function clientObstacle(): Promise<string | undefined> {
+  if ((await apiVersion()) >= commonApi) return undefined;
+  try {
+    await docker(["version", "--format", "{{.Client.Version}}"], 30_000, currentEnvironment());
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    const [, supported] = tooNew.exec(error.stderr) ?? [];
+    return (
+      supported &&
+      `the docker client is ${error.stdout.trim()}, which cannot use this engine's API ${supported}; install the client 29.3 ` +
+        "or newer, or Docker Engine 25 or newer"
+    );
+  }
+}
+
+/**
+ * The first docker client on the `PATH` that can build with BuildKit on this engine. Before version 23 a client can do that by
+ * itself, and later ones need the plugin buildx.
+ */
+export async function buildKitClient(): Promise<string | undefined> {
+  const folders = (process.env["PATH"] ?? "").split(delimiter).filter(Boolean);
+  const [, ...others] = folders.map((folder) => join(folder, "docker")).filter(existsSync);
+  for (const client of ["docker", ...others]) {
+    if (await hasBuildKit(client).catch(() => false)) return client;
+  }
+  return undefined;
+}
+
+async function hasBuildKit(client: string): Promise<boolean> {
+  const ask = (...args: string[]) =>
+    run(client, args, { env: currentEnvironment(), timeout: 30_000 });
+  if (parseInt(await ask("version", "--format", "{{.Client.Version}}")) < 23) return true;
+  if ((await apiVersion()) >= commonApi) return (await ask("buildx", "version")) !== "";
+  // buildx 0.31 and 0.32 refuse an older engine, too.
+  return !tooNew.test(await ask("buildx", "inspect", "default"));
+}

@@ -1,0 +1,88 @@
+import { afterAll, expect, test } from "vitest";
+import { docker } from "../../../../lib/host/run.ts";
+import { toolchain } from "../../../../setup/toolchain.ts";
+import { atOnce } from "../../support/plainPulumi.ts";
+import { remainsOf } from "../../support/project.ts";
+import { projectWith } from "../../support/stack.ts";
+import { idle, ScriptedStack, scriptedGroup } from "./scripted.ts";
+
+// Images that are built on the engine, by the stack or by its user. The tests run in order.
+
+const stack = "e2e-builds";
+const own = "serf-e2e-own-image:latest";
+const ownIds: string[] = [];
+
+// After the stack, which runs them.
+afterAll(() => docker(["rmi", "--force", ...ownIds]).catch(() => undefined));
+
+const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
+const site = new ScriptedStack(project, stack);
+
+test("what cannot work is refused before anything is created", async () => {
+  site.writeImage("modern", "RUN --mount=type=cache,target=/cache true");
+  project.write("large.bin", "x".repeat(11 * 2 ** 20));
+  const refusals: [app: object, message: string][] = [
+    [
+      { build: "./modern" },
+      "app.build uses RUN --mount, which needs BuildKit, but DOCKER_BUILDKIT is 0",
+    ],
+    [
+      { build: { context: "./plain", secrets: ["npm"] } },
+      "build.secrets has npm, which is not in secrets",
+    ],
+    [{ build: { context: "./plain", ssh: ["a b"] } }, "build.ssh[0] is"],
+    [{ files: { "/large": "./large.bin" } }, "app.files has 11 MB, allowed are 10 MB"],
+    [{ files: { "/folder": "./plain" } }, "which is a folder"],
+    [{ schedule: "@daily", timeZone: "JST" }, "app.timeZone is"],
+  ];
+  project.variables = { DOCKER_BUILDKIT: "0" };
+  for (const [app, message] of refusals) {
+    site.declare({ web: scriptedGroup(idle, app) });
+    expect(await site.refuse()).toContain(message);
+  }
+  project.variables = {};
+  expect(await remainsOf(stack)).toEqual([]);
+});
+
+test("a build gets a secret, which the state does not show, and whose next value replaces nothing", async () => {
+  site.writeImage("private", "RUN --mount=type=secret,id=npm wc -c < /run/secrets/npm > /length");
+  site.declare({
+    web: scriptedGroup(idle, { build: { context: "./private", secrets: ["npm"] }, minUptime: 1 }),
+  });
+  await site.pulumi.select();
+  const setSecret = (value: string) =>
+    site.pulumi.succeed("config", "set", "--secret", "--path", "secrets.npm", value);
+  await setSecret("open sesame");
+  expect(await site.pulumi.succeed("up", ...atOnce)).not.toContain("sesame");
+  expect(await site.exec("web", "cat /length")).toBe("11");
+  expect(await site.pulumi.succeed("stack", "export")).not.toContain("sesame");
+  await setSecret("another");
+  // Whoever builds nothing needs no BuildKit.
+  project.variables = { DOCKER_BUILDKIT: "0" };
+  await project.expectNoChange(stack);
+  project.variables = {};
+});
+
+test("an image that the user has built is not pulled, and can be rolled back to", async () => {
+  const base = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
+  site.declare({
+    web: { count: 1, app: { image: own, command: ["sh", "-c", idle], minUptime: 1 } },
+  });
+  for (const version of ["one", "two"]) {
+    site.writeImage("own", `ENV VERSION=${version}`);
+    const build = [
+      "build",
+      "--quiet",
+      "--tag",
+      own,
+      `--build-arg=RUNTIME_IMAGE=${base}`,
+      project.path("own"),
+    ];
+    ownIds.push((await docker(build, 120_000)).trim());
+    await site.start();
+    expect(await site.exec("web", "echo $VERSION")).toBe(version);
+  }
+  await project.expectNoChange(stack);
+  await project.succeed("rollback", "--stack", stack);
+  expect(await site.exec("web", "echo $VERSION")).toBe("one");
+});
