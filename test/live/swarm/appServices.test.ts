@@ -148,6 +148,25 @@ describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
     await onBed.expectNoChange();
   });
 
+  test("an `up` without a change fails while the app is down", async () => {
+    const inEach = (...command: string[]) =>
+      Promise.all(
+        bed.engines.map(async (engine) => {
+          const list = await engine.docker(["ps", "--quiet", "--filter", "label=serf.role=app"]);
+          for (const id of list.split("\n").filter(Boolean)) await engine.docker([...command, id]);
+        }),
+      );
+    await inEach("pause");
+    try {
+      expect(await project.refuse("start", "--stack", stack)).toMatch(
+        /these are down:\s+groups\.web\.app/,
+      );
+    } finally {
+      await inEach("unpause");
+    }
+    await start();
+  });
+
   test("the instances of a lost node are started on the others", async () => {
     const lost = bed.engines[2]!;
     await lost.host.kill();

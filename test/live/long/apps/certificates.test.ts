@@ -212,3 +212,11 @@ test("the hosts keep their certificates while another authority has issued none"
   await docker(["restart", balancer, `serf-${stack}-balancer-2`], 60_000);
   await renewed(site, "", 30_000);
 });
+
+test("`status` and `drift` fail when a certificate was not renewed in time", async () => {
+  const drift = async () => (await project.run("drift", "--stack", stack)).output;
+  const overdue = /certificate of shop\.example +renewed in time +valid until/;
+  await expect.poll(drift, { timeout: (validity + 60) * 1000, interval: 15_000 }).toMatch(overdue);
+  expect(await project.refuse("drift", "--stack", stack)).toMatch(overdue);
+  expect(await project.exit(1, "status", "--stack", stack)).toMatch(/ shop\.example.* is overdue/);
+});

@@ -30,6 +30,7 @@ case $1 in
     echo "migrates to $VERSION"
     [ -z "$BREAKS" ] || { note "broken-$VERSION"; exit 3; }
     [ -z "$HANGS" ] || exec sleep 1000
+    [ -z "$HANGS_LATER" ] || mkdir /tmp/first || exec sleep 1000
     note "migrated-$VERSION" ;;
   serve)
     note "web-$VERSION"
@@ -118,7 +119,7 @@ beforeAll(async () => {
 
 test("the first `up` starts the database, then the command, then the app, and each once", async () => {
   configure(1);
-  await start();
+  expect(await start()).toMatch(/app\.release: the command has succeeded\.[^]*migrates to v1/);
   expect(await notes()).toEqual(["migrated-v1", "web-v1", "web-v1", "begin-v1"]);
   await expectNoChange();
 });
@@ -201,6 +202,16 @@ test("a worker that must not run twice ends before its successor starts", async 
     "end-v3",
     "begin-v4",
   ]);
+});
+
+test("a command that an interrupted `up` has left running is waited for, and that is said", async () => {
+  configure(4, { variables: { HANGS_LATER: "1" } });
+  await start();
+  await docker(["start", ...(await containersWith(stack, { role: "release" }, "--all"))]);
+  configure(4, { web: { releaseTimeout: 10 } });
+  expect(await start()).toMatch(
+    /an interrupted `up` is still running; waiting for it\.[^]*was stopped\. It now runs again\./,
+  );
 });
 
 test("an image without a shell is refused with a sentence", async () => {
