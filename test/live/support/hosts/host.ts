@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { foreground } from "../../../../lib/host/foreground.mjs";
 import { run, type RunOptions } from "../../../../lib/host/run.ts";
 import { removeCgroups } from "./cgroups.ts";
 import { containerMounts } from "./mounts.ts";
@@ -92,6 +93,14 @@ export class SimulatedHost {
   /** Runs a program on the host and waits until it ends. */
   async run(file: string, args: readonly string[], options?: RunOptions): Promise<string> {
     return await run("nsenter", within(this.#running(), file, args), options);
+  }
+
+  /** Runs a program on the host, in this terminal and in the clone's folder, and returns its exit code. */
+  async foreground(file: string, args: readonly string[]): Promise<number> {
+    return await foreground(
+      "nsenter",
+      within(this.#running(), "env", ["--chdir", clone, file, ...args]),
+    );
   }
 
   /**
