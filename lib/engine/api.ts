@@ -1,6 +1,7 @@
 /**
  * A client of the Docker engine's HTTP API, for requests that are too frequent to start the docker client for each.
  */
+import { pause } from "../host/run.ts";
 import { connectEngine, type EngineConnection, type EngineStream, exchange } from "./connection.ts";
 
 /** A request that the engine refused or did not answer. The message contains the engine's own error text. */
@@ -38,7 +39,24 @@ const usualTimeout = 30_000;
  * @throws EngineError when the engine refuses the request, cannot be reached or does not answer in time.
  */
 export async function engine(wanted: EngineRequest): Promise<unknown> {
-  return (await send(wanted)).found;
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return (await send(wanted)).found;
+    } catch (error) {
+      if (attempt === mostAttempts || !isDisturbedRead(wanted, error)) throw error;
+      await pause(attempt * 100);
+    }
+  }
+}
+
+const mostAttempts = 6;
+
+/** containerd's image store fails to list or inspect images while one is being removed, also by somebody else. */
+function isDisturbedRead({ method, path }: EngineRequest, error: unknown): boolean {
+  const isRead = method === "GET" && path.startsWith("/images/");
+  const halfRemoved =
+    /code = NotFound|content digest \S+ not found|snapshot \S+ does not exist|consistency error/;
+  return isRead && error instanceof EngineError && halfRemoved.test(error.reason);
 }
 
 /**

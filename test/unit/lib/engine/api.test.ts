@@ -174,3 +174,16 @@ describe("containerStream", () => {
     await expect(containerStream("c", ["rpc"])).rejects.toThrow("/exec/e/start: c is paused");
   });
 });
+
+test("a list of images is read again if the removal of one disturbs it, but not for ever", async () => {
+  const message = "rpc error: code = NotFound desc = content digest sha256:0c: not found";
+  const disturbed = { status: 500, body: JSON.stringify({ message }) };
+  const list = () => engine({ method: "GET", path: "/images/json" });
+  fake.answers = { "GET /v1.41/images/json": disturbed };
+  await expect(list()).rejects.toThrow(message);
+  const before = fake.asked.length;
+  const images = list();
+  await vi.waitFor(() => expect(fake.asked.length).toBeGreaterThan(before), { interval: 5 });
+  fake.answers = { "GET /v1.41/images/json": { body: "[]" } };
+  expect(await images).toEqual([]);
+});
