@@ -84,6 +84,9 @@ class Monitor {
   }
 }
 
+/** A shell and a `dd` for each direction. */
+const processesOfTunnel = 4;
+
 /** The processes that forward RPC in a container. */
 async function tunnelsIn(container: string): Promise<string[]> {
   const list = await docker(["exec", container, "ps", "-o", "args"]);
@@ -129,7 +132,7 @@ test("an event reaches all members; monitor shows it, and on SIGINT ends without
   });
   await rpc.close();
 
-  expect(await tunnelsIn(seed)).toHaveLength(1);
+  expect(await tunnelsIn(seed)).toHaveLength(processesOfTunnel);
   expect(await monitor.stop("SIGINT")).toBe(0);
   await expectNoTunnels();
 });
