@@ -100,8 +100,10 @@ export function registryDigests({
 }: Pick<EngineImage, "RepoDigests" | "Identity">): readonly string[] {
   const digests = RepoDigests ?? [];
   if (Identity === undefined) return digests;
-  const repositories = (Identity.Pull ?? []).map(({ Repository }) => repositoryOf(Repository));
-  return digests.filter((one) => repositories.includes(one.split("@")[0]!));
+  // containerd records a registry's host without its port.
+  const withoutPort = (name: string) => repositoryOf(name).replace(/^([^/]+):\d+\//, "$1/");
+  const sources = (Identity.Pull ?? []).map(({ Repository }) => withoutPort(Repository));
+  return digests.filter((reference) => sources.includes(withoutPort(reference.split("@")[0]!)));
 }
 
 /** The digests of an image in the repository of its name: one for each index in which it was pulled. */

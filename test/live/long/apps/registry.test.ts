@@ -200,6 +200,9 @@ test("a tag that moves to another index with the same image replaces nothing", a
   await project.succeed("pulumi", "up", "--refresh", "--yes", "--skip-preview", "--stack", stack);
   await project.expectNoChange(stack);
   expect(await instances()).toEqual(before);
+  // The tag is still followed.
+  await release("other");
+  await release("two");
 });
 
 test("an image that somebody has removed with its container is pulled again", async () => {

@@ -25,6 +25,7 @@ test("an image that no registry has, or another one than its name says, has no d
     images.filter((image) => digestsOf(engineImage, image).length > 0);
   expect(found({ RepoDigests, Identity: {} })).toEqual([]);
   expect(found(pulled("localhost:5000/shop"))).toEqual(["localhost:5000/shop:2"]);
+  expect(found(pulled("localhost/shop"))).toEqual(["localhost:5000/shop:2"]);
   expect(found(pulled("docker.io/library/nginx"))).toEqual(["nginx:1.29"]);
   expect(found({ RepoDigests })).toEqual(images);
 });
