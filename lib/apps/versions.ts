@@ -19,6 +19,7 @@ import { engine, pingEngine } from "../engine/api.ts";
 import type { FoundContainer } from "../engine/found.ts";
 import { inspect, listImages, stackImage } from "../engine/inventory.ts";
 import { type NamedEngine, onEach, onEngine, takenOut } from "../engine/scope.ts";
+import { addKeptTags, removeKeptTags } from "../image/keptTags.ts";
 import {
   type EngineImage,
   findImage,
@@ -189,6 +190,11 @@ export async function removeOldImages(
     const containers = await engine({ method: "GET", path: "/containers/json?all=1" });
     const used = (containers as readonly { readonly ImageID: string }[]).map((one) => one.ImageID);
     const needed = new Set([...(await find(imagesOf(kept))).map(({ Id }) => Id), ...used]);
+    const local = imagesOf(kept).flatMap(({ reference }) =>
+      reference.includes("@") ? [] : reference,
+    );
+    await addKeptTags(labels, local);
+    await removeKeptTags(labels, [...needed]);
     const pulled = (await find(imagesOf(earlier).filter(({ isPulled }) => isPulled)))
       .filter(
         ({ Id, RepoTags }) => !needed.has(Id) && (RepoTags ?? []).every((one) => known.has(one)),

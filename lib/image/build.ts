@@ -13,6 +13,7 @@ import { engineIfThere, unlessGone } from "../containers/lifecycle.ts";
 import { query } from "../engine/api.ts";
 import { listContainers, listImages } from "../engine/inventory.ts";
 import { type Builder, chooseBuilder, dockerfileOf, sshSource } from "./builder.ts";
+import { removeKeptTags } from "./keptTags.ts";
 
 export interface ImageBuild extends Omit<ImageSource, "args"> {
   readonly image: string;
@@ -138,6 +139,7 @@ export async function removeImage({ image, labels }: ImageRemovalInput): Promise
   // The release keeps those of the last versions, so that the site can go back; see `lib/apps/versions.ts`.
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
   if (!isOver && isAppImage(prefix, image)) return;
+  if (isOver) await removeKeptTags(labels);
   // One from which somebody has made a container stays.
   for (const name of givenUp(image, names, isOver)) await remove(name, labels);
   // An image that was pushed still has its digest when its last name is gone.

@@ -85,4 +85,7 @@ test("an image that the user has built is not pulled, and can be rolled back to"
   await project.expectNoChange(stack);
   await project.succeed("rollback", "--stack", stack);
   expect(await site.exec("web", "echo $VERSION")).toBe("one");
+  await project.succeed("stop", "--yes", "--stack", stack);
+  expect(await remainsOf(stack)).toEqual([]);
+  expect(await docker(["images", "--quiet", own])).not.toBe("");
 });

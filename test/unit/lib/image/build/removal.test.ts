@@ -41,7 +41,12 @@ describe("an image", () => {
 
   test("that another removal takes at the same moment is no fault, and one that stays is", async () => {
     const body = JSON.stringify({ message: "unrecognized image ID sha256:1" });
-    engine.answers = { [users]: { body: "[]" }, [removal]: { status: 500, body } };
+    const none = { body: "[]" };
+    engine.answers = {
+      [users]: none,
+      "GET /v1.41/images/json": none,
+      [removal]: { status: 500, body },
+    };
     vi.mocked(listImages).mockResolvedValueOnce([found]).mockResolvedValue([]);
     await removeImage({ image: "serf-test:1", labels });
     vi.mocked(listImages).mockResolvedValue([found]);
