@@ -1,18 +1,19 @@
 /** Headless Chromium, for the tests of the page and for its picture. */
 import { type Browser, chromium } from "playwright-core";
 import { mayInstall } from "../../setup/npm.mjs";
-import { findProgram, installPackages, obstacleToPackages } from "../../setup/tools/debian.ts";
+import { findExecutables } from "../../lib/host/searchPath.ts";
+import { installPackages, obstacleToPackages } from "../../setup/tools/debian.ts";
 
 const names = ["chromium", "chromium-browser", "google-chrome"];
 
 /** Starts the browser, and first installs it where that is possible. A sentence says why there is none. */
 export async function startBrowser(): Promise<Browser | string> {
   const obstacle = mayInstall() ? obstacleToPackages() : "is not wanted, by SERF_INSTALL";
-  if (findProgram(names) === undefined && obstacle === undefined) {
+  if (findExecutables(...names).length === 0 && obstacle === undefined) {
     // If it fails, the sentence below says so.
     await installPackages("Chromium", "chromium", "fonts-dejavu-core").catch(() => undefined);
   }
-  const executablePath = findProgram(names);
+  const [executablePath] = findExecutables(...names);
   if (executablePath === undefined) {
     return `There is no Chromium on the PATH, and its installation ${obstacle ?? "has failed"}.`;
   }

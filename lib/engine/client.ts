@@ -1,7 +1,6 @@
 /** What the docker clients of this machine can do with the current engine. */
-import { existsSync } from "node:fs";
-import { delimiter, join } from "node:path";
 import { CommandError, docker, run } from "../host/run.ts";
+import { findExecutables } from "../host/searchPath.ts";
 import { apiVersion } from "./api.ts";
 import { currentEnvironment } from "./scope.ts";
 
@@ -33,8 +32,7 @@ export async function clientObstacle(): Promise<string | undefined> {
  * itself, and later ones need the plugin buildx.
  */
 export async function buildKitClient(): Promise<string | undefined> {
-  const folders = (process.env["PATH"] ?? "").split(delimiter).filter(Boolean);
-  const [, ...others] = folders.map((folder) => join(folder, "docker")).filter(existsSync);
+  const [, ...others] = findExecutables("docker");
   for (const client of ["docker", ...others]) {
     if (await hasBuildKit(client).catch(() => false)) return client;
   }

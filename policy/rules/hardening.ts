@@ -6,6 +6,12 @@ import { containerRule, type Faults, found, labelsIn, listIn, mapIn } from "./ru
 /** The addresses that stand for all addresses of a host. The provider's default is the first. */
 const allAddresses: readonly unknown[] = ["0.0.0.0", "::", "", undefined];
 
+/** A rootless engine's socket has another path on the host, but always the default one in the container. */
+function isEngineSocket(mount: unknown): boolean {
+  const { source, target } = mapIn(mount);
+  return String(source).endsWith(".sock") && target === "/var/run/docker.sock";
+}
+
 export const hardening = [
   // Services cannot be privileged.
   containerRule({
@@ -106,9 +112,7 @@ export const hardening = [
       const isClock =
         labelsIn(inputs).get(roleLabel) === clockRole && inputs["networkMode"] === "none";
       const paths = listIn(inputs["volumes"]).map((volume) => mapIn(volume)["hostPath"]);
-      const mounts = listIn(inputs["mounts"]).filter(
-        (mount) => !isClock || !String(mapIn(mount)["source"]).endsWith(".sock"),
-      );
+      const mounts = listIn(inputs["mounts"]).filter((mount) => !isClock || !isEngineSocket(mount));
       return [
         ...paths.map(
           (path) => path !== undefined && found("volumes.hostPath", path, "volumes.volumeName"),

@@ -5,7 +5,8 @@ import { chosenEngine } from "../../lib/engine/context.ts";
 import { defaultHost } from "../../lib/engine/host.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { pause, run } from "../../lib/host/run.ts";
-import { hasPackage, installPackages, obstacleToPackages, isInstalled } from "../tools/debian.ts";
+import { isOnPath } from "../../lib/host/searchPath.ts";
+import { hasPackage, installPackages, obstacleToPackages } from "../tools/debian.ts";
 import { during } from "../tools/progress.ts";
 import type { Part, Provider } from "./part.ts";
 
@@ -23,7 +24,7 @@ export const engineProvider: Provider = {
 
 /** The docker client builds the images, and copies the host's agent out of one. */
 export const clientProvider: Provider = {
-  look: () => Promise.resolve(isInstalled("docker") ? { tools: [] } : undefined),
+  look: () => Promise.resolve(isOnPath("docker") ? { tools: [] } : undefined),
   provide: provideClient,
   missing: () => `${noClient}. Install it as ${documentation} says.`,
 };
@@ -57,7 +58,7 @@ async function provideEngine(): Promise<Part> {
     await installPackages("the Docker engine", "docker.io", "iptables", "iproute2");
     await installBuildx();
   }
-  if (!isInstalled("docker")) await provideClient();
+  if (!isOnPath("docker")) await provideClient();
   await during("starting the Docker engine", startEngine);
   const part = await answeringEngine(installed ? "started" : "Debian's package docker.io");
   if (part === undefined) throw new UserError(`The Docker engine exited; see ${engineLog}.`);
@@ -71,7 +72,7 @@ async function provideClient(): Promise<Part> {
   }
   // Debian 13 has the client in a package of its own.
   for (const name of ["docker.io", "docker-cli"]) {
-    if (!isInstalled("docker")) await installPackages("the docker client", name);
+    if (!isOnPath("docker")) await installPackages("the docker client", name);
   }
   await installBuildx();
   return { tools: [] };

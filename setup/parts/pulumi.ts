@@ -5,7 +5,7 @@ import { UserError } from "../../lib/host/errors.ts";
 import { configFiles, projectPlaces, yamlText } from "../../lib/host/projectFiles.ts";
 import { run } from "../../lib/host/run.ts";
 import { cached, pluginFolders, provide, toolFolder } from "../tools/cache.ts";
-import { isInstalled } from "../tools/debian.ts";
+import { isOnPath } from "../../lib/host/searchPath.ts";
 import { Unreachable, downloadTools, pinnedReleases } from "../tools/download.ts";
 import { findGo } from "../tools/goToolchain.ts";
 import { buildTools, toolSourcesHash } from "../tools/goTools.ts";
@@ -38,7 +38,7 @@ function installedPulumi(): boolean {
   const { SERF_PULUMI: choice = "" } = process.env;
   if (choice === "pinned") return false;
   if (choice !== "") throw new UserError(`SERF_PULUMI is "${choice}", allowed is pinned`);
-  return isInstalled("pulumi");
+  return isOnPath("pulumi");
 }
 
 export function hasLogin(): boolean {

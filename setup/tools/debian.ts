@@ -1,5 +1,4 @@
-import { accessSync, constants, existsSync, readFileSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { existsSync, readFileSync } from "node:fs";
 import { run } from "../../lib/host/run.ts";
 import { during } from "./progress.ts";
 
@@ -38,24 +37,4 @@ function apt(...args: string[]): Promise<string> {
     timeout: 600_000,
     env: { ...process.env, DEBIAN_FRONTEND: "noninteractive" },
   });
-}
-
-/** Whether a program is in one of the folders of the `PATH`. */
-export function isInstalled(program: string): boolean {
-  return findProgram([program]) !== undefined;
-}
-
-/** The path of the first program that a folder of the `PATH` has, in the order of the folders. */
-export function findProgram(names: readonly string[]): string | undefined {
-  const folders = (process.env["PATH"] ?? "").split(delimiter).filter((folder) => folder !== "");
-  return folders
-    .flatMap((folder) => names.map((name) => join(folder, name)))
-    .find((path) => {
-      try {
-        accessSync(path, constants.X_OK);
-        return true;
-      } catch {
-        return false;
-      }
-    });
 }

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { UserError } from "../../../lib/host/errors.ts";
 import { run } from "../../../lib/host/run.ts";
 import { provide } from "../../../setup/tools/cache.ts";
-import { installPackages, isInstalled } from "../../../setup/tools/debian.ts";
+import { isOnPath } from "../../../lib/host/searchPath.ts";
+import { installPackages } from "../../../setup/tools/debian.ts";
 import { buildEnv } from "../../../setup/tools/goTools.ts";
 import { findGo } from "../../../setup/tools/goToolchain.ts";
 import { during } from "../../../setup/tools/progress.ts";
@@ -72,7 +73,7 @@ async function build({ module, sum, packages, tags, usesC }: GoModule, out: stri
 export async function provideClient(): Promise<string> {
   const { client, buildx } = versions;
   const entry = await provide(`test-docker-client-${client}-${buildx}`, async (folder) => {
-    if (!isInstalled("micromamba")) {
+    if (!isOnPath("micromamba")) {
       throw new UserError(
         "The docker client comes from conda-forge, which needs micromamba: https://mamba.readthedocs.io",
       );

@@ -5,7 +5,8 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
-import { installPackages, isInstalled } from "../../../../setup/tools/debian.ts";
+import { isOnPath } from "../../../../lib/host/searchPath.ts";
+import { installPackages } from "../../../../setup/tools/debian.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { startService } from "../../support/hosts/service.ts";
 import { obstacleToHosts, Site, siteFolder } from "../../support/hosts/site.ts";
@@ -22,7 +23,7 @@ const nobody = 65_534;
 
 /** Starts the engine on a simulated host with this machine's name, so that it counts as local. */
 async function startRootlessEngine(site: Site): Promise<void> {
-  if (!["rootlesskit", "slirp4netns", "newuidmap"].every(isInstalled)) {
+  if (!["rootlesskit", "slirp4netns", "newuidmap"].every(isOnPath)) {
     await installPackages("what a rootless engine needs", "rootlesskit", "slirp4netns", "uidmap");
   }
   const host = await site.host(network.name, 2);

@@ -102,6 +102,10 @@ test("only the clock has the engine's socket, and only without a network", () =>
   expect(broken(container({ mounts: [socket] }))).toEqual(refused(socket.source));
   const folder = { ...socket, source: "/var/run" };
   expect(broken(container({ ...clock, mounts: [socket, folder] }))).toEqual(refused("/var/run"));
+  const rootless = { ...socket, source: "/run/user/1000/docker.sock" };
+  expect(broken(container({ ...clock, mounts: [rootless] }))).toEqual([]);
+  const other = { type: "bind", source: "/run/other.sock", target: "/run/other.sock" };
+  expect(broken(container({ ...clock, mounts: [socket, other] }))).toEqual(refused(other.source));
 });
 
 const port = (ip: string | undefined) => ({ ports: [{ internal: 7946, ip }] });
