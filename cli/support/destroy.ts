@@ -35,6 +35,7 @@ import { backendName, isLostIn } from "../../lib/host/backend.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { print } from "../../lib/host/printable.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
+import { removeKeptTags } from "../../lib/image/keptTags.ts";
 import { destroyVariable } from "../../lib/preflight/offline.ts";
 import { preparedVariable } from "../../lib/teardown/teardown.ts";
 import { refuseGuests } from "./destroyChecks.ts";
@@ -232,6 +233,7 @@ export async function removeLost(
   const removed = states.map(({ identity }) => labelsOf(project, stack, identity));
   for (const one of removed) await keepAppData(one, settings.engines, isKept);
   await remove(labels, things);
+  for (const one of removed) await onEach(settings.engines, () => removeKeptTags(one));
   for (const agent of agents) await endAgent(agent);
   tellKept(await readThings(labels, settings.engines), isKept);
   return removed;

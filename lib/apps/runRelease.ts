@@ -1,6 +1,7 @@
 /** A release on real Docker engines, with what comes before and after it. */
 import { listOwnContainers } from "../engine/inventory.ts";
 import { onEach } from "../engine/scope.ts";
+import { tell } from "../host/printable.ts";
 import { checkLines } from "./balancing.ts";
 import { addFormerAssets } from "./files.ts";
 import { release } from "./release.ts";
@@ -61,7 +62,13 @@ export async function runRelease(
         "record it and to remove the previous containers.",
     );
   }
-  // The release has succeeded, whatever the engine says to this.
-  await removeOldImages(labels, input.engines, current.versions, earlier).catch(() => undefined);
+  await removeOldImages(labels, input.engines, current.versions, earlier).catch(
+    (error: unknown) => {
+      tell(
+        "The release succeeded, but tagging images for rollbacks or removing old ones failed. The next release tries " +
+          `again: ${(error as Error).message}`,
+      );
+    },
+  );
   return current;
 }
