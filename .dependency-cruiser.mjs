@@ -41,11 +41,11 @@ export default {
     only("programs", ["lib"]),
     only("lib", ["lib"]),
     only("cli", ["cli", "lib", "setup"]),
-    only("setup", ["setup", "lib/engine", "lib/host"]),
+    only("setup", ["setup", "lib/docker", "lib/host"]),
     only("bench", ["bench", "lib", "setup"]),
     only("github", ["github", "lib"]),
     // Policies state what must hold by themselves, so they do not know how the program describes it.
-    only("policy", ["policy", "lib/cluster", "lib/host", "lib/neighbourTable"]),
+    only("policy", ["policy", "lib/cluster", "lib/host", "lib/cluster/neighbourTable"]),
     {
       name: "index.ts imports components, lib only",
       severity: "error",

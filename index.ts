@@ -2,21 +2,21 @@ import { refuseDataLoss } from "./components/apps/instanceData.ts";
 import { declareApps } from "./components/apps/release.ts";
 import { ClusterNetwork } from "./components/cluster/clusterNetwork.ts";
 import { ClusterSecrets } from "./components/cluster/clusterSecrets.ts";
-import { declareImages } from "./components/image/images.ts";
-import { declareEngines, declareLease } from "./components/members/engines.ts";
-import { declareGate } from "./components/members/gate.ts";
-import { declareHostAgent } from "./components/members/hosts.ts";
-import { Joiners } from "./components/members/joiners.ts";
+import { declareImages } from "./components/cluster/images.ts";
+import { declareEngines, declareLease } from "./components/cluster/engines.ts";
+import { declareGate } from "./components/cluster/convergence.ts";
+import { declareHostAgent } from "./components/cluster/hostAgentArgs.ts";
+import { Joiners } from "./components/cluster/joiners.ts";
 import {
   joinerArgs,
   joinersOptions,
   seedArgs,
   seedOptions,
-} from "./components/members/memberArgs.ts";
-import { Seed } from "./components/members/seed.ts";
+} from "./components/cluster/memberArgs.ts";
+import { Seed } from "./components/cluster/seed.ts";
 import { memberOutput, type StackOutputs } from "./components/stack/outputs.ts";
 import { after } from "./components/stack/plan.ts";
-import { declareCleanup, declareProtection } from "./components/stack/protection.ts";
+import { declareCleanup, declareProtection } from "./components/cluster/protection.ts";
 import { stackProgram } from "./components/stack/stackProgram.ts";
 import { declareServices } from "./components/swarm/declareServices.ts";
 

@@ -1,12 +1,12 @@
 /** `npm run drift`: lists differences between the configuration, the state, the engine and the members. */
 import { forReader } from "../lib/host/wording.ts";
 import { formatTable, wrapCells } from "../lib/host/table.ts";
-import { keptNotes, whose } from "../lib/drift/leftovers.ts";
+import { keptNotes, whose } from "../lib/cluster/observe/leftovers.ts";
 import { print, tell } from "../lib/host/printable.ts";
-import { recordedIn } from "../lib/record/recorded.ts";
+import { recordedIn } from "../lib/cluster/state/recorded.ts";
 import { healthRows } from "./support/drift/health.ts";
 import { plannedChanges } from "./support/drift/rows.ts";
-import { lookAtCluster, unrecorded } from "./support/drift/sight.ts";
+import { lookAtCluster, unrecorded } from "./support/drift/inspect.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { requireEngine } from "./support/stack/engineOfStack.ts";
 import { notUp } from "./support/stack/state.ts";

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /** `npx serf-cluster COMMAND`: runs a command in the folder of a program in which this package is installed. */
-import { main } from "../setup/main.ts";
+import { main } from "./setup/main.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { projectFolder } from "../lib/host/projectFiles.ts";
 

@@ -1,5 +1,5 @@
 /** `npm run members`: prints the members as the cluster currently sees them. */
-import { formatMembers } from "../lib/cluster/members.ts";
+import { formatMembers } from "../lib/serf/members.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { explained, tagFilters, tagHelp, throughAgent } from "./support/agents.ts";
 import { command } from "./support/stack/arguments.ts";

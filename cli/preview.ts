@@ -1,10 +1,10 @@
 /** `npm run preview`: shows what `up` would change. */
 import { writeFile } from "node:fs/promises";
 import { UserError } from "../lib/host/errors.ts";
-import { offlineVariable } from "../lib/preflight/offline.ts";
+import { offlineVariable } from "../lib/cluster/preflight/offline.ts";
 import { failedReview, markdownReview, textReview } from "../lib/review/markdown.ts";
 import { isRefusedOnly, refusal, parsePreview, reasonOf } from "../lib/review/preview.ts";
-import { pulumiTools, pulumiWithImages } from "../setup/toolchain.ts";
+import { pulumiTools, pulumiWithImages } from "./setup/toolchain.ts";
 import { print } from "../lib/host/printable.ts";
 import { addOrigin, clearPlan, originOf } from "./support/plan.ts";
 import { judgedPreview, outputFile, policyFlags } from "./support/preview.ts";

@@ -1,8 +1,8 @@
 /** `npm run pulumi -- ARGS`: any Pulumi command with the project's toolchain and backend. */
 import { buffer } from "node:stream/consumers";
-import { main } from "../setup/main.ts";
-import { refuseTakenOptions } from "../setup/npmOptions.ts";
-import { pulumiWithImages } from "../setup/toolchain.ts";
+import { main } from "./setup/main.ts";
+import { refuseTakenOptions } from "./setup/npmOptions.ts";
+import { pulumiWithImages } from "./setup/toolchain.ts";
 import {
   flagsFor,
   secretArgumentWarnings,

@@ -1,6 +1,6 @@
 /** `npm run query -- NAME [PAYLOAD]`: sends a query and prints the members' answers. */
-import type { Member } from "../lib/cluster/members.ts";
-import { joinerName, namesOf } from "../lib/cluster/names.ts";
+import type { Member } from "../lib/serf/members.ts";
+import { joinerName, namesOf } from "../lib/naming/names.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { queryFaults } from "../lib/serf/eventLimits.ts";
 import type { Query, QueryRecord } from "../lib/serf/messages.ts";

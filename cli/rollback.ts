@@ -7,15 +7,15 @@ import {
   rollbackVariable,
   type Version,
 } from "../lib/apps/versions.ts";
-import { groupLabel } from "../lib/cluster/labels.ts";
-import type { FoundContainer } from "../lib/engine/found.ts";
-import { listOwnContainers } from "../lib/engine/inventory.ts";
-import { onEach, onEngine } from "../lib/engine/scope.ts";
+import { groupLabel } from "../lib/naming/labels.ts";
+import type { FoundContainer } from "../lib/docker/found.ts";
+import { listOwnContainers } from "../lib/docker/inventory.ts";
+import { onEach, onEngine } from "../lib/docker/scope.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
 import { formatTable } from "../lib/host/table.ts";
-import { findImage } from "../lib/image/pull.ts";
-import { recordedIn } from "../lib/record/recorded.ts";
+import { findImage } from "../lib/docker/images/pull.ts";
+import { recordedIn } from "../lib/cluster/state/recorded.ts";
 import { isDefaultMeant } from "./support/stack/question.ts";
 import { command } from "./support/stack/arguments.ts";
 import { recover } from "./support/stack/recovery.ts";

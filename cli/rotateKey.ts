@@ -1,8 +1,8 @@
 /** `npm run rotate-key`: replaces the gossip key while all members keep running. */
 import { existsSync } from "node:fs";
-import { newKey } from "../lib/agents/keyring.ts";
-import { isOfAnotherFolder } from "../lib/agents/process.ts";
-import { namesOf, project } from "../lib/cluster/names.ts";
+import { newKey } from "../lib/serf/keyring.ts";
+import { isOfAnotherFolder } from "../lib/serf/process.ts";
+import { namesOf, project } from "../lib/naming/names.ts";
 import { configFile } from "../lib/host/projectFiles.ts";
 import { command } from "./support/stack/arguments.ts";
 import { recover, unfinishedMark } from "./support/stack/recovery.ts";
@@ -11,8 +11,8 @@ import { runPulumi } from "./support/stack/stack.ts";
 import { notUp, readState, refuseUnusable } from "./support/stack/state.ts";
 import { bringUp } from "./support/up.ts";
 import { print } from "../lib/host/printable.ts";
-import { lastUpIn } from "../lib/record/lastUp.ts";
-import { recordedIn } from "../lib/record/recorded.ts";
+import { lastUpIn } from "../lib/cluster/state/lastUp.ts";
+import { recordedIn } from "../lib/cluster/state/recorded.ts";
 
 const purpose =
   "Replaces the gossip key while all members keep running. Continues a rotation that was interrupted.";

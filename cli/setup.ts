@@ -2,10 +2,10 @@
 import { parseArgs } from "node:util";
 import { UserError } from "../lib/host/errors.ts";
 import { formatTable } from "../lib/host/table.ts";
-import { main } from "../setup/main.ts";
-import { refuseTakenOptions } from "../setup/npmOptions.ts";
-import { shellExports } from "../setup/shellExports.ts";
-import { pulumiTools, toolchain } from "../setup/toolchain.ts";
+import { main } from "./setup/main.ts";
+import { refuseTakenOptions } from "./setup/npmOptions.ts";
+import { shellExports } from "./setup/shellExports.ts";
+import { pulumiTools, toolchain } from "./setup/toolchain.ts";
 import { print } from "../lib/host/printable.ts";
 
 await main(async () => {

@@ -1,6 +1,6 @@
 /** `npm run stacks`: lists the stacks of the engine, and takes down those that have outlived their ttl. */
 import { UserError } from "../lib/host/errors.ts";
-import { keptNotes } from "../lib/drift/leftovers.ts";
+import { keptNotes } from "../lib/cluster/observe/leftovers.ts";
 import { command } from "./support/stack/arguments.ts";
 import { requireEngine } from "./support/stack/engineOfStack.ts";
 import { prune, readStacks, tableOf } from "./support/stacks.ts";

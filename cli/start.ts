@@ -8,7 +8,7 @@ import { createStack } from "./support/stack/stack.ts";
 import { readState } from "./support/stack/state.ts";
 import { bringUp } from "./support/up.ts";
 import { print } from "../lib/host/printable.ts";
-import { recordedIn } from "../lib/record/recorded.ts";
+import { recordedIn } from "../lib/cluster/state/recorded.ts";
 
 const line = {
   command: "npm start",

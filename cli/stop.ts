@@ -1,10 +1,10 @@
 /** `npm stop`: destroys what `npm start` created. */
 import { rm } from "node:fs/promises";
-import { stackLabel, stateLabel } from "../lib/cluster/labels.ts";
-import { namesOf, project } from "../lib/cluster/names.ts";
+import { stackLabel, stateLabel } from "../lib/naming/labels.ts";
+import { namesOf, project } from "../lib/naming/names.ts";
 import { UserError } from "../lib/host/errors.ts";
-import { claimantOf } from "../lib/neighbourTable/demand.ts";
-import { releaseEntries } from "../lib/neighbourTable/limits.ts";
+import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
+import { releaseEntries } from "../lib/cluster/neighbourTable/limits.ts";
 import { isDefaultMeant } from "./support/stack/question.ts";
 import { command } from "./support/stack/arguments.ts";
 import { ownerOf } from "./support/stack/state.ts";
@@ -14,7 +14,7 @@ import { destroy, removeLost } from "./support/destroy.ts";
 import { refuseOtherEngine, refuseProtected } from "./support/destroyChecks.ts";
 import { nameEngine } from "./support/up.ts";
 import { print } from "../lib/host/printable.ts";
-import { recordedIn } from "../lib/record/recorded.ts";
+import { recordedIn } from "../lib/cluster/state/recorded.ts";
 
 const line = {
   command: "npm stop",

@@ -1,5 +1,5 @@
 /** Keeps one issue for each stack with its drift: opens, updates, closes and reopens it. */
-import { allowedStackNames, isStackName } from "../lib/cluster/names.ts";
+import { allowedStackNames, isStackName } from "../lib/naming/names.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
 import { connect, createOnce, once, refusal } from "./support/api.ts";

@@ -11,8 +11,8 @@ import {
   type ConfigurationsInput,
   type Secrets,
   updateConfigurations,
-} from "../lib/membership/configurations.ts";
-import { dissolveReaders } from "../lib/teardown/teardown.ts";
+} from "../lib/cluster/membership/configurations.ts";
+import { dissolveReaders } from "../lib/cluster/teardown/teardown.ts";
 
 await printResult(async () => {
   const input = inputFrom("SERF_CONFIGURATIONS") as ConfigurationsInput;

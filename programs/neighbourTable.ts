@@ -1,11 +1,11 @@
 /** Enlarges the kernel's neighbour table for a stack, or undoes that, for which the labels are enough. */
 import { answerInput } from "../lib/host/program.ts";
-import { claimantOf } from "../lib/neighbourTable/demand.ts";
+import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import {
   claimEntries,
   type NeighbourTableInput,
   releaseEntries,
-} from "../lib/neighbourTable/limits.ts";
+} from "../lib/cluster/neighbourTable/limits.ts";
 
 await answerInput({
   claim: ({ labels, ...claim }: NeighbourTableInput) => claimEntries(claimantOf(labels), claim),

@@ -2,7 +2,7 @@
 import { text } from "node:stream/consumers";
 import { refuseMissingPackages } from "../lib/host/packageFolder.ts";
 import { printResult } from "../lib/host/program.ts";
-import type { TeardownInput } from "../lib/teardown/teardown.ts";
+import type { TeardownInput } from "../lib/cluster/teardown/teardown.ts";
 
 await printResult(async () => {
   refuseMissingPackages();
@@ -10,6 +10,6 @@ await printResult(async () => {
   const input = process.stdin.isTTY ? "" : await text(process.stdin);
   if (input === "") return;
   // Only now, since it needs those packages.
-  const { prepareDestroy } = await import("../lib/teardown/teardown.ts");
+  const { prepareDestroy } = await import("../lib/cluster/teardown/teardown.ts");
   await prepareDestroy(JSON.parse(input) as TeardownInput);
 });

@@ -3,7 +3,7 @@ import {
   type SwarmTasksInput,
   waitForFormation,
   waitForTasks,
-} from "../lib/convergence/services.ts";
+} from "../lib/cluster/swarm/convergence.ts";
 import { answerInput } from "../lib/host/program.ts";
 
 await answerInput({

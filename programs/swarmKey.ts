@@ -3,11 +3,11 @@
  *
  *     SERF_LABELS='{…}' node programs/swarmKey.ts < key
  */
-import type { Labels } from "../lib/cluster/labels.ts";
+import type { Labels } from "../lib/naming/labels.ts";
 import { answerInput, inputFrom } from "../lib/host/program.ts";
-import { rotateTo } from "../lib/membership/configurations.ts";
-import { taskKeyringPath } from "../lib/swarm/description.ts";
-import { localViews } from "../lib/swarm/members.ts";
+import { rotateTo } from "../lib/cluster/membership/configurations.ts";
+import { taskKeyringPath } from "../lib/cluster/swarm/description.ts";
+import { localViews } from "../lib/cluster/swarm/members.ts";
 
 await answerInput(async (key: string) => {
   const views = await localViews(inputFrom("SERF_LABELS") as Labels);

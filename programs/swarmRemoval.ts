@@ -1,5 +1,5 @@
 /** Waits until no node of the Swarm has anything of a stack's services, which have been deleted. */
 import { answerInput } from "../lib/host/program.ts";
-import { waitForRemoval } from "../lib/swarm/inventory.ts";
+import { waitForRemoval } from "../lib/cluster/swarm/inventory.ts";
 
 await answerInput(waitForRemoval);

@@ -1,10 +1,10 @@
 /** Writes the types of the arguments of `SerfCluster` from the table of settings. */
 import { argumentDefaults, notArguments } from "../../lib/settings/arguments.ts";
-import type { Setting } from "../../lib/values/kinds.ts";
-import { balancerSettings, tlsSettings } from "../../lib/balancer/settings.ts";
-import { appSettings } from "../../lib/settings/app.ts";
+import type { Setting } from "../../lib/settings/values/kinds.ts";
+import { balancerSettings, tlsSettings } from "../../lib/settings/apps/balancer.ts";
+import { appSettings } from "../../lib/settings/apps/app.ts";
 import { engineSettings } from "../../lib/settings/engines.ts";
-import { buildSettings } from "../../lib/settings/build.ts";
+import { buildSettings } from "../../lib/settings/apps/build.ts";
 import { imageSettings, limitSettings } from "../../lib/settings/parts.ts";
 import { table } from "../../lib/settings/table.ts";
 

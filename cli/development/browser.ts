@@ -1,8 +1,8 @@
 /** Headless Chromium, for the tests of the page and for its picture. */
 import { type Browser, chromium } from "playwright-core";
-import { mayInstall } from "../../setup/npm.mjs";
+import { mayInstall } from "../setup/npm.mjs";
 import { findExecutables } from "../../lib/host/searchPath.ts";
-import { installPackages, obstacleToPackages } from "../../setup/tools/debian.ts";
+import { installPackages, obstacleToPackages } from "../setup/tools/debian.ts";
 
 const names = ["chromium", "chromium-browser", "google-chrome"];
 

@@ -20,7 +20,7 @@ if (existsSync(compiler)) {
   mkdirSync(join("dist", "types"));
   writeFileSync(join("dist", "types", "package.json"), '{ "type": "commonjs" }\n');
   for (const name of ["serfCluster", "serfClusterArgs"]) {
-    const text = readFileSync(join("dist", "package", `${name}.d.ts`), "utf8");
+    const text = readFileSync(join("dist", "components", "package", `${name}.d.ts`), "utf8");
     // The compiler rewrites the imports of files with code only, and older ones refuse such an import.
     const types = text.replace(/(from "\.[^"]*)\.ts"/g, '$1.js"');
     writeFileSync(join("dist", "types", `${name}.d.ts`), types);

@@ -2,7 +2,7 @@
 import { parseArgs } from "node:util";
 import { UserError } from "../../lib/host/errors.ts";
 import { type CommandError, run } from "../../lib/host/run.ts";
-import { main } from "../../setup/main.ts";
+import { main } from "../setup/main.ts";
 import { readSources, testsOf, changedFiles } from "./dependencies.ts";
 
 /** The programs and their arguments. They are run from node_modules, so that their versions are those of the lock file. */
@@ -13,7 +13,7 @@ const checks = {
   lint: "cli/development/lint.ts",
   imports:
     "node_modules/dependency-cruiser/bin/dependency-cruiser.mjs " +
-    "index.ts components package programs lib cli setup bench github policy",
+    "index.ts components programs lib cli test/bench github policy",
   format:
     "node_modules/prettier/bin/prettier.cjs --check . --cache --cache-location node_modules/.cache/check/format",
   "dead code": "node_modules/knip/bin/knip.js --no-progress",

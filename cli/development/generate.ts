@@ -1,6 +1,6 @@
 /** `npm run generate`: writes the files that are generated. With `--check` it only lists those that are out of date. */
 import { readFileSync, writeFileSync } from "node:fs";
-import { main } from "../../setup/main.ts";
+import { main } from "../setup/main.ts";
 import { settingsFiles } from "./settingsFiles.ts";
 
 await main(() => {

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { foreground } from "../../lib/host/foreground.mjs";
 import { parseJson } from "../../lib/host/json.ts";
-import { main } from "../../setup/main.ts";
+import { main } from "../setup/main.ts";
 import { declarationsIn, dependenciesOf, readSources } from "./dependencies.ts";
 
 const cache = "node_modules/.cache/check/lint.json";

@@ -1,5 +1,5 @@
 /** Writes the schema by which Pulumi generates the types of `SerfCluster` in other languages. */
-import { clusterType } from "../../lib/record/ownResources.ts";
+import { clusterType } from "../../lib/cluster/state/ownResources.ts";
 import { secretArguments } from "../../lib/settings/arguments.ts";
 import {
   type Argument,

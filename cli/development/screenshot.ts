@@ -8,7 +8,7 @@ import { foreground } from "../../lib/host/foreground.mjs";
 import { print } from "../../lib/host/printable.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
 import { docker, pause } from "../../lib/host/run.ts";
-import { main } from "../../setup/main.ts";
+import { main } from "../setup/main.ts";
 import { startBrowser } from "./browser.ts";
 
 const picture = "docs/cluster.png";

@@ -1,11 +1,11 @@
 /** The files that are wholly or partly generated from the table of settings. */
 import { stringify } from "yaml";
-import { appSettings } from "../../lib/settings/app.ts";
-import { balancerSettings, tlsSettings } from "../../lib/balancer/settings.ts";
-import { buildSettings } from "../../lib/settings/build.ts";
+import { appSettings } from "../../lib/settings/apps/app.ts";
+import { balancerSettings, tlsSettings } from "../../lib/settings/apps/balancer.ts";
+import { buildSettings } from "../../lib/settings/apps/build.ts";
 import { limitSettings } from "../../lib/settings/parts.ts";
 import { table } from "../../lib/settings/table.ts";
-import type { Setting } from "../../lib/values/kinds.ts";
+import type { Setting } from "../../lib/settings/values/kinds.ts";
 import { argumentTypes, linesOf } from "./argumentTypes.ts";
 import { packageSchema } from "./packageSchema.ts";
 
@@ -13,7 +13,7 @@ import { packageSchema } from "./packageSchema.ts";
 export const settingsFiles: Readonly<Record<string, (text: string) => string>> = {
   "Pulumi.yaml": withSchema,
   "docs/configuration.md": withTopics,
-  "package/serfClusterArgs.ts": argumentTypes,
+  "components/package/serfClusterArgs.ts": argumentTypes,
   "plugin/schema.json": packageSchema,
 };
 

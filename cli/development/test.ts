@@ -4,8 +4,8 @@
  */
 import { UserError } from "../../lib/host/errors.ts";
 import { foreground } from "../../lib/host/foreground.mjs";
-import { main } from "../../setup/main.ts";
-import { toolchain } from "../../setup/toolchain.ts";
+import { main } from "../setup/main.ts";
+import { toolchain } from "../setup/toolchain.ts";
 
 /** The kinds of tests: their projects in test/vitest.config.ts, and the files that measure. */
 const kinds = {

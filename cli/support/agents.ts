@@ -1,9 +1,9 @@
 /** Finds an agent of a stack that answers the commands. */
-import { labelsOf } from "../../lib/cluster/labels.ts";
-import { compareNames } from "../../lib/cluster/members.ts";
-import { namesOf } from "../../lib/cluster/names.ts";
-import { agentsThatRun } from "../../lib/engine/found.ts";
-import { listContainers } from "../../lib/engine/inventory.ts";
+import { labelsOf } from "../../lib/naming/labels.ts";
+import { compareNames } from "../../lib/serf/members.ts";
+import { namesOf } from "../../lib/naming/names.ts";
+import { agentsThatRun } from "../../lib/docker/found.ts";
+import { listContainers } from "../../lib/docker/inventory.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { RpcError } from "../../lib/serf/connection.ts";
 import { openInContainer } from "../../lib/serf/open.ts";

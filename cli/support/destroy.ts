@@ -1,6 +1,6 @@
 /** Removes what a stack has on its engines: by its state, or by its labels if that was lost. */
-import { endAgent, livingAgent, type ProcessIdentity } from "../../lib/agents/process.ts";
-import { abandonedAgents } from "../../lib/agents/stackAgent.ts";
+import { endAgent, livingAgent, type ProcessIdentity } from "../../lib/serf/process.ts";
+import { abandonedAgents } from "../../lib/serf/stackAgent.ts";
 import { keepUnnamedData } from "../../lib/apps/dataFolders.ts";
 import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
 import {
@@ -11,9 +11,9 @@ import {
   type Owner,
   owns,
   type Labels,
-} from "../../lib/cluster/labels.ts";
-import { namesOf, project } from "../../lib/cluster/names.ts";
-import { type RecordedResource, volumeType } from "../../lib/cluster/resourceTypes.ts";
+} from "../../lib/naming/labels.ts";
+import { namesOf, project } from "../../lib/naming/names.ts";
+import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
 import {
   describe,
   inheritedVolumes,
@@ -27,17 +27,17 @@ import {
   type Things,
   whose,
   withoutVolumes,
-} from "../../lib/drift/leftovers.ts";
-import { chosenEngine } from "../../lib/engine/context.ts";
-import { readInventories } from "../../lib/engine/inventory.ts";
-import { type NamedEngine, onEach } from "../../lib/engine/scope.ts";
+} from "../../lib/cluster/observe/leftovers.ts";
+import { chosenEngine } from "../../lib/docker/context.ts";
+import { readInventories } from "../../lib/docker/inventory.ts";
+import { type NamedEngine, onEach } from "../../lib/docker/scope.ts";
 import { backendName, isLostIn } from "../../lib/host/backend.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { print } from "../../lib/host/printable.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
-import { removeKeptTags } from "../../lib/image/keptTags.ts";
-import { destroyVariable } from "../../lib/preflight/offline.ts";
-import { preparedVariable } from "../../lib/teardown/teardown.ts";
+import { removeKeptTags } from "../../lib/docker/images/keptTags.ts";
+import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
+import { preparedVariable } from "../../lib/cluster/teardown/teardown.ts";
 import { refuseGuests } from "./destroyChecks.ts";
 import { askAtTerminal } from "./stack/question.ts";
 import { deploy } from "./stack/stack.ts";

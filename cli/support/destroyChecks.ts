@@ -1,14 +1,14 @@
 /** What keeps `npm stop` from removing a stack. */
-import type { Labels } from "../../lib/cluster/labels.ts";
-import { guestsInTheWay } from "../../lib/containers/guests.ts";
-import type { Things } from "../../lib/drift/leftovers.ts";
-import { chosenEngine } from "../../lib/engine/context.ts";
-import { defaultHost } from "../../lib/engine/host.ts";
-import { readInventories } from "../../lib/engine/inventory.ts";
-import { onEach } from "../../lib/engine/scope.ts";
+import type { Labels } from "../../lib/naming/labels.ts";
+import { guestsInTheWay } from "../../lib/cluster/containers/guests.ts";
+import type { Things } from "../../lib/cluster/observe/leftovers.ts";
+import { chosenEngine } from "../../lib/docker/context.ts";
+import { defaultHost } from "../../lib/docker/host.ts";
+import { readInventories } from "../../lib/docker/inventory.ts";
+import { onEach } from "../../lib/docker/scope.ts";
 import { UserError } from "../../lib/host/errors.ts";
-import { hasAnyOf, mayBeElsewhere } from "../../lib/preflight/enginesObstacles.ts";
-import { recordedIn } from "../../lib/record/recorded.ts";
+import { hasAnyOf, mayBeElsewhere } from "../../lib/cluster/preflight/severalEngines.ts";
+import { recordedIn } from "../../lib/cluster/state/recorded.ts";
 import { ownerOf, type Stack } from "./stack/state.ts";
 import { hasMoved } from "./up.ts";
 

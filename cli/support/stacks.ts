@@ -1,32 +1,32 @@
 /** The stacks of an engine: lists them, and takes down those that have outlived their ttl. */
 import { existsSync } from "node:fs";
-import { agentFiles, livingAgent } from "../../lib/agents/process.ts";
+import { agentFiles, livingAgent } from "../../lib/serf/process.ts";
 import {
   labelsOf,
   projectLabel,
   stackLabel,
   ownerLabel,
   ttlLabel,
-} from "../../lib/cluster/labels.ts";
-import { namesOf, project } from "../../lib/cluster/names.ts";
+} from "../../lib/naming/labels.ts";
+import { namesOf, project } from "../../lib/naming/names.ts";
 import {
   describe,
   isAppVolume,
   readThings,
   type Things,
   withoutVolumes,
-} from "../../lib/drift/leftovers.ts";
-import { engine } from "../../lib/engine/api.ts";
-import { agentsAmong, type FoundLabels } from "../../lib/engine/found.ts";
-import { listContainers, listNetworks, listVolumes } from "../../lib/engine/inventory.ts";
+} from "../../lib/cluster/observe/leftovers.ts";
+import { engine } from "../../lib/docker/api.ts";
+import { agentsAmong, type FoundLabels } from "../../lib/docker/found.ts";
+import { listContainers, listNetworks, listVolumes } from "../../lib/docker/inventory.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { foreground } from "../../lib/host/foreground.mjs";
 import { print } from "../../lib/host/printable.ts";
 import { forEachParallel } from "../../lib/host/run.ts";
 import { formatTable } from "../../lib/host/table.ts";
-import { recordedIn } from "../../lib/record/recorded.ts";
+import { recordedIn } from "../../lib/cluster/state/recorded.ts";
 import { ttlSeconds } from "../../lib/settings/parts.ts";
-import { listSwarmLeases } from "../../lib/swarm/inventory.ts";
+import { listSwarmLeases } from "../../lib/cluster/swarm/inventory.ts";
 import { askAtTerminal } from "./stack/question.ts";
 import { keptVolumes, ownerOf, readStack, readState, stacksThatAreUp } from "./stack/state.ts";
 

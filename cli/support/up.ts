@@ -1,10 +1,10 @@
 /** Brings stacks up, whose services are read from their Swarm first. */
 import { retryOrders } from "../../lib/apps/servers.ts";
-import { balancerAddress } from "../../lib/balancer/address.ts";
-import { parseBalancer } from "../../lib/balancer/settings.ts";
-import { groupLabel, labelsOf } from "../../lib/cluster/labels.ts";
-import { formatMembers } from "../../lib/cluster/members.ts";
-import { project } from "../../lib/cluster/names.ts";
+import { balancerAddress } from "../../lib/apps/balancer/address.ts";
+import { parseBalancer } from "../../lib/settings/apps/balancer.ts";
+import { groupLabel, labelsOf } from "../../lib/naming/labels.ts";
+import { formatMembers } from "../../lib/serf/members.ts";
+import { project } from "../../lib/naming/names.ts";
 import {
   commandType,
   dockerProviderType,
@@ -13,17 +13,17 @@ import {
   serviceConfigType,
   type Outputs,
   type RecordedResource,
-} from "../../lib/cluster/resourceTypes.ts";
-import { chosenEngine } from "../../lib/engine/context.ts";
-import { agentsThatRun } from "../../lib/engine/found.ts";
-import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/engine/host.ts";
-import { listContainers, listNetworks } from "../../lib/engine/inventory.ts";
-import { onEach } from "../../lib/engine/scope.ts";
+} from "../../lib/naming/resourceTypes.ts";
+import { chosenEngine } from "../../lib/docker/context.ts";
+import { agentsThatRun } from "../../lib/docker/found.ts";
+import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/docker/host.ts";
+import { listContainers, listNetworks } from "../../lib/docker/inventory.ts";
+import { onEach } from "../../lib/docker/scope.ts";
 import { isMap, parseJson } from "../../lib/host/json.ts";
 import { print } from "../../lib/host/printable.ts";
-import { recordedIn } from "../../lib/record/recorded.ts";
+import { recordedIn } from "../../lib/cluster/state/recorded.ts";
 import { balancerGroup } from "../../lib/settings/groups.ts";
-import { listInSwarm, requireLeader } from "../../lib/swarm/api.ts";
+import { listInSwarm, requireLeader } from "../../lib/docker/swarm.ts";
 import { throughAgent } from "./agents.ts";
 import { answersOf } from "./drift/health.ts";
 import { applyPlan } from "./plan.ts";

@@ -2,11 +2,11 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { builtImage } from "../../lib/apps/builtImage.ts";
 import type { AppImage } from "../../lib/apps/versions.ts";
-import type { ImageSource } from "../../lib/cluster/image.ts";
-import { nameOn } from "../../lib/cluster/names.ts";
+import type { ImageSource } from "../../lib/serf/image.ts";
+import { nameOn } from "../../lib/naming/names.ts";
 import { pluginPath } from "../../lib/host/packageFolder.ts";
-import type { App } from "../../lib/settings/app.ts";
-import { declareImageBuild, PushedImage } from "../image/images.ts";
+import type { App } from "../../lib/settings/apps/app.ts";
+import { declareImageBuild, PushedImage } from "../cluster/images.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { declarePulledImage, type ImageEngine } from "./pulledImage.ts";
 

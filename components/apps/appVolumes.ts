@@ -1,7 +1,7 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { makeVolumes } from "../../lib/apps/dataFolders.ts";
-import { type NamedEngine, onEngine } from "../../lib/engine/scope.ts";
+import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
 import {
   backendLabel,
   creatorLabel,
@@ -9,11 +9,11 @@ import {
   labelList,
   originLabels,
   pathLabel,
-} from "../../lib/cluster/labels.ts";
-import { appType } from "../../lib/cluster/resourceTypes.ts";
-import type { StackEngines } from "../members/engines.ts";
+} from "../../lib/naming/labels.ts";
+import { appType } from "../../lib/naming/resourceTypes.ts";
+import type { StackEngines } from "../cluster/engines.ts";
 import { after, type StackPlan } from "../stack/plan.ts";
-import { changesNothing } from "../stack/unitTest.ts";
+import { changesNothing } from "../stack/runMode.ts";
 import { type DeclaredMount, ownMounts, sharedMounts } from "./instanceData.ts";
 
 export interface AppVolume {

@@ -4,9 +4,9 @@ import * as pulumi from "@pulumi/pulumi";
 import { checkedInstances } from "../../lib/apps/health.ts";
 import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
 import { findUnhealthy } from "../../lib/apps/siteHealth.ts";
-import { findServiceFailure, type ServiceTraffic } from "../../lib/apps/traffic.ts";
+import { findServiceFailure, type ServiceTraffic } from "../../lib/apps/serviceTraffic.ts";
 import { knownValue } from "../stack/outputValues.ts";
-import { changesNothing } from "../stack/unitTest.ts";
+import { changesNothing } from "../stack/runMode.ts";
 
 /**
  * Fails unless the declared containers are released, and every app is healthy. Pulumi deletes nothing if the program fails, so the

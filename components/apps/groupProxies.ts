@@ -1,12 +1,12 @@
 /** The containers that give each group a stable address; decision 16 in docs/decisions.md says why. */
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { proxyRole } from "../../lib/cluster/labels.ts";
-import { nameOn, proxyId, proxyImage } from "../../lib/cluster/names.ts";
+import { proxyRole } from "../../lib/naming/labels.ts";
+import { nameOn, proxyId, proxyImage } from "../../lib/naming/names.ts";
 import { ownPath } from "../../lib/host/packageFolder.ts";
-import type { NamedEngine } from "../../lib/engine/scope.ts";
-import { addressesFromTop, type GroupApp } from "../../lib/plan/members.ts";
-import type { StackEngines } from "../members/engines.ts";
+import type { NamedEngine } from "../../lib/docker/scope.ts";
+import { addressesFromTop, type GroupApp } from "../../lib/cluster/plan/members.ts";
+import type { StackEngines } from "../cluster/engines.ts";
 import { after, type StackPlan } from "../stack/plan.ts";
 import { declareOwnImage, ownArgs } from "./ownContainers.ts";
 
@@ -41,7 +41,7 @@ export class GroupProxies extends pulumi.ComponentResource {
         }),
     );
     const used = engines.filter((engine) => wanted.some((proxy) => proxy.engine === engine));
-    const imageOn = declareOwnImage(plan, proxyImage, ownPath("images/proxy"), used, this);
+    const imageOn = declareOwnImage(plan, proxyImage, ownPath("components/apps/images/proxy"), used, this);
     const members = [...agents.joiners, ...agents.hosts];
     // Docker allows no fixed addresses on the networks of apps, whose subnets it has chosen itself.
     const addresses = addressesFromTop(

@@ -1,12 +1,12 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { logging } from "../../lib/agents/config.ts";
+import { logging } from "../../lib/serf/config.ts";
 import { dataFolders, makeVolumes } from "../../lib/apps/dataFolders.ts";
 import type { Mount } from "../../lib/apps/dataGuard.ts";
 import { readFiles } from "../../lib/apps/files.ts";
 import { goesOn, type RecordedInstance } from "../../lib/apps/recorded.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
-import type { GroupApp, DeclaredJoiner } from "../../lib/plan/members.ts";
+import type { GroupApp, DeclaredJoiner } from "../../lib/cluster/plan/members.ts";
 import {
   appLabel,
   appRole,
@@ -23,14 +23,14 @@ import {
   specLabel,
   stopFirstLabel,
   timeoutLabel,
-} from "../../lib/cluster/labels.ts";
-import { orUnknown } from "../../lib/cluster/resourceTypes.ts";
-import { cpuPeriod, cpuQuota } from "../../lib/containers/description.ts";
-import { type NamedEngine, onEngine } from "../../lib/engine/scope.ts";
+} from "../../lib/naming/labels.ts";
+import { orUnknown } from "../../lib/naming/resourceTypes.ts";
+import { cpuPeriod, cpuQuota } from "../../lib/cluster/containers/description.ts";
+import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
 import { forReader } from "../../lib/host/wording.ts";
 import { runError } from "../stack/inputError.ts";
 import type { StackPlan } from "../stack/plan.ts";
-import { changesNothing, isUnitTest, startsNothing } from "../stack/unitTest.ts";
+import { changesNothing, isUnitTest, startsNothing } from "../stack/runMode.ts";
 import type { AppVolume } from "./appVolumes.ts";
 import { instanceData } from "./instanceData.ts";
 import { othersBefore, secretFiles, specOf, withSameSettings } from "./instanceSpec.ts";

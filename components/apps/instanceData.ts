@@ -6,11 +6,11 @@ import {
   type Mount,
   type PreviousMount,
 } from "../../lib/apps/dataGuard.ts";
-import { groupLabel, pathLabel } from "../../lib/cluster/labels.ts";
-import { joinerId } from "../../lib/cluster/names.ts";
-import type { DeclaredJoiner, GroupApp } from "../../lib/plan/members.ts";
+import { groupLabel, pathLabel } from "../../lib/naming/labels.ts";
+import { joinerId } from "../../lib/naming/names.ts";
+import type { DeclaredJoiner, GroupApp } from "../../lib/cluster/plan/members.ts";
 import type { StackPlan } from "../stack/plan.ts";
-import { startsNothing } from "../stack/unitTest.ts";
+import { startsNothing } from "../stack/runMode.ts";
 import { withSameSettings } from "./instanceSpec.ts";
 
 /** A volume that the settings of an instance name. */

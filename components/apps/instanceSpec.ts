@@ -1,12 +1,12 @@
 /** What the container of an instance is made from, and whether the state already has that container. */
 import { isDeepStrictEqual } from "node:util";
-import { type OtherApp, secretsFolder } from "../../lib/apps/entry.ts";
+import { type OtherApp, secretsFolder } from "../../lib/apps/entrypoint.ts";
 import { readFiles } from "../../lib/apps/files.ts";
 import type { RecordedInstance } from "../../lib/apps/recorded.ts";
-import { appLabel, engineLabel, generationLabel, specLabel } from "../../lib/cluster/labels.ts";
-import { hashOf } from "../../lib/containers/description.ts";
-import type { DeclaredJoiner, GroupApp } from "../../lib/plan/members.ts";
-import { type App, secretsOf } from "../../lib/settings/app.ts";
+import { appLabel, engineLabel, generationLabel, specLabel } from "../../lib/naming/labels.ts";
+import { hashOf } from "../../lib/cluster/containers/description.ts";
+import type { DeclaredJoiner, GroupApp } from "../../lib/cluster/plan/members.ts";
+import { type App, secretsOf } from "../../lib/settings/apps/app.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { imageRefOf } from "./appImages.ts";
 

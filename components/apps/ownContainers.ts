@@ -1,9 +1,9 @@
 /** The cluster's own containers beside the members: what starts the jobs, and what holds the ports of several balancers. */
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { dataFolder, logging } from "../../lib/agents/config.ts";
-import type { GroupApp } from "../../lib/plan/members.ts";
-import { addressesOf, heldPorts, holderOf, httpPort } from "../../lib/balancer/ports.ts";
+import { dataFolder, logging } from "../../lib/serf/config.ts";
+import type { GroupApp } from "../../lib/cluster/plan/members.ts";
+import { addressesOf, heldPorts, holderOf, httpPort } from "../../lib/apps/balancer/ports.ts";
 import {
   clockRole,
   generationLabel,
@@ -12,16 +12,16 @@ import {
   labelList,
   portRole,
   roleLabel,
-} from "../../lib/cluster/labels.ts";
-import { nameOn, serviceName } from "../../lib/cluster/names.ts";
-import { orUnknown } from "../../lib/cluster/resourceTypes.ts";
-import { type ContainerLimits, cpuPeriod, cpuQuota } from "../../lib/containers/description.ts";
-import { defaultSocket } from "../../lib/engine/host.ts";
-import { onEngine } from "../../lib/engine/scope.ts";
-import { engineSocket } from "../../lib/engine/socket.ts";
+} from "../../lib/naming/labels.ts";
+import { nameOn, serviceName } from "../../lib/naming/names.ts";
+import { orUnknown } from "../../lib/naming/resourceTypes.ts";
+import { type ContainerLimits, cpuPeriod, cpuQuota } from "../../lib/cluster/containers/description.ts";
+import { defaultSocket } from "../../lib/docker/host.ts";
+import { onEngine } from "../../lib/docker/scope.ts";
+import { engineSocket } from "../../lib/docker/socket.ts";
 import { ownPath } from "../../lib/host/packageFolder.ts";
 import { balancedApps, balancerGroup } from "../../lib/settings/groups.ts";
-import type { StackEngine, StackEngines } from "../members/engines.ts";
+import type { StackEngine, StackEngines } from "../cluster/engines.ts";
 import { after, type StackPlan } from "../stack/plan.ts";
 import { declareAppImages } from "./appImages.ts";
 
@@ -94,7 +94,7 @@ export function declareClock(
   const used = engines.filter(
     ({ named }) => isEverywhere || jobs.some(({ instances: [job] }) => job?.engine === named?.name),
   );
-  const idOn = declareOwnImage(plan, "clock", ownPath("clock"), used, parent);
+  const idOn = declareOwnImage(plan, "clock", ownPath("components/apps/images/scheduler"), used, parent);
   const own = Object.entries(labels).map((one) => one.join("="));
   const filters = {
     SERF_JOBS: { label: [...own, `${roleLabel}=${jobRole}`] },
@@ -127,7 +127,7 @@ export function declareClock(
 }
 
 /**
- * Declares a container for each port of several balancers, which holds it while these are replaced; `balancer/port.cfg`
+ * Declares a container for each port of several balancers, which holds it while these are replaced; `components/apps/images/balancer/port.cfg`
  * says how. What is declared depends on the port and its address alone, so that nothing else interrupts its
  * connections.
  *

@@ -6,16 +6,16 @@ import {
   readingEntry,
   shell,
   waitingEntry,
-} from "../../lib/apps/entry.ts";
+} from "../../lib/apps/entrypoint.ts";
 import { filesIn } from "../../lib/apps/files.ts";
 import type { RecordedInstance } from "../../lib/apps/recorded.ts";
-import { specLabel } from "../../lib/cluster/labels.ts";
-import { orUnknown } from "../../lib/cluster/resourceTypes.ts";
-import { type NamedEngine, onEngine } from "../../lib/engine/scope.ts";
-import type { GroupApp } from "../../lib/plan/members.ts";
+import { specLabel } from "../../lib/naming/labels.ts";
+import { orUnknown } from "../../lib/naming/resourceTypes.ts";
+import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
+import type { GroupApp } from "../../lib/cluster/plan/members.ts";
 import { runError } from "../stack/inputError.ts";
 import type { StackPlan } from "../stack/plan.ts";
-import { changesNothing, isUnitTest } from "../stack/unitTest.ts";
+import { changesNothing, isUnitTest } from "../stack/runMode.ts";
 
 export interface ProgramPlace {
   readonly plan: StackPlan;
@@ -26,7 +26,7 @@ export interface ProgramPlace {
 }
 
 /**
- * The program of a container, behind the shells that it needs; see `lib/apps/entry.ts`.
+ * The program of a container, behind the shells that it needs; see `lib/apps/entrypoint.ts`.
  *
  * @param former the container of this kind after the last `up`.
  * @param others the apps for which it waits, if its image has a shell.

@@ -3,18 +3,18 @@ import * as pulumi from "@pulumi/pulumi";
 import { pulledMark } from "../../lib/apps/recorded.ts";
 import { plannedTriggers, readSavedPlan } from "../../lib/apps/savedPlan.ts";
 import { type ResolvedTag, resolveTag, stableId } from "../../lib/apps/tags.ts";
-import { engineLabel, groupLabel } from "../../lib/cluster/labels.ts";
-import { nameOn } from "../../lib/cluster/names.ts";
-import { unknownText } from "../../lib/cluster/resourceTypes.ts";
-import { engineEnvironment } from "../../lib/engine/host.ts";
-import { onEngine } from "../../lib/engine/scope.ts";
+import { engineLabel, groupLabel } from "../../lib/naming/labels.ts";
+import { nameOn } from "../../lib/naming/names.ts";
+import { unknownText } from "../../lib/naming/resourceTypes.ts";
+import { engineEnvironment } from "../../lib/docker/host.ts";
+import { onEngine } from "../../lib/docker/scope.ts";
 import { pulumiCommand } from "../../lib/host/pulumiCommand.ts";
-import { loginFor, loginVariable } from "../../lib/image/logins.ts";
-import type { StackEngine } from "../members/engines.ts";
+import { loginFor, loginVariable } from "../../lib/docker/images/logins.ts";
+import type { StackEngine } from "../cluster/engines.ts";
 import { throwInputError } from "../stack/inputError.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { runProgram } from "../stack/runProgram.ts";
-import { changesNothing } from "../stack/unitTest.ts";
+import { changesNothing } from "../stack/runMode.ts";
 
 export type ImageEngine = Pick<StackEngine, "named" | "link">;
 

@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { releaseName } from "../../lib/apps/recorded.ts";
 import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
-import type { GroupApp } from "../../lib/plan/members.ts";
+import type { GroupApp } from "../../lib/cluster/plan/members.ts";
 import { balancerGroup } from "../../lib/settings/groups.ts";
-import type { Images } from "../image/images.ts";
-import { engineOf, type StackEngines } from "../members/engines.ts";
+import type { Images } from "../cluster/images.ts";
+import { engineOf, type StackEngines } from "../cluster/engines.ts";
 import { type StackPlan, after } from "../stack/plan.ts";
 import { runProgram } from "../stack/runProgram.ts";
 import { App } from "./app.ts";

@@ -1,6 +1,6 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { appRole, generationLabel, labelList, roleLabel } from "../../lib/cluster/labels.ts";
+import { appRole, generationLabel, labelList, roleLabel } from "../../lib/naming/labels.ts";
 import { appNetworks } from "../../lib/settings/groups.ts";
 import type { StackPlan } from "../stack/plan.ts";
 

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { clusterSecretsType } from "../../lib/cluster/resourceTypes.ts";
+import { clusterSecretsType } from "../../lib/naming/resourceTypes.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { runProgram } from "../stack/runProgram.ts";
 

@@ -1,11 +1,11 @@
 import type { local } from "@pulumi/command";
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { generationLabel, labelList } from "../../lib/cluster/labels.ts";
-import { nameOn, type VolumeNames, volumesOn } from "../../lib/cluster/names.ts";
-import { storageType } from "../../lib/cluster/resourceTypes.ts";
-import type { NamedEngine } from "../../lib/engine/scope.ts";
-import type { ConfigurationsInput } from "../../lib/membership/configurations.ts";
+import { generationLabel, labelList } from "../../lib/naming/labels.ts";
+import { nameOn, type VolumeNames, volumesOn } from "../../lib/naming/names.ts";
+import { storageType } from "../../lib/naming/resourceTypes.ts";
+import type { NamedEngine } from "../../lib/docker/scope.ts";
+import type { ConfigurationsInput } from "../../lib/cluster/membership/configurations.ts";
 import type { EngineLink } from "../stack/engineLink.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { type ProgramArgs, runProgram, toJson } from "../stack/runProgram.ts";

@@ -1,6 +1,6 @@
-import type { StandIns } from "../../lib/cluster/image.ts";
-import { fallbackImages, imageNames } from "../../lib/engine/fallbackImages.ts";
-import type { RecordedState } from "../../lib/record/recorded.ts";
+import type { StandIns } from "../../lib/serf/image.ts";
+import { fallbackImages, imageNames } from "../../lib/docker/images/fallbackImages.ts";
+import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 
 /**
  * Chooses between the pinned base images and the fallback images that setup builds without a registry. The npm scripts

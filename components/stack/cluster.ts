@@ -1,9 +1,9 @@
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import type { RecordedResource } from "../../lib/cluster/resourceTypes.ts";
-import type { EngineHost } from "../../lib/engine/host.ts";
+import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
+import type { EngineHost } from "../../lib/docker/host.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
-import type { RegistryLogin } from "../../lib/image/logins.ts";
+import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { configuredEngine } from "../../lib/settings/settings.ts";
 import { stackFileFaults } from "../../lib/settings/stackFile.ts";
 

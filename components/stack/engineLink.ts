@@ -1,13 +1,13 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
-import type { ImageBuilder, Registry } from "../../lib/cluster/image.ts";
-import { commandType } from "../../lib/cluster/resourceTypes.ts";
-import { chosenEngine } from "../../lib/engine/context.ts";
-import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/engine/host.ts";
+import type { ImageBuilder, Registry } from "../../lib/serf/image.ts";
+import { commandType } from "../../lib/naming/resourceTypes.ts";
+import { chosenEngine } from "../../lib/docker/context.ts";
+import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/docker/host.ts";
 import { hasProxy } from "../../lib/host/proxies.mjs";
-import { offlineEngine } from "../../lib/preflight/offline.ts";
-import { defaultProvider } from "../../lib/record/recorded.ts";
+import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
+import { defaultProvider } from "../../lib/cluster/state/recorded.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
 

@@ -1,13 +1,13 @@
-/** The identity of a cluster's state; `lib/cluster/labels.ts` explains it. */
+/** The identity of a cluster's state; `lib/naming/labels.ts` explains it. */
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { stateLabel, type Owner } from "../../lib/cluster/labels.ts";
-import type { RecordedResource } from "../../lib/cluster/resourceTypes.ts";
+import { stateLabel, type Owner } from "../../lib/naming/labels.ts";
+import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
 import { backendName, isSameBackend } from "../../lib/host/backend.ts";
 import { pause } from "../../lib/host/run.ts";
-import { type RecordedState, recordedIn, recordedOwner } from "../../lib/record/recorded.ts";
+import { type RecordedState, recordedIn, recordedOwner } from "../../lib/cluster/state/recorded.ts";
 import type { Cluster } from "./cluster.ts";
-import { isUnitTest } from "./unitTest.ts";
+import { isUnitTest } from "./runMode.ts";
 
 /** As {@link recordedOwner}, also of a stack that has nothing yet. */
 export async function ownerOf(

@@ -1,24 +1,24 @@
 import { existsSync, statSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { join } from "node:path";
-import { type Allocation, auto, type Taken, together } from "../../lib/allocation/allocate.ts";
-import { reserve, readTaken } from "../../lib/allocation/taken.ts";
-import { onThisMachine, buildContext, secretFileIn } from "../../lib/cluster/image.ts";
-import type { Owner } from "../../lib/cluster/labels.ts";
-import { chosenEngine } from "../../lib/engine/context.ts";
-import { engineElsewhere } from "../../lib/engine/place.ts";
-import { onEach } from "../../lib/engine/scope.ts";
+import { type Allocation, auto, type Taken, together } from "../../lib/settings/allocate.ts";
+import { reserve, readTaken } from "../../lib/cluster/observe/taken.ts";
+import { onThisMachine, buildContext, secretFileIn } from "../../lib/serf/image.ts";
+import type { Owner } from "../../lib/naming/labels.ts";
+import { chosenEngine } from "../../lib/docker/context.ts";
+import { engineElsewhere } from "../../lib/docker/engineInfo.ts";
+import { onEach } from "../../lib/docker/scope.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { forReader } from "../../lib/host/wording.ts";
-import { type RecordedState, recordedOwner } from "../../lib/record/recorded.ts";
-import { appNotes, appWarnings } from "../../lib/settings/appRules.ts";
+import { type RecordedState, recordedOwner } from "../../lib/cluster/state/recorded.ts";
+import { appNotes, appWarnings } from "../../lib/settings/apps/rules.ts";
 import type { Engine } from "../../lib/settings/engines.ts";
 import { findHandlers } from "../../lib/settings/handlers.ts";
 import { configuredEngines, parseSettings, SettingsError } from "../../lib/settings/settings.ts";
 import type { DeploymentFacts, Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
 import { reachesEngine } from "./preflight.ts";
-import { isUnitTest } from "./unitTest.ts";
+import { isUnitTest } from "./runMode.ts";
 
 const allocated = ["subnet", "gossipPort", "rpcPort"] as const satisfies (keyof Allocation)[];
 

@@ -1,5 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { Member } from "../../lib/cluster/members.ts";
+import type { Member } from "../../lib/serf/members.ts";
 
 type Place = Pick<Member, "name" | "address">;
 

@@ -9,15 +9,15 @@ import {
   type Labelled,
   type Owner,
   owns,
-} from "../../lib/cluster/labels.ts";
-import type { Inventory } from "../../lib/engine/found.ts";
-import { readInventories } from "../../lib/engine/inventory.ts";
-import type { NamedEngine } from "../../lib/engine/scope.ts";
-import { remove, describe, select } from "../../lib/drift/leftovers.ts";
+} from "../../lib/naming/labels.ts";
+import type { Inventory } from "../../lib/docker/found.ts";
+import { readInventories } from "../../lib/docker/inventory.ts";
+import type { NamedEngine } from "../../lib/docker/scope.ts";
+import { remove, describe, select } from "../../lib/cluster/observe/leftovers.ts";
 import type { Settings } from "../../lib/settings/types.ts";
-import type { SwarmThing } from "../../lib/swarm/api.ts";
-import { thingsInSwarm } from "../../lib/swarm/inventory.ts";
-import { changesNothing } from "./unitTest.ts";
+import type { SwarmThing } from "../../lib/docker/swarm.ts";
+import { thingsInSwarm } from "../../lib/cluster/swarm/inventory.ts";
+import { changesNothing } from "./runMode.ts";
 
 type Found = Labelled & Partial<Pick<SwarmThing, "kind" | "created"> & { readonly state: string }>;
 

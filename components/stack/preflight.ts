@@ -1,43 +1,43 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { StandIns } from "../../lib/cluster/image.ts";
-import { specLabel } from "../../lib/cluster/labels.ts";
-import { dockerProviderType } from "../../lib/cluster/resourceTypes.ts";
-import { containerArgs } from "../../lib/containers/args.ts";
-import { describeContainer } from "../../lib/containers/description.ts";
-import { startStranded, strandedAmong } from "../../lib/containers/lifecycle.ts";
-import { isFormed } from "../../lib/convergence/services.ts";
-import { recreationReasons } from "../../lib/drift/engineState.ts";
-import { observeCluster } from "../../lib/drift/observe.ts";
-import { describeEdits, recreationNote, type Snapshot } from "../../lib/drift/snapshot.ts";
-import { EngineError, pingEngine } from "../../lib/engine/api.ts";
-import { chosenEngine } from "../../lib/engine/context.ts";
-import { engineFacts } from "../../lib/engine/place.ts";
-import type { FoundContainer, FoundVolume, Inventory } from "../../lib/engine/found.ts";
-import type { EngineHost } from "../../lib/engine/host.ts";
-import { answerTime, listVolumes } from "../../lib/engine/inventory.ts";
-import { type NamedEngine, onEach, onEngine, takenOut } from "../../lib/engine/scope.ts";
+import type { StandIns } from "../../lib/serf/image.ts";
+import { specLabel } from "../../lib/naming/labels.ts";
+import { dockerProviderType } from "../../lib/naming/resourceTypes.ts";
+import { containerArgs } from "../../lib/cluster/containers/args.ts";
+import { describeContainer } from "../../lib/cluster/containers/description.ts";
+import { startStranded, strandedAmong } from "../../lib/cluster/containers/lifecycle.ts";
+import { isFormed } from "../../lib/cluster/swarm/convergence.ts";
+import { recreationReasons } from "../../lib/cluster/observe/generations.ts";
+import { observeCluster } from "../../lib/cluster/observe/observe.ts";
+import { describeEdits, recreationNote, type Snapshot } from "../../lib/cluster/observe/observedCluster.ts";
+import { EngineError, pingEngine } from "../../lib/docker/api.ts";
+import { chosenEngine } from "../../lib/docker/context.ts";
+import { engineFacts } from "../../lib/docker/engineInfo.ts";
+import type { FoundContainer, FoundVolume, Inventory } from "../../lib/docker/found.ts";
+import type { EngineHost } from "../../lib/docker/host.ts";
+import { answerTime, listVolumes } from "../../lib/docker/inventory.ts";
+import { type NamedEngine, onEach, onEngine, takenOut } from "../../lib/docker/scope.ts";
 import { forReader } from "../../lib/host/wording.ts";
-import { hostView } from "../../lib/membership/views.ts";
-import { checkNeighbourTable } from "../../lib/neighbourTable/check.ts";
-import { containersOf, specOf } from "../../lib/plan/agents.ts";
-import { dockerObstacles } from "../../lib/preflight/dockerObstacles.ts";
+import { hostView } from "../../lib/cluster/membership/views.ts";
+import { checkNeighbourTable } from "../../lib/cluster/neighbourTable/check.ts";
+import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
+import { dockerObstacles } from "../../lib/apps/preflight.ts";
 import {
   checkFormerEngine,
   checkFormerEngines,
   findEngineObstacles,
   findSwarmObstacles,
-} from "../../lib/preflight/enginesObstacles.ts";
+} from "../../lib/cluster/preflight/severalEngines.ts";
 import {
   describeObstacles,
   findObstacles,
   type WantedStack,
-} from "../../lib/preflight/obstacles.ts";
-import { offlineEngine, offlineVariable } from "../../lib/preflight/offline.ts";
-import { engineProvider } from "../../lib/record/recorded.ts";
+} from "../../lib/cluster/preflight/singleEngine.ts";
+import { offlineEngine, offlineVariable } from "../../lib/cluster/preflight/offline.ts";
+import { engineProvider } from "../../lib/cluster/state/recorded.ts";
 import type { Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";
 import { ownInventory } from "./ownInventory.ts";
-import { changesNothing, startsNothing } from "./unitTest.ts";
+import { changesNothing, startsNothing } from "./runMode.ts";
 
 export interface Wanted extends WantedStack {
   readonly cluster: Cluster;

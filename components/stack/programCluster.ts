@@ -1,12 +1,12 @@
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { namePart } from "../../lib/cluster/names.ts";
-import { containerType, unknownText } from "../../lib/cluster/resourceTypes.ts";
-import type { RegistryLogin } from "../../lib/image/logins.ts";
-import { offlineEngine } from "../../lib/preflight/offline.ts";
-import { clusterLabel, ownResources } from "../../lib/record/ownResources.ts";
+import { namePart } from "../../lib/naming/names.ts";
+import { containerType, unknownText } from "../../lib/naming/resourceTypes.ts";
+import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
+import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
+import { clusterLabel, ownResources } from "../../lib/cluster/state/ownResources.ts";
 import { configurationOf, secretArguments, inputAt } from "../../lib/settings/arguments.ts";
-import type { App } from "../../lib/settings/app.ts";
+import type { App } from "../../lib/settings/apps/app.ts";
 import { configuredEngine, configuredEngines } from "../../lib/settings/settings.ts";
 import { claim, type Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";

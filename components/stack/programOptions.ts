@@ -1,8 +1,8 @@
 /** Pulumi's options of a cluster in another program, as far as they could do harm. docs/programs.md has them all. */
 import * as pulumi from "@pulumi/pulumi";
-import { namePart } from "../../lib/cluster/names.ts";
-import { nameIn, type RecordedResource } from "../../lib/cluster/resourceTypes.ts";
-import { clustersIn } from "../../lib/record/ownResources.ts";
+import { namePart } from "../../lib/naming/names.ts";
+import { nameIn, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
+import { clustersIn } from "../../lib/cluster/state/ownResources.ts";
 import { valueOf } from "./outputValues.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { orUnknown } from "../../lib/cluster/resourceTypes.ts";
+import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { programLine } from "../../lib/host/packageFolder.ts";
 import { knownValue } from "./outputValues.ts";
 

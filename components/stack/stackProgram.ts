@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import { withMainEngine, takenOut } from "../../lib/engine/scope.ts";
-import { destroyVariable } from "../../lib/preflight/offline.ts";
+import { withMainEngine, takenOut } from "../../lib/docker/scope.ts";
+import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
 import { adaptSdk } from "./adaptSdk.ts";
 import { stackCluster, type Cluster } from "./cluster.ts";
 import { engineToName, linkEngine } from "./engineLink.ts";

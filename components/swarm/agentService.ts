@@ -1,20 +1,20 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { basename } from "node:path";
-import { groupConfig, keyringPath, rpcConfig, tokenPath } from "../../lib/agents/config.ts";
-import { keyringFile } from "../../lib/agents/keyring.ts";
-import { balancerConfigFile } from "../../lib/balancer/config.ts";
-import { labelList, specLabel, type Labels } from "../../lib/cluster/labels.ts";
-import { hashOf } from "../../lib/containers/description.ts";
+import { groupConfig, keyringPath, rpcConfig, tokenPath } from "../../lib/serf/config.ts";
+import { keyringFile } from "../../lib/serf/keyring.ts";
+import { balancerConfigFile } from "../../lib/apps/balancer/config.ts";
+import { labelList, specLabel, type Labels } from "../../lib/naming/labels.ts";
+import { hashOf } from "../../lib/cluster/containers/description.ts";
 import {
   describeTask,
   groupFile,
   taskFile,
   taskKeyringPath,
   rpcConfigFile,
-} from "../../lib/swarm/description.ts";
-import type { DeclaredService } from "../../lib/swarm/members.ts";
-import type { PlannedService } from "../../lib/swarm/plan.ts";
+} from "../../lib/cluster/swarm/description.ts";
+import type { DeclaredService } from "../../lib/cluster/swarm/members.ts";
+import type { PlannedService } from "../../lib/cluster/swarm/plan.ts";
 import type { ClusterSecrets } from "../cluster/clusterSecrets.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { loginOf } from "./registryLogin.ts";

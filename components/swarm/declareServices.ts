@@ -1,24 +1,24 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { gossipEndpoint } from "../../lib/agents/config.ts";
-import { certificateFile } from "../../lib/balancer/config.ts";
-import { imageRef } from "../../lib/cluster/image.ts";
-import { labelList, leaseLabels } from "../../lib/cluster/labels.ts";
-import { type Member, compareNames } from "../../lib/cluster/members.ts";
-import { swarmLeaseType } from "../../lib/cluster/resourceTypes.ts";
+import { gossipEndpoint } from "../../lib/serf/config.ts";
+import { certificateFile } from "../../lib/apps/balancer/config.ts";
+import { imageRef } from "../../lib/serf/image.ts";
+import { labelList, leaseLabels } from "../../lib/naming/labels.ts";
+import { type Member, compareNames } from "../../lib/serf/members.ts";
+import { swarmLeaseType } from "../../lib/naming/resourceTypes.ts";
 import type {
   SwarmFormationInput,
   SwarmFormationResult,
   SwarmTasksInput,
-} from "../../lib/convergence/services.ts";
-import { secretsOf } from "../../lib/settings/app.ts";
-import type { SwarmPart } from "../../lib/swarm/api.ts";
-import { taskFile } from "../../lib/swarm/description.ts";
-import { planAppServices, type PlannedService } from "../../lib/swarm/plan.ts";
+} from "../../lib/cluster/swarm/convergence.ts";
+import { secretsOf } from "../../lib/settings/apps/app.ts";
+import type { SwarmPart } from "../../lib/docker/swarm.ts";
+import { taskFile } from "../../lib/cluster/swarm/description.ts";
+import { planAppServices, type PlannedService } from "../../lib/cluster/swarm/plan.ts";
 import type { ClusterSecrets } from "../cluster/clusterSecrets.ts";
-import type { Images } from "../image/images.ts";
+import type { Images } from "../cluster/images.ts";
 import { verifyServices } from "../apps/completion.ts";
-import { declareEvents } from "../members/gate.ts";
+import { declareEvents } from "../cluster/convergence.ts";
 import {
   type DeclaredCluster,
   memberOutput,
@@ -26,7 +26,7 @@ import {
   type StackOutputs,
 } from "../stack/outputs.ts";
 import { after, type StackPlan } from "../stack/plan.ts";
-import { declareProtection } from "../stack/protection.ts";
+import { declareProtection } from "../cluster/protection.ts";
 import {
   type Printed,
   type ProgramInput,
@@ -40,7 +40,7 @@ import {
   declareSecret,
   type SwarmSecret,
 } from "./agentService.ts";
-import { AppService } from "./appService.ts";
+import { AppService } from "../apps/appService.ts";
 import { declareLogin } from "./registryLogin.ts";
 
 /** Declares the cluster as services of a Swarm; as `index.ts` does for containers. */

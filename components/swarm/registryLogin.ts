@@ -5,9 +5,9 @@
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
-import { registryOf } from "../../lib/cluster/image.ts";
-import { loginFor } from "../../lib/image/logins.ts";
-import type { SwarmLoginInput } from "../../lib/swarm/inventory.ts";
+import { registryOf } from "../../lib/serf/image.ts";
+import { loginFor } from "../../lib/docker/images/logins.ts";
+import type { SwarmLoginInput } from "../../lib/cluster/swarm/inventory.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { ProgramRun } from "../stack/runProgram.ts";
 

@@ -1,5 +1,5 @@
 /** The comment on a pull request, made from the reviews of its stacks. */
-import { isStackName } from "../../lib/cluster/names.ts";
+import { isStackName } from "../../lib/naming/names.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { codeBlock, inert } from "../../lib/host/inert.ts";
 import { inRolloutOrder } from "./stacks.ts";

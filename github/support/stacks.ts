@@ -1,5 +1,5 @@
 /** Which stacks a change concerns. */
-import { isStackName } from "../../lib/cluster/names.ts";
+import { isStackName } from "../../lib/naming/names.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { parseJson } from "../../lib/host/json.ts";
 
@@ -11,7 +11,7 @@ const rolloutOrder: readonly string[] = ["dev", "staging", "prod"];
 
 /** What cannot change what a stack declares: folders end with a slash. All that is not here can. */
 const harmless: readonly RegExp[] = [
-  /^(docs|test|bench|machine|github|\.github|\.ci|cli\/development)\//,
+  /^(docs|test|machine|github|\.github|\.ci|cli\/development)\//,
   /^[^/]+\.md$/,
   /^(LICENSE|Vagrantfile|renovate\.json|eslint\.config\.mjs|\.dependency-cruiser\.mjs)$/,
   /^\.(gitignore|prettierignore|prettierrc\.json)$/,

@@ -1,4 +1,4 @@
-import type { FoundVolume, Inventory } from "../engine/found.ts";
+import type { FoundVolume, Inventory } from "../docker/found.ts";
 import type { RecordedVolume } from "./recorded.ts";
 
 /** Which volumes of apps there are, by their names: in the state, and on the engines. */

@@ -1,9 +1,9 @@
 /** The balancers' part in a release. */
-import type { BalancedInstance } from "../balancer/apps.ts";
-import { balancerConfig } from "../balancer/config.ts";
-import { deliverConfig, hasDoor, lineFaults } from "../balancer/deliver.ts";
-import type { Labels } from "../cluster/labels.ts";
-import { onEngine } from "../engine/scope.ts";
+import type { BalancedInstance } from "../settings/apps/balancedApps.ts";
+import { balancerConfig } from "./balancer/config.ts";
+import { deliverConfig, hasDoor, lineFaults } from "./balancer/deliver.ts";
+import type { Labels } from "../naming/labels.ts";
+import { onEngine } from "../docker/scope.ts";
 import { dnsName, type InstanceContainer, instanceState } from "./instances.ts";
 import type { AppRelease, Balancing } from "./releaseInput.ts";
 

@@ -1,5 +1,5 @@
-import { hashBuild, type ImageSource, onThisMachine, type StandIns } from "../cluster/image.ts";
-import { imageName, type Names } from "../cluster/names.ts";
+import { hashBuild, type ImageSource, onThisMachine, type StandIns } from "../serf/image.ts";
+import { imageName, type Names } from "../naming/names.ts";
 
 /** A folder may be large, and is read once in each run. */
 const hashes = new WeakMap<ImageSource, string>();

@@ -2,13 +2,13 @@
  * The folders in which an image keeps data, by its instruction VOLUME. The engine makes a new volume for each container
  * there, which is empty. So each instance has one of its own instead, which its containers use one after the other.
  */
-import { appRole, type Labels, memberLabel, roleLabel } from "../cluster/labels.ts";
-import { engine } from "../engine/api.ts";
-import { agentsAmong } from "../engine/found.ts";
-import { findContainers, inspect, listOwnContainers } from "../engine/inventory.ts";
+import { appRole, type Labels, memberLabel, roleLabel } from "../naming/labels.ts";
+import { engine } from "../docker/api.ts";
+import { agentsAmong } from "../docker/found.ts";
+import { findContainers, inspect, listOwnContainers } from "../docker/inventory.ts";
 import { UserError } from "../host/errors.ts";
 import { docker } from "../host/run.ts";
-import { findImage, unknownIfRefused } from "../image/pull.ts";
+import { findImage, unknownIfRefused } from "../docker/images/pull.ts";
 import { dataLosses, entryOf, type InstanceData, type Mount } from "./dataGuard.ts";
 import type { RecordedInstance } from "./recorded.ts";
 import { isAnonymous, isTemporary, stopContainer } from "./instances.ts";

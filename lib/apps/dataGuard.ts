@@ -4,7 +4,7 @@
  * Most cases follow from the settings alone, and are refused before anything is created. The others depend on the folders in
  * which the image keeps data, and are refused as soon as the image is known.
  */
-import type { App } from "../settings/app.ts";
+import type { App } from "../settings/apps/app.ts";
 import { isAnonymous, isTemporary } from "./instances.ts";
 
 /** A folder of an instance, and the name of its volume on the engine. */

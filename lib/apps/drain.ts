@@ -1,6 +1,6 @@
 /** Waits until an instance that gets no new connections has finished those that it has. */
-import { EngineError } from "../engine/api.ts";
-import { onEngine } from "../engine/scope.ts";
+import { EngineError } from "../docker/api.ts";
+import { onEngine } from "../docker/scope.ts";
 import { pause } from "../host/run.ts";
 import { proxiedPeers } from "./groupProxy.ts";
 import { pollInterval } from "./health.ts";

@@ -1,14 +1,14 @@
 /** The files that the containers of an app get in addition to their image. */
 import { constants, readFileSync, statSync } from "node:fs";
 import { dirname } from "node:path/posix";
-import { onThisMachine } from "../cluster/image.ts";
-import { type Labels, roleLabel } from "../cluster/labels.ts";
-import { getArchive, putArchive } from "../containers/archive.ts";
-import { withContainer } from "../containers/lifecycle.ts";
-import { inspect } from "../engine/inventory.ts";
-import { onEngine } from "../engine/scope.ts";
-import { findImage } from "../image/pull.ts";
-import type { App } from "../settings/app.ts";
+import { onThisMachine } from "../serf/image.ts";
+import { type Labels, roleLabel } from "../naming/labels.ts";
+import { getArchive, putArchive } from "../docker/archive.ts";
+import { withContainer } from "../cluster/containers/lifecycle.ts";
+import { inspect } from "../docker/inventory.ts";
+import { onEngine } from "../docker/scope.ts";
+import { findImage } from "../docker/images/pull.ts";
+import type { App } from "../settings/apps/app.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 import type { Version } from "./versions.ts";
 

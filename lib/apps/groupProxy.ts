@@ -1,9 +1,9 @@
-/** Talks to the container that holds the stable address of a group; `images/proxy` has its program. */
-import { anyHost } from "../balancer/backends.ts";
-import { putFiles } from "../containers/archive.ts";
-import { logsOfEnded } from "../containers/lifecycle.ts";
-import { execute } from "../engine/exec.ts";
-import { inspect } from "../engine/inventory.ts";
+/** Talks to the container that holds the stable address of a group; `components/apps/images/proxy` has its program. */
+import { anyHost } from "./balancer/backends.ts";
+import { putFiles } from "../docker/archive.ts";
+import { logsOfEnded } from "../cluster/containers/lifecycle.ts";
+import { execute } from "../docker/exec.ts";
+import { inspect } from "../docker/inventory.ts";
 import type { CheckedInstance } from "./health.ts";
 import { dnsName, startContainer } from "./instances.ts";
 

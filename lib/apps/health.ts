@@ -1,7 +1,7 @@
 /** Whether the instances of apps are healthy. Releases, the end of every `up`, `status` and `drift` share this definition. */
-import { containerLog } from "../engine/exec.ts";
-import { engineTime } from "../engine/place.ts";
-import { onEngine } from "../engine/scope.ts";
+import { containerLog } from "../docker/exec.ts";
+import { engineTime } from "../docker/engineInfo.ts";
+import { onEngine } from "../docker/scope.ts";
 import { quoted } from "../host/printable.ts";
 import { pause } from "../host/run.ts";
 import {

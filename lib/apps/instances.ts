@@ -1,12 +1,12 @@
-import { anyHost } from "../balancer/backends.ts";
-import { mainHost } from "../balancer/routes.ts";
-import { engineIfThere } from "../containers/lifecycle.ts";
-import { engine, type EngineError } from "../engine/api.ts";
-import { execute } from "../engine/exec.ts";
-import { inspect } from "../engine/inventory.ts";
-import type { NamedEngine } from "../engine/scope.ts";
-import { askThrough, connectFrom, ConnectionError } from "../engine/tunnel.ts";
-import type { App } from "../settings/app.ts";
+import { anyHost } from "./balancer/backends.ts";
+import { mainHost } from "../settings/apps/routes.ts";
+import { engineIfThere } from "../cluster/containers/lifecycle.ts";
+import { engine, type EngineError } from "../docker/api.ts";
+import { execute } from "../docker/exec.ts";
+import { inspect } from "../docker/inventory.ts";
+import type { NamedEngine } from "../docker/scope.ts";
+import { askThrough, connectFrom, ConnectionError } from "../docker/tunnel.ts";
+import type { App } from "../settings/apps/app.ts";
 
 /** An instance of an app, and the container that was made for it. */
 export interface InstanceContainer {

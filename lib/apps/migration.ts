@@ -1,8 +1,8 @@
 /** Runs an app's command `release`, such as the migration of its database. */
-import { groupLabel, releaseRole, roleLabel } from "../cluster/labels.ts";
-import { containerLog } from "../engine/exec.ts";
-import { listOwnContainers } from "../engine/inventory.ts";
-import { onEach, onEngine } from "../engine/scope.ts";
+import { groupLabel, releaseRole, roleLabel } from "../naming/labels.ts";
+import { containerLog } from "../docker/exec.ts";
+import { listOwnContainers } from "../docker/inventory.ts";
+import { onEach, onEngine } from "../docker/scope.ts";
 import { quoted, tell } from "../host/printable.ts";
 import { lookUntil } from "../host/run.ts";
 import { logEnding } from "./health.ts";

@@ -7,7 +7,7 @@ import {
   memberLabel,
   releaseRole,
   roleLabel,
-} from "../cluster/labels.ts";
+} from "../naming/labels.ts";
 import {
   appServiceType,
   appType,
@@ -19,8 +19,8 @@ import {
   nameIn,
   type Outputs,
   type RecordedResource,
-} from "../cluster/resourceTypes.ts";
-import type { CurrentImage } from "../image/currentImage.ts";
+} from "../naming/resourceTypes.ts";
+import type { CurrentImage } from "../docker/images/currentImage.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 import { readRecord } from "./releaseRecord.ts";
 

@@ -1,11 +1,11 @@
 /** What the Pulumi program tells a release. The state stores it, so a default is never written out. */
-import type { BalancedApp } from "../balancer/apps.ts";
-import type { BalancerPlace } from "../balancer/deliver.ts";
-import type { Balancer } from "../balancer/settings.ts";
-import type { Labels } from "../cluster/labels.ts";
-import type { SubnetPlan } from "../cluster/subnet.ts";
-import type { NamedEngine } from "../engine/scope.ts";
-import type { App } from "../settings/app.ts";
+import type { BalancedApp } from "../settings/apps/balancedApps.ts";
+import type { BalancerPlace } from "./balancer/deliver.ts";
+import type { Balancer } from "../settings/apps/balancer.ts";
+import type { Labels } from "../naming/labels.ts";
+import type { SubnetPlan } from "../docker/subnet.ts";
+import type { NamedEngine } from "../docker/scope.ts";
+import type { App } from "../settings/apps/app.ts";
 import type { AppCheck, InstanceContainer } from "./instances.ts";
 import type { ReleasedApp } from "./release.ts";
 

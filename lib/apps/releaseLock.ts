@@ -1,7 +1,7 @@
 /** An interrupted release outlives Pulumi, and so Pulumi's lock, until it is rolled back. This lock makes others wait for it. */
 import { existsSync } from "node:fs";
-import type { Labels } from "../cluster/labels.ts";
-import { lockPath } from "../cluster/locks.ts";
+import type { Labels } from "../naming/labels.ts";
+import { lockPath } from "../naming/locks.ts";
 import { withLock } from "../host/lock.mjs";
 
 export function withReleaseLock<T>(labels: Labels, work: () => Promise<T>): Promise<T> {

@@ -4,11 +4,11 @@
  * Each Docker engine has these marks in a file of the configuration volume, which members can only read. No property of
  * a container can hold them: a refresh would record it, and the provider would set it back.
  */
-import { appRole, groupLabel, type Labels, memberLabel, roleLabel } from "../cluster/labels.ts";
-import { readFiles, writeBeside } from "../containers/configVolume.ts";
-import { agentsAmong, type FoundContainer } from "../engine/found.ts";
-import { inspect } from "../engine/inventory.ts";
-import { onEngine } from "../engine/scope.ts";
+import { appRole, groupLabel, type Labels, memberLabel, roleLabel } from "../naming/labels.ts";
+import { readFiles, writeBeside } from "../cluster/containers/configVolume.ts";
+import { agentsAmong, type FoundContainer } from "../docker/found.ts";
+import { inspect } from "../docker/inventory.ts";
+import { onEngine } from "../docker/scope.ts";
 import { parseJson } from "../host/json.ts";
 
 /** Whether a container is released, by its ID. */

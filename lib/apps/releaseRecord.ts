@@ -4,10 +4,10 @@
  * The release prints its record, which Pulumi stores. Pulumi stores nothing of a command that fails or is interrupted, so the
  * release also writes the record into each engine's configuration volume as soon as a new version is serving.
  */
-import type { Labels } from "../cluster/labels.ts";
-import { readFiles, writeBeside } from "../containers/configVolume.ts";
-import { agentsAmong, type FoundContainer } from "../engine/found.ts";
-import { type NamedEngine, onEngine } from "../engine/scope.ts";
+import type { Labels } from "../naming/labels.ts";
+import { readFiles, writeBeside } from "../cluster/containers/configVolume.ts";
+import { agentsAmong, type FoundContainer } from "../docker/found.ts";
+import { type NamedEngine, onEngine } from "../docker/scope.ts";
 import { isMap, parseJson } from "../host/json.ts";
 import type { AppCheck } from "./instances.ts";
 import type { Version } from "./versions.ts";

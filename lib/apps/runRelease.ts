@@ -1,6 +1,6 @@
 /** A release on real Docker engines, with what comes before and after it. */
-import { listOwnContainers } from "../engine/inventory.ts";
-import { onEach } from "../engine/scope.ts";
+import { listOwnContainers } from "../docker/inventory.ts";
+import { onEach } from "../docker/scope.ts";
 import { tell } from "../host/printable.ts";
 import { checkLines } from "./balancing.ts";
 import { addFormerAssets } from "./files.ts";

@@ -1,7 +1,7 @@
 /** What HAProxy says of the instances to which it sends requests. */
-import { execute } from "../engine/exec.ts";
-import { askThrough, connectFrom } from "../engine/tunnel.ts";
-import { statusPort } from "../balancer/ports.ts";
+import { execute } from "../docker/exec.ts";
+import { askThrough, connectFrom } from "../docker/tunnel.ts";
+import { statusPort } from "./balancer/ports.ts";
 
 /** @param balancer the name of the balancer's container. */
 export async function balancedServers(balancer: string): Promise<BalancedServer[]> {
@@ -36,7 +36,7 @@ export function isOverdue({ from, until }: HostCertificate, now = Date.now()): b
   return Date.parse(until) - now < Math.min(life / 6, twoWeeks);
 }
 
-/** Lets a balancer repeat at once the orders of certificates that have failed; see `balancer/issuance.go`. */
+/** Lets a balancer repeat at once the orders of certificates that have failed; see `components/apps/images/balancer/issuance.go`. */
 export async function retryOrders(balancer: string): Promise<void> {
   await execute(balancer, ["touch", "/run/serf/retry-orders"]);
 }

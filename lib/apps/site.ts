@@ -1,10 +1,10 @@
 /** The containers of a stack's apps on its engines, and what leads to them: the real thing that a release changes. */
 import { isDeepStrictEqual } from "node:util";
-import { groupLabel, memberLabel, stopFirstLabel } from "../cluster/labels.ts";
-import { engine } from "../engine/api.ts";
-import { agentsAmong, type FoundContainer } from "../engine/found.ts";
-import { inspect } from "../engine/inventory.ts";
-import { onEngine } from "../engine/scope.ts";
+import { groupLabel, memberLabel, stopFirstLabel } from "../naming/labels.ts";
+import { engine } from "../docker/api.ts";
+import { agentsAmong, type FoundContainer } from "../docker/found.ts";
+import { inspect } from "../docker/inventory.ts";
+import { onEngine } from "../docker/scope.ts";
 import { tell } from "../host/printable.ts";
 import { forEachParallel, inTurn } from "../host/run.ts";
 import { switchTraffic } from "./balancing.ts";

@@ -1,6 +1,6 @@
 /** Checks a whole site: its instances, and the balancers in front of them. */
-import { isUnconfigured } from "../balancer/deliver.ts";
-import { onEngine } from "../engine/scope.ts";
+import { isUnconfigured } from "./balancer/deliver.ts";
+import { onEngine } from "../docker/scope.ts";
 import { forEachParallel, lookUntil } from "../host/run.ts";
 import { awaitHealthy, type CheckedInstance, describeFailure } from "./health.ts";
 import type { Balancing } from "./releaseInput.ts";

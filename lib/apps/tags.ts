@@ -1,16 +1,16 @@
 /** Decides which image the tag of an app stands for in one run of the program. A tag can move at any time. */
 import { isDeepStrictEqual } from "node:util";
-import { unknownText } from "../cluster/resourceTypes.ts";
+import { unknownText } from "../naming/resourceTypes.ts";
 import { UserError } from "../host/errors.ts";
-import { currentImage, isSameImage } from "../image/currentImage.ts";
-import type { RegistryLogin } from "../image/logins.ts";
+import { currentImage, isSameImage } from "../docker/images/currentImage.ts";
+import type { RegistryLogin } from "../docker/images/logins.ts";
 import {
   findImage,
   type ImagePullInput,
   pullImage,
   repositoryOf,
   unknownIfRefused,
-} from "../image/pull.ts";
+} from "../docker/images/pull.ts";
 import { pullTriggers, type RecordedImage } from "./recorded.ts";
 
 export interface TagLookup extends ImagePullInput {

@@ -12,21 +12,21 @@ import {
   specLabel,
   stackLabel,
   stateLabel,
-} from "../cluster/labels.ts";
-import { isAppImage, namesOf } from "../cluster/names.ts";
-import { unlessGone } from "../containers/lifecycle.ts";
-import { engine, pingEngine } from "../engine/api.ts";
-import type { FoundContainer } from "../engine/found.ts";
-import { inspect, listImages, stackImage } from "../engine/inventory.ts";
-import { type NamedEngine, onEach, onEngine, takenOut } from "../engine/scope.ts";
-import { addKeptTags, removeKeptTags } from "../image/keptTags.ts";
+} from "../naming/labels.ts";
+import { isAppImage, namesOf } from "../naming/names.ts";
+import { unlessGone } from "../cluster/containers/lifecycle.ts";
+import { engine, pingEngine } from "../docker/api.ts";
+import type { FoundContainer } from "../docker/found.ts";
+import { inspect, listImages, stackImage } from "../docker/inventory.ts";
+import { type NamedEngine, onEach, onEngine, takenOut } from "../docker/scope.ts";
+import { addKeptTags, removeKeptTags } from "../docker/images/keptTags.ts";
 import {
   type EngineImage,
   findImage,
   hasUnknownOrigin,
   nameOnEngine,
   registryDigests,
-} from "../image/pull.ts";
+} from "../docker/images/pull.ts";
 import type { InstanceContainer } from "./instances.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 

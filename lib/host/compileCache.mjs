@@ -1,4 +1,4 @@
-// Loaded before a program, so that compiled code, mostly TypeScript, is reused by the next run. bench/README.md has
+// Loaded before a program, so that compiled code, mostly TypeScript, is reused by the next run. test/bench/README.md has
 // the figures.
 import module from "node:module";
 import { join } from "node:path";

@@ -3,7 +3,7 @@ import { constants } from "node:os";
 
 /**
  * Milliseconds in which further signals are taken for the same request. When a whole process group is signalled, each
- * parent passes the signal on as well, and setup/run.mjs sends another one when npm's shell has ended.
+ * parent passes the signal on as well, and cli/setup/run.mjs sends another one when npm's shell has ended.
  */
 const sameRequest = 2000;
 

@@ -1,5 +1,5 @@
 // Runs in the program's process before Pulumi's SDK is loaded; Pulumi.yaml names it. It makes the program start
-// faster, for which bench/README.md has the figures, and exit if nobody reads its output. It does not change what
+// faster, for which test/bench/README.md has the figures, and exit if nobody reads its output. It does not change what
 // the program declares.
 // Not by name: an old Node.js would fail on the import, before nodeVersion.mjs can explain.
 import module from "node:module";

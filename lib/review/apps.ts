@@ -13,8 +13,8 @@ import {
   releaseRole,
   roleLabel,
   stopFirstLabel,
-} from "../cluster/labels.ts";
-import { containerType, serviceType } from "../cluster/resourceTypes.ts";
+} from "../naming/labels.ts";
+import { containerType, serviceType } from "../naming/resourceTypes.ts";
 import { isMap } from "../host/json.ts";
 import { balancerGroup } from "../settings/groups.ts";
 import {

@@ -1,5 +1,5 @@
 /** A review of a preview in Markdown, for a pull request or a terminal. */
-import { unknownText } from "../cluster/resourceTypes.ts";
+import { unknownText } from "../naming/resourceTypes.ts";
 import { codeBlock, inertLine } from "../host/inert.ts";
 import { onOneLine } from "../host/printable.ts";
 import { formatTable, markdownTable, wrapCells } from "../host/table.ts";

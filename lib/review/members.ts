@@ -1,10 +1,10 @@
 /** What a preview does to the members of the cluster. */
-import { generationLabel, groupLabel, roleLabel, labelsIn } from "../cluster/labels.ts";
-import { compareNames } from "../cluster/members.ts";
-import { commandType, containerType, hostAgentType } from "../cluster/resourceTypes.ts";
+import { generationLabel, groupLabel, roleLabel, labelsIn } from "../naming/labels.ts";
+import { compareNames } from "../serf/members.ts";
+import { commandType, containerType, hostAgentType } from "../naming/resourceTypes.ts";
 import { parseJson } from "../host/json.ts";
-import { agentFaults, describeEdits } from "../drift/snapshot.ts";
-import { inLeavingOrder } from "../membership/rollout.ts";
+import { agentFaults, describeEdits } from "../cluster/observe/observedCluster.ts";
+import { inLeavingOrder } from "../cluster/membership/rollout.ts";
 import { balancerGroup } from "../settings/groups.ts";
 import {
   actionOf,

@@ -1,7 +1,7 @@
 /** What a review needs of a preview: what Pulumi prints, the pull request, and what policies say. */
 import { readFileSync } from "node:fs";
-import { compareNames } from "../cluster/members.ts";
-import { type RecordedResource, unknownText } from "../cluster/resourceTypes.ts";
+import { compareNames } from "../serf/members.ts";
+import { type RecordedResource, unknownText } from "../naming/resourceTypes.ts";
 import { parseJson } from "../host/json.ts";
 
 export interface PreviewStep {

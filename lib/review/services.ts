@@ -1,7 +1,7 @@
 /** What a preview does to the services of a stack whose members are run by Swarm. */
-import { appRole, roleLabel, labelsIn } from "../cluster/labels.ts";
-import { compareNames } from "../cluster/members.ts";
-import { serviceType } from "../cluster/resourceTypes.ts";
+import { appRole, roleLabel, labelsIn } from "../naming/labels.ts";
+import { compareNames } from "../serf/members.ts";
+import { serviceType } from "../naming/resourceTypes.ts";
 import {
   actionOf,
   changedPaths,

@@ -1,6 +1,6 @@
 /** What a review says at its top, the worst first, and how it says that of members in containers. */
-import { commandType, networkType, volumeType } from "../cluster/resourceTypes.ts";
-import { driftIn } from "../drift/snapshot.ts";
+import { commandType, networkType, volumeType } from "../naming/resourceTypes.ts";
+import { driftIn } from "../cluster/observe/observedCluster.ts";
 import { type MemberChange, memberChanges, rolloutSteps } from "./members.ts";
 import {
   actionOf,

@@ -6,7 +6,7 @@
  */
 import { Decoder, encode } from "@msgpack/msgpack";
 import { SocketAddress } from "node:net";
-import { compareNames, type Member } from "../cluster/members.ts";
+import { compareNames, type Member } from "./members.ts";
 
 /** Encodes a request. Strings are sent as strings, `Uint8Array` as binary data. */
 export function encodeRequest(command: string, seq: number, body?: object): Buffer {

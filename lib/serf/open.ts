@@ -1,7 +1,7 @@
 /** Opens connections to an agent's RPC. An idle connection does not keep this process running. */
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
-import { openTunnel } from "../engine/tunnel.ts";
+import { openTunnel } from "../docker/tunnel.ts";
 import type { RpcOptions } from "./connection.ts";
 import { SerfRpc } from "./rpc.ts";
 

@@ -1,6 +1,6 @@
 /** A client of Serf's RPC. */
 import type { Duplex } from "node:stream";
-import type { Member } from "../cluster/members.ts";
+import type { Member } from "./members.ts";
 import {
   coordinateFrom,
   eventFrom,

@@ -1,7 +1,7 @@
 /** The settings as arguments of a cluster in another program. */
-import type { Setting } from "../values/kinds.ts";
-import type { Report } from "../values/reader.ts";
-import { appSettings } from "./app.ts";
+import type { Setting } from "./values/kinds.ts";
+import type { Report } from "./values/reader.ts";
+import { appSettings } from "./apps/app.ts";
 import { table } from "./table.ts";
 
 /** The settings that are no arguments, with the reason as the end of a sentence. */

@@ -1,8 +1,8 @@
 import { isAbsolute } from "node:path";
-import { allowedEngineHosts, formatEngineHost, parseEngineHost } from "../engine/host.ts";
-import type { NamedEngine } from "../engine/scope.ts";
-import { matching, type SettingsReader } from "../values/reader.ts";
-import { exactText, isPlainKey, readText, readTexts } from "./texts.ts";
+import { allowedEngineHosts, formatEngineHost, parseEngineHost } from "../docker/host.ts";
+import type { NamedEngine } from "../docker/scope.ts";
+import { matching, type SettingsReader } from "./values/reader.ts";
+import { exactText, isPlainKey, readText, readTexts } from "./strings.ts";
 
 export interface Engine extends NamedEngine {
   /** What a group's `on` is compared with. Default: none. */

@@ -1,7 +1,7 @@
 import { eventFaults } from "../serf/eventLimits.ts";
-import { truth } from "../values/kinds.ts";
-import type { SettingsReader } from "../values/reader.ts";
-import { exactText, readText } from "./texts.ts";
+import { truth } from "./values/kinds.ts";
+import type { SettingsReader } from "./values/reader.ts";
+import { exactText, readText } from "./strings.ts";
 
 /** An event that is sent after the members have changed. */
 export interface DeclaredEvent {

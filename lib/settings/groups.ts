@@ -1,16 +1,16 @@
-import { memberTags } from "../agents/config.ts";
-import type { BalancedApp } from "../balancer/apps.ts";
-import { isWildcard } from "../balancer/routes.ts";
-import type { ImageChoice } from "../cluster/image.ts";
-import { joinerName } from "../cluster/names.ts";
-import { readGiven, wholeNumber, readAll } from "../values/kinds.ts";
-import { SettingsReader } from "../values/reader.ts";
+import { memberTags } from "../serf/config.ts";
+import type { BalancedApp } from "./apps/balancedApps.ts";
+import { isWildcard } from "./apps/routes.ts";
+import type { ImageChoice } from "../serf/image.ts";
+import { joinerName } from "../naming/names.ts";
+import { readGiven, wholeNumber, readAll } from "./values/kinds.ts";
+import { SettingsReader } from "./values/reader.ts";
 import { isMap } from "../host/json.ts";
-import { type App, appSettings, hasInstances } from "./app.ts";
+import { type App, appSettings, hasInstances } from "./apps/app.ts";
 import { readNodeLabels } from "./engines.ts";
 import { imageSettings } from "./parts.ts";
 import { maxTagBytes, readTags, tagBytes } from "./tags.ts";
-import { scheduleSettings } from "./schedule.ts";
+import { scheduleSettings } from "./apps/schedule.ts";
 
 /** A group of joiners with the same configuration. */
 export interface JoinerGroup {

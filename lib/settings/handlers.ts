@@ -1,8 +1,8 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isMap } from "../host/json.ts";
-import { wholeNumber } from "../values/kinds.ts";
-import { quote, type Report, SettingsReader } from "../values/reader.ts";
+import { wholeNumber } from "./values/kinds.ts";
+import { quote, type Report, SettingsReader } from "./values/reader.ts";
 
 /** A script that a handler can name. */
 export interface HandlerFile {

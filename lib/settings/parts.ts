@@ -1,4 +1,4 @@
-import { defaultSerfVersion, refusedSerf, serfChecksums, isRepository } from "../cluster/image.ts";
+import { defaultSerfVersion, refusedSerf, serfChecksums, isRepository } from "../serf/image.ts";
 import {
   baseImage,
   flag,
@@ -8,8 +8,8 @@ import {
   optionalText,
   type Setting,
   text,
-} from "../values/kinds.ts";
-import { matching, type SettingsReader } from "../values/reader.ts";
+} from "./values/kinds.ts";
+import { matching, type SettingsReader } from "./values/reader.ts";
 
 export const allContainers = "the containers of the agents are replaced; apps go on";
 

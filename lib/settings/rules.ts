@@ -1,16 +1,16 @@
-import { gossipKeyFault, missingGossipKey } from "../agents/keyring.ts";
-import { allowedStackNames, isStackName } from "../cluster/names.ts";
+import { gossipKeyFault, missingGossipKey } from "../serf/keyring.ts";
+import { allowedStackNames, isStackName } from "../naming/names.ts";
 import {
   containerType,
   secretType,
   serviceConfigType,
   serviceType,
-} from "../cluster/resourceTypes.ts";
-import { prefixFor } from "../cluster/subnet.ts";
-import { defaultHost } from "../engine/host.ts";
-import { quote } from "../values/reader.ts";
-import { hasInstances } from "./app.ts";
-import { appFaults } from "./appRules.ts";
+} from "../naming/resourceTypes.ts";
+import { prefixFor } from "../docker/subnet.ts";
+import { defaultHost } from "../docker/host.ts";
+import { quote } from "./values/reader.ts";
+import { hasInstances } from "./apps/app.ts";
+import { appFaults } from "./apps/rules.ts";
 import { balancerGroup, maxJoiners, plainGroup, tagFaults } from "./groups.ts";
 import type { DeploymentFacts, Settings } from "./types.ts";
 

@@ -1,13 +1,13 @@
-import { allocate, auto, nothingTaken, type Taken, together } from "../allocation/allocate.ts";
-import { wantedPorts } from "../balancer/ports.ts";
-import { type EngineHost, isLocalEngine } from "../engine/host.ts";
-import { readAll } from "../values/kinds.ts";
-import { SettingsReader } from "../values/reader.ts";
+import { allocate, auto, nothingTaken, type Taken, together } from "./allocate.ts";
+import { wantedPorts } from "../apps/balancer/ports.ts";
+import { type EngineHost, isLocalEngine } from "../docker/host.ts";
+import { readAll } from "./values/kinds.ts";
+import { SettingsReader } from "./values/reader.ts";
 import { balancedApps, balancerGroup, mostInstances, plainGroup } from "./groups.ts";
 import type { Engine } from "./engines.ts";
 import { parseHandlers } from "./handlers.ts";
 import { contradictions } from "./rules.ts";
-import { placeFaults } from "./placeRules.ts";
+import { placeFaults } from "./topologyRules.ts";
 import { table } from "./table.ts";
 import type { Configured, DeploymentFacts, Settings } from "./types.ts";
 

@@ -1,9 +1,9 @@
 /** All settings. `npm run generate` writes from them what Pulumi.yaml and the documents say. */
-import { auto, portPools, rangeOf, subnetPool } from "../allocation/allocate.ts";
-import { gossipPort as agentPort, profiles, allowedGuests, isGuestName } from "../agents/config.ts";
-import { parseBalancer } from "../balancer/settings.ts";
-import { allowedSubnets, isAddress, planSubnet } from "../cluster/subnet.ts";
-import { allowedEngineHosts } from "../engine/host.ts";
+import { auto, portPools, rangeOf, subnetPool } from "./allocate.ts";
+import { gossipPort as agentPort, profiles, allowedGuests, isGuestName } from "../serf/config.ts";
+import { parseBalancer } from "./apps/balancer.ts";
+import { allowedSubnets, isAddress, planSubnet } from "../docker/subnet.ts";
+import { allowedEngineHosts } from "../docker/host.ts";
 import {
   flag,
   inputMap,
@@ -14,8 +14,8 @@ import {
   readAll,
   text,
   wholeNumber,
-} from "../values/kinds.ts";
-import type { Form } from "../values/reader.ts";
+} from "./values/kinds.ts";
+import type { Form } from "./values/reader.ts";
 import { engineKeys, engineSettings, readEngines } from "./engines.ts";
 import { readEvents } from "./events.ts";
 import { maxJoiners, readGroups } from "./groups.ts";
@@ -29,7 +29,7 @@ import {
   swarmSettings,
 } from "./parts.ts";
 import { readTags } from "./tags.ts";
-import { readSecrets } from "./texts.ts";
+import { readSecrets } from "./strings.ts";
 
 const reloaded = "running agents reload it; nothing is restarted";
 const rotates = "the key rotates; nothing is restarted";

@@ -1,7 +1,7 @@
-import { roleTag } from "../agents/config.ts";
+import { roleTag } from "../serf/config.ts";
 import { containerHead, packed, sum } from "../serf/eventLimits.ts";
-import { matching, type SettingsReader } from "../values/reader.ts";
-import { exactText, isPlainKey, readTexts } from "./texts.ts";
+import { matching, type SettingsReader } from "./values/reader.ts";
+import { exactText, isPlainKey, readTexts } from "./strings.ts";
 
 /** Serf sends all tags of a member in 512 bytes of metadata (memberlist's MetaMaxSize). */
 export const maxTagBytes = 512;

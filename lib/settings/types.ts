@@ -1,6 +1,6 @@
-import type { Allocation, RecordedAllocation, Taken } from "../allocation/allocate.ts";
-import type { EngineHost } from "../engine/host.ts";
-import type { Values } from "../values/kinds.ts";
+import type { Allocation, RecordedAllocation, Taken } from "./allocate.ts";
+import type { EngineHost } from "../docker/host.ts";
+import type { Values } from "./values/kinds.ts";
 import type { JoinerGroup } from "./groups.ts";
 import type { Handler, HandlerFile } from "./handlers.ts";
 import type { table } from "./table.ts";

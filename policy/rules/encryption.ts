@@ -5,7 +5,7 @@ import {
   hostAgentType,
   secretType,
   serviceType,
-} from "../../lib/cluster/resourceTypes.ts";
+} from "../../lib/naming/resourceTypes.ts";
 import { parseJson } from "../../lib/host/json.ts";
 import {
   containerSpecIn,

@@ -1,6 +1,6 @@
 /** Containers that cannot do more than they need, and whom nobody reaches who need not. */
 import { isDeepStrictEqual } from "node:util";
-import { clockRole, groupLabel, proxyRole, roleLabel } from "../../lib/cluster/labels.ts";
+import { clockRole, groupLabel, proxyRole, roleLabel } from "../../lib/naming/labels.ts";
 import { containerRule, type Faults, found, labelsIn, listIn, mapIn } from "./rule.ts";
 
 /** The addresses that stand for all addresses of a host. The provider's default is the first. */

@@ -6,7 +6,7 @@ import {
   registryImageType,
   serviceType,
   tagType,
-} from "../../lib/cluster/resourceTypes.ts";
+} from "../../lib/naming/resourceTypes.ts";
 import {
   containerSpecIn,
   found,

@@ -1,6 +1,6 @@
 /** What a rule is, and what it is given. */
-import { isAgentRole, projectLabel, roleLabel, stackLabel } from "../../lib/cluster/labels.ts";
-import { containerType, imageType, serviceType } from "../../lib/cluster/resourceTypes.ts";
+import { isAgentRole, projectLabel, roleLabel, stackLabel } from "../../lib/naming/labels.ts";
+import { containerType, imageType, serviceType } from "../../lib/naming/resourceTypes.ts";
 import { isMap, parseJson } from "../../lib/host/json.ts";
 
 /** A resource as the program declares it. */

@@ -1,12 +1,12 @@
 /** Secrets that everybody could read who may look at containers, services or processes. */
-import { stateLabel } from "../../lib/cluster/labels.ts";
+import { stateLabel } from "../../lib/naming/labels.ts";
 import {
   commandType,
   containerType,
   secretType,
   serviceConfigType,
   serviceType,
-} from "../../lib/cluster/resourceTypes.ts";
+} from "../../lib/naming/resourceTypes.ts";
 import {
   containerSpecIn,
   type Declared,

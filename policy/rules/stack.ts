@@ -5,9 +5,9 @@ import {
   neighbourTableType,
   serviceType,
   protectionType,
-} from "../../lib/cluster/resourceTypes.ts";
-import { engineLabel } from "../../lib/cluster/labels.ts";
-import { defaultLimits } from "../../lib/neighbourTable/demand.ts";
+} from "../../lib/naming/resourceTypes.ts";
+import { engineLabel } from "../../lib/naming/labels.ts";
+import { defaultLimits } from "../../lib/cluster/neighbourTable/demand.ts";
 import { isAgent, labelsIn, mapIn, type Placed, type StackRule } from "./rule.ts";
 
 /** The settings allow 1000 joiners, a seed and the host's agent, or one on each node of a Swarm. */

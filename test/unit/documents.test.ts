@@ -22,7 +22,7 @@ const inDocs = readdirSync("docs")
 
 const documents = [
   ...["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"],
-  ...["bench/README.md", "setup/go/README.md"],
+  ...["test/bench/README.md", "cli/setup/go/README.md"],
   ...inDocs,
 ];
 
@@ -92,8 +92,8 @@ describe("the checks", () => {
   });
 
   test("resolve links from the document's folder", () => {
-    expect(linkFaults("bench/README.md", "[results](results/results.md)")).toEqual([]);
-    expect(linkFaults("bench/README.md", "[results](bench/results/results.md)")).toHaveLength(1);
+    expect(linkFaults("test/bench/README.md", "[results](results/results.md)")).toEqual([]);
+    expect(linkFaults("test/bench/README.md", "[results](test/bench/results/results.md)")).toHaveLength(1);
   });
 
   test.each(["`npm run nothing`", "    npm run nothing -- --stack dev", "`npm check`"])(

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from "vitest";
-import { labelsOf } from "../../lib/cluster/labels.ts";
+import { labelsOf } from "../../lib/naming/labels.ts";
 import { type Declared, ofType, stateOf, told, types } from "./support/mocks.ts";
 
 import { deploy, engine, member, names, nothing, watch } from "./support/program.ts";

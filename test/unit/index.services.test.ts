@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from "vitest";
-import { labelsOf } from "../../lib/cluster/labels.ts";
+import { labelsOf } from "../../lib/naming/labels.ts";
 import { emptyInventory } from "./support/inventory.ts";
 import { labelsIn, ofType, revealSecret, stateOf, told, types } from "./support/mocks.ts";
 import { deploy, engine, names } from "./support/program.ts";

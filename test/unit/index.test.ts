@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from "vitest";
-import { labelsOf } from "../../lib/cluster/labels.ts";
+import { labelsOf } from "../../lib/naming/labels.ts";
 import {
   configurationsIn,
   type Declared,

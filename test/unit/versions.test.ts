@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { goToolchain, oldestGo, versions } from "../../setup/tools/versions.ts";
+import { goToolchain, oldestGo, versions } from "../../cli/setup/tools/versions.ts";
 
 const read = (file: string) => readFileSync(file, "utf8");
 
@@ -43,7 +43,7 @@ describe("Pulumi's command line", () => {
   });
 
   test.each(["pkg", "sdk"])("is the version of the build route's module %s", (part) => {
-    const goMod = read("setup/go/go.mod");
+    const goMod = read("cli/setup/go/go.mod");
     const module = `github.com/pulumi/pulumi/${part}/v3`;
     expect(versionIn(goMod, module)).toBe(`v${versions.pulumi}`);
   });
@@ -62,13 +62,13 @@ describe("plugins", () => {
 
 describe("Go", () => {
   test("is new enough for the build route's module", () => {
-    const [, wanted] = /^go (\S+)$/m.exec(read("setup/go/go.mod")) ?? [];
+    const [, wanted] = /^go (\S+)$/m.exec(read("cli/setup/go/go.mod")) ?? [];
     expect(wanted).toBe(oldestGo);
   });
 });
 
 test("Serf and the programs in Go are compiled in the same image", () => {
-  const images = ["docker", "balancer", "clock", "images/proxy"].map((folder) =>
+  const images = ["docker", ...["balancer", "scheduler", "proxy"].map((name) => `components/apps/images/${name}`)].map((folder) =>
     /^ARG BUILDER_IMAGE=.*$/m.exec(read(`${folder}/Dockerfile`))!.toString(),
   );
   expect(new Set(images).size).toBe(1);
@@ -108,14 +108,14 @@ describe("the update bot", () => {
   test("finds the versions that setup provides", () => {
     const { pulumi, plugins } = versions;
     const expected = [pulumi, plugins.docker, plugins.command, goToolchain.version];
-    expect(found("setup/tools/versions.ts")).toEqual(expected);
+    expect(found("cli/setup/tools/versions.ts")).toEqual(expected);
   });
 
   test.each([
     ["docker/Dockerfile", 2],
-    ["balancer/Dockerfile", 2],
-    ["clock/Dockerfile", 1],
-    ["images/proxy/Dockerfile", 1],
+    ["components/apps/images/balancer/Dockerfile", 2],
+    ["components/apps/images/scheduler/Dockerfile", 1],
+    ["components/apps/images/proxy/Dockerfile", 1],
   ])("finds the base images in %s", (file, count) => {
     const tags = [...read(file).matchAll(/^ARG \w+_IMAGE=[^:]+:([^@]+)@/gm)];
     expect(tags).toHaveLength(count);

@@ -7,12 +7,12 @@ import {
   hostCertificates,
   isOverdue,
 } from "../../../lib/apps/servers.ts";
-import { appRole, memberLabel, roleLabel } from "../../../lib/cluster/labels.ts";
-import type { FoundContainer } from "../../../lib/engine/found.ts";
-import { engineTime } from "../../../lib/engine/place.ts";
-import { onEngine } from "../../../lib/engine/scope.ts";
+import { appRole, memberLabel, roleLabel } from "../../../lib/naming/labels.ts";
+import type { FoundContainer } from "../../../lib/docker/found.ts";
+import { engineTime } from "../../../lib/docker/engineInfo.ts";
+import { onEngine } from "../../../lib/docker/scope.ts";
 import { type DriftRow, engineRow } from "./rows.ts";
-import type { Sight } from "./sight.ts";
+import type { Sight } from "./inspect.ts";
 
 /** An instance that Docker has restarted after it exited by itself. */
 export interface RestartedInstance {

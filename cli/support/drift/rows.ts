@@ -1,19 +1,19 @@
 /** The rows of `npm run drift`: compares a stack's state with what is found, and with its configuration. */
 import { basename } from "node:path";
-import { configFile, groupConfig, keyringPath, tokenPath } from "../../../lib/agents/config.ts";
-import { keyringFile, sealedGeneration } from "../../../lib/agents/keyring.ts";
-import { jobRole, roleLabel } from "../../../lib/cluster/labels.ts";
-import type { Situation } from "../../../lib/convergence/services.ts";
-import type { Snapshot } from "../../../lib/drift/snapshot.ts";
-import { compareMembers, unexpectedAmong } from "../../../lib/membership/judge.ts";
-import type { LastUp } from "../../../lib/record/lastUp.ts";
+import { configFile, groupConfig, keyringPath, tokenPath } from "../../../lib/serf/config.ts";
+import { keyringFile, sealedGeneration } from "../../../lib/serf/keyring.ts";
+import { jobRole, roleLabel } from "../../../lib/naming/labels.ts";
+import type { Situation } from "../../../lib/cluster/swarm/convergence.ts";
+import type { Snapshot } from "../../../lib/cluster/observe/observedCluster.ts";
+import { compareMembers, unexpectedAmong } from "../../../lib/cluster/membership/compare.ts";
+import type { LastUp } from "../../../lib/cluster/state/lastUp.ts";
 import type { KeyList } from "../../../lib/serf/messages.ts";
-import { compareSwarm, type Comparison, type DeclaredService } from "../../../lib/swarm/members.ts";
+import { compareSwarm, type Comparison, type DeclaredService } from "../../../lib/cluster/swarm/members.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { CommandError } from "../../../lib/host/run.ts";
-import { offlineVariable } from "../../../lib/preflight/offline.ts";
-import { labelledResources } from "../../../lib/record/ownResources.ts";
+import { offlineVariable } from "../../../lib/cluster/preflight/offline.ts";
+import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
 import {
   actionOf,
   changedProperties,

@@ -1,19 +1,19 @@
 /** The command lines of the commands: their options, the parser and the help. */
 import { resolve } from "node:path";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
-import { allowedStackNames, isStackName, project } from "../../../lib/cluster/names.ts";
+import { allowedStackNames, isStackName, project } from "../../../lib/naming/names.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { commandStack } from "../../../lib/host/wording.ts";
 import { formatTable } from "../../../lib/host/table.ts";
-import { main } from "../../../setup/main.ts";
-import { refuseTakenOptions } from "../../../setup/npmOptions.ts";
+import { main } from "../../setup/main.ts";
+import { refuseTakenOptions } from "../../setup/npmOptions.ts";
 import { namesEngine, useEngineOf } from "./engineOfStack.ts";
 import { findCluster } from "./clusters.ts";
 import { noState, readProgramState, readStack, refuseUnusable, type Stack } from "./state.ts";
 import { StackSettings } from "./settings.ts";
 import { print } from "../../../lib/host/printable.ts";
-import { recordedIn } from "../../../lib/record/recorded.ts";
+import { recordedIn } from "../../../lib/cluster/state/recorded.ts";
 
 interface Option {
   readonly help: string;
@@ -123,7 +123,7 @@ async function programPlace(stack: string, line: CommandLine): Promise<CommandSt
 async function placeOf(stack: string, line: CommandLine): Promise<CommandStack> {
   process.env[commandStack] = stack;
   // Only here: an installed package has no setup.
-  const setup = await import("../../../setup/toolchain.ts");
+  const setup = await import("../../setup/toolchain.ts");
   const isLocal = line.bringsUp && !namesEngine(stack);
   const { env } = await (isLocal ? setup.pulumiToolsFirst() : setup.pulumiTools());
   const place = await readStack(stack, env, line.state !== undefined);

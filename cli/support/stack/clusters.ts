@@ -9,12 +9,12 @@ import {
   labelsOf,
   memberLabel,
   releaseRole,
-} from "../../../lib/cluster/labels.ts";
-import { compareNames } from "../../../lib/cluster/members.ts";
-import { namesOf } from "../../../lib/cluster/names.ts";
-import { agentsAmong, type FoundContainer } from "../../../lib/engine/found.ts";
-import { listContainers } from "../../../lib/engine/inventory.ts";
-import { onEach } from "../../../lib/engine/scope.ts";
+} from "../../../lib/naming/labels.ts";
+import { compareNames } from "../../../lib/serf/members.ts";
+import { namesOf } from "../../../lib/naming/names.ts";
+import { agentsAmong, type FoundContainer } from "../../../lib/docker/found.ts";
+import { listContainers } from "../../../lib/docker/inventory.ts";
+import { onEach } from "../../../lib/docker/scope.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { currentProject, type Stack } from "./state.ts";
 

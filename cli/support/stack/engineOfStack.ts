@@ -1,18 +1,18 @@
 import { existsSync } from "node:fs";
-import { labelsOf, stateLabel } from "../../../lib/cluster/labels.ts";
-import { project, namesOf } from "../../../lib/cluster/names.ts";
-import { statesOf, whose } from "../../../lib/drift/leftovers.ts";
-import { pingEngine } from "../../../lib/engine/api.ts";
-import { chosenEngine, hostSource } from "../../../lib/engine/context.ts";
+import { labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
+import { project, namesOf } from "../../../lib/naming/names.ts";
+import { statesOf, whose } from "../../../lib/cluster/observe/leftovers.ts";
+import { pingEngine } from "../../../lib/docker/api.ts";
+import { chosenEngine, hostSource } from "../../../lib/docker/context.ts";
 import {
   allowedEngineHosts,
   type EngineHost,
   engineEnvironment,
   formatEngineHost,
   parseEngineHost,
-} from "../../../lib/engine/host.ts";
-import { listContainers, listVolumes } from "../../../lib/engine/inventory.ts";
-import { onEngine } from "../../../lib/engine/scope.ts";
+} from "../../../lib/docker/host.ts";
+import { listContainers, listVolumes } from "../../../lib/docker/inventory.ts";
+import { onEngine } from "../../../lib/docker/scope.ts";
 import { backendName, isSameBackend } from "../../../lib/host/backend.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { isInstalled } from "../../../lib/host/packageFolder.ts";

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { project } from "../../../lib/cluster/names.ts";
+import { project } from "../../../lib/naming/names.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { print } from "../../../lib/host/printable.ts";
 import { ownFolder } from "../../../lib/host/projectFiles.ts";

@@ -10,7 +10,7 @@ import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, type ScalarTag, type Tags } from "yaml";
-import { project } from "../../../lib/cluster/names.ts";
+import { project } from "../../../lib/naming/names.ts";
 import { ownFolder, configFiles, yamlText } from "../../../lib/host/projectFiles.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
 

@@ -2,8 +2,8 @@
 import { mkdir, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { project } from "../../../lib/cluster/names.ts";
-import type { NamedEngine } from "../../../lib/engine/scope.ts";
+import { project } from "../../../lib/naming/names.ts";
+import type { NamedEngine } from "../../../lib/docker/scope.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { ownFolder, configFile } from "../../../lib/host/projectFiles.ts";
 import { configuredEngines, SettingsError } from "../../../lib/settings/settings.ts";

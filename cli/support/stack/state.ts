@@ -1,13 +1,13 @@
 /** Reads a stack's state through Pulumi. If that fails, says why and what the user can do. */
-import { type Owner, projectLabel, stackLabel } from "../../../lib/cluster/labels.ts";
-import { namePart, namesOf, project, volumesOn } from "../../../lib/cluster/names.ts";
-import { type RecordedResource, volumeType } from "../../../lib/cluster/resourceTypes.ts";
-import { isAppVolume } from "../../../lib/drift/leftovers.ts";
+import { type Owner, projectLabel, stackLabel } from "../../../lib/naming/labels.ts";
+import { namePart, namesOf, project, volumesOn } from "../../../lib/naming/names.ts";
+import { type RecordedResource, volumeType } from "../../../lib/naming/resourceTypes.ts";
+import { isAppVolume } from "../../../lib/cluster/observe/leftovers.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { projectName } from "../../../lib/host/projectFiles.ts";
-import { labelledResources } from "../../../lib/record/ownResources.ts";
-import { recordedIn, recordedOwner } from "../../../lib/record/recorded.ts";
+import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
+import { recordedIn, recordedOwner } from "../../../lib/cluster/state/recorded.ts";
 import { passphraseFault, passphraseSource } from "./passphrase.ts";
 import { readSettings, type StackSettings } from "./settings.ts";
 import { isNoStack, reasonIn, runPulumi } from "./stack.ts";

@@ -4,7 +4,7 @@ import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { gunzipSync, zstdDecompressSync } from "node:zlib";
-import { project } from "../../../lib/cluster/names.ts";
+import { project } from "../../../lib/naming/names.ts";
 import { ownFolder } from "../../../lib/host/projectFiles.ts";
 
 const stateFolder = join(ownFolder, "state", ".pulumi");

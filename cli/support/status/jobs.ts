@@ -1,10 +1,10 @@
 /** The apps with a schedule: when each has run, how that ended, and when it runs next. */
-import { EngineError } from "../../../lib/engine/api.ts";
-import type { FoundContainer } from "../../../lib/engine/found.ts";
-import { execute } from "../../../lib/engine/exec.ts";
-import { onEngine } from "../../../lib/engine/scope.ts";
+import { EngineError } from "../../../lib/docker/api.ts";
+import type { FoundContainer } from "../../../lib/docker/found.ts";
+import { execute } from "../../../lib/docker/exec.ts";
+import { onEngine } from "../../../lib/docker/scope.ts";
 
-/** A job as `clock/main.go` prints it, with times of its time zone. */
+/** A job as `components/apps/images/scheduler/main.go` prints it, with times of its time zone. */
 export interface JobStatus {
   readonly group: string;
   readonly isRunning: boolean;

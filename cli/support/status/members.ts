@@ -7,12 +7,12 @@ import {
   memberLabel,
   roleLabel,
   groupLabel,
-} from "../../../lib/cluster/labels.ts";
-import type { Member } from "../../../lib/cluster/members.ts";
-import { ask, membersSeenBy, type View } from "../../../lib/membership/views.ts";
+} from "../../../lib/naming/labels.ts";
+import type { Member } from "../../../lib/serf/members.ts";
+import { ask, membersSeenBy, type View } from "../../../lib/cluster/membership/views.ts";
 import { roundTrip } from "../../../lib/serf/messages.ts";
 import { appTag } from "../../../lib/settings/groups.ts";
-import type { Sight } from "../drift/sight.ts";
+import type { Sight } from "../drift/inspect.ts";
 
 export type MemberStatus = ReturnType<typeof membersOf>[number];
 

@@ -2,10 +2,10 @@ import { mkdir, rename, rm } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { run } from "../../../lib/host/run.ts";
-import { pinnedImage } from "../../../setup/parts/baseImages.ts";
-import { provide } from "../../../setup/tools/cache.ts";
-import { installPackages } from "../../../setup/tools/debian.ts";
-import { during } from "../../../setup/tools/progress.ts";
+import { pinnedImage } from "../../../cli/setup/parts/baseImages.ts";
+import { provide } from "../../../cli/setup/tools/cache.ts";
+import { installPackages } from "../../../cli/setup/tools/debian.ts";
+import { during } from "../../../cli/setup/tools/progress.ts";
 
 /** Upstream's archive without Debian's patches. `tc` does not compile with the headers of current kernels. */
 const script = `cd "$1"

@@ -2,12 +2,12 @@
 import { join } from "node:path";
 import { UserError } from "../../../lib/host/errors.ts";
 import { run } from "../../../lib/host/run.ts";
-import { provide } from "../../../setup/tools/cache.ts";
+import { provide } from "../../../cli/setup/tools/cache.ts";
 import { isOnPath } from "../../../lib/host/searchPath.ts";
-import { installPackages } from "../../../setup/tools/debian.ts";
-import { buildEnv } from "../../../setup/tools/goTools.ts";
-import { findGo } from "../../../setup/tools/goToolchain.ts";
-import { during } from "../../../setup/tools/progress.ts";
+import { installPackages } from "../../../cli/setup/tools/debian.ts";
+import { buildEnv } from "../../../cli/setup/tools/goTools.ts";
+import { findGo } from "../../../cli/setup/tools/goToolchain.ts";
+import { during } from "../../../cli/setup/tools/progress.ts";
 
 const versions = { engine: "29.6.0", client: "29.5.2", buildx: "0.34.1" };
 

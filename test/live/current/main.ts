@@ -4,11 +4,11 @@
  */
 import { mkdir, symlink } from "node:fs/promises";
 import { delimiter, join } from "node:path";
-import { fallbackImages } from "../../../lib/engine/fallbackImages.ts";
+import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { main } from "../../../setup/main.ts";
-import { toolchain } from "../../../setup/toolchain.ts";
-import { during, say } from "../../../setup/tools/progress.ts";
+import { main } from "../../../cli/setup/main.ts";
+import { toolchain } from "../../../cli/setup/toolchain.ts";
+import { during, say } from "../../../cli/setup/tools/progress.ts";
 import { startDockerd } from "../support/hosts/dockerd.ts";
 import type { SimulatedHost } from "../support/hosts/host.ts";
 import { obstacleToHosts, Site, siteFolder } from "../support/hosts/site.ts";

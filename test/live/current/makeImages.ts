@@ -1,5 +1,5 @@
 /** `makeImages.ts BUSYBOX`: makes the fallback images with that busybox, and with the HAProxy that apt's lists have. */
-import { makeHaproxyImage, makeSerfBaseImages } from "../../../setup/tools/debianImages.ts";
+import { makeHaproxyImage, makeSerfBaseImages } from "../../../cli/setup/tools/debianImages.ts";
 
 const [busybox] = process.argv.slice(2);
 await Promise.all([makeSerfBaseImages(busybox), makeHaproxyImage(busybox)]);

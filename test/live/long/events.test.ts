@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { beforeEach, expect, test, vi } from "vitest";
 import type { ReadablePayload } from "../../../cli/support/events.ts";
-import type { Member } from "../../../lib/cluster/members.ts";
+import type { Member } from "../../../lib/serf/members.ts";
 import { docker } from "../../../lib/host/run.ts";
 import type { QueryRecord } from "../../../lib/serf/messages.ts";
 import { toHostAgent } from "../../../lib/serf/open.ts";

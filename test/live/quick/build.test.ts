@@ -1,11 +1,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { apiVersion } from "../../../lib/engine/api.ts";
+import { apiVersion } from "../../../lib/docker/api.ts";
 import { docker, run } from "../../../lib/host/run.ts";
-import { buildImage, type ImageBuild, secretVariable } from "../../../lib/image/build.ts";
-import { registryDigest } from "../../../lib/image/registry.ts";
-import { toolchain } from "../../../setup/toolchain.ts";
+import { buildImage, type ImageBuild, secretVariable } from "../../../lib/docker/images/build.ts";
+import { registryDigest } from "../../../lib/docker/images/registry.ts";
+import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { temporaryFolder } from "../support/stack.ts";
 
 // Dockerfiles that need BuildKit, with this machine's client and engine.

@@ -1,6 +1,6 @@
 import { appendFileSync, existsSync, readdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import type { ConvergenceInput } from "../../../lib/convergence/containers.ts";
+import type { ConvergenceInput } from "../../../lib/cluster/membership/convergence.ts";
 import { docker, run } from "../../../lib/host/run.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
 import type { ExportedResource } from "../support/plainPulumi.ts";

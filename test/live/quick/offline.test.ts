@@ -33,7 +33,7 @@ const nowhere = "unix:///nowhere/docker.sock";
 
 test("the state has only properties that @pulumi/docker knows, and not where they were declared", async () => {
   const state = await project.succeed("pulumi", "stack", "export", "--stack", stack);
-  expect(state).not.toContain("components/members/");
+  expect(state).not.toContain("components/cluster/");
   const { deployment } = JSON.parse(state) as {
     deployment: { resources: { type: string; outputs?: object }[] };
   };

@@ -11,12 +11,12 @@ import {
   groupConfig,
   keyringPath,
   tokenPath,
-} from "../../../lib/agents/config.ts";
-import { keyringFile } from "../../../lib/agents/keyring.ts";
-import { defaultSerfVersion, serfChecksums } from "../../../lib/cluster/image.ts";
-import { describeContainer } from "../../../lib/containers/description.ts";
+} from "../../../lib/serf/config.ts";
+import { keyringFile } from "../../../lib/serf/keyring.ts";
+import { defaultSerfVersion, serfChecksums } from "../../../lib/serf/image.ts";
+import { describeContainer } from "../../../lib/cluster/containers/description.ts";
 import { docker } from "../../../lib/host/run.ts";
-import { toolchain } from "../../../setup/toolchain.ts";
+import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { temporaryFolder } from "./stack.ts";
 
 /** The command of a container whose agent reads a group's configuration. */

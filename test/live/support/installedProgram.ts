@@ -12,8 +12,8 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { afterAll, expect } from "vitest";
 import { type CommandError, docker, run, type RunOptions } from "../../../lib/host/run.ts";
-import { npmCommand } from "../../../setup/npm.mjs";
-import { toolchain } from "../../../setup/toolchain.ts";
+import { npmCommand } from "../../../cli/setup/npm.mjs";
+import { toolchain } from "../../../cli/setup/toolchain.ts";
 
 const usualTimeout = 240_000;
 

@@ -1,4 +1,4 @@
-import { Load, type Served } from "../../../bench/apps/load.ts";
+import { Load, type Served } from "../../bench/apps/load.ts";
 
 /**
  * Does the work while requests arrive, and goes on until there were enough.

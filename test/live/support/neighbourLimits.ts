@@ -3,7 +3,7 @@ import {
   type ThresholdName,
   thresholdNames,
   type Thresholds,
-} from "../../../lib/neighbourTable/demand.ts";
+} from "../../../lib/cluster/neighbourTable/demand.ts";
 
 const file = (name: ThresholdName) => `/proc/sys/net/ipv4/neigh/default/${name}`;
 

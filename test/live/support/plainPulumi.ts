@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import type { RecordedResource } from "../../../lib/cluster/resourceTypes.ts";
+import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import { run } from "../../../lib/host/run.ts";
-import { toolchain } from "../../../setup/toolchain.ts";
+import { toolchain } from "../../../cli/setup/toolchain.ts";
 import type { Project, Result } from "./project.ts";
 
 export interface ExportedResource extends RecordedResource {

@@ -12,14 +12,14 @@ import {
 } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { parseMembers } from "../../../bench/support/serfMembers.ts";
-import { endAgent } from "../../../lib/agents/process.ts";
-import { runningAgents } from "../../../lib/agents/stackAgent.ts";
-import { labelFilters, labelsOf } from "../../../lib/cluster/labels.ts";
-import type { Member } from "../../../lib/cluster/members.ts";
-import { namesOf } from "../../../lib/cluster/names.ts";
+import { parseMembers } from "../../bench/support/serfMembers.ts";
+import { endAgent } from "../../../lib/serf/process.ts";
+import { runningAgents } from "../../../lib/serf/stackAgent.ts";
+import { labelFilters, labelsOf } from "../../../lib/naming/labels.ts";
+import type { Member } from "../../../lib/serf/members.ts";
+import { namesOf } from "../../../lib/naming/names.ts";
 import { docker, run } from "../../../lib/host/run.ts";
-import { remove, readThings } from "../../../lib/drift/leftovers.ts";
+import { remove, readThings } from "../../../lib/cluster/observe/leftovers.ts";
 
 /** The output and exit code of a command. */
 export interface Result {
@@ -43,8 +43,7 @@ export function configText(config: Config): string {
 }
 
 /** What a clone has that its commands need. */
-const folders =
-  "balancer cli clock components docker examples images lib policy programs setup".split(" ");
+const folders = ["cli", "components", "docker", "examples", "lib", "policy", "programs"];
 
 /** A copy of the project with its own state, whose commands are run as a user runs them. */
 export class Project {
@@ -125,7 +124,7 @@ export class Project {
     const env = Object.fromEntries(
       Object.entries(process.env).filter(([key]) => !key.startsWith("PULUMI_")),
     );
-    const program = [process.execPath, this.path("setup", "run.mjs"), `cli/${name}.ts`, ...args];
+    const program = [process.execPath, this.path("cli/setup/run.mjs"), `cli/${name}.ts`, ...args];
     const [file, ...rest] = this.hasGroups ? ["setsid", ...program] : program;
     Object.assign(env, this.variables);
     const options = { cwd: this.dir, env, timeout: this.#timeout, maxBuffer: 2 ** 26 };

@@ -1,8 +1,8 @@
-import { engine } from "../../../lib/engine/api.ts";
-import { listContainers } from "../../../lib/engine/inventory.ts";
-import { onEach } from "../../../lib/engine/scope.ts";
+import { engine } from "../../../lib/docker/api.ts";
+import { listContainers } from "../../../lib/docker/inventory.ts";
+import { onEach } from "../../../lib/docker/scope.ts";
 import { forEachParallel, pause } from "../../../lib/host/run.ts";
-import { ask, closeViews, type View } from "../../../lib/membership/views.ts";
+import { ask, closeViews, type View } from "../../../lib/cluster/membership/views.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
 
 /** What an idle agent of a stack costs, as the mean of all. */

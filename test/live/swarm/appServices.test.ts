@@ -1,7 +1,7 @@
 import type { Status } from "../../../cli/support/status/screen.ts";
 import { beforeAll, expect, test } from "vitest";
-import { Load } from "../../../bench/apps/load.ts";
-import { toolchain } from "../../../setup/toolchain.ts";
+import { Load } from "../../bench/apps/load.ts";
+import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import { stackOnBed } from "./bedStack.ts";

@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { run } from "../../../lib/host/run.ts";
-import { pinnedImage } from "../../../setup/parts/baseImages.ts";
-import { toolchain } from "../../../setup/toolchain.ts";
+import { pinnedImage } from "../../../cli/setup/parts/baseImages.ts";
+import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import { processesIn, processesNaming, tracesOf } from "../support/hosts/traces.ts";

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, vi } from "vitest";
-import type { Member } from "../../../lib/cluster/members.ts";
-import { placeOf } from "../../../lib/cluster/names.ts";
+import type { Member } from "../../../lib/serf/members.ts";
+import { placeOf } from "../../../lib/naming/names.ts";
 import type { Project } from "../support/project.ts";
 import { record } from "../support/recording/record.ts";
 import { projectWith } from "../support/stack.ts";

@@ -159,7 +159,7 @@ describeUnless(obstacleToHosts(), "a stack of services on three engines", () => 
 
   test.each([
     ["an image that does not work", "docker/task", "set -eu", "echo does not work >&2\nexit 3"],
-    ["a configuration that Serf refuses", "lib/agents/config.ts", "retry_join:", "no_such_key:"],
+    ["a configuration that Serf refuses", "lib/serf/config.ts", "retry_join:", "no_such_key:"],
   ])("%s is set back, and the next good one is taken", async (_, file, text, bad) => {
     const before = (await onBed.members()).length;
     const good = project.read(file);

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { groupConfig, keyringPath, rpcConfig, tokenPath } from "../../../lib/agents/config.ts";
-import { labelsOf } from "../../../lib/cluster/labels.ts";
-import { keyringFile } from "../../../lib/agents/keyring.ts";
+import { groupConfig, keyringPath, rpcConfig, tokenPath } from "../../../lib/serf/config.ts";
+import { labelsOf } from "../../../lib/naming/labels.ts";
+import { keyringFile } from "../../../lib/serf/keyring.ts";
 import {
   describeTask,
   groupFile,
@@ -11,8 +11,8 @@ import {
   taskFile,
   type TaskFile,
   taskKeyringPath,
-} from "../../../lib/swarm/description.ts";
-import type { PlannedService } from "../../../lib/swarm/plan.ts";
+} from "../../../lib/cluster/swarm/description.ts";
+import type { PlannedService } from "../../../lib/cluster/swarm/plan.ts";
 import { eventually } from "../support/hosts/eventually.ts";
 import type { SwarmBed } from "./bed/swarmBed.ts";
 import { bedFolder } from "./bed/plan.ts";

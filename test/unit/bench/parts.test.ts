@@ -1,18 +1,18 @@
 import { describe, expect, test } from "vitest";
-import { composeFile } from "../../../bench/contenders/compose.ts";
-import { configuration } from "../../../bench/contenders/ours.ts";
-import { plainCluster } from "../../../bench/contenders/plainPulumi.ts";
-import { stackOf } from "../../../bench/contenders/terraform.ts";
-import { isOfBench } from "../../../bench/measure/leftovers.ts";
-import { best } from "../../../bench/measure/parallelism.ts";
-import { rotated } from "../../../bench/measure/rounds.ts";
-import { parseOptions } from "../../../bench/options.ts";
-import { agents, configFiles } from "../../../bench/support/agents.ts";
-import { runChild, workIn } from "../../../bench/support/child.ts";
-import { composePeer, programVersion, terraformPeer } from "../../../bench/support/goProgram.ts";
-import type { Cluster } from "../../../bench/support/place.ts";
-import { planSubnet } from "../../../lib/cluster/subnet.ts";
-import { engineContainer } from "../../../lib/containers/description.ts";
+import { composeFile } from "../../bench/contenders/compose.ts";
+import { configuration } from "../../bench/contenders/ours.ts";
+import { plainCluster } from "../../bench/contenders/plainPulumi.ts";
+import { stackOf } from "../../bench/contenders/terraform.ts";
+import { isOfBench } from "../../bench/measure/leftovers.ts";
+import { best } from "../../bench/measure/parallelism.ts";
+import { rotated } from "../../bench/measure/rounds.ts";
+import { parseOptions } from "../../bench/options.ts";
+import { agents, configFiles } from "../../bench/support/agents.ts";
+import { runChild, workIn } from "../../bench/support/child.ts";
+import { composePeer, programVersion, terraformPeer } from "../../bench/support/goProgram.ts";
+import type { Cluster } from "../../bench/support/place.ts";
+import { planSubnet } from "../../../lib/docker/subnet.ts";
+import { engineContainer } from "../../../lib/cluster/containers/description.ts";
 
 describe("options", () => {
   test("default to 3, 20 and 100 joiners and three rounds", () => {

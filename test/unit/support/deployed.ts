@@ -1,9 +1,9 @@
 /** The state of a small cluster that is up, as the commands read it. */
-import type { SealedPart } from "../../../lib/agents/keyring.ts";
-import type { RecordedResource } from "../../../lib/cluster/resourceTypes.ts";
-import { containerArgs, containerLabels } from "../../../lib/containers/args.ts";
-import { type AgentContainer, describeContainer } from "../../../lib/containers/description.ts";
-import type { ConfigurationsInput } from "../../../lib/membership/configurations.ts";
+import type { SealedPart } from "../../../lib/serf/keyring.ts";
+import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
+import { containerArgs, containerLabels } from "../../../lib/cluster/containers/args.ts";
+import { type AgentContainer, describeContainer } from "../../../lib/cluster/containers/description.ts";
+import type { ConfigurationsInput } from "../../../lib/cluster/membership/configurations.ts";
 
 export const volumes = { config: "serf-test-config", data: "serf-test-data" };
 const limits = { memory: 128, cpus: 1 };

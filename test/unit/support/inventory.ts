@@ -1,5 +1,5 @@
-import type { Inventory } from "../../../lib/engine/found.ts";
-import type { EngineFacts } from "../../../lib/engine/place.ts";
+import type { Inventory } from "../../../lib/docker/found.ts";
+import type { EngineFacts } from "../../../lib/docker/engineInfo.ts";
 
 /** What an engine has of a stack that is not there. */
 export const emptyInventory: Inventory = {

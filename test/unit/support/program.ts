@@ -1,9 +1,9 @@
 /** The whole program, deployed on mocks of Pulumi, the engine and the cluster. */
 import type * as pulumi from "@pulumi/pulumi";
 import { afterEach, beforeEach, expect, vi } from "vitest";
-import { nothingTaken, type Taken } from "../../../lib/allocation/allocate.ts";
-import type { Snapshot } from "../../../lib/drift/snapshot.ts";
-import { watch } from "../../../lib/membership/watch.ts";
+import { nothingTaken, type Taken } from "../../../lib/settings/allocate.ts";
+import type { Snapshot } from "../../../lib/cluster/observe/observedCluster.ts";
+import { watch } from "../../../lib/cluster/membership/watch.ts";
 import { emptyInventory } from "./inventory.ts";
 import { declare, type Declared, labelsIn, type Mode, ofType, types } from "./mocks.ts";
 
@@ -35,12 +35,12 @@ vi.mock("../../../components/stack/preflight.ts", () => ({
       : Promise.reject(new Error("looked at an engine that cannot be reached")),
   volumesOn: () => Promise.resolve([]),
 }));
-vi.mock("../../../lib/engine/fallbackImages.ts", async (original) => ({
+vi.mock("../../../lib/docker/images/fallbackImages.ts", async (original) => ({
   ...(await original<object>()),
   imageNames: () => Promise.resolve(engine.imageNames),
 }));
-vi.mock("../../../lib/membership/watch.ts", () => ({ watch: vi.fn() }));
-vi.mock("../../../lib/engine/socket.ts", () => ({
+vi.mock("../../../lib/cluster/membership/watch.ts", () => ({ watch: vi.fn() }));
+vi.mock("../../../lib/docker/socket.ts", () => ({
   engineSocket: () => Promise.resolve("/var/run/docker.sock"),
 }));
 vi.mock("../../../lib/apps/dataFolders.ts", () => ({
@@ -49,14 +49,14 @@ vi.mock("../../../lib/apps/dataFolders.ts", () => ({
   makeVolumes: () => Promise.resolve(),
 }));
 vi.mock("../../../lib/apps/siteHealth.ts", () => ({ findUnhealthy: () => Promise.resolve([]) }));
-vi.mock("../../../lib/apps/traffic.ts", () => ({
+vi.mock("../../../lib/apps/serviceTraffic.ts", () => ({
   findServiceFailure: () => Promise.resolve(undefined),
 }));
 vi.mock("../../../lib/apps/files.ts", async (original) => ({
   ...(await original<object>()),
   filesIn: () => Promise.resolve("an archive"),
 }));
-vi.mock("../../../lib/apps/entry.ts", async (original) => ({
+vi.mock("../../../lib/apps/entrypoint.ts", async (original) => ({
   ...(await original<object>()),
   programBehind: (
     _: string,
@@ -68,7 +68,7 @@ vi.mock("../../../lib/apps/entry.ts", async (original) => ({
     return known ? Promise.resolve(known) : Promise.reject(new Error("no engine can be asked"));
   },
 }));
-vi.mock("../../../lib/allocation/taken.ts", async (original) => ({
+vi.mock("../../../lib/cluster/observe/taken.ts", async (original) => ({
   ...(await original<object>()),
   readTaken: () => Promise.resolve(engine.taken),
 }));
@@ -85,7 +85,7 @@ beforeEach(() => {
   });
 });
 
-vi.mock("../../../lib/engine/place.ts", () => ({
+vi.mock("../../../lib/docker/engineInfo.ts", () => ({
   engineElsewhere: () => Promise.resolve(engine.elsewhere),
 }));
 

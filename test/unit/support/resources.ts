@@ -5,7 +5,7 @@ import {
   imageType,
   secretType,
   serviceType,
-} from "../../../lib/cluster/resourceTypes.ts";
+} from "../../../lib/naming/resourceTypes.ts";
 import { type Placed, type ResourceRule, unknownValue } from "../../../policy/rules/rule.ts";
 import { resourceRules } from "../../../policy/rules/all.ts";
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { docker, run } from "../../../../lib/host/run.ts";
-import { toolchain } from "../../../../setup/toolchain.ts";
+import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { servedDuring } from "../../support/load.ts";
 import { fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from "vitest";
 import { docker } from "../../../../lib/host/run.ts";
-import { toolchain } from "../../../../setup/toolchain.ts";
+import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
 import { remainsOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";

@@ -149,7 +149,7 @@ test("an agent of the user's own that has the tags of a group gets its share of 
 });
 
 test("`status -- --watch` shows at a terminal how an `up` changes the cluster", async () => {
-  const status = `${process.execPath} setup/run.mjs cli/status.ts --watch --stack ${stack}`;
+  const status = `${process.execPath} cli/setup/run.mjs cli/status.ts --watch --stack ${stack}`;
   const terminal = spawn("script", ["--quiet", "--flush", "--command", status, "/dev/null"], {
     cwd: project.dir,
     stdio: ["ignore", "pipe", "ignore"],

@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import type { Status } from "../../../../cli/support/status/screen.ts";
 import { docker, pause } from "../../../../lib/host/run.ts";
-import { toolchain } from "../../../../setup/toolchain.ts";
+import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { fieldOf, remainsOf, containersWith } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -85,8 +85,8 @@ beforeAll(() => {
 
 test("the program passes its own tests", async () => {
   const folder = project.path("clock-tests");
-  cpSync(project.path("clock"), folder, { recursive: true });
-  cpSync(join(import.meta.dirname, "clock"), folder, { recursive: true });
+  cpSync(project.path("components/apps/images/scheduler"), folder, { recursive: true });
+  cpSync(join(import.meta.dirname, "scheduler"), folder, { recursive: true });
   const dockerfile = readFileSync(resolve(folder, "Dockerfile"), "utf8");
   writeFileSync(
     resolve(folder, "Dockerfile"),

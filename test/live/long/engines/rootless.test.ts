@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
 import { isOnPath } from "../../../../lib/host/searchPath.ts";
-import { installPackages } from "../../../../setup/tools/debian.ts";
+import { installPackages } from "../../../../cli/setup/tools/debian.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { startService } from "../../support/hosts/service.ts";
 import { obstacleToHosts, Site, siteFolder } from "../../support/hosts/site.ts";

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { run } from "../../../../lib/host/run.ts";
-import { installPackages, obstacleToPackages } from "../../../../setup/tools/debian.ts";
+import { installPackages, obstacleToPackages } from "../../../../cli/setup/tools/debian.ts";
 import { makeCertificates, makeSshKeys } from "./credentials.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";
 import type { SimulatedHost } from "../../support/hosts/host.ts";

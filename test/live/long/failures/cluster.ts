@@ -1,9 +1,9 @@
-import { isLocalEngine } from "../../../../lib/engine/host.ts";
-import type { Member } from "../../../../lib/cluster/members.ts";
-import { chosenEngine } from "../../../../lib/engine/context.ts";
+import { isLocalEngine } from "../../../../lib/docker/host.ts";
+import type { Member } from "../../../../lib/serf/members.ts";
+import { chosenEngine } from "../../../../lib/docker/context.ts";
 import { docker, pause } from "../../../../lib/host/run.ts";
-import { compareMembers, unexpectedAmong } from "../../../../lib/membership/judge.ts";
-import { membersSeenBy } from "../../../../lib/membership/views.ts";
+import { compareMembers, unexpectedAmong } from "../../../../lib/cluster/membership/compare.ts";
+import { membersSeenBy } from "../../../../lib/cluster/membership/views.ts";
 import { fieldOf, type Project } from "../../support/project.ts";
 import { record } from "../../support/recording/record.ts";
 import { projectWith } from "../../support/stack.ts";

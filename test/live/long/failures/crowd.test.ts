@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { pause } from "../../../../lib/host/run.ts";
-import { defaultLimits, type Thresholds } from "../../../../lib/neighbourTable/demand.ts";
+import { defaultLimits, type Thresholds } from "../../../../lib/cluster/neighbourTable/demand.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { limits, setLimits } from "../../support/neighbourLimits.ts";
 import { Cluster, obstacleToFaults } from "./cluster.ts";

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { run } from "../../../../lib/host/run.ts";
-import { startEngine } from "../../../../setup/parts/engine.ts";
+import { startEngine } from "../../../../cli/setup/parts/engine.ts";
 import { allProcesses, endAll, processOf } from "../../support/hosts/processes.ts";
 
 const pidFile = "/var/run/docker.pid";

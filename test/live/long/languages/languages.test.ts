@@ -2,8 +2,8 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
-import { buildEnv, buildFlags } from "../../../../setup/tools/goTools.ts";
-import { findGo } from "../../../../setup/tools/goToolchain.ts";
+import { buildEnv, buildFlags } from "../../../../cli/setup/tools/goTools.ts";
+import { findGo } from "../../../../cli/setup/tools/goToolchain.ts";
 import { pack, programFor } from "../../support/installedProgram.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 
@@ -31,7 +31,7 @@ beforeAll(async () => {
     program.addToPath(join(folder, "bin"));
   }
   for (const name of ["go.mod", "go.sum"]) {
-    cpSync(join("setup", "go", name), join(folder, "go", name));
+    cpSync(join("cli", "setup", "go", name), join(folder, "go", name));
   }
   for (const name of ["generate", "program"]) {
     cpSync(join(import.meta.dirname, name), join(folder, "go", name), { recursive: true });

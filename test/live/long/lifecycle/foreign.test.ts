@@ -2,7 +2,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { docker } from "../../../../lib/host/run.ts";
-import { toolchain } from "../../../../setup/toolchain.ts";
+import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { fieldOf, membersIn, remainsOf, withStatus } from "../../support/project.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 

@@ -2,7 +2,7 @@ import { spawn as startProcess } from "node:child_process";
 import { existsSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { startTimeOf } from "../../../../lib/host/startTime.mjs";
-import { labelsOf } from "../../../../lib/cluster/labels.ts";
+import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { docker, run } from "../../../../lib/host/run.ts";
 import { containersOf, fieldOf, remainsOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -122,7 +122,7 @@ async function runDatabase(): Promise<void> {
 
 /** Runs `stop` in a terminal and types this answer. */
 async function answer(text: string): Promise<{ code: number; output: string }> {
-  const command = `${process.execPath} setup/run.mjs cli/stop.ts --stack ${stack}`;
+  const command = `${process.execPath} cli/setup/run.mjs cli/stop.ts --stack ${stack}`;
   const child = startProcess("script", ["-qec", command, "/dev/null"], { cwd: project.dir });
   let output = "";
   let isAnswered = false;

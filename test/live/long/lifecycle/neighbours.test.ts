@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { afterEach, beforeAll, expect, test } from "vitest";
-import { thresholdNames, type Thresholds } from "../../../../lib/neighbourTable/demand.ts";
+import { thresholdNames, type Thresholds } from "../../../../lib/cluster/neighbourTable/demand.ts";
 import { limits, setLimits } from "../../support/neighbourLimits.ts";
 import { remainsOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";

@@ -55,7 +55,7 @@ print(json.dumps({"packages": config["packages"], "script": util.shellify(config
 
 /** Creates a repository with the project's files, in which some commands only record their calls. */
 export async function publishProject(root: FreshRoot, repository: string): Promise<void> {
-  const names = ["lib", "machine", "setup", "package.json", "package-lock.json", ".gitignore"];
+  const names = ["lib", "machine", "cli/setup", "package.json", "package-lock.json", ".gitignore"];
   for (const name of names) {
     cpSync(join(project, name), root.path(repository, name), { recursive: true });
   }
@@ -69,10 +69,10 @@ export async function publishProject(root: FreshRoot, repository: string): Promi
 
 const record = "var/tmp/recorded";
 
-/** The version of the Node.js that `setup/run.mjs` installs where the machine's own is too old. */
+/** The version of the Node.js that `cli/setup/run.mjs` installs where the machine's own is too old. */
 export function packagedNode(): string {
   const { optionalDependencies } = JSON.parse(
-    readFileSync(join(project, "setup/node/package.json"), "utf8"),
+    readFileSync(join(project, "cli/setup/node/package.json"), "utf8"),
   ) as { optionalDependencies: Record<string, string> };
   return optionalDependencies[`node-linux-${process.arch}`]!;
 }

@@ -12,7 +12,7 @@ import { connect } from "node:net";
 import { homedir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { foreground } from "../../../../lib/host/foreground.mjs";
-import { toolSourcesHash } from "../../../../setup/tools/goTools.ts";
+import { toolSourcesHash } from "../../../../cli/setup/tools/goTools.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { BootedMachine } from "./bootedMachine.ts";

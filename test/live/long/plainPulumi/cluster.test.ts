@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { runningAgents } from "../../../../lib/agents/stackAgent.ts";
+import { runningAgents } from "../../../../lib/serf/stackAgent.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { atOnce, containerUrn, PlainPulumi } from "../../support/plainPulumi.ts";

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import { Load } from "../../../../bench/apps/load.ts";
+import { Load } from "../../../bench/apps/load.ts";
 import { removeEmptyAttributes } from "../../../../cli/support/stack/stateFiles.ts";
 import { pause } from "../../../../lib/host/run.ts";
 import { randomNumbers } from "../../../support/random.ts";

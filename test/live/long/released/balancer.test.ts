@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Load } from "../../../../bench/apps/load.ts";
+import { Load } from "../../../bench/apps/load.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { containersOf, fieldOf } from "../../support/project.ts";
 import { checkOutReleased, releasedWithApps, update } from "../../support/released.ts";
@@ -27,7 +27,7 @@ beforeAll(async () => {
     groups: { own: { count: 1, app: { container: "own", port: 8080, check: "/" } } },
     balancer: { port, tls: { port: tlsPort, certificate: "site", redirect: false } },
   });
-  const pem = readFileSync(resolve("test/unit/lib/balancer/site.pem"), "utf8");
+  const pem = readFileSync(resolve("test/unit/lib/apps/balancer/site.pem"), "utf8");
   const set = ["config", "set", "--stack", stack, "--secret", "--path", "secrets.site"];
   await project.succeed("pulumi", ...set, "--", pem);
   await start();

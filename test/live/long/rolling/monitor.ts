@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
-import { labelsOf } from "../../../../lib/cluster/labels.ts";
-import { livingAgent } from "../../../../lib/agents/process.ts";
-import { listContainers } from "../../../../lib/engine/inventory.ts";
+import { labelsOf } from "../../../../lib/naming/labels.ts";
+import { livingAgent } from "../../../../lib/serf/process.ts";
+import { listContainers } from "../../../../lib/docker/inventory.ts";
 import { pause } from "../../../../lib/host/run.ts";
 import { toHostAgent } from "../../../../lib/serf/open.ts";
 import { SerfRpc } from "../../../../lib/serf/rpc.ts";

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from "vitest";
-import { Load } from "../../../../bench/apps/load.ts";
+import { Load } from "../../../bench/apps/load.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { balancerWith, Bed, type Server } from "./bed.ts";
 import { ask } from "../../support/ask.ts";

@@ -1,28 +1,28 @@
 import { randomBytes } from "node:crypto";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { configFile, groupConfig, keyringPath, tokenPath } from "../../../../lib/agents/config.ts";
-import { keyringFile } from "../../../../lib/agents/keyring.ts";
-import { balancerConfig, balancerConfigFile } from "../../../../lib/balancer/config.ts";
-import { deliverConfig } from "../../../../lib/balancer/deliver.ts";
-import { balancerPorts } from "../../../../lib/balancer/ports.ts";
-import type { BalancedApp, BalancedInstance } from "../../../../lib/balancer/apps.ts";
-import { type Balancer, parseBalancer } from "../../../../lib/balancer/settings.ts";
-import { labelsOf } from "../../../../lib/cluster/labels.ts";
-import { withWriter, writeFiles } from "../../../../lib/containers/configVolume.ts";
+import { configFile, groupConfig, keyringPath, tokenPath } from "../../../../lib/serf/config.ts";
+import { keyringFile } from "../../../../lib/serf/keyring.ts";
+import { balancerConfig, balancerConfigFile } from "../../../../lib/apps/balancer/config.ts";
+import { deliverConfig } from "../../../../lib/apps/balancer/deliver.ts";
+import { balancerPorts } from "../../../../lib/apps/balancer/ports.ts";
+import type { BalancedApp, BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
+import { type Balancer, parseBalancer } from "../../../../lib/settings/apps/balancer.ts";
+import { labelsOf } from "../../../../lib/naming/labels.ts";
+import { withWriter, writeFiles } from "../../../../lib/cluster/containers/configVolume.ts";
 import {
   type ContainerDescription,
   describeContainer,
   engineMounts,
   engineContainer,
-} from "../../../../lib/containers/description.ts";
-import { engine } from "../../../../lib/engine/api.ts";
+} from "../../../../lib/cluster/containers/description.ts";
+import { engine } from "../../../../lib/docker/api.ts";
 import { docker } from "../../../../lib/host/run.ts";
-import { toolchain } from "../../../../setup/toolchain.ts";
+import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { expect } from "vitest";
 import { Agents } from "../../support/agents.ts";
 
-const context = resolve(import.meta.dirname, "../../../../balancer");
+const context = resolve(import.meta.dirname, "../../../../components/apps/images/balancer");
 
 /** @throws Error when a balancer cannot have these settings. */
 export function balancerWith(values: Readonly<Record<string, unknown>>): Balancer {

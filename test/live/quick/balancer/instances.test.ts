@@ -1,10 +1,10 @@
 import { text } from "node:stream/consumers";
 import { beforeAll, expect, test } from "vitest";
-import { Load } from "../../../../bench/apps/load.ts";
+import { Load } from "../../../bench/apps/load.ts";
 import { faultAt } from "../../../../lib/apps/instances.ts";
 import { balancedServers } from "../../../../lib/apps/servers.ts";
-import type { BalancedInstance } from "../../../../lib/balancer/apps.ts";
-import { connectFrom } from "../../../../lib/engine/tunnel.ts";
+import type { BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
+import { connectFrom } from "../../../../lib/docker/tunnel.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { ask } from "../../support/ask.ts";
 import { balancerWith, Bed } from "./bed.ts";

@@ -12,7 +12,7 @@ import {
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { balancedServers, openConnections } from "../../../../lib/apps/servers.ts";
-import type { BalancedApp } from "../../../../lib/balancer/apps.ts";
+import type { BalancedApp } from "../../../../lib/settings/apps/balancedApps.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { ask } from "../../support/ask.ts";
 import { balancerWith, Bed } from "./bed.ts";
@@ -21,7 +21,7 @@ import { balancerWith, Bed } from "./bed.ts";
 
 const [port, securePort] = [18_474, 18_475];
 const bed = new Bed("serf-e2e-load", "172.31.236");
-const pem = readFileSync(join(import.meta.dirname, "../../../unit/lib/balancer/site.pem"), "utf8");
+const pem = readFileSync(join(import.meta.dirname, "../../../unit/lib/apps/balancer/site.pem"), "utf8");
 const maxConnections = 160;
 const settings = (more: object = {}) => {
   const tls = { port: securePort, certificate: "site", redirect: false };

@@ -2,9 +2,9 @@ import { cpSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type CommandError, run } from "../../../../lib/host/run.ts";
-import { offlineVariable } from "../../../../lib/preflight/offline.ts";
+import { offlineVariable } from "../../../../lib/cluster/preflight/offline.ts";
 import { parsePreview, type Preview } from "../../../../lib/review/preview.ts";
-import { pulumiTools } from "../../../../setup/toolchain.ts";
+import { pulumiTools } from "../../../../cli/setup/toolchain.ts";
 import { Project } from "../../support/project.ts";
 import { passphrase, readRecorded } from "./recorded.ts";
 

@@ -12,12 +12,12 @@ import {
   groupLabel,
   labelsIn,
   roleLabel,
-} from "../../../../lib/cluster/labels.ts";
+} from "../../../../lib/naming/labels.ts";
 import {
   containerType,
   hostAgentType,
   serviceType,
-} from "../../../../lib/cluster/resourceTypes.ts";
+} from "../../../../lib/naming/resourceTypes.ts";
 import { changedPaths, isResource, type PreviewStep } from "../../../../lib/review/preview.ts";
 import { Offline } from "./offline.ts";
 

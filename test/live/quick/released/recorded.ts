@@ -2,8 +2,8 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { format } from "prettier";
-import { backendLabel } from "../../../../lib/cluster/labels.ts";
-import type { RecordedResource } from "../../../../lib/cluster/resourceTypes.ts";
+import { backendLabel } from "../../../../lib/naming/labels.ts";
+import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
 
 /** A stack that the released version brought up. */
 export interface RecordedStack {

@@ -1,6 +1,6 @@
 /** The network between this machine and its simulated hosts: a bridge, and a link into each host. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { overlaps } from "../../../../lib/cluster/subnet.ts";
+import { overlaps } from "../../../../lib/docker/subnet.ts";
 import { run } from "../../../../lib/host/run.ts";
 
 /** A network's name and addresses. */

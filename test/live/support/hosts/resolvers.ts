@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
-import { isAddress } from "../../../../lib/cluster/subnet.ts";
+import { isAddress } from "../../../../lib/docker/subnet.ts";
 
 /**
  * This machine's resolvers that another machine can reach as well, as lines of a resolv.conf.

@@ -3,8 +3,8 @@ import { request } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { docker, run } from "../../../../lib/host/run.ts";
-import { provideProgram } from "../../../../bench/support/goProgram.ts";
-import { toolchain } from "../../../../setup/toolchain.ts";
+import { provideProgram } from "../../../bench/support/goProgram.ts";
+import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { eventually } from "../hosts/eventually.ts";
 import { addressesOf } from "../project.ts";
 

@@ -7,8 +7,8 @@ import { cpus, release, tmpdir } from "node:os";
 import { join } from "node:path";
 import { format, resolveConfig } from "prettier";
 import type { Reporter, TestModule } from "vitest/node";
-import { defaultSerfVersion } from "../../../../lib/cluster/image.ts";
-import { pingEngine } from "../../../../lib/engine/api.ts";
+import { defaultSerfVersion } from "../../../../lib/serf/image.ts";
+import { pingEngine } from "../../../../lib/docker/api.ts";
 import { measuresVariable, missingIn, type Results, valuesOf, withTable } from "./record.ts";
 import { resultsFile, tables } from "./tables.ts";
 

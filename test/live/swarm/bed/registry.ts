@@ -1,5 +1,5 @@
 import { join, resolve } from "node:path";
-import { provideProgram } from "../../../../bench/support/goProgram.ts";
+import { provideProgram } from "../../../bench/support/goProgram.ts";
 import { startService } from "../../support/hosts/service.ts";
 import type { Site } from "../../support/hosts/site.ts";
 import { bedFolder, bedNetwork, registryAddress, registryNumber } from "./plan.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { docker } from "../../../../lib/host/run.ts";
-import { claimEntries, releaseEntries } from "../../../../lib/neighbourTable/limits.ts";
+import { claimEntries, releaseEntries } from "../../../../lib/cluster/neighbourTable/limits.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { Site } from "../../support/hosts/site.ts";
 import { BedEngine } from "./bedEngine.ts";

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { Agent, createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Load } from "../../../../bench/apps/load.ts";
+import { Load } from "../../../bench/apps/load.ts";
 
 test("a request fails that has no whole answer, but not one on a connection that a server has kept and closes", async () => {
   let status = 200;

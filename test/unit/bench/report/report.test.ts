@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { renderApps } from "../../../../bench/apps/report.ts";
-import { formatSeconds, median, ratio } from "../../../../bench/report/figures.ts";
-import { renderMarkdown } from "../../../../bench/report/markdown.ts";
-import { renderSvg, steps } from "../../../../bench/report/svg.ts";
-import type { Results } from "../../../../bench/support/result.ts";
+import { renderApps } from "../../../bench/apps/report.ts";
+import { formatSeconds, median, ratio } from "../../../bench/report/figures.ts";
+import { renderMarkdown } from "../../../bench/report/markdown.ts";
+import { renderSvg, steps } from "../../../bench/report/svg.ts";
+import type { Results } from "../../../bench/support/result.ts";
 
-const read = (name: string) => readFileSync(`bench/results/${name}`, "utf8");
+const read = (name: string) => readFileSync(`test/bench/results/${name}`, "utf8");
 const results = JSON.parse(read("results.json")) as Results;
 const apps = JSON.parse(read("apps.json")) as Parameters<typeof renderApps>[0];
 

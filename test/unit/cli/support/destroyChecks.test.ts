@@ -2,8 +2,8 @@ import { beforeEach, expect, test } from "vitest";
 import { StackSettings } from "../../../../cli/support/stack/settings.ts";
 import { noState } from "../../../../cli/support/stack/state.ts";
 import { refuseOtherEngine } from "../../../../cli/support/destroyChecks.ts";
-import { networkType, type Outputs } from "../../../../lib/cluster/resourceTypes.ts";
-import { query } from "../../../../lib/engine/api.ts";
+import { networkType, type Outputs } from "../../../../lib/naming/resourceTypes.ts";
+import { query } from "../../../../lib/docker/api.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 
 const urn = (type: string, name: string) => `urn:pulumi:dev::serf::${type}::${name}`;

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
 import { bringUp, nameEngine, readingOptions } from "../../../../cli/support/up.ts";
 import type { Stack } from "../../../../cli/support/stack/state.ts";
-import type { RecordedResource } from "../../../../lib/cluster/resourceTypes.ts";
+import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 
 /** The state in the backend. */

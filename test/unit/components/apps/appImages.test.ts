@@ -27,7 +27,7 @@ test("the clock of jobs keeps its own image in a rollback of a group that is cal
   const images = ofType(declared, types.image);
   expect(images["clock-app"]!.inputs["name"]).toBe("site@sha256:1");
   expect(images["clock-image"]!.inputs["name"]).not.toBe("site@sha256:1");
-  expect(told(declared, "clock-image-build")["context"]).toBe("clock");
+  expect(told(declared, "clock-image-build")["context"]).toBe("components/apps/images/scheduler");
 });
 
 test("an app whose image is that of the previous version stays declared as it is in a rollback", async () => {

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { StackPlan } from "../../../../components/stack/plan.ts";
-import { EngineState } from "../../../../lib/drift/engineState.ts";
-import { recordedIn } from "../../../../lib/record/recorded.ts";
+import { EngineState } from "../../../../lib/cluster/observe/generations.ts";
+import { recordedIn } from "../../../../lib/cluster/state/recorded.ts";
 import { labels } from "../../support/cluster.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { declare, labelsIn, ofType, types } from "../../support/mocks.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { addressesFromTop } from "../../../../lib/plan/members.ts";
-import { planSubnet } from "../../../../lib/cluster/subnet.ts";
+import { addressesFromTop } from "../../../../lib/cluster/plan/members.ts";
+import { planSubnet } from "../../../../lib/docker/subnet.ts";
 import { ofType, stateOf, told, types } from "../../support/mocks.ts";
 import { deploy, engine } from "../../support/program.ts";
 

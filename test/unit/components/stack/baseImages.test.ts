@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { fallbackImages } from "../../../../lib/engine/fallbackImages.ts";
+import { fallbackImages } from "../../../../lib/docker/images/fallbackImages.ts";
 import { ofType, stateOf, types } from "../../support/mocks.ts";
 import { deploy, engine } from "../../support/program.ts";
 

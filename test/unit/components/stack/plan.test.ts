@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { refuseSharedPorts } from "../../../../components/stack/plan.ts";
-import { offlineEngine } from "../../../../lib/preflight/offline.ts";
+import { offlineEngine } from "../../../../lib/cluster/preflight/offline.ts";
 
 test("two clusters of a program cannot have a port of one engine", () => {
   const run = {};

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { stackCluster } from "../../../../components/stack/cluster.ts";
 import { isNamedOffline, linkEngine } from "../../../../components/stack/engineLink.ts";
 import { reachesEngine } from "../../../../components/stack/preflight.ts";
-import { query } from "../../../../lib/engine/api.ts";
+import { query } from "../../../../lib/docker/api.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { declare, ofType, types } from "../../support/mocks.ts";
 

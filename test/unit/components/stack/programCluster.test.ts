@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { describe, expect, test } from "vitest";
 import { knownArgs, refuseOldNode } from "../../../../components/stack/programCluster.ts";
-import { unknownText } from "../../../../lib/cluster/resourceTypes.ts";
+import { unknownText } from "../../../../lib/naming/resourceTypes.ts";
 
 test("the parts of an output are known by name", async () => {
   const args = { joiners: 1, secrets: pulumi.secret({ token: "abc" }) };

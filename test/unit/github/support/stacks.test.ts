@@ -25,10 +25,10 @@ test.each([
     ["Pulumi.prod.yaml", "docs/operations.md", "Pulumi.dev.yaml"],
     ["dev", "prod"],
   ],
-  [["Pulumi.dev.yaml", "lib/plan/agents.ts"], all],
+  [["Pulumi.dev.yaml", "lib/cluster/plan/agents.ts"], all],
   [["Pulumi.vagrant.yaml"], []],
   [["README.md", "LICENSE", "Vagrantfile", "renovate.json", "eslint.config.mjs"], []],
-  [["test/unit/a.test.ts", "bench/main.ts", "machine/provision", ".github/workflows/a.yml"], []],
+  [["test/unit/a.test.ts", "test/bench/main.ts", "machine/provision", ".github/workflows/a.yml"], []],
   [[".prettierrc.json", ".ci/run", "github/comment.ts", "cli/development/check.ts"], []],
   [[], []],
 ])("a change of %j concerns %j", (changed, stacks) => {
@@ -37,7 +37,7 @@ test.each([
 
 test.each([
   ...["index.ts", "Pulumi.yaml", "package-lock.json", "docker/README.md", "docker/handlers/reload"],
-  ...["setup/tools/versions.ts", "cli/preview.ts", "policy/index.ts"],
+  ...["cli/setup/tools/versions.ts", "cli/preview.ts", "policy/index.ts"],
   ...["a-new-folder/a.ts", "a-new-file", "docs.ts"],
 ])("a change of %s concerns all stacks", (file) => {
   expect(concernOf(files, [file]).stacks).toEqual(all);

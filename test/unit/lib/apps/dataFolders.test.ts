@@ -1,14 +1,14 @@
 import { beforeEach, expect, test, vi } from "vitest";
 import { dataFolders, keepUnnamedData } from "../../../../lib/apps/dataFolders.ts";
-import { labelsOf } from "../../../../lib/cluster/labels.ts";
+import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { recordedInstance } from "../../../../lib/apps/recorded.ts";
 
 /** What the engine answers, by the path. */
 const answers = vi.hoisted((): Record<string, unknown> => ({}));
 
-vi.mock("../../../../lib/engine/api.ts", async (original) => {
+vi.mock("../../../../lib/docker/api.ts", async (original) => {
   const { EngineError, ...others } =
-    await original<typeof import("../../../../lib/engine/api.ts")>();
+    await original<typeof import("../../../../lib/docker/api.ts")>();
   return {
     ...others,
     EngineError,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { plannedTriggers } from "../../../../lib/apps/savedPlan.ts";
-import { imageType, unknownText } from "../../../../lib/cluster/resourceTypes.ts";
+import { imageType, unknownText } from "../../../../lib/naming/resourceTypes.ts";
 import { withEachValueReplaced } from "../../support/replacedValues.ts";
 
 const planWith = (inputDiff: object) => ({

@@ -4,7 +4,7 @@ import { commentOf, parseReview } from "../../../../github/support/review.ts";
 import { driftBody } from "../../../../github/support/drift.ts";
 import { eventLine } from "../../../../cli/support/events.ts";
 import { screenOf } from "../../../../cli/support/status/screen.ts";
-import { formatMembers } from "../../../../lib/cluster/members.ts";
+import { formatMembers } from "../../../../lib/serf/members.ts";
 import { onOneLine, printable, quoted } from "../../../../lib/host/printable.ts";
 import { markdownTable } from "../../../../lib/host/table.ts";
 import { forReader } from "../../../../lib/host/wording.ts";

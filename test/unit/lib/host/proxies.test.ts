@@ -51,7 +51,7 @@ describe("downloads", () => {
     const { port } = server.address() as AddressInfo;
     const named = { [variable]: `http://127.0.0.1:${port}` };
     const script =
-      'const { fetchText } = await import("./setup/tools/download.ts");' +
+      'const { fetchText } = await import("./cli/setup/tools/download.ts");' +
       `process.stdout.write(await fetchText("${url.replace("PORT", String(port))}"));`;
     const { stdout } = await promisify(execFile)(
       process.execPath,

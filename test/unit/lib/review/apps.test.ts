@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { unreleasedNote } from "../../../../lib/apps/unreleased.ts";
-import { labelList } from "../../../../lib/cluster/labels.ts";
+import { labelList } from "../../../../lib/naming/labels.ts";
 import { appNotes, siteWarnings, stepsSinceRelease } from "../../../../lib/review/apps.ts";
 import type { PreviewStep } from "../../../../lib/review/preview.ts";
 import { serviceChanges } from "../../../../lib/review/services.ts";

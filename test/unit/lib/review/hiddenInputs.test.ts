@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { unknownText } from "../../../../lib/cluster/resourceTypes.ts";
+import { unknownText } from "../../../../lib/naming/resourceTypes.ts";
 import { markdownReview, textReview } from "../../../../lib/review/markdown.ts";
 import { parsePreview, type Preview } from "../../../../lib/review/preview.ts";
 import { withEachValueReplaced } from "../../support/replacedValues.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { labelList } from "../../../../lib/cluster/labels.ts";
-import { agentFaults, driftIn, recreationNote } from "../../../../lib/drift/snapshot.ts";
+import { labelList } from "../../../../lib/naming/labels.ts";
+import { agentFaults, driftIn, recreationNote } from "../../../../lib/cluster/observe/observedCluster.ts";
 import { textReview } from "../../../../lib/review/markdown.ts";
 import type { PreviewStep } from "../../../../lib/review/preview.ts";
 

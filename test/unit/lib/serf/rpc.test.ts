@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { childStream } from "../../../../lib/engine/ssh.ts";
+import { childStream } from "../../../../lib/docker/ssh.ts";
 import { toHostAgent } from "../../../../lib/serf/open.ts";
 import type { RpcOptions } from "../../../../lib/serf/connection.ts";
 import { queryTime, SerfRpc } from "../../../../lib/serf/rpc.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { hostAgentType } from "../../../../lib/cluster/resourceTypes.ts";
+import { hostAgentType } from "../../../../lib/naming/resourceTypes.ts";
 import { encryption } from "../../../../policy/rules/encryption.ts";
 import { type Placed, unknownValue } from "../../../../policy/rules/rule.ts";
 import { command, container, keyring, service } from "../../support/resources.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { serviceConfigType, volumeType } from "../../../../lib/cluster/resourceTypes.ts";
+import { serviceConfigType, volumeType } from "../../../../lib/naming/resourceTypes.ts";
 import {
   broken,
   container,

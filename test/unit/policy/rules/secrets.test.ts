@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { serviceConfigType, serviceType } from "../../../../lib/cluster/resourceTypes.ts";
+import { serviceConfigType, serviceType } from "../../../../lib/naming/resourceTypes.ts";
 import { type Placed, unknownValue } from "../../../../policy/rules/rule.ts";
 import { derivedSecrets } from "../../../../policy/rules/secrets.ts";
 import {

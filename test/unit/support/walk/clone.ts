@@ -8,22 +8,22 @@ import { StackSettings } from "../../../../cli/support/stack/settings.ts";
 import { noState } from "../../../../cli/support/stack/state.ts";
 import { backendOf } from "../../../../components/stack/identity.ts";
 import { ownInventory } from "../../../../components/stack/ownInventory.ts";
-import { labelList, type Labels, labelsOf, type Owner } from "../../../../lib/cluster/labels.ts";
-import { EngineError } from "../../../../lib/engine/api.ts";
-import { namesOf } from "../../../../lib/cluster/names.ts";
-import type { RecordedResource } from "../../../../lib/cluster/resourceTypes.ts";
-import { takenNames } from "../../../../lib/preflight/takenNames.ts";
-import { defaultProvider, recordedIn } from "../../../../lib/record/recorded.ts";
+import { labelList, type Labels, labelsOf, type Owner } from "../../../../lib/naming/labels.ts";
+import { EngineError } from "../../../../lib/docker/api.ts";
+import { namesOf } from "../../../../lib/naming/names.ts";
+import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
+import { takenNames } from "../../../../lib/cluster/preflight/takenNames.ts";
+import { defaultProvider, recordedIn } from "../../../../lib/cluster/state/recorded.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 import type { Settings } from "../../../../lib/settings/types.ts";
 import type { EngineModel, Kind, Thing } from "./engineModel.ts";
 
 // Whoever runs the tests may have a stack of the same name, whose agent must go on.
-vi.mock("../../../../lib/agents/process.ts", async (original) => ({
+vi.mock("../../../../lib/serf/process.ts", async (original) => ({
   ...(await original<object>()),
   livingAgent: () => undefined,
 }));
-vi.mock("../../../../lib/agents/stackAgent.ts", () => ({ abandonedAgents: () => [] }));
+vi.mock("../../../../lib/serf/stackAgent.ts", () => ({ abandonedAgents: () => [] }));
 
 export const stack = "dev";
 const names = namesOf("serf", stack);

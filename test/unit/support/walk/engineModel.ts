@@ -1,5 +1,5 @@
 /** An engine in memory, which knows for each object which state made it, whatever its labels say. */
-import { EngineError, type EngineRequest } from "../../../../lib/engine/api.ts";
+import { EngineError, type EngineRequest } from "../../../../lib/docker/api.ts";
 
 export type Kind = "container" | "network" | "volume";
 

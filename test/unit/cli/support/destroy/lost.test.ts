@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import type { EngineRequest } from "../../../../../lib/engine/api.ts";
+import type { EngineRequest } from "../../../../../lib/docker/api.ts";
 import { Clone, type State } from "../../../support/walk/clone.ts";
 import { EngineModel } from "../../../support/walk/engineModel.ts";
 
@@ -7,7 +7,7 @@ const running = vi.hoisted((): { clone?: Clone } => ({}));
 /** How many containers there were each time that the data of apps was copied. */
 const copies = vi.hoisted((): number[] => []);
 
-vi.mock("../../../../../lib/engine/api.ts", async (original) => ({
+vi.mock("../../../../../lib/docker/api.ts", async (original) => ({
   ...(await original<object>()),
   engine: (request: EngineRequest) =>
     Promise.resolve().then(() => running.clone!.engine.answer(request)),

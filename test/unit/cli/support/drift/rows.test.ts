@@ -5,13 +5,13 @@ import {
   membershipRows,
   swarmRows,
 } from "../../../../../cli/support/drift/rows.ts";
-import { groupConfig } from "../../../../../lib/agents/config.ts";
-import { sealFile, sealOf } from "../../../../../lib/agents/keyring.ts";
-import type { AgentContainer } from "../../../../../lib/containers/description.ts";
-import type { Snapshot } from "../../../../../lib/drift/snapshot.ts";
-import type { Inventory } from "../../../../../lib/engine/found.ts";
-import { viewThrough } from "../../../../../lib/membership/views.ts";
-import { lastUpIn } from "../../../../../lib/record/lastUp.ts";
+import { groupConfig } from "../../../../../lib/serf/config.ts";
+import { sealFile, sealOf } from "../../../../../lib/serf/keyring.ts";
+import type { AgentContainer } from "../../../../../lib/cluster/containers/description.ts";
+import type { Snapshot } from "../../../../../lib/cluster/observe/observedCluster.ts";
+import type { Inventory } from "../../../../../lib/docker/found.ts";
+import { viewThrough } from "../../../../../lib/cluster/membership/views.ts";
+import { lastUpIn } from "../../../../../lib/cluster/state/lastUp.ts";
 import { fleet, joiner, resources, seed, volumes } from "../../../support/deployed.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { membersOf } from "../../../../../cli/support/status/members.ts";
 import { after } from "../../../../../cli/support/status/pageServer.ts";
 import { noStatus } from "../../../../../cli/support/status/screen.ts";
-import type { Member } from "../../../../../lib/cluster/members.ts";
+import type { Member } from "../../../../../lib/serf/members.ts";
 
 const member = (name: string, status: Member["status"] = "alive", app = "80"): Member => ({
   name: `serf-dev-${name}`,

@@ -3,7 +3,7 @@ import { stackContainers } from "../../../../../../cli/support/stack/clusters.ts
 import { StackSettings } from "../../../../../../cli/support/stack/settings.ts";
 import { noState } from "../../../../../../cli/support/stack/state.ts";
 
-vi.mock("../../../../../../lib/engine/inventory.ts", async (original) => ({
+vi.mock("../../../../../../lib/docker/inventory.ts", async (original) => ({
   ...(await original<object>()),
   listContainers: () => {
     const container = (name: string, role: string, group?: string, member?: string) => ({

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { groupsOf } from "../../../../../../cli/support/status/members.ts";
 import { isWell, noStatus, screenOf } from "../../../../../../cli/support/status/screen.ts";
 import type { BalancedServer } from "../../../../../../lib/apps/servers.ts";
-import type { Member } from "../../../../../../lib/cluster/members.ts";
-import type { FoundContainer } from "../../../../../../lib/engine/found.ts";
+import type { Member } from "../../../../../../lib/serf/members.ts";
+import type { FoundContainer } from "../../../../../../lib/docker/found.ts";
 
 const member = (name: string, role: string, status: Member["status"] = "alive"): Member => ({
   name,

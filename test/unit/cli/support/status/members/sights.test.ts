@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { sightsOf } from "../../../../../../cli/support/status/members.ts";
-import type { Member } from "../../../../../../lib/cluster/members.ts";
-import type { View } from "../../../../../../lib/membership/views.ts";
+import type { Member } from "../../../../../../lib/serf/members.ts";
+import type { View } from "../../../../../../lib/cluster/membership/views.ts";
 
 const member = (name: string, status: Member["status"] = "alive"): Member => ({
   name,
@@ -10,7 +10,7 @@ const member = (name: string, status: Member["status"] = "alive"): Member => ({
   tags: {},
 });
 
-vi.mock("../../../../../../lib/membership/views.ts", async (original) => ({
+vi.mock("../../../../../../lib/cluster/membership/views.ts", async (original) => ({
   ...(await original<object>()),
   membersSeenBy: ({ name }: View) =>
     name === "silent"

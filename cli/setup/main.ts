@@ -1,0 +1,35 @@
+import { forReader } from "../../lib/host/wording.ts";
+
+/** Errors that only a bug in the code throws. The messages of all other errors are meant for the user. */
+const bugs = [TypeError, ReferenceError, RangeError];
+
+/** Runs a command, which returns its exit code; if it throws, that is `failure`, and for a bug the stack is printed. */
+export async function main(command: () => Promise<number>, failure = 1): Promise<void> {
+  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+    // The reader of the output has enough, for example `head`. The command still finishes its work.
+    if (error.code !== "EPIPE") throw error;
+  });
+  try {
+    process.exitCode = await command();
+  } catch (error) {
+    const isBug = bugs.some((kind) => error instanceof kind) || !(error instanceof Error);
+    console.error(isBug ? error : `error: ${forReader(messageOf(error))}`);
+    process.exitCode = failure;
+  }
+}
+
+/** An error's message, with advice when the system denied access. */
+export function messageOf(error: Error): string {
+  const { code, path } = error as NodeJS.ErrnoException;
+  if (path === undefined) return error.message;
+  if (code === "EACCES" || code === "EPERM") {
+    return (
+      `${error.message}\nThis user is not allowed to do that: the file or its folder belongs to another user, perhaps ` +
+      "root. Run the command as that user, or make this user the owner of the project's folder with chown."
+    );
+  }
+  if (code === "EROFS") {
+    return `${error.message}\nThe project's folder must be writable: its state is kept there, in .serf.`;
+  }
+  return error.message;
+}

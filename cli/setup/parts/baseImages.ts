@@ -1,0 +1,117 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { clientObstacle } from "../../../lib/docker/client.ts";
+import { fallbackImages, imageNames } from "../../../lib/docker/images/fallbackImages.ts";
+import { UserError } from "../../../lib/host/errors.ts";
+import { docker } from "../../../lib/host/run.ts";
+import { makeHaproxyImage, makeSerfBaseImages } from "../tools/debianImages.ts";
+import { during, say } from "../tools/progress.ts";
+import type { Part, Provider } from "./part.ts";
+
+const fallbacks = {
+  // The smaller one first: if no registry can be reached, its pull fails soon.
+  RUNTIME_IMAGE: fallbackImages.runtimeImage,
+  BUILDER_IMAGE: fallbackImages.builderImage,
+};
+
+/** The images that Serf is compiled in and runs in. */
+export const baseImageProvider = imageProvider(
+  "docker",
+  fallbacks,
+  "Debian's busybox and this machine's Go",
+  makeSerfBaseImages,
+);
+
+const haproxy = { HAPROXY_IMAGE: fallbackImages.haproxyImage };
+
+/** The image that the balancer's is made from. Only stacks with a balancer need it. */
+export const haproxyImageProvider = imageProvider(
+  "components/apps/images/balancer",
+  haproxy,
+  "Debian's haproxy",
+  makeHaproxyImage,
+);
+
+/**
+ * Provides the images that a Dockerfile pins or, when no image registry can be reached, fallback images. Programs find the
+ * name of a fallback image in the variable `SERF_` with the Dockerfile's argument, which is its key here. The same name with
+ * `_PINNED` says that the pinned image is to be used.
+ */
+function imageProvider(
+  context: string,
+  fallbacks: Readonly<Record<string, string>>,
+  source: string,
+  make: () => Promise<void>,
+): Provider {
+  const pinned = Object.keys(fallbacks).map((name) => pinnedImage(context, name));
+  const pulls = pinned.map((image) => `\`docker pull ${image}\``).join(", ");
+  const made = Object.values(fallbacks);
+  const variables = Object.entries(fallbacks).map(
+    ([name, image]) => [`SERF_${name}`, image] as const,
+  );
+  const pinnedPart: Part = {
+    tools: toolsOf(pinned, "image registry"),
+    env: Object.fromEntries(variables.map(([variable]) => [`${variable}_PINNED`, "true"])),
+  };
+  const fallbackPart: Part = {
+    tools: toolsOf(made, `made from ${source}`),
+    env: Object.fromEntries(variables),
+  };
+  return {
+    look: async () => {
+      const present = new Set(await imageNames().catch(() => []));
+      // The engine's name for an image has no tag when there is a digest.
+      const names = pinned.map((image) => image.replace(/:[^:@/]+(?=@)/, ""));
+      if (names.every((name) => present.has(name))) return pinnedPart;
+      return made.every((image) => present.has(image)) ? fallbackPart : undefined;
+    },
+    provide: async () => {
+      const obstacle = await clientObstacle();
+      if (obstacle !== undefined) throw new UserError(`Base images are missing, and ${obstacle}.`);
+      try {
+        for (const image of pinned) {
+          const pull = () => docker(["pull", image], 600_000);
+          await during(`pulling ${image.replace(/@.*/, "")}`, pull);
+        }
+        return pinnedPart;
+      } catch (error) {
+        const { message } = error as Error;
+        if (!isUnreachable(message)) {
+          throw new UserError(
+            `A base image cannot be pulled. Fix that, and run this command again. ${message}`,
+          );
+        }
+        say(
+          `no image registry can be reached from here, so base images are made from ${source}; once one can be reached, ` +
+            `${pulls} switches to the official images`,
+        );
+      }
+      await during("making base images", () => make());
+      return fallbackPart;
+    },
+    missing: () => `Base images are missing on the engine: ${pulls}.`,
+  };
+}
+
+/** The image that a Dockerfile pins for one of its arguments. */
+export function pinnedImage(context: string, argument: string): string {
+  const file = join(import.meta.dirname, "..", "..", "..", context, "Dockerfile");
+  return new RegExp(`^ARG ${argument}=(\\S+)$`, "m").exec(readFileSync(file, "utf8"))![1]!;
+}
+
+function toolsOf(images: readonly string[], source: string) {
+  return images.map((image) => {
+    const [, name, version] = /^(.*?):([^@]*)/.exec(image)!;
+    return { name: `image ${name!}`, version: version!, source };
+  });
+}
+
+/**
+ * Whether a pull has failed before it reached a registry: in the network, or at a proxy that blocks it. Any other error, such as a
+ * rate limit, can be fixed, whereas the fallback images would stay in use.
+ */
+export function isUnreachable(message: string): boolean {
+  const inTransport =
+    /\b(Get|Head) "?https?:\/\/\S+?"?: (?!unauthorized|denied|toomanyrequests|received unexpected)/;
+  return inTransport.test(message) || /did not answer in time|HTTP 403|403 Forbidden/.test(message);
+}

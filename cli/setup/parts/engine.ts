@@ -1,0 +1,119 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { closeSync, existsSync, openSync } from "node:fs";
+import { pingEngine } from "../../../lib/docker/api.ts";
+import { chosenEngine } from "../../../lib/docker/context.ts";
+import { defaultHost } from "../../../lib/docker/host.ts";
+import { UserError } from "../../../lib/host/errors.ts";
+import { pause, run } from "../../../lib/host/run.ts";
+import { isOnPath } from "../../../lib/host/searchPath.ts";
+import { hasPackage, installPackages, obstacleToPackages } from "../tools/debian.ts";
+import { during } from "../tools/progress.ts";
+import type { Part, Provider } from "./part.ts";
+
+const documentation = "https://docs.docker.com/engine/install";
+const engineLog = "/var/log/dockerd.log";
+
+const noClient = "A Docker engine answers, but its client, the program docker, is not installed";
+
+/** A running Docker engine: the user's, or Debian's package where it can be installed and started. */
+export const engineProvider: Provider = {
+  look: () => answeringEngine("already running"),
+  provide: provideEngine,
+  missing: () => `No Docker engine answers. Start one, or install it as ${documentation} says.`,
+};
+
+/** The docker client builds the images, and copies the host's agent out of one. */
+export const clientProvider: Provider = {
+  look: () => Promise.resolve(isOnPath("docker") ? { tools: [] } : undefined),
+  provide: provideClient,
+  missing: () => `${noClient}. Install it as ${documentation} says.`,
+};
+
+/** @throws UserError when the user has chosen another engine than the local one, and it does not answer. */
+async function answeringEngine(source: string): Promise<Part | undefined> {
+  const name = "Docker engine";
+  const { host = defaultHost, source: choice = "" } = chosenEngine() ?? {};
+  if (host === defaultHost) {
+    const version = await localVersion().catch(() => undefined);
+    return version === undefined ? undefined : { tools: [{ name, version, source }] };
+  }
+  const version = await pingEngine(6000).catch((error: unknown) => {
+    throw new UserError(
+      `${choice} is ${host}, but no Docker engine answers there: ${(error as Error).message}. ` +
+        "Start that engine, or choose another.",
+    );
+  });
+  return { tools: [{ name, version, source: `${choice}, ${host}` }] };
+}
+
+const localVersion = () => pingEngine(5000);
+
+async function provideEngine(): Promise<Part> {
+  const obstacle = await obstacleToInstalling();
+  if (obstacle !== undefined) {
+    throw new UserError(`No Docker engine answers, and ${obstacle} See ${documentation}`);
+  }
+  const installed = existsSync("/usr/bin/dockerd") || existsSync("/usr/sbin/dockerd");
+  if (!installed) {
+    await installPackages("the Docker engine", "docker.io", "iptables", "iproute2");
+    await installBuildx();
+  }
+  if (!isOnPath("docker")) await provideClient();
+  await during("starting the Docker engine", startEngine);
+  const part = await answeringEngine(installed ? "started" : "Debian's package docker.io");
+  if (part === undefined) throw new UserError(`The Docker engine exited; see ${engineLog}.`);
+  return part;
+}
+
+async function provideClient(): Promise<Part> {
+  const obstacle = obstacleToPackages();
+  if (obstacle !== undefined) {
+    throw new UserError(`${noClient}, and installing it ${obstacle}. See ${documentation}`);
+  }
+  // Debian 13 has the client in a package of its own.
+  for (const name of ["docker.io", "docker-cli"]) {
+    if (!isOnPath("docker")) await installPackages("the docker client", name);
+  }
+  await installBuildx();
+  return { tools: [] };
+}
+
+/** Clients from version 23 on need it for BuildKit. Debian 12 has neither such a client nor the package. */
+async function installBuildx(): Promise<void> {
+  if (await hasPackage("docker-buildx")) await installPackages("buildx", "docker-buildx");
+}
+
+/** Why the engine cannot be installed and started here, as the second half of a sentence. */
+async function obstacleToInstalling(): Promise<string | undefined> {
+  const chosen = chosenEngine();
+  if (chosen !== undefined)
+    return `${chosen.source} is ${chosen.host}. Start that engine, or choose none.`;
+  const said = await localVersion().catch((error: unknown) => (error as Error).message);
+  if (said.includes("EACCES")) {
+    return "this user has no access to it. Run as a member of the group docker.";
+  }
+  const packages = obstacleToPackages();
+  return packages && `installing or starting one ${packages}.`;
+}
+
+/** Starts this machine's engine, unless it already answers; by the command where there is no systemd. */
+export async function startEngine(command: readonly string[] = ["dockerd"]): Promise<void> {
+  const hasSystemd = existsSync("/run/systemd/system");
+  if (hasSystemd) await run("systemctl", ["start", "docker"], { timeout: 60_000 });
+  let engine: ChildProcess | undefined;
+  const deadline = Date.now() + 60_000;
+  while (Date.now() < deadline) {
+    if ((await localVersion().catch(() => "")) !== "") return;
+    // An engine that is still stopping has its files locked, so a new one exits at once: try again.
+    if (!hasSystemd && (engine === undefined || engine.exitCode !== null)) {
+      const log = openSync(engineLog, "a");
+      const [file, ...args] = command;
+      engine = spawn(file!, args, { detached: true, stdio: ["ignore", log, log] });
+      engine.on("error", () => undefined).unref();
+      closeSync(log);
+    }
+    await pause(200);
+  }
+  const log = hasSystemd ? "`journalctl --unit docker`" : engineLog;
+  throw new UserError(`The Docker engine did not start within 60 s; see ${log}.`);
+}

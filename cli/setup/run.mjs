@@ -1,0 +1,168 @@
+// Runs a program of this project: `node cli/setup/run.mjs PROGRAM ARGS…`.
+//
+// With what it imports, this file must run on any Node.js from version 18, before packages are installed.
+import { spawnSync } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { delimiter, dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { foreground } from "../../lib/host/foreground.mjs";
+import { withLock } from "../../lib/host/lock.mjs";
+import { proxyEnvironment } from "../../lib/host/proxies.mjs";
+import { mayInstall, npmCommand } from "./npm.mjs";
+
+const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
+const modules = join(root, "node_modules");
+const packaged = join(modules, `node-${process.platform}-${process.arch}`, "bin", "node");
+
+// No package needs its install script: the one of @pulumi/command only downloads a plugin. An older Node.js than the
+// packages want may install them, since a newer one is among them. The other options override settings in NODE_ENV, an
+// .npmrc or npm's variables that would leave packages out.
+const installation = (
+  "ci --ignore-scripts --no-engine-strict --no-audit --no-fund --loglevel=error " +
+  "--include=dev --include=optional --include=peer --no-dry-run --no-global"
+).split(" ");
+
+/** Whether this Node.js runs TypeScript without a flag. */
+function runsTypeScript() {
+  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
+  return major > 23 || (major === 23 && minor >= 6) || (major === 22 && minor >= 18);
+}
+
+/**
+ * Whether the packages of the lock file are installed, by this program or by the user. npm writes its list of
+ * installed packages last, so it is complete.
+ */
+function isInstalled() {
+  try {
+    const wanted = packagesIn("package-lock.json");
+    const found = packagesIn(join("node_modules", ".package-lock.json"));
+    const isThere = Object.entries(wanted).every(
+      ([path, { version, optional, link }]) =>
+        !path.startsWith("node_modules/") ||
+        optional ||
+        link ||
+        (found[path] !== undefined && found[path].version === version),
+    );
+    return isThere && (runsTypeScript() || existsSync(packaged));
+  } catch {
+    return false;
+  }
+}
+
+/** @typedef {Record<string, { version?: string, optional?: boolean, link?: boolean }>} Packages */
+
+/** @param {string} lockFile */
+function packagesIn(lockFile) {
+  /** @type {unknown} */
+  const lock = JSON.parse(readFileSync(join(root, lockFile), "utf8"));
+  return /** @type {{ packages: Packages }} */ (lock).packages;
+}
+
+async function install() {
+  if (!mayInstall()) {
+    console.error(
+      "error: The Node.js packages of package-lock.json are not installed, and SERF_INSTALL is no. Install them " +
+        "with `npm ci --ignore-scripts`.",
+    );
+    process.exit(1);
+  }
+  const start = Date.now();
+  console.error("setup: installing the Node.js packages of package-lock.json");
+  const [file, ...before] = npmCommand();
+  const code = await foreground(file, [...before, ...installation], {
+    cwd: root,
+    // On standard error: another program may read the command's standard output.
+    stdio: ["inherit", 2, 2],
+  });
+  if (code !== 0) {
+    console.error("setup: `npm ci` failed; see its output above. Run the command again to retry.");
+    process.exit(code);
+  }
+  console.error(`setup: packages installed in ${Math.round((Date.now() - start) / 1000)} s`);
+}
+
+/** A Node.js that runs TypeScript: this one, or the one that was installed as a package. */
+function chooseNode() {
+  if (runsTypeScript()) return process.execPath;
+  if (existsSync(packaged)) return packaged;
+  console.error(
+    `setup: this is Node.js ${process.version}, and 22.18 or newer is needed: https://nodejs.org/en/download`,
+  );
+  process.exit(1);
+}
+
+/**
+ * Refuses a NODE_OPTIONS with which the project's programs would fail, each in its own way: the Node.js that runs them
+ * may be another one than the user's.
+ *
+ * @param {string} node
+ */
+function checkNodeOptions(node) {
+  const { NODE_OPTIONS: options } = process.env;
+  if (!options) return;
+  const check = 'if (!process.features.typescript) throw new Error("TypeScript is turned off")';
+  const { status, stderr } = spawnSync(node, ["--eval", check], { encoding: "utf8" });
+  if (status === 0) return;
+  const [, reason = stderr.trim()] = /(?:Error|node): (.+)$/m.exec(stderr) ?? [];
+  console.error(
+    `error: NODE_OPTIONS is ${JSON.stringify(options)}, with which ${node} does not run this project: ${reason}. ` +
+      "Unset NODE_OPTIONS, or take that option out of it.",
+  );
+  process.exit(1);
+}
+
+/** What the user typed. npm takes out the `--` before a command's options; other package managers pass it on. */
+function typedArguments() {
+  const [program = "", ...args] = process.argv.slice(2);
+  const { npm_config_user_agent: manager = "npm/" } = process.env;
+  return [program, ...(args[0] === "--" && !manager.startsWith("npm/") ? args.slice(1) : args)];
+}
+
+/** @param {NodeJS.ErrnoException} error */
+function refuse({ message, code, syscall }) {
+  if (syscall === "spawn npm") {
+    console.error(
+      "setup: npm is not on the PATH, and the packages are installed with it: https://nodejs.org/en/download",
+    );
+    process.exit(1);
+  }
+  console.error(`setup: ${message}`);
+  if (code === "EACCES" || code === "EPERM" || code === "EROFS") {
+    console.error(
+      "setup: this user needs write access to the project's folder, and to .serf and node_modules in it. " +
+        "If another user owns them, run the command as that user, or use chown.",
+    );
+  }
+  process.exit(1);
+}
+
+/**
+ * Ends a program when the shell has ended in which npm runs it: npm sends a signal to that shell only, which does not
+ * pass it on.
+ *
+ * @param {import("node:child_process").ChildProcess} child
+ */
+function endWithShell(child) {
+  if (process.env["npm_lifecycle_event"] === undefined) return;
+  const shell = process.ppid;
+  const watch = setInterval(() => {
+    if (process.ppid === shell) return;
+    clearInterval(watch);
+    child.kill("SIGTERM");
+  }, 500);
+  child.once("exit", () => clearInterval(watch));
+}
+
+if (!isInstalled()) {
+  await withLock(join(root, ".serf", "packages.lock"), async () => {
+    if (!isInstalled()) await install();
+  }).catch(refuse);
+}
+const node = chooseNode();
+checkNodeOptions(node);
+// The program's children, above all Pulumi, must find the same Node.js.
+const PATH = [dirname(node), process.env["PATH"]].join(delimiter);
+process.exitCode = await foreground(node, typedArguments(), {
+  env: { ...process.env, ...proxyEnvironment(process.env), PATH },
+  started: endWithShell,
+});

@@ -1,0 +1,146 @@
+/** Makes the fallback images from Debian's packages, for machines that reach no image registry. */
+import { existsSync } from "node:fs";
+import { cp, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join, relative } from "node:path";
+import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
+import { UserError } from "../../../lib/host/errors.ts";
+import { docker, run } from "../../../lib/host/run.ts";
+import { withLists } from "./debian.ts";
+import { findGo } from "./goToolchain.ts";
+import { buildSavings } from "./goTools.ts";
+
+/** Go's own tests, which are half of its files. */
+const goTests = /^(?:api|doc|misc|test)$|(?:^|\/)testdata$|_test\.go$/;
+
+/** Where the programs in the images look for the certificates of authorities. */
+const certificates = "/etc/ssl/certs/ca-certificates.crt";
+
+/** @param busybox the path of a static build, here and below. Default: Debian's. */
+export async function makeSerfBaseImages(busybox?: string): Promise<void> {
+  const go = await findGo().catch((error: unknown) => {
+    throw new UserError(
+      "No image registry can be reached, and without Go no base image for compiling Serf can be made: " +
+        (error as Error).message,
+    );
+  });
+  await withBusyboxRoot(busybox, async (root) => {
+    await importImage(root, fallbackImages.runtimeImage, { PATH: "/usr/local/bin:/bin:/usr/bin" });
+    await cp(go.root, join(root, "usr/local/go"), {
+      recursive: true,
+      filter: (path) => !goTests.test(relative(go.root, path)),
+    });
+    await cp(certificates, join(root, certificates), { dereference: true });
+    await importImage(root, fallbackImages.builderImage, {
+      PATH: "/usr/local/go/bin:/bin:/usr/bin",
+      GOPROXY: go.proxy,
+      ...buildSavings,
+    });
+  });
+}
+
+export async function makeHaproxyImage(busybox?: string): Promise<void> {
+  await withBusyboxRoot(busybox, async (root) => {
+    const unpacked = await unpack(`${root}-haproxy`, await withLibraries(["haproxy"]));
+    await cp(join(unpacked, "usr/sbin/haproxy"), join(root, "usr/local/sbin/haproxy"));
+    await copyLibraries(unpacked, root);
+    await importImage(root, fallbackImages.haproxyImage, {
+      PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+    });
+  });
+}
+
+/** Debian packages, and those of the libraries that they need, directly or not. */
+async function withLibraries(packages: readonly string[]): Promise<readonly string[]> {
+  const text = await run("apt-cache", ["depends", "--important", ...packages]);
+  const needed = [...text.matchAll(/^ *(?:Pre)?Depends: (z?lib\S+)$/gm)].map(([, name]) => name!);
+  const all = new Set([...packages, ...needed]);
+  return all.size === packages.length ? packages : await withLibraries([...all]);
+}
+
+/** Copies the libraries. Older Debian releases have them in `lib`, newer ones in `usr/lib`, and programs find both. */
+async function copyLibraries(unpacked: string, root: string): Promise<void> {
+  for (const name of ["lib", "lib64"]) {
+    const target = join(root, "usr", name);
+    await mkdir(target, { recursive: true });
+    await symlink(`usr/${name}`, join(root, name));
+    for (const folder of [join(unpacked, name), join(unpacked, "usr", name)].filter(existsSync)) {
+      // Without the converters of character sets, which are the larger part.
+      const filter = (path: string) => !path.endsWith("/gconv");
+      await cp(folder, target, { recursive: true, verbatimSymlinks: true, filter });
+    }
+  }
+}
+
+/** Does work with the root folder of an image that has busybox with all its applets, and removes it afterwards. */
+async function withBusyboxRoot(
+  busybox: string | undefined,
+  work: (root: string) => Promise<void>,
+): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), "serf-base-"));
+  try {
+    const root = join(folder, "root");
+    await installBusybox(root, busybox ?? (await debianBusybox(`${root}-busybox`)));
+    if (busybox !== undefined) await linkInBin(root);
+    await work(root);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** Downloads Debian's static busybox into a new folder, and returns the program's path. */
+async function debianBusybox(folder: string): Promise<string> {
+  const unpacked = await unpack(folder, ["busybox-static"]);
+  // Newer Debian releases install all programs below /usr.
+  return ["bin/busybox", "usr/bin/busybox"].map((place) => join(unpacked, place)).find(existsSync)!;
+}
+
+async function installBusybox(root: string, program: string): Promise<void> {
+  const busybox = join(root, "bin", "busybox");
+  for (const name of ["bin", "sbin", "usr/bin", "usr/sbin", "usr/local/bin", "etc", "tmp"]) {
+    await mkdir(join(root, name), { recursive: true });
+  }
+  await cp(program, busybox);
+  for (const applet of (await run(busybox, ["--list-full"])).trim().split("\n")) {
+    await mkdir(join(root, dirname(applet)), { recursive: true });
+    if (applet !== "bin/busybox") await symlink("/bin/busybox", join(root, applet));
+  }
+  await writeFile(join(root, "etc/passwd"), "root:x:0:0:root:/:/bin/sh\n");
+  await writeFile(join(root, "etc/group"), "root:x:0:\n");
+}
+
+/** The official image has all applets there. Only Debian's shell finds them outside the `PATH`. */
+async function linkInBin(root: string): Promise<void> {
+  const bin = join(root, "bin");
+  await run(join(bin, "busybox"), ["--install", bin]);
+}
+
+/** Downloads Debian packages into a new folder, and returns the one with their files. */
+async function unpack(folder: string, packages: readonly string[]): Promise<string> {
+  await mkdir(folder);
+  const unpacked = join(folder, "files");
+  // `apt-get download` writes into the working directory.
+  const args = ["-c", 'cd "$1" && shift && apt-get download "$@"', "sh", folder, ...packages];
+  await withLists(() => run("sh", args, { timeout: 120_000 })).catch((error: unknown) => {
+    throw new UserError(
+      `No image registry can be reached, and Debian's ${packages[0]!}, from which a base image could be made, ` +
+        `cannot be downloaded either: ${(error as Error).message}`,
+    );
+  });
+  for (const name of await readdir(folder)) {
+    if (name.endsWith(".deb")) await run("dpkg-deb", ["-x", join(folder, name), unpacked]);
+  }
+  return unpacked;
+}
+
+async function importImage(
+  root: string,
+  image: string,
+  env: Readonly<Record<string, string>>,
+): Promise<void> {
+  const archive = `${root}.tar`;
+  const timeout = 120_000;
+  await run("tar", ["-cf", archive, "--owner=0", "--group=0", "-C", root, "."], { timeout });
+  const settings = Object.entries(env).map(([name, value]) => `--change=ENV ${name}=${value}`);
+  await docker(["import", ...settings, archive, image], timeout);
+}

@@ -1,0 +1,160 @@
+import { hash } from "node:crypto";
+import { createWriteStream } from "node:fs";
+import { readFile, rm, mkdir } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { text } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
+import { UserError } from "../../../lib/host/errors.ts";
+import { run } from "../../../lib/host/run.ts";
+import { layOut } from "./cache.ts";
+import { during } from "./progress.ts";
+import { versions } from "./versions.ts";
+
+/** The server does not answer, or does not have the file. The caller may have another way to get it. */
+export class Unreachable extends Error {
+  override readonly name = "Unreachable";
+}
+
+/** Milliseconds that a server may be silent: until it answers, and between two parts of a file. */
+const patience = { answer: 5_000, silence: 20_000 };
+
+export async function fetchText(url: string, within = patience): Promise<string> {
+  const parts = await open(url, within);
+  return await text(parts).catch((error: unknown) => {
+    throw new Unreachable(`${url}: ${reasonOf(error)}`, { cause: error });
+  });
+}
+
+/**
+ * Downloads a file and verifies it by SHA-256 or SHA-1, depending on the checksum's length.
+ *
+ * @throws Unreachable when the server does not answer or does not have the file.
+ * @throws UserError when the transfer breaks off three times or the file is not the expected one.
+ */
+export async function download(
+  url: string,
+  file: string,
+  checksum: string,
+  within = patience,
+): Promise<void> {
+  for (let attempt = 1; ; attempt += 1) {
+    const parts = await open(url, within);
+    try {
+      await pipeline(parts, createWriteStream(file));
+      break;
+    } catch (error) {
+      await rm(file, { force: true });
+      const { syscall = "" } = error as NodeJS.ErrnoException;
+      // Retrying does not help when the disk is full.
+      if (["open", "write"].includes(syscall) || attempt === 3) {
+        throw new UserError(
+          `The download of ${url} broke off (${reasonOf(error)}). Run the command again.`,
+          { cause: error },
+        );
+      }
+    }
+  }
+  const algorithm = checksum.length === 40 ? "SHA-1" : "SHA-256";
+  const found = hash(algorithm, await readFile(file));
+  if (found !== checksum) {
+    await rm(file, { force: true });
+    throw new UserError(
+      `${url} has the ${algorithm} checksum ${found}, expected ${checksum}. It was not used. ` +
+        "A proxy may have changed it; try again from another network.",
+    );
+  }
+}
+
+/**
+ * Finds the checksum of a file in a list with lines `CHECKSUM  NAME`. Pulumi publishes SHA-256 for its command
+ * line, and SHA-1 with names `./NAME` for its plugins (publish.yml in pulumi/pulumi-docker).
+ */
+export function checksumIn(list: string, url: string): string {
+  const name = basename(new URL(url).pathname);
+  const lines = list.matchAll(/^([0-9a-f]{64}|[0-9a-f]{40}) +\*?(?:\.\/)?(\S+)\s*$/gim);
+  const [, sum] = [...lines].find(([, , file]) => file === name) ?? [];
+  if (sum !== undefined) return sum.toLowerCase();
+  throw new UserError(`The list of checksums for ${url} does not have ${name}.`);
+}
+
+/** Begins a download, and returns its parts as they arrive. Fails with {@link Unreachable}. */
+async function open(url: string, { answer, silence }: typeof patience) {
+  const transfer = new AbortController();
+  const endAfter = (milliseconds: number) =>
+    setTimeout(() => {
+      transfer.abort(new Error(`no answer for ${milliseconds / 1000} s`));
+    }, milliseconds);
+  const timer = endAfter(answer);
+  try {
+    const response = await fetch(url, { signal: transfer.signal });
+    if (!response.ok) throw new Error(`the server answers ${response.status}`);
+    return partsOf(response.body!, endAfter(silence));
+  } catch (error) {
+    throw new Unreachable(`${url}: ${reasonOf(error)}`, { cause: error });
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** @param timer begins again with each part. */
+async function* partsOf(body: ReadableStream<Uint8Array>, timer: NodeJS.Timeout) {
+  try {
+    for await (const part of body) {
+      timer.refresh();
+      yield part;
+    }
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** `fetch` wraps the reason, such as a refused connection, in an error that only says "fetch failed". */
+function reasonOf(error: unknown): string {
+  const { message, cause } = error as Error;
+  if (message !== "fetch failed" || !(cause instanceof Error)) return message;
+  return cause.message || String(cause);
+}
+
+/** The URLs of the archives, and of the lists of checksums published with them. */
+export function pinnedReleases(platform: string, arch: string) {
+  const { pulumi, plugins } = versions;
+  const home = "https://github.com/pulumi";
+  const pluginArch = arch === "x64" ? "amd64" : arch;
+  return [
+    {
+      archive: `https://get.pulumi.com/releases/sdk/pulumi-v${pulumi}-${platform}-${arch}.tar.gz`,
+      checksums: `${home}/pulumi/releases/download/v${pulumi}/pulumi-${pulumi}-checksums.txt`,
+    },
+    ...Object.entries(plugins).map(([name, version]) => {
+      const folder = `${home}/pulumi-${name}/releases/download/v${version}`;
+      return {
+        archive: `${folder}/pulumi-resource-${name}-v${version}-${platform}-${pluginArch}.tar.gz`,
+        checksums: `${folder}/pulumi-${name}_${version}_checksums.txt`,
+      };
+    }),
+  ];
+}
+
+/** Downloads and verifies releases into a tool folder. Errors as of {@link download}. */
+export async function downloadTools(
+  folder: string,
+  releases: ReturnType<typeof pinnedReleases>,
+  signal: AbortSignal,
+  within = patience,
+): Promise<void> {
+  // The lists first: they are small and show within seconds whether the servers can be reached.
+  const lists = await Promise.all(releases.map(({ checksums }) => fetchText(checksums, within)));
+  const unpacked = join(folder, "unpacked");
+  await mkdir(unpacked);
+  for (const [index, { archive }] of releases.entries()) {
+    signal.throwIfAborted();
+    const name = basename(new URL(archive).pathname);
+    await during(`downloading ${name}`, async () => {
+      const file = join(folder, name);
+      await download(archive, file, checksumIn(lists[index]!, archive), within);
+      await run("tar", ["-xzf", file, "-C", unpacked], { timeout: 120_000 });
+      await rm(file);
+    });
+  }
+  await layOut(folder, unpacked);
+}

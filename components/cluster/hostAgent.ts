@@ -1,0 +1,56 @@
+import * as pulumi from "@pulumi/pulumi";
+import { hostAgentType } from "../../lib/naming/resourceTypes.ts";
+import type { HostAgentIdentity, HostAgentInput } from "../../lib/cluster/hostAgent/hostAgent.ts";
+import type { RolloutSlot } from "./rollingChange.ts";
+import { hasRunWith, runProgram } from "../stack/runProgram.ts";
+import type { Members } from "./member.ts";
+
+export interface HostAgentArgs {
+  /** The `host:port` that the agent joins: the seed's `endpoint`, or its own if it is the first member. */
+  readonly joinAddress: pulumi.Input<string>;
+  /** The agent's name, ports, tags and folder, and the image from which its binary is copied. */
+  readonly agent: Omit<HostAgentInput, "join" | "gossipKey" | "rpcToken">;
+  /** The key that encrypts gossip, a secret. */
+  readonly gossipKey: pulumi.Input<string>;
+  /** The token for the agent's RPC, a secret. */
+  readonly rpcToken: pulumi.Input<string>;
+  /** The agent's place in a rolling change. Default: it is started or restarted at once. */
+  readonly slot?: RolloutSlot | undefined;
+}
+
+/** The host-side join: a command starts an agent as a process on the host, and waits until it has joined. */
+export class HostAgent extends pulumi.ComponentResource implements Members {
+  readonly incarnation: string;
+  readonly containers = [];
+
+  constructor(name: string, args: HostAgentArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { joinAddress: join, gossipKey, rpcToken, slot } = args;
+    const { isFirst, rpcPort, labels, timeout, generation, ...agent } = args.agent;
+    // The JSON of existing stacks has the keys in this order; another order would run the command again.
+    const settings = { ...agent, join, isFirst, rpcPort, labels, timeout, generation };
+    super(hostAgentType, name, settings, opts);
+
+    // Pulumi does not record a command that was killed, although its agent may run. This one is recorded before.
+    const identity: Omit<HostAgentIdentity, "rpcToken"> = {
+      dir: agent.dir,
+      name: agent.name,
+      address: agent.address,
+      port: agent.port,
+    };
+    const cleanup = runProgram(
+      `${name}-cleanup`,
+      { delete: "hostAgent stop", input: pulumi.secret({ ...identity, rpcToken }) },
+      { parent: this },
+    );
+    const input = pulumi.secret({ ...settings, gossipKey, rpcToken });
+    const start = (slot?.turn ?? Promise.resolve()).then(() => "hostAgent start");
+    const command = runProgram(
+      name,
+      { create: start, delete: "hostAgent stop", input },
+      { parent: this, dependsOn: cleanup, deletedWith: cleanup },
+    );
+    slot?.report(hasRunWith(command, input));
+    this.incarnation = generation;
+    this.registerOutputs({ memberName: agent.name, address: agent.address, rpcPort, generation });
+  }
+}

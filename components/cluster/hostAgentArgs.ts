@@ -1,0 +1,58 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { ClusterSecrets } from "./clusterSecrets.ts";
+import { awaited, type StackPlan } from "../stack/plan.ts";
+import { EngineHosts } from "./engineHosts.ts";
+import type { StackEngines } from "./engines.ts";
+import { HostAgent } from "./hostAgent.ts";
+import { HostContainer } from "./hostContainer.ts";
+import type { Members } from "./member.ts";
+import { memberArgs } from "./memberArgs.ts";
+
+interface HostJoin {
+  /** The `host:port` that the host's agent joins. */
+  readonly joinAddress: pulumi.Input<string>;
+  readonly secrets: ClusterSecrets;
+  /** Default: the host's agent is the first member. */
+  readonly joiners?: Members;
+}
+
+/** Declares the host's agent in the form that the stack needs; undefined if the host does not join. */
+export function declareHostAgent(
+  plan: StackPlan,
+  engines: StackEngines,
+  { joinAddress, secrets, joiners }: HostJoin,
+): Members | undefined {
+  const { agents, cluster, engineState, labels, names, settings } = plan;
+  const group = agents.hostGroup!;
+  const members = agents.hosts.map((host) => memberArgs(plan, engines, host));
+  const [member] = members;
+  if (member === undefined) return undefined;
+  if (agents.engines.length > 0) {
+    const after = awaited(plan, joiners).flatMap(({ containers }) => containers);
+    const args = { joinAddress, members, group, after };
+    return new EngineHosts(plan.nameOf("hosts"), args, cluster.options);
+  }
+  const { link, network, storage } = member.engine;
+  const options = { ...link, dependsOn: [storage, network] };
+  if (!agents.isHostProcess) {
+    const processDir = cluster.mayHaveProcess ? names.hostAgentDir : undefined;
+    return new HostContainer(member.id, { joinAddress, member, group, processDir }, options);
+  }
+  const agent = {
+    dir: names.hostAgentDir,
+    name: member.container.name,
+    address: member.container.address,
+    port: settings.hostAgentPort,
+    profile: settings.profile,
+    tags: agents.hosts[0]!.tags,
+    image: agents.seed.container.image,
+    isFirst: agents.isHostFirst,
+    rpcPort: settings.rpcPort,
+    labels,
+    timeout: settings.convergenceTimeout,
+    generation: engineState.ofHostProcess,
+  };
+  const { gossipKey, rpcToken } = secrets;
+  const args = { joinAddress, agent, gossipKey, rpcToken, slot: member.slot };
+  return new HostAgent(member.id, args, options);
+}

@@ -1,0 +1,41 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { GroupSettings } from "../../lib/serf/config.ts";
+import { hostContainerType } from "../../lib/naming/resourceTypes.ts";
+import { runProgram } from "../stack/runProgram.ts";
+import { writeJoinConfig } from "./engines.ts";
+import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
+
+export interface HostContainerArgs {
+  /** The `host:port` that the agent joins: the seed's `endpoint`, or its own if it is the first member. */
+  readonly joinAddress: pulumi.Input<string>;
+  /** The agent's container, which is on the host's network. */
+  readonly member: MemberArgs;
+  /** The agent's tags, event handlers and RPC port. */
+  readonly group: GroupSettings;
+  /** The folder of an agent that ran as a process before, and is stopped first. Default: there never was one. */
+  readonly processDir?: string | undefined;
+}
+
+/** The host's agent in a container, for a Docker engine on another machine, where this program cannot start a process. */
+export class HostContainer extends pulumi.ComponentResource implements Members {
+  readonly incarnation: pulumi.Output<string>;
+  readonly containers: readonly MemberContainer[];
+
+  constructor(name: string, args: HostContainerArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { joinAddress, member, group, processDir } = args;
+    const { container, engine, slot } = member;
+    super(hostContainerType, name, { container }, opts);
+
+    const config = { part: "hosts", groups: [group], joinAddress } as const;
+    const dependsOn = [writeJoinConfig(`${name}-config`, engine, config, this)];
+    if (processDir !== undefined) {
+      const stop = (slot?.turn ?? Promise.resolve()).then(() => "hostAgent stop");
+      const run = { create: stop, input: { dir: processDir } };
+      dependsOn.push(runProgram(`${name}-former`, run, { parent: this }));
+    }
+    const agent = declareMember(member, { parent: this, dependsOn });
+    this.incarnation = agent.resource.id;
+    this.containers = [agent];
+    this.registerOutputs({ memberName: container.name, address: container.address });
+  }
+}

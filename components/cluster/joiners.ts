@@ -1,0 +1,83 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { GroupSettings } from "../../lib/serf/config.ts";
+import { departureOf } from "../../lib/naming/names.ts";
+import type { DepartureInput } from "../../lib/cluster/membership/convergence.ts";
+import { knownValue } from "../stack/outputValues.ts";
+import { runProgram } from "../stack/runProgram.ts";
+import { environmentOf, type StackEngines, writeJoinConfig } from "./engines.ts";
+import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
+
+export interface JoinersArgs {
+  /** How many joiners there are, in all groups together. */
+  readonly count: number;
+  /** The `host` or `host:port` of the member that the joiners join. */
+  readonly joinAddress: pulumi.Input<string>;
+  /** Describes the joiner with an index from 0 to `count - 1`. */
+  readonly joiner: (index: number) => JoinerArgs;
+  /** The tags and event handlers of each group of joiners. */
+  readonly groups: readonly GroupSettings[];
+  /** The Docker engines of the stack. Each gets the configuration of all groups. */
+  readonly engines: StackEngines;
+}
+
+export interface JoinerArgs extends MemberArgs {
+  /** Removed joiners with the same number leave one after the other. Default: it leaves at once. */
+  readonly leaveQueue?: number | undefined;
+  /** Runs right before the container is created. Default: nothing. */
+  readonly prepare?: (() => Promise<void>) | undefined;
+}
+
+/**
+ * The members that join the seed. No joiner depends on another, so a new count adds or removes the highest indices and
+ * leaves the others alone. The join address goes into a configuration file, not into the containers, so neither a new
+ * address nor a new seed replaces a joiner.
+ */
+export class Joiners extends pulumi.ComponentResource implements Members {
+  readonly containers: readonly MemberContainer[];
+
+  constructor(name: string, args: JoinersArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { count, joinAddress, groups, engines } = args;
+    const joiners = Array.from({ length: count }, (_, index) => args.joiner(index));
+    const addresses = joiners.map(({ container }) => ({
+      name: container.name,
+      ip: container.address,
+    }));
+    super("serf:cluster:Joiners", name, { joiners: addresses, joinAddress }, opts);
+
+    const config = { part: "joiners", groups, joinAddress } as const;
+    const writtenConfigs = new Map(
+      engines.map((engine) => [engine, writeJoinConfig(name, engine, config, this)]),
+    );
+    this.containers = joiners.map((joiner) => {
+      const writtenConfig = writtenConfigs.get(joiner.engine)!;
+      const departure = this.#declareDeparture(joiner);
+      return declareMember(joiner, {
+        parent: this,
+        // Through the output, so that the state records the dependency on the address's source as well.
+        dependsOn: pulumi.output(joinAddress).apply(() => whenPrepared(writtenConfig, joiner)),
+        ...(departure && { deletedWith: departure }),
+      });
+    });
+    this.registerOutputs({ joiners: addresses });
+  }
+
+  /** Pulumi deletes all removed joiners at the same moment, so a command makes each one wait in its queue. */
+  #declareDeparture(joiner: JoinerArgs): pulumi.Resource | undefined {
+    const { id, container, engine, labels, leaveQueue } = joiner;
+    if (leaveQueue === undefined) return undefined;
+    const input: DepartureInput = { name: container.name, turn: leaveQueue, labels };
+    const run = { delete: "converge leave", input, environment: environmentOf(engine) };
+    return runProgram(departureOf(id), run, { parent: this, deletedWith: engine.departure });
+  }
+}
+
+async function whenPrepared(
+  writtenConfig: pulumi.Resource,
+  { prepare }: JoinerArgs,
+): Promise<pulumi.Resource[]> {
+  if (prepare !== undefined) {
+    await knownValue(writtenConfig.urn);
+    await prepare();
+  }
+  return [writtenConfig];
+}

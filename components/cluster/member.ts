@@ -1,0 +1,63 @@
+import * as docker from "@pulumi/docker";
+import type * as pulumi from "@pulumi/pulumi";
+import { agentRoles, type Labels } from "../../lib/naming/labels.ts";
+import { containerArgs, containerLabels } from "../../lib/cluster/containers/args.ts";
+import { type AgentContainer, describeContainer } from "../../lib/cluster/containers/description.ts";
+import type { RolloutSlot } from "./rollingChange.ts";
+import { knownValue } from "../stack/outputValues.ts";
+import type { StackEngine } from "./engines.ts";
+
+/** One member that runs in a container. */
+export interface MemberArgs {
+  /** The name of the container's resource in the Pulumi stack, for example `joiner-2`. */
+  readonly id: string;
+  /** The member's name, address, group, image and limits. */
+  readonly container: AgentContainer;
+  /** The Docker engine that runs the container. */
+  readonly engine: StackEngine;
+  /** The stack's labels. */
+  readonly labels: Labels;
+  /** A new generation recreates the container; see `lib/cluster/observe/generations.ts`. */
+  readonly generation: string;
+  /** The container's ID in the state. Default: the state has no container for this member. */
+  readonly recordedId?: string | undefined;
+  /** The member's place in a rolling change. Default: it is created or replaced at once. */
+  readonly slot?: RolloutSlot | undefined;
+}
+
+export interface MemberContainer {
+  readonly resource: docker.Container;
+  readonly engine: StackEngine;
+}
+
+/** A component with members: the seed, the joiners, or the hosts' agents. */
+export interface Members extends pulumi.ComponentResource {
+  readonly containers: readonly MemberContainer[];
+  /** Changes whenever the agent of a single-engine stack's host restarts. Only that component has it. */
+  readonly incarnation?: pulumi.Input<string>;
+}
+
+export function declareMember(
+  { id, container, engine, labels, generation, recordedId, slot }: MemberArgs,
+  opts: pulumi.CustomResourceOptions,
+): MemberContainer {
+  const { name, group } = container;
+  const description = describeContainer(container);
+  const role = agentRoles.find((agentRole) => agentRole === group) ?? "joiner";
+  const marks = { role, group, generation, engine: engine.named?.name };
+  const allLabels = containerLabels(labels, description, marks);
+  const args = containerArgs(name, description, allLabels, engine.network.networkName);
+  const resource = new docker.Container(
+    id,
+    // A promise, unlike an output, records no dependency in the state, on which a destroy would have to wait.
+    slot?.turn === undefined ? args : { ...args, name: slot.turn.then(() => name) },
+    {
+      provider: engine.link.providers.docker,
+      deletedWith: engine.departure,
+      ...opts,
+      deleteBeforeReplace: true,
+    },
+  );
+  slot?.report(knownValue(resource.id).then((currentId) => currentId !== recordedId));
+  return { resource, engine };
+}

@@ -1,0 +1,250 @@
+/** Replaces members a few at a time while the cluster keeps running. */
+import * as pulumi from "@pulumi/pulumi";
+import { startArguments } from "../../lib/serf/config.ts";
+import { runningHostAgent } from "../../lib/serf/process.ts";
+import { closedReason } from "../../lib/apps/balancer/deliver.ts";
+import type { Labels } from "../../lib/naming/labels.ts";
+import type { Names } from "../../lib/naming/names.ts";
+import { stateOf } from "../../lib/cluster/containers/lifecycle.ts";
+import type { EngineState } from "../../lib/cluster/observe/generations.ts";
+import { containerLog } from "../../lib/docker/exec.ts";
+import { type NamedEngine, onEach, takenOut } from "../../lib/docker/scope.ts";
+import {
+  describeDown,
+  describeStop,
+  downMembers,
+  judgeStep,
+  nameSome,
+  nextBatch,
+  type Rolling,
+  type StepState,
+} from "../../lib/cluster/membership/rollout.ts";
+import { watch } from "../../lib/cluster/membership/watch.ts";
+import { type Agents, type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
+import { balancerGroup } from "../../lib/settings/groups.ts";
+import type { Settings } from "../../lib/settings/types.ts";
+
+/** A container that the engine has restarted this often is considered failed. */
+const mostRestarts = 3;
+
+export interface ChangedMembers {
+  /** Members that are not running. They wait for nobody, since creating them takes no member down. */
+  readonly fresh: readonly string[];
+  /** Running members to replace, in stages: a stage begins when the previous one is complete. */
+  readonly replaced: readonly (readonly string[])[];
+}
+
+/** A member's place in a rolling change. */
+export interface RolloutSlot {
+  /** Resolves when the member may be replaced; undefined if it does not have to wait. */
+  readonly turn: Promise<void> | undefined;
+  /**
+   * Tells the rolling change when Pulumi is done with the member, and whether Pulumi has changed it. A refresh, a destroy
+   * and `--target` run the program as well, but leave members as they are.
+   */
+  readonly report: (isChanged: Promise<boolean>) => void;
+}
+
+/**
+ * Decides when each member is replaced, while the deployment is running. A member that has to wait has an input that is
+ * not resolved yet, so Pulumi's engine does not see the resource. If a step fails, the program ends with its error, and
+ * Pulumi does not touch the members that are still waiting.
+ */
+export class RollingChange {
+  readonly #rolling: Rolling;
+  readonly #members: ChangedMembers;
+  /** Resolve when a member may be taken down. */
+  readonly #turns: ReadonlyMap<string, PromiseWithResolvers<void>>;
+  /** Resolve to what {@link RolloutSlot.report} was told. */
+  readonly #reports: ReadonlyMap<string, PromiseWithResolvers<boolean>>;
+
+  constructor(rolling: Rolling, members: ChangedMembers) {
+    this.#rolling = rolling;
+    this.#members = members;
+    const replaced = members.replaced.flat();
+    this.#turns = new Map(replaced.map((name) => [name, Promise.withResolvers()]));
+    const all = [...members.fresh, ...replaced];
+    this.#reports = new Map(all.map((name) => [name, Promise.withResolvers()]));
+  }
+
+  slotOf(name: string): RolloutSlot {
+    return {
+      turn: this.#turns.get(name)?.promise,
+      report: (isChanged) => {
+        // If the registration fails, Pulumi reports that error and ends the program.
+        isChanged.then(this.#reports.get(name)?.resolve, () => undefined);
+      },
+    };
+  }
+
+  /** @throws pulumi.RunError when a replaced member does not come up, or another one goes down in the meantime. */
+  async run(): Promise<void> {
+    const { fresh, replaced } = this.#members;
+    const wanted = this.#turns.size;
+    if (wanted === 0) return;
+    if (fresh.length > 0) {
+      // The new members are not responsible for those that are down now.
+      const down = (await watch(this.#rolling, [], downMembers)) ?? [];
+      await this.#step(await this.#changedAmong(fresh), down, { wanted, changed: 0 });
+    }
+    let changed = 0;
+    for (const stage of replaced) {
+      const waiting = new Set(stage);
+      while (waiting.size > 0) {
+        const { batch, down } = await this.#awaitRoom([...waiting]);
+        for (const name of batch) this.#turns.get(name)!.resolve();
+        const names = await this.#changedAmong(batch);
+        await this.#step(names, down, { wanted, changed });
+        for (const name of batch) waiting.delete(name);
+        if (names.length === 0) continue;
+        changed += names.length;
+        void pulumi.log.info(
+          `${nameSome(names)} came up; ${changed} of ${wanted} members have been replaced.`,
+        );
+      }
+    }
+  }
+
+  async #changedAmong(names: readonly string[]): Promise<string[]> {
+    const reports = await Promise.all(names.map((name) => this.#reports.get(name)!.promise));
+    return names.filter((_, index) => reports[index]);
+  }
+
+  async #awaitRoom(waiting: readonly string[]) {
+    let down: readonly string[] = [];
+    const batch = await watch(this.#rolling, [], (scene) => {
+      down = downMembers(scene);
+      const next = nextBatch(waiting, scene, this.#rolling);
+      return next.length === 0 ? undefined : next;
+    });
+    if (batch !== undefined) return { batch, down };
+    throw new pulumi.RunError(
+      `${nameSome(waiting)} ${waiting.length === 1 ? "was" : "were"} not replaced: ` +
+        describeDown(down, this.#rolling),
+    );
+  }
+
+  async #step(
+    names: readonly string[],
+    down: readonly string[],
+    progress: { readonly wanted: number; readonly changed: number },
+  ): Promise<void> {
+    if (names.length === 0) return;
+    const { balancers, engines } = this.#rolling;
+    let last: StepState = { faults: new Map(), lost: [] };
+    const decided = await watch(this.#rolling, names, async (scene) => {
+      last = judgeStep(names, scene, down);
+      if (last.faults.size === 0) {
+        const replaced = names.filter((name) => balancers.includes(name));
+        last = { ...last, faults: await closedAmong(replaced) };
+      }
+      if (last.faults.size === 0) return last.lost.length === 0 ? last : undefined;
+      // A container is on one of the engines; the others do not know it.
+      const ends = await onEach(engines, () => Promise.all([...last.faults.keys()].map(endOf)));
+      return ends.flat().some(Boolean) ? last : undefined;
+    });
+    const { faults, lost } = decided ?? last;
+    if (faults.size === 0 && lost.length === 0) return;
+    const failures = await Promise.all(
+      [...faults].map(async ([name, reason]) => {
+        const logs = await onEach(engines, () => containerLog(name));
+        return { name, reason, log: logs.join("") };
+      }),
+    );
+    throw new pulumi.RunError(describeStop({ failures, lost, ...progress }));
+  }
+}
+
+async function closedAmong(balancers: readonly string[]): Promise<StepState["faults"]> {
+  const faults = new Map<string, string>();
+  for (const name of balancers) {
+    const reason = await closedReason(name);
+    if (reason !== undefined) faults.set(name, reason);
+  }
+  return faults;
+}
+
+async function endOf(name: string): Promise<boolean> {
+  const state = await stateOf(name).catch(() => undefined);
+  return (state?.restarts ?? 0) >= mostRestarts;
+}
+
+/** The rolling change of a stack; undefined if it replaces all members at once, and has no more than one balancer. */
+export function changeOf(
+  settings: Settings,
+  { hostAgentDir: dir }: Names,
+  labels: Labels,
+  agents: Agents,
+  engineState: EngineState,
+): RollingChange | undefined {
+  const rolling = rollingOf(settings, dir, labels, agents, engineState.recorded.engineHosts);
+  return rolling && new RollingChange(rolling, changedMembers(settings, dir, agents, engineState));
+}
+
+/** @param recorded the engines that have something of the stack, if it has several. */
+export function rollingOf(
+  { balancer, convergenceTimeout: timeout, maxUnavailable }: Settings,
+  dir: string,
+  labels: Labels,
+  { engines, seed: { name, address }, joiners, hosts, views }: Agents,
+  recorded: readonly NamedEngine[],
+): Rolling | undefined {
+  if (maxUnavailable === undefined && balancer?.count === undefined) return undefined;
+  const [host] = engines.length > 0 ? [] : hosts;
+  const balancers = joiners.filter(({ group }) => group === balancerGroup);
+  return {
+    labels,
+    maxUnavailable: maxUnavailable ?? Infinity,
+    timeout,
+    seed: { name, address },
+    // Until they have left, the members on an engine that has been taken out count as well.
+    engines: [...engines, ...takenOut(recorded, engines)],
+    balancers: balancer?.count === undefined ? [] : balancers.map((one) => one.name),
+    ...(host && {
+      host: {
+        name: host.name,
+        address: host.address,
+        port: host.container.port!,
+        dir,
+        view: views.at(-1)!,
+      },
+    }),
+  };
+}
+
+export function changedMembers(
+  { maxUnavailable }: Pick<Settings, "maxUnavailable">,
+  dir: string,
+  { engines, seed, joiners, hosts, isHostProcess, endpoint }: Agents,
+  engineState: EngineState,
+): ChangedMembers {
+  const replacedOf = (members: readonly PlannedMember[]) =>
+    members
+      .filter(({ name, container }) => engineState.isReplaced(name, specOf(container)))
+      .map(({ name }) => name);
+  if (maxUnavailable === undefined) {
+    const balancers = joiners.filter(({ group }) => group === balancerGroup);
+    return { fresh: [], replaced: [replacedOf(balancers)] };
+  }
+  // On each of several engines the joiners come first; EngineHosts says why.
+  const isHostEarly = engines.length > 0 && hosts.length > 0;
+  const stages = isHostEarly
+    ? [joiners, [...hosts, seed]]
+    : [[...joiners, seed], ...(isHostProcess ? [] : [hosts])];
+  const all = stages.flat().map(({ name }) => name);
+  const fresh = all.filter((name) => !engineState.runs(name));
+  const replaced = stages.map(replacedOf);
+  const [host] = hosts;
+  if (!isHostProcess || host === undefined) return { fresh, replaced };
+  const process = runningHostAgent(dir);
+  // It joins through the seed's published port, so it has to wait until the seed has that port.
+  const waitsForPort =
+    engineState.recorded.endpoint !== endpoint && replaced.flat().includes(seed.name);
+  if (process === undefined && !waitsForPort) return { fresh: [...fresh, host.name], replaced };
+  const isAsStarted = process?.isAsStarted({
+    args: startArguments(host.container),
+    generation: engineState.ofHostProcess,
+    image: seed.container.image,
+  });
+  return { fresh, replaced: [...replaced, isAsStarted ? [] : [host.name]] };
+}

@@ -1,0 +1,78 @@
+import type * as docker from "@pulumi/docker";
+import * as pulumi from "@pulumi/pulumi";
+import { gossipEndpoint, gossipPort } from "../../lib/serf/config.ts";
+import { seedType } from "../../lib/naming/resourceTypes.ts";
+import type { AgentContainer } from "../../lib/cluster/containers/description.ts";
+import { knownValue } from "../stack/outputValues.ts";
+import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
+
+export interface SeedArgs {
+  /** The seed's container, with the address and the published port that it asks Docker for. */
+  readonly member: MemberArgs;
+  /** Whether a rolling change replaces the running seed after the joiners. Default: false. */
+  readonly isReplacedLast?: boolean;
+}
+
+/** The member that the others join. It keeps its address when it is replaced. */
+export class Seed extends pulumi.ComponentResource implements Members {
+  /** The name of the member and of its container, which Docker's DNS resolves on the cluster's network. */
+  readonly memberName: pulumi.Output<string>;
+  /** The container's address on the cluster's network. */
+  readonly ip: pulumi.Output<string>;
+  /** The `host:port` at which the host reaches the seed's gossip port. */
+  readonly endpoint: pulumi.Output<string>;
+  readonly containers: readonly MemberContainer[];
+
+  constructor(name: string, args: SeedArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { member, isReplacedLast = false } = args;
+    super(seedType, name, { container: member.container }, opts);
+
+    const container = declareMember(member, { parent: this });
+    const requested = addressesOf(member.container);
+    // The one case without a dependency on the container: the joiners would wait for a seed that waits for them.
+    const addresses = isReplacedLast
+      ? pulumi.output(requested)
+      : reportedAddresses(container.resource, member.container);
+    this.memberName = addresses.memberName;
+    this.ip = addresses.ip;
+    this.endpoint = addresses.endpoint;
+    this.containers = [container];
+    // The next `up` reads these from the state, also if the container could not be created.
+    this.registerOutputs({ ...requested });
+  }
+}
+
+interface SeedAddresses {
+  readonly memberName: string;
+  readonly ip: string;
+  readonly endpoint: string;
+}
+
+function addressesOf({
+  name,
+  address,
+  publish,
+}: Pick<AgentContainer, "name" | "address" | "publish">): SeedAddresses {
+  return { memberName: name, ip: address, endpoint: gossipEndpoint(publish ?? { address }) };
+}
+
+/**
+ * The addresses that Docker reports for the container. It reports none in the preview of a new container, or for a
+ * stopped one. The requested addresses are used then, so that such a preview shows no change of the other members.
+ */
+function reportedAddresses(
+  container: docker.Container,
+  { name, network, address, publish }: AgentContainer,
+): pulumi.Output<SeedAddresses> {
+  return container.urn.apply(async () => {
+    const networks = await knownValue(container.networkDatas);
+    const ports = await knownValue(container.ports);
+    const attachment = networks?.find(({ networkName }) => networkName === network);
+    const published = ports?.find(({ internal }) => internal === gossipPort);
+    return addressesOf({
+      name,
+      address: attachment?.ipAddress || address,
+      ...(publish && { publish: { ...publish, port: published?.external || publish.port } }),
+    });
+  });
+}

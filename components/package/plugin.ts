@@ -1,0 +1,35 @@
+/** Declares the clusters of programs in other languages. The folder `plugin` says how Pulumi runs it, and has their schema. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import * as pulumi from "@pulumi/pulumi";
+import { SerfCluster } from "./serfCluster.ts";
+import { clusterType } from "../../lib/cluster/state/ownResources.ts";
+
+const { version } = readJson("package.json") as { readonly version: string };
+const schema = readJson("plugin", "schema.json") as {
+  readonly resources: Readonly<Record<string, { readonly properties: object }>>;
+};
+const outputs = Object.keys(schema.resources[clusterType]!.properties);
+
+/** Reads a file of the package, in which this one is three folders deep. */
+function readJson(...path: string[]): object {
+  return JSON.parse(readFileSync(join(import.meta.dirname, "..", "..", "..", ...path), "utf8")) as object;
+}
+
+function construct(
+  name: string,
+  type: string,
+  inputs: pulumi.Inputs,
+  options: pulumi.ComponentResourceOptions,
+): Promise<pulumi.provider.ConstructResult> {
+  if (type !== clusterType) throw new Error(`${type} is unknown; there is ${clusterType}`);
+  const cluster = new SerfCluster(name, inputs, options);
+  const own = Object.entries(cluster).filter(([key]) => outputs.includes(key));
+  return Promise.resolve({ urn: cluster.urn, state: Object.fromEntries(own) });
+}
+
+// Not awaited: the SDK loads this file by `require`, which refuses a module that waits.
+void pulumi.provider.main(
+  { version, schema: JSON.stringify({ ...schema, version }), construct },
+  process.argv.slice(2),
+);

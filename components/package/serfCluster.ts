@@ -1,0 +1,176 @@
+import * as docker from "@pulumi/docker";
+import * as pulumi from "@pulumi/pulumi";
+import { providerArgs } from "../stack/engineLink.ts";
+import { seedOutput } from "../stack/outputs.ts";
+import { planStack } from "../stack/plan.ts";
+import { programCluster, refuseOldNode } from "../stack/programCluster.ts";
+import { withInherited } from "../stack/programOptions.ts";
+import cluster from "../../index.ts";
+import { balancerAddress } from "../../lib/apps/balancer/address.ts";
+import { containerType } from "../../lib/naming/resourceTypes.ts";
+import { chosenEngine } from "../../lib/docker/context.ts";
+import type { EngineHost } from "../../lib/docker/host.ts";
+import { withMainEngine } from "../../lib/docker/scope.ts";
+import { forReader } from "../../lib/host/wording.ts";
+import { balancerEngine } from "../../lib/cluster/plan/agents.ts";
+import { clusterType } from "../../lib/cluster/state/ownResources.ts";
+import { appAddresses, byGroup } from "./addresses.ts";
+import type { SerfClusterArgs } from "./serfClusterArgs.ts";
+
+export * from "./serfClusterArgs.ts";
+
+/** A member of a cluster. */
+export interface SerfMember {
+  readonly name: string;
+  /** Its IPv4 address on the cluster's network. */
+  readonly address: string;
+  readonly status: string;
+  readonly tags: Readonly<Record<string, string>>;
+}
+
+/** The member that the others join. */
+export interface SerfSeed {
+  readonly name: string;
+  /** Its IPv4 address on the cluster's network. */
+  readonly ip: string;
+  /** `host:port` at which the engine's host reaches its gossip port. */
+  readonly endpoint: string;
+}
+
+/** Where clients reach a balancer. */
+export interface SerfBalancerAddress {
+  /** The address at which its ports are published. */
+  readonly address: string;
+  /** For example `http://127.0.0.1:8080`; HTTPS if the balancer has a certificate. */
+  readonly url: string;
+}
+
+type Outputs = Pick<SerfCluster, "members" | "groups" | "seed" | "network" | "apps" | "balancer">;
+
+/** A HashiCorp Serf cluster on a Docker engine. It exists when all members see each other. */
+export class SerfCluster extends pulumi.ComponentResource<Outputs> {
+  /** The members, as the cluster saw them at the end of the last `up`. */
+  readonly members: pulumi.Output<readonly SerfMember[]>;
+  /** The same members by group; `seed`, `joiner`, `balancer` and `host` are groups as well. */
+  readonly groups: pulumi.Output<Readonly<Record<string, readonly SerfMember[]>>>;
+  readonly seed: pulumi.Output<SerfSeed>;
+  /** The name of the cluster's Docker network, for containers of your own. */
+  readonly network: pulumi.Output<string>;
+  /** Where containers on that network reach the apps, by group: `name:port`, or the name alone if the app has no port. */
+  readonly apps: pulumi.Output<Readonly<Record<string, string>>>;
+  /** Where clients reach the balancer; undefined if there is none. */
+  readonly balancer: pulumi.Output<SerfBalancerAddress | undefined>;
+  readonly #name: string;
+  readonly #hasEngines: boolean;
+  #provider: docker.Provider | undefined;
+  /** Resolves when the cluster is declared. The other outputs wait for its apps, which may need a container on the network. */
+  readonly #declared = Promise.withResolvers<Pick<Outputs, "network">>();
+  /** What {@link provider} is told of the engine, once the cluster has been planned. */
+  #engine: EngineHost | undefined;
+
+  /**
+   * @param name also part of the names of containers, networks and volumes on the engine.
+   * @param args default: three joiners on the docker client's engine.
+   * @param opts a Docker provider among them decides on which engine the cluster runs.
+   */
+  constructor(name: string, args: SerfClusterArgs = {}, opts?: pulumi.ComponentResourceOptions) {
+    refuseOldNode();
+    const { gossipKey, registryPassword, secrets = {}, ...others } = args;
+    // For programs in other languages the SDK makes one output of the whole map.
+    const texts = pulumi.Output.isInstance(secrets)
+      ? pulumi.secret(secrets)
+      : Object.fromEntries(
+          Object.entries(secrets).map(([key, text]) => [key, pulumi.secret(text)] as const),
+        );
+    super(
+      clusterType,
+      name,
+      {
+        ...others,
+        ...(gossipKey !== undefined && { gossipKey: pulumi.secret(gossipKey) }),
+        ...(registryPassword !== undefined && {
+          registryPassword: pulumi.secret(registryPassword),
+        }),
+        ...(Object.keys(secrets).length > 0 && { secrets: texts }),
+      },
+      withInherited(clusterType, opts),
+    );
+    // One by one: whatever uses the network must not wait until the members are known.
+    const outputs = this.getData();
+    this.members = pulumi.output(outputs.then(({ members }) => members));
+    this.groups = pulumi.output(outputs.then(({ groups }) => groups));
+    this.seed = pulumi.output(outputs.then(({ seed }) => seed));
+    outputs.catch(this.#declared.reject);
+    this.network = pulumi.output(this.#declared.promise.then(({ network }) => network));
+    this.apps = pulumi.output(outputs.then(({ apps }) => apps));
+    this.balancer = pulumi.output(outputs.then(({ balancer }) => balancer));
+    this.#name = name;
+    this.#hasEngines = (args.engines ?? []).length > 0;
+  }
+
+  /**
+   * The Docker provider for containers of your own on the cluster's engine, of several the first: the one that the cluster has
+   * got, or else one that is declared when you first ask for it.
+   */
+  get provider(): docker.Provider {
+    if (!this.#hasEngines) {
+      this.#provider ??= this.getProvider(containerType) as docker.Provider | undefined;
+    }
+    return (this.#provider ??= this.#declareProvider());
+  }
+
+  #declareProvider(): docker.Provider {
+    const told = this.#declared.promise.then(() =>
+      this.#engine ? providerArgs(this.#engine) : {},
+    );
+    const { host, certPath, context } = pulumi.output(told);
+    const args = { host, certPath, context };
+    return new docker.Provider(`${this.#name}-provider`, args, { parent: this });
+  }
+
+  /** @internal Pulumi calls it with what the constructor passes on. */
+  protected override async initialize(
+    args: SerfClusterArgs,
+    options: pulumi.ComponentResourceOptions = {},
+    name: string,
+  ): Promise<Outputs> {
+    // Otherwise the program would end while the engine is asked, before anything is declared.
+    const finish = pulumi.runtime.rpcKeepAlive();
+    try {
+      const planned = await programCluster(this, name, options, { ...args });
+      return await withMainEngine(planned.engine, async () => {
+        const plan = await planStack(planned);
+        this.#engine = plan.toldEngine;
+        const { outputs, network, isDone } = cluster.declare(plan);
+        this.#declared.resolve({ network });
+        await isDone;
+        const { members } = outputs;
+        // Without the dependency on the seed's container: its replacement would replace the program's own containers.
+        const isPlanned = plan.settings.swarm !== "services";
+        const seed = isPlanned ? seedOutput(plan.agents.seed, plan.agents.endpoint) : outputs.seed;
+        return {
+          members,
+          groups: members.apply(byGroup),
+          seed: pulumi.output(seed),
+          network,
+          apps: pulumi.output(appAddresses(plan.settings)),
+          balancer: pulumi.output(
+            balancerAddress(
+              plan.settings,
+              (balancerEngine(plan.settings, plan.agents) ?? chosenEngine())?.host,
+            ),
+          ),
+        };
+      });
+    } catch (error) {
+      if (!pulumi.RunError.isInstance(error)) throw error;
+      // Pulumi shows it for the whole program, which may have several clusters.
+      const fault = new pulumi.RunError(`SerfCluster ${name}: ${forReader(error.message)}`);
+      // If the program itself has ended by now, Pulumi shows the stack trace of any error that has one.
+      fault.stack = fault.message;
+      throw fault;
+    } finally {
+      finish();
+    }
+  }
+}

@@ -1,0 +1,24 @@
+import { parseEngineHost } from "../../docker/host.ts";
+import type { Balancer } from "../../settings/apps/balancer.ts";
+
+/** Where clients reach a balancer. */
+export interface BalancerAddress {
+  readonly address: string;
+  readonly url: string;
+}
+
+/** @param engine the address of the balancer's engine. Default: it is on this machine. */
+export function balancerAddress(
+  { balancer }: { readonly balancer?: Balancer | undefined },
+  engine: string | undefined,
+): BalancerAddress | undefined {
+  if (balancer === undefined) return undefined;
+  const { tls, port } = balancer;
+  const host = engine === undefined ? undefined : parseEngineHost(engine);
+  const hostname = host !== undefined && "hostname" in host ? host.hostname : "127.0.0.1";
+  const address = balancer.address === "0.0.0.0" ? hostname : balancer.address;
+  const authority = `${address.includes(":") ? `[${address}]` : address}:${tls?.port ?? port}`;
+  // Without a port that the scheme implies.
+  const { origin: url } = new URL(`${tls ? "https" : "http"}://${authority}`);
+  return { address, url };
+}

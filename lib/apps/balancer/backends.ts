@@ -1,0 +1,148 @@
+/** The part of HAProxy's configuration that says where the requests of an app go. */
+import { hostsOf, mainHost, withoutSlash } from "../../settings/apps/routes.ts";
+import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
+import type { Balancer } from "../../settings/apps/balancer.ts";
+
+/** The host name in the checks of an app that has none. */
+export const anyHost = "localhost";
+
+/**
+ * How a server is checked, in HAProxy's options for servers. An instance that is starting is asked four times a second, so
+ * that it gets requests as soon as it answers. One that has failed once, perhaps in a busy moment, is asked again as soon,
+ * and gets no more requests after three failures.
+ */
+export const checkOptions = "check inter 500ms fastinter 250ms downinter 250ms rise 1 fall 3";
+
+/**
+ * The engine's DNS, which knows the containers. One that is restarted has another address, and its last one may soon be
+ * another container's. As long as the DNS itself is silent the last address stands.
+ */
+export const resolvers = `\
+resolvers engine
+    nameserver dns 127.0.0.11:53
+    hold valid 1s
+    hold nx 3s
+    hold timeout 1h
+    hold refused 1h
+    hold other 1h
+`;
+
+/** Whether the program in the folder `balancer` adds servers to those of the configuration. */
+export function isFollowed({ hosts = [], guests = [] }: BalancedApp): boolean {
+  return hosts.length + guests.length > 0;
+}
+
+/**
+ * The lines of an app's instances. HAProxy takes them for up until their checks fail, and those that it had before a reload
+ * in the state in which they were. It knows them by a name, which therefore tells each container and port apart. Those with
+ * an underscore are of the program in the folder `balancer`.
+ */
+function servers(app: BalancedApp): Lines {
+  const { port, instances = [] } = app;
+  return [
+    // That program writes it for the others.
+    instances.length > 0 && !isFollowed(app) && "load-server-state-from-file global",
+    // Who waits for an instance that hangs is sent to another one, if there is one.
+    instances.length > 1 && "default-server on-marked-down shutdown-sessions",
+    ...instances.map(({ id, host, address }) => {
+      const at = `${host}:${port!}`;
+      return `server ${id}:${at} ${at} ${checkOptions} resolvers engine resolve-prefer ipv4 ${firstAddress}${address}`;
+    }),
+  ];
+}
+
+/** After a reload an instance gets requests at once: at the address that HAProxy had for it, or at this one. */
+const firstAddress = "init-addr last,";
+
+/**
+ * The configuration for a balancer that starts later, perhaps with its host. The addresses may then be those of other apps,
+ * so it waits for the DNS.
+ */
+export function withoutAddresses(config: string): string {
+  return config.replaceAll(new RegExp(`${firstAddress}[\\d.]+`, "g"), `${firstAddress}none`);
+}
+
+/** The lines of a section; those that are false are left out. */
+type Lines = readonly (string | false)[];
+
+export function section(name: string, lines: Lines): string {
+  return [name, ...lines.filter((line) => line !== false).map((line) => `    ${line}`), ""].join(
+    "\n",
+  );
+}
+
+/** @param pendingFile lists the hosts that have no certificate yet. Undefined: no authority issues any. */
+export function backend(app: BalancedApp, pendingFile: string | undefined): string {
+  const { group, check, tcp, redirect = false, path = "", stripPath = false } = app;
+  const isHttp = tcp === undefined;
+  const [host = ""] = hostsOf(app);
+  const prefix = withoutSlash(path);
+  return section(`backend ${group}`, [
+    !isHttp && "mode tcp",
+    // An instance that is slow, or has hung, has the most connections and gets the fewest new ones.
+    "balance leastconn",
+    check !== undefined && "option httpchk",
+    check !== undefined &&
+      `http-check send meth GET uri ${quoted(check)} ver HTTP/1.1 hdr Host ${quoted(mainHost(app) ?? anyHost)}`,
+    isHttp && "# Whoever gets such a request twice may do it twice.",
+    isHttp &&
+      "http-request disable-l7-retry if !{ method GET HEAD OPTIONS } || { req.body_size gt 0 } || { req.hdr(transfer-encoding) -m found }",
+    // The client's port stays, which may be that of a proxy in front.
+    redirect &&
+      `http-request redirect code 308 prefix %[req.hdr(X-Forwarded-Proto)]://%[req.hdr(host),regsub(^[^:]*,${host})] ` +
+        `unless { req.hdr(host),host_only -i ${quoted(host)} }` +
+        // The browser would refuse the first host by HTTPS, so the other one serves the app meanwhile.
+        (pendingFile === undefined
+          ? ""
+          : ` || { ssl_fc } { str(${host}) -m str -i -f ${pendingFile} }`),
+    stripPath && `http-request set-header X-Forwarded-Prefix ${quoted(prefix)}`,
+    // Without all slashes that follow: a client would take `//name` in a redirect for another host.
+    stripPath &&
+      `http-request replace-path ${quoted(`^${prefix.replaceAll(".", "\\.")}/*(.*)$`)} ${quoted("/\\1")}`,
+    // Before the servers, which `default-server` has to precede.
+    ...ownLines(app).lines,
+    ...servers(app),
+  ]);
+}
+
+/** A text as one word of HAProxy's configuration. */
+export function quoted(text: string): string {
+  return `'${text.replaceAll("'", `'"'"'`)}'`;
+}
+
+// The lines of HAProxy's own language that users have set, each with a comment that says where it is from.
+
+type Owner = Pick<Balancer, "haproxy"> | Pick<BalancedApp, "haproxy" | "group">;
+
+/** The words that begin a section of HAProxy's configuration. */
+const sections =
+  /^(acme|backend|cache|crt-store|defaults|fcgi-app|frontend|global|http-errors|listen|log-forward|log-profile|mailers|peers|program|resolvers|ring|traces|userlist)\b/;
+
+/** The setting with an owner's lines. */
+export function settingOf(owner: Owner): string {
+  return "group" in owner ? `groups.${owner.group}.app.haproxy` : "balancer.haproxy";
+}
+
+/** HAProxy does not apply `default-server` to servers that are added while it runs, so they get its options themselves. */
+export function serverOptions(app: BalancedApp): string {
+  return (app.haproxy ?? "")
+    .split("\n")
+    .flatMap((line) => /^\s*default-server(\s[^#]*)/.exec(line)?.[1]!.trimEnd() ?? [])
+    .join("");
+}
+
+/**
+ * An owner's lines for its own section: all before the first that begins another one. The sections that follow, such as a
+ * `userlist`, stand at the end of the configuration.
+ */
+export function ownLines(owner: Owner) {
+  const all = (owner.haproxy ?? "").split("\n").flatMap((text, index) => {
+    const line = text.trim();
+    const isEmpty = line === "" || line.startsWith("#");
+    return isEmpty ? [] : [`${line} # ${settingOf(owner)}, line ${index + 1}`];
+  });
+  const end = all.findIndex((line) => sections.test(line));
+  return end < 0
+    ? { lines: all, others: [] }
+    : { lines: all.slice(0, end), others: all.slice(end) };
+}

@@ -1,0 +1,84 @@
+/** The image of the balancer, which is made from the stack's own and HAProxy's. */
+import { isDeepStrictEqual } from "node:util";
+import { hashBuild, type StandIns } from "../../serf/image.ts";
+import { imageName } from "../../naming/names.ts";
+import {
+  balancerImageType,
+  commandType,
+  imageType,
+  type RecordedResource,
+} from "../../naming/resourceTypes.ts";
+import { ownPath } from "../../host/packageFolder.ts";
+
+/** Relative, so that the state contains no path of a particular machine. */
+export const balancerContext = ownPath("components/apps/images/balancer");
+
+/**
+ * The versions of the program in that folder. The first has no number in the state. Since the second it adds only the servers that
+ * the configuration allows, and since the third it keeps certificates when their authority changes.
+ */
+export const programVersions = { first: 1, servers: 2, certificates: 3 } as const;
+
+const program = programVersions.certificates;
+
+/** The name with the tag, which is known before the build, and what it is built from. */
+export interface BalancerBuild {
+  readonly ref: string;
+  readonly buildArgs: Readonly<Record<string, string>>;
+  /** The version of the program in it; undefined for the first one. */
+  readonly program: number | undefined;
+}
+
+/** What goes into the image beside the folder. */
+interface BalancerBuildArgs {
+  readonly prefix: string;
+  /** The name of the stack's image on the engine that builds. */
+  readonly serfImage: string;
+  /** The base images that the settings name. */
+  readonly configured: Pick<StandIns, "builderImage" | "haproxyImage">;
+  readonly standIns: StandIns;
+}
+
+/**
+ * @param former the image that the balancer has.
+ * @param needed the oldest of the {@link programVersions} that does what the settings ask for.
+ */
+export function balancerBuild(
+  { prefix, serfImage, configured, standIns }: BalancerBuildArgs,
+  former: BalancerBuild | undefined,
+  needed: number,
+): BalancerBuild {
+  const builderImage = configured.builderImage ?? standIns.builderImage;
+  const haproxyImage = configured.haproxyImage ?? standIns.haproxyImage;
+  const buildArgs = {
+    SERF_IMAGE: serfImage,
+    ...(builderImage !== undefined && { BUILDER_IMAGE: builderImage }),
+    ...(haproxyImage !== undefined && { HAPROXY_IMAGE: haproxyImage }),
+  };
+  // Another image means another container, and so a second without the site.
+  const version = former?.program ?? programVersions.first;
+  const isEnough = version >= needed && version < program;
+  if (isEnough && isDeepStrictEqual(former?.buildArgs, buildArgs)) return { ...former!, buildArgs };
+  const ref = imageName(prefix, `balancer-${hashBuild(balancerContext, buildArgs)}`);
+  return { ref, buildArgs, program };
+}
+
+/** The image that a balancer had after the last `up`, as the state describes it. */
+export function recordedBalancerImage(
+  resources: readonly RecordedResource[],
+): BalancerBuild | undefined {
+  const own = resources.find(({ type }) => type === balancerImageType)?.outputs;
+  const child = (wanted: string, end: string) =>
+    resources.find(
+      ({ urn, type }) =>
+        type === wanted && urn.includes(`${balancerImageType}$`) && urn.endsWith(end),
+    )?.outputs;
+  const image = child(imageType, "");
+  if (own === undefined || image === undefined) return undefined;
+  // The docker client builds it by a command, whose input is JSON.
+  const input = child(commandType, "-build")?.["stdin"];
+  const build = (typeof input === "string" ? JSON.parse(input) : image["build"]) as
+    { readonly buildArgs?: Readonly<Record<string, string>> } | undefined;
+  const program = own["program"] as number | undefined;
+  return { ref: String(image["name"]), buildArgs: build?.buildArgs ?? {}, program };
+}

@@ -1,0 +1,79 @@
+import { basename } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { type Pack, pack } from "tar-stream";
+import { agentUser, configFolder, dataFolder } from "../../serf/config.ts";
+import { roleLabel } from "../../naming/labels.ts";
+import { type VolumeNames } from "../../naming/names.ts";
+import { engine } from "../../docker/api.ts";
+import { inspect } from "../../docker/inventory.ts";
+import { filesOfArchive, putArchive } from "../../docker/archive.ts";
+import { engineMounts } from "./description.ts";
+import { withContainer } from "./lifecycle.ts";
+
+export interface WriterArgs {
+  /** Any image that has the folders at which the volumes are mounted. */
+  readonly image: string;
+  readonly volumes: VolumeNames;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+/** Does work with a container that has the volumes, and never runs. */
+export function withWriter<T>(
+  { image, volumes, labels }: WriterArgs,
+  work: (container: string) => Promise<T>,
+): Promise<T> {
+  const Mounts = engineMounts(volumes).map((mount) => ({ ...mount, ReadOnly: false }));
+  const Labels = { ...labels, [roleLabel]: "writer" };
+  return withContainer({ Image: image, Labels, HostConfig: { NetworkMode: "none", Mounts } }, work);
+}
+
+/** Writes files into the configuration volume of an agent's container, which can only read it. */
+export async function writeBeside(
+  agent: string,
+  files: Files,
+  labels: WriterArgs["labels"],
+): Promise<void> {
+  const { Config, Mounts } = await inspect(agent);
+  const volumeAt = (path: string) => Mounts.find((mount) => mount.Destination === path)!.Name!;
+  const volumes = { config: volumeAt(configFolder), data: volumeAt(dataFolder) };
+  await withWriter({ image: Config.Image, volumes, labels }, (writer) => writeFiles(writer, files));
+}
+
+/** The contents of the files in the configuration volume, by name. */
+export async function readFiles(container: string): Promise<Map<string, string>> {
+  const path = `/containers/${container}/archive?path=${configFolder}`;
+  const files = await filesOfArchive((await engine({ method: "GET", path })) as Buffer);
+  return new Map(files.map(({ path, content }) => [basename(path), content.toString()]));
+}
+
+type Files = Iterable<readonly [name: string, content: string]>;
+
+const owner = { uid: agentUser, gid: agentUser };
+const forAgents = { ...owner, mode: 0o400 };
+
+/** Writes files into the configuration volume, by default readable by the agents' user only. */
+export async function writeFiles(
+  container: string,
+  files: Files,
+  access = forAgents,
+): Promise<void> {
+  const archive = pack();
+  // A new data volume is empty and belongs to root. Programs of other users may read files in it by name; see docker/agent.
+  archive.entry({ name: dataFolder.slice(1), type: "directory", mode: 0o711, ...owner });
+  for (const [name, content] of files) {
+    archive.entry({ name: `${configFolder.slice(1)}/${name}`, ...access }, content);
+  }
+  await send(container, "/", archive);
+}
+
+/** Like {@link writeFiles}, for a container in which only the configuration volume is writable. */
+export async function writeConfigFiles(container: string, files: Files): Promise<void> {
+  const archive = pack();
+  for (const [name, content] of files) archive.entry({ name, ...forAgents }, content);
+  await send(container, configFolder, archive);
+}
+
+async function send(container: string, path: string, archive: Pack): Promise<void> {
+  archive.finalize();
+  await putArchive(container, path, await buffer(archive));
+}

@@ -1,0 +1,146 @@
+/** Decides which members are alive, for convergence, rolling changes, drift and the tests. */
+import { isDeepStrictEqual } from "node:util";
+import { gossipEndpoint, withoutGuests } from "../../serf/config.ts";
+import type { Labels } from "../../naming/labels.ts";
+import type { ExpectedMember, Member } from "../../serf/members.ts";
+import { guestsOnNetwork } from "../containers/guests.ts";
+import { disconnect } from "../containers/lifecycle.ts";
+import { tell, onOneLine } from "../../host/printable.ts";
+import { type View, ask, joinFew, membersSeenBy } from "./views.ts";
+
+export function byName(members: readonly Member[]): ReadonlyMap<string, Member> {
+  return new Map(members.map((member) => [member.name, member]));
+}
+
+export interface Difference {
+  readonly name: string;
+  /** `missing`: the agent has never heard of the member. */
+  readonly fault: Member["status"] | "missing" | "unexpected" | "wrong address" | "wrong tags";
+  /** The expected address; for an unexpected member, the address in the view. */
+  readonly address: string;
+}
+
+/**
+ * Compares a view with what is expected: exactly the expected members alive, at their addresses and with their
+ * tags. Unexpected members that have left or failed are not faults.
+ */
+export function compareMembers(
+  expected: readonly ExpectedMember[],
+  seen: readonly Member[],
+): Difference[] {
+  const known = byName(seen);
+  const faults = expected.flatMap(({ name, address, tags }): Difference[] => {
+    const member = known.get(name);
+    if (member?.status !== "alive") return [{ name, address, fault: member?.status ?? "missing" }];
+    if (member.address !== address) return [{ name, address, fault: "wrong address" }];
+    if (!isDeepStrictEqual(member.tags, tags)) return [{ name, address, fault: "wrong tags" }];
+    return [];
+  });
+  const unexpected = unexpectedAmong(seen, expected)
+    .filter(({ status }) => status === "alive")
+    .map(({ name, address }): Difference => ({ name, address, fault: "unexpected" }));
+  return [...faults, ...unexpected];
+}
+
+/** The members that should not be in the cluster: alive, or failed and still listed. */
+export function unexpectedAmong(
+  members: readonly Member[],
+  expected: readonly Pick<ExpectedMember, "name">[],
+): Member[] {
+  const names = new Set(expected.map(({ name }) => name));
+  // Members that leave are normal. Serf lists them for a day, at first as leaving: on a busy host also when they have ended.
+  const isThere = ({ status }: Member) => status === "alive" || status === "failed";
+  return members.filter((member) => !names.has(member.name) && isThere(member));
+}
+
+/**
+ * Members as one agent sees them, without those as failed that another one has seen leave. Gossip misses an agent now and
+ * then, for about one in two hundred departures; until it next compares its list with another's it takes the member for failed.
+ */
+export function withDepartures(members: readonly Member[], others: readonly Member[]): Member[] {
+  const left = byName(others.filter(({ status }) => status === "left" || status === "leaving"));
+  return members.map((one) => (one.status === "failed" ? (left.get(one.name) ?? one) : one));
+}
+
+/** An agent's view, compared with what is expected. */
+export interface ViewState {
+  readonly view: View;
+  readonly members: readonly Member[];
+  readonly differences: readonly Difference[];
+  /** Why the view's agent gave no answer. */
+  readonly error: string | undefined;
+}
+
+/** @param guests the names of agents that are let in; see `lib/serf/config.ts`. Default: none. */
+export async function lookThrough(
+  view: View,
+  expected: readonly ExpectedMember[],
+  timeout: number,
+  guests: readonly string[] = [],
+): Promise<ViewState> {
+  try {
+    const members = withoutGuests(await membersSeenBy(view, timeout), guests);
+    return { view, members, differences: compareMembers(expected, members), error: undefined };
+  } catch (error) {
+    return { view, members: [], differences: [], error: (error as Error).message };
+  }
+}
+
+/** The members that a view's agent does not see alive at their addresses. */
+export function missingFrom({ differences }: Pick<ViewState, "differences">): Difference[] {
+  return differences.filter(({ fault }) => fault !== "unexpected" && fault !== "wrong tags");
+}
+
+export function hasFormed(states: readonly Pick<ViewState, "error" | "differences">[]): boolean {
+  return states.every(({ error, differences }) => error === undefined && differences.length === 0);
+}
+
+/** Makes a view's agent join members that it does not see. Also merges clusters that have formed apart from each other. */
+export async function joinMissing(
+  state: ViewState,
+  expected: readonly ExpectedMember[],
+): Promise<void> {
+  const names = new Set(missingFrom(state).map(({ name }) => name));
+  await joinFew(state.view, expected.filter(({ name }) => names.has(name)).map(gossipEndpoint));
+}
+
+/** Disconnects other containers that have become members from the cluster's network. The containers keep running. */
+export async function expelContainers(
+  differences: readonly Difference[],
+  network: string,
+  labels: Labels,
+): Promise<void> {
+  const unexpected = differences.filter(({ fault }) => fault === "unexpected");
+  if (unexpected.length === 0) return;
+  for (const { id, name, addresses = {} } of await guestsOnNetwork(network, labels)) {
+    const member = unexpected.find(({ address }) => address === addresses[network]);
+    if (member === undefined) continue;
+    await disconnect(id, network);
+    tell(
+      `The container ${name}, which had joined as ${onOneLine(member.name)} but does not belong to this stack, was ` +
+        `disconnected from the network ${network}.`,
+    );
+  }
+}
+
+/** Removes failed members that are not expected from the cluster's member list; Serf itself does so after a day. */
+export async function forgetFailedMembers(
+  { view, members }: ViewState,
+  expected: readonly ExpectedMember[],
+): Promise<void> {
+  const failed = unexpectedAmong(members, expected).filter(({ status }) => status === "failed");
+  for (const { name } of failed) {
+    await ask(view, (agent) => agent.forget(name)).catch(() => undefined);
+  }
+}
+
+/** What to do about unexpected members; empty if there are none. */
+export function adviceOnUnexpected(differences: readonly Difference[]): string {
+  const unexpected = differences.filter(({ fault }) => fault === "unexpected");
+  if (unexpected.length === 0) return "";
+  const places = new Set(unexpected.map(({ name, address }) => `${onOneLine(name)} at ${address}`));
+  return (
+    `\n${[...places].join(", ")}: not part of this stack, and not a container on its network. Stop that agent on its ` +
+    "host, and run `up` again. It knows the gossip key, so then run `npm run rotate-key` to replace the key."
+  );
+}

@@ -1,0 +1,233 @@
+/** The gate of members in containers: an `up` ends when they have formed a cluster. */
+import { gossipEndpoint, type Profile } from "../../serf/config.ts";
+import { rereadConfig } from "../../serf/process.ts";
+import { agentIn } from "../../serf/stackAgent.ts";
+import type { Labels } from "../../naming/labels.ts";
+import { lockPath } from "../../naming/locks.ts";
+import type { ExpectedMember, Member } from "../../serf/members.ts";
+import {
+  logsOfEnded,
+  agentContainers,
+  reloadAgent,
+  removeContainers,
+} from "../containers/lifecycle.ts";
+import type { FoundContainer } from "../../docker/found.ts";
+import { type NamedEngine, onEach } from "../../docker/scope.ts";
+import { withLock } from "../../host/lock.mjs";
+import { pause } from "../../host/run.ts";
+import { formatTable } from "../../host/table.ts";
+import {
+  hasFormed,
+  type ViewState,
+  expelContainers,
+  forgetFailedMembers,
+  adviceOnUnexpected,
+  joinMissing,
+  lookThrough,
+} from "./compare.ts";
+import { healInterval, synchronize, ask, type View, viewThrough } from "./views.ts";
+
+export interface ConvergenceInput {
+  readonly expected: readonly ExpectedMember[];
+  /** The views to check. The first is the seed's, which is printed. */
+  readonly views: readonly View[];
+  /** The folder of the agent that the host may have had as a process, if it is not declared. Default: it had none. */
+  readonly formerHostDir?: string;
+  /** The members on engines that are not listed any more. Default: none. */
+  readonly leaving?: readonly string[] | undefined;
+  /** The cluster's network; other containers that have become members are disconnected from it. */
+  readonly network: string;
+  /** The engines on which the members run. Default: the one of this process. */
+  readonly engines?: readonly NamedEngine[];
+  readonly labels: Labels;
+  /** The names of agents that are let in without being waited for. Default: none. */
+  readonly guests?: readonly string[];
+  readonly profile: Profile;
+  /** Seconds. */
+  readonly timeout: number;
+  /** Not used: a change makes Pulumi wait again. */
+  readonly incarnations: readonly string[];
+}
+
+/** Milliseconds between two checks. */
+const pollInterval = 200;
+
+/**
+ * Timeouts for a view's answer in milliseconds, at first and at most. A lost agent should be given up soon, but an
+ * engine whose processors are busy with hundreds of joining agents takes longer to answer.
+ */
+const [shortestTimeout, longestTimeout] = [5000, 60_000];
+
+/** Up to this many members are all asked for their view in the end; with more that would take too long. */
+const fewMembers = 10;
+
+/**
+ * Waits until every view sees exactly the expected members alive. Those that are not declared any more may be there as
+ * well: whether they are deleted is for Pulumi to decide, which does it at the very end.
+ *
+ * @returns the members as the seed sees them.
+ * @throws Error at the deadline, with what each view is missing and the ends of logs.
+ */
+export async function waitForCluster(input: ConvergenceInput): Promise<readonly Member[]> {
+  const { engines = [], expected, formerHostDir, leaving = [] } = input;
+  let { views } = input;
+  // The first connection to an agent takes longest, so it is opened meanwhile.
+  for (const view of views) void ask(view, () => Promise.resolve()).catch(() => undefined);
+  const formerHost = formerHostDir === undefined ? [] : [agentIn(formerHostDir)];
+  const present = [...(await agentsOf(input)), ...formerHost].map(({ name }) => name);
+  const undeclared = [...present, ...leaving].filter(
+    (name) => !expected.some((member) => member.name === name),
+  );
+  const guests = [...(input.guests ?? []), ...undeclared];
+  const deadline = Date.now() + input.timeout * 1000;
+  let heal = Date.now() + healInterval;
+  let viewTimeout = shortestTimeout;
+  const [seed] = views as [View];
+  const exchange = async (enough: "all" | "some") => {
+    const running = await runningMembers(input);
+    const others = running.filter(({ name }) => name !== seed.name).map(gossipEndpoint);
+    const answers = await synchronize(seed, others, deadline - Date.now());
+    if (running.length < expected.length) return false;
+    const isDone = answers === "all" || answers === enough;
+    // A member can still see another as leaving, until that one announces itself again.
+    if (isDone && expected.length <= fewMembers) views = await allViews(input);
+    return isDone;
+  };
+  let isSynchronized = await exchange("all");
+  for (;;) {
+    const states = await Promise.all(
+      views.map((view) => lookThrough(view, expected, viewTimeout, guests)),
+    );
+    const isFormed = hasFormed(states);
+    if (isFormed && isSynchronized) {
+      const [state] = states as [ViewState];
+      await forgetFailedMembers(state, expected);
+      return state.members.filter(({ status }) => status === "alive");
+    }
+    const now = Date.now();
+    if (now > deadline) {
+      const logs = await onEach(engines, () => logsOfEnded(membersAtFault(states)));
+      throw new Error(describeStates(input, states) + logs.join(""));
+    }
+    if (states.some(({ error }) => error !== undefined)) {
+      const left = Math.max(shortestTimeout, deadline - now);
+      viewTimeout = Math.min(2 * viewTimeout, longestTimeout, left);
+    }
+    if (isFormed) {
+      isSynchronized = await exchange("some");
+      continue;
+    }
+    if (now > heal) {
+      heal = now + healInterval;
+      await repair(input, states);
+    }
+    await pause(pollInterval);
+  }
+}
+
+async function agentsOf({ engines = [], labels }: ConvergenceInput): Promise<FoundContainer[]> {
+  return (await onEach(engines, () => agentContainers(labels))).flat();
+}
+
+/**
+ * The expected members that run. An agent that was asked to join one of the others would try for seconds, and join nobody
+ * else meanwhile, also in the next `up`.
+ */
+async function runningMembers(input: ConvergenceInput): Promise<ExpectedMember[]> {
+  const running = (await agentsOf(input)).filter(({ isRunning }) => isRunning);
+  // A process of the host has no container.
+  const processes = input.views.filter(({ kind }) => kind === "host");
+  const names = new Set([...running, ...processes].map(({ name }) => name));
+  return input.expected.filter(({ name }) => names.has(name));
+}
+
+/** The given views, and those of all other members in the stack's containers. */
+async function allViews(input: ConvergenceInput): Promise<View[]> {
+  const { expected, views } = input;
+  const others = new Set(expected.map(({ name }) => name));
+  for (const { name } of views) others.delete(name);
+  const found = (await agentsOf(input)).filter(({ name }) => others.has(name));
+  return [...views, ...found.map(viewThrough)];
+}
+
+/** Does what is needed where members do not find each other, or have found others, by themselves. */
+async function repair(input: ConvergenceInput, states: readonly ViewState[]): Promise<void> {
+  const { network, engines = [], labels } = input;
+  const running = await runningMembers(input);
+  await Promise.all(states.map((state) => joinMissing(state, running)));
+  // An agent that was just starting may have missed the signal to reload its configuration.
+  const mistagged = mistaggedIn(states);
+  for (const { view } of states) {
+    if (view.kind === "host" && mistagged.includes(view.name)) rereadConfig(view.dir);
+  }
+  const differences = states.flatMap(({ differences }) => differences);
+  await onEach(engines, async () => {
+    await Promise.all(mistagged.map(reloadAgent));
+    await expelContainers(differences, network, labels);
+  });
+}
+
+/** A table of what each view is missing, and what to do about it. */
+export function describeStates(
+  { expected, profile, timeout }: Pick<ConvergenceInput, "expected" | "profile" | "timeout">,
+  states: readonly ViewState[],
+): string {
+  const rows = states.flatMap(({ view, differences, error }) =>
+    error === undefined
+      ? differences.map(({ name, address, fault }) => [view.name, name, address, fault])
+      : [[view.name, "-", "-", `no answer: ${error.replace(/\n.*/s, "")}`]],
+  );
+  return (
+    `The cluster of ${expected.length} has not formed within ${timeout} s ` +
+    "(setting convergenceTimeout):\n" +
+    formatTable([["SEEN BY", "MEMBER", "ADDRESS", "FAULT"], ...rows]) +
+    adviceOnUnexpected(states.flatMap(({ differences }) => differences)) +
+    adviceOnLargeCluster(expected.length, profile)
+  );
+}
+
+/** The members that do not answer, and those that other members do not see as expected. */
+export function membersAtFault(states: readonly ViewState[]): string[] {
+  const names = states.flatMap(({ view, differences, error }) =>
+    error === undefined
+      ? differences.filter(({ fault }) => fault !== "unexpected").map(({ name }) => name)
+      : [view.name],
+  );
+  return [...new Set(names)];
+}
+
+export function mistaggedIn(states: readonly ViewState[]): string[] {
+  const names = states.flatMap(({ differences }) =>
+    differences.filter(({ fault }) => fault === "wrong tags").map(({ name }) => name),
+  );
+  return [...new Set(names)];
+}
+
+/** What to do if the agents may be too many to answer each other in time; empty for a smaller cluster. */
+export function adviceOnLargeCluster(members: number, profile: Profile): string {
+  // 100 can form a cluster with Serf's default profile on 2 cores; docs/performance.md has the figures.
+  if (members < 100 || profile === "wan") return "";
+  return (
+    `\n${members} agents on one host may be too busy to answer each other in time. ` +
+    `Run \`pulumi config set profile wan\` (profile is ${profile}), which lets them wait longer, or increase ` +
+    "convergenceTimeout."
+  );
+}
+
+export interface DepartureInput {
+  readonly name: string;
+  /** Members with the same turn leave one after the other. */
+  readonly turn: number;
+  readonly labels: Labels;
+}
+
+/** Lets a member leave when it is its turn, and removes its container. */
+export async function leaveInTurn({ name, turn, labels }: DepartureInput): Promise<void> {
+  // Pulumi runs these programs at the same moment, on this machine and as one user.
+  const lock = lockPath(labels, `leaving-${turn}`);
+  const leave = async () => {
+    const agents = await agentContainers(labels);
+    await removeContainers(agents.filter((agent) => agent.name === name));
+  };
+  await withLock(lock, leave, { isQuiet: true });
+}

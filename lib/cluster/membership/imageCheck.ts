@@ -1,0 +1,97 @@
+import { randomBytes } from "node:crypto";
+import { basename } from "node:path";
+import {
+  configFile,
+  configFolder,
+  dataFolder,
+  groupConfig,
+  keyringPath,
+  tokenPath,
+} from "../../serf/config.ts";
+import { keyringFile, newKey } from "../../serf/keyring.ts";
+import { type Labels, roleLabel } from "../../naming/labels.ts";
+import { writeConfigFiles } from "../containers/configVolume.ts";
+import {
+  type ContainerLimits,
+  describeContainer,
+  ownTmpfs,
+  engineContainer,
+} from "../containers/description.ts";
+import { stateOf, withContainer } from "../containers/lifecycle.ts";
+import { engine } from "../../docker/api.ts";
+import { containerLog } from "../../docker/exec.ts";
+import { pause } from "../../host/run.ts";
+import { membersSeenBy } from "./views.ts";
+import { quoted } from "../../host/printable.ts";
+
+export interface ImageTrialInput {
+  readonly image: string;
+  readonly limits: ContainerLimits;
+  readonly labels: Labels;
+  /** Seconds until the agent must answer. */
+  readonly timeout: number;
+}
+
+/** The agent is the only member of its cluster. */
+const trial = { name: "trial", address: "127.0.0.1", group: "trial" };
+
+/** Starts an agent in a container without a network, with the same restrictions and limits as the members' containers. */
+export async function tryImage(input: ImageTrialInput): Promise<void> {
+  await withContainer(trialContainer(input), async (container) => {
+    const token = randomBytes(16).toString("hex");
+    await writeConfigFiles(container, [
+      [configFile(trial.group), groupConfig({ tags: {}, join: [] }, token)],
+      [basename(tokenPath), token],
+      [basename(keyringPath), keyringFile([newKey()])],
+    ]);
+    const fault = await faultOf(container, input.timeout);
+    if (fault !== undefined) {
+      const log = await containerLog(container);
+      throw new Error(
+        `The image ${input.image} was tried, and ${fault}, so no member was replaced.` +
+          (log === "" ? " Its log is empty." : ` Its log ends:\n${quoted(log)}`),
+      );
+    }
+  });
+}
+
+function trialContainer({ image, limits, labels }: ImageTrialInput): object {
+  const description = describeContainer({
+    ...trial,
+    image,
+    limits,
+    network: "none",
+    volumes: { config: "", data: "" },
+  });
+  const { HostConfig, ...container } = engineContainer(description, {
+    ...labels,
+    [roleLabel]: "trial",
+  });
+  return {
+    ...container,
+    HostConfig: {
+      ...HostConfig,
+      NetworkMode: "none",
+      Tmpfs: { ...HostConfig.Tmpfs, [dataFolder]: ownTmpfs },
+      // An anonymous volume is removed together with the container.
+      Mounts: [{ Type: "volume", Target: configFolder }],
+    },
+  };
+}
+
+/** @returns what is wrong with the agent, or undefined when it answers. */
+async function faultOf(container: string, timeout: number): Promise<string | undefined> {
+  const deadline = Date.now() + timeout * 1000;
+  try {
+    await engine({ method: "POST", path: `/containers/${container}/start`, timeout: 60_000 });
+  } catch (error) {
+    return `its container does not start (${(error as Error).message})`;
+  }
+  for (;;) {
+    const members = await membersSeenBy({ kind: "container", name: container }).catch(() => []);
+    if (members.some(({ status }) => status === "alive")) return undefined;
+    if (!(await stateOf(container)).isRunning) return "its agent ended";
+    if (Date.now() > deadline) return `its agent did not answer within ${timeout} s`;
+    await pause(100);
+  }
+}

@@ -1,0 +1,64 @@
+/** How large the kernel's neighbour table must be. All containers and the host share it, whatever their network namespace. */
+import { projectLabel, roleLabel, stackLabel, stateLabel } from "../../naming/labels.ts";
+import type { FoundContainer } from "../../docker/found.ts";
+
+/**
+ * The limits, by the kernel's names. Up to gc_thresh1 no entry is removed; above gc_thresh2, entries older than
+ * five seconds are removed; gc_thresh3 is the maximum, and a packet that needs another entry is dropped.
+ */
+export type Thresholds = Readonly<Record<ThresholdName, number>>;
+
+export type ThresholdName = (typeof thresholdNames)[number];
+
+export const thresholdNames = ["gc_thresh1", "gc_thresh2", "gc_thresh3"] as const;
+
+/** The prefix of the limits' names in `sysctl`. */
+export const sysctlPrefix = "net.ipv4.neigh.default.";
+
+/** The required entries, by claimant. */
+export type Demand = Readonly<Record<string, number>>;
+
+export function claimantOf(labels: Readonly<Record<string, string>>): string {
+  const { [projectLabel]: project = "", [stackLabel]: stack = "", [stateLabel]: state } = labels;
+  return [project, stack, ...(state === undefined ? [] : [state])].join("/");
+}
+
+/** The entries of a cluster: each agent needs one for each other agent. */
+export function wantedEntries(agents: number): number {
+  return agents * (agents - 1);
+}
+
+/** The entries that the stacks on an engine need. One host agent is added to each, since it may not be a container. */
+export function demandOf(containers: readonly FoundContainer[]): Demand {
+  const isAgent = ({ labels }: FoundContainer) =>
+    ["seed", "joiner"].includes(labels[roleLabel] ?? "");
+  const stacks = Map.groupBy(containers.filter(isAgent), ({ labels }) => claimantOf(labels));
+  return Object.fromEntries(
+    [...stacks].map(([one, { length }]) => [one, wantedEntries(length + 1)]),
+  );
+}
+
+/** The kernel's defaults. */
+export const defaultLimits: Thresholds = { gc_thresh1: 128, gc_thresh2: 512, gc_thresh3: 1024 };
+
+/** The entries that all stacks need, except for one. If a claim and the containers differ, the larger number counts. */
+export function totalDemand(
+  claims: Readonly<Record<string, { readonly entries: number }>>,
+  running: Demand,
+  except?: string,
+): number {
+  const claimants = Object.keys({ ...claims, ...running }).filter((one) => one !== except);
+  const entries = claimants.map((one) => Math.max(claims[one]?.entries ?? 0, running[one] ?? 0));
+  return entries.reduce((sum, one) => sum + one, 0);
+}
+
+/** Limits for this many entries, none lower than the present ones, in the ratio of the kernel's defaults. */
+export function raisedFor(entries: number, present: Thresholds): Thresholds {
+  if (entries <= present.gc_thresh3) return present;
+  const kept = 2 ** Math.ceil(Math.log2(entries));
+  return {
+    gc_thresh1: Math.max(present.gc_thresh1, kept),
+    gc_thresh2: Math.max(present.gc_thresh2, 4 * kept),
+    gc_thresh3: Math.max(present.gc_thresh3, 8 * kept),
+  };
+}

@@ -1,0 +1,205 @@
+/** Reads and sets the limits of this kernel's neighbour table, and the record of the claims. */
+import { existsSync } from "node:fs";
+import { access, constants, readFile, rename, rm, writeFile } from "node:fs/promises";
+import type { Labels } from "../../naming/labels.ts";
+import { isEngineHere } from "../../docker/engineInfo.ts";
+import { listContainers } from "../../docker/inventory.ts";
+import { withLock } from "../../host/lock.mjs";
+import { tell } from "../../host/printable.ts";
+import {
+  type Demand,
+  demandOf,
+  sysctlPrefix,
+  thresholdNames,
+  type Thresholds,
+  raisedFor,
+  type ThresholdName,
+  totalDemand,
+} from "./demand.ts";
+
+export interface NeighbourTableInput extends Claim {
+  readonly labels: Labels;
+}
+
+const folder = "/proc/sys/net/ipv4/neigh/default";
+
+/** Shared by all clones on this host. A reboot empties the folder, or at least changes the boot ID. */
+const ledgerFile = "/run/serf-cluster-neighbours.json";
+
+/** The present limits; undefined if this is not Linux, or the network namespace lacks them. */
+export async function readLimits(): Promise<Thresholds | undefined> {
+  if (!existsSync(`${folder}/gc_thresh3`)) return undefined;
+  const entries = thresholdNames.map(async (name) => [
+    name,
+    Number(await readFile(`${folder}/${name}`, "utf8")),
+  ]);
+  return Object.fromEntries(await Promise.all(entries)) as Thresholds;
+}
+
+export async function canSetLimits(): Promise<boolean> {
+  const written = [`${folder}/gc_thresh3`, "/run"];
+  const found = await Promise.allSettled(written.map((path) => access(path, constants.W_OK)));
+  return found.every(({ status }) => status === "fulfilled");
+}
+
+/** The claims since the last boot; undefined if there are none. */
+export async function readLedger(): Promise<Ledger | undefined> {
+  const text = await readFile(ledgerFile, "utf8").catch(() => undefined);
+  if (text === undefined) return undefined;
+  const ledger = JSON.parse(text) as Ledger;
+  return ledger.boot === (await bootId()) ? ledger : undefined;
+}
+
+/** Records a claim, and raises the limits if they are too low. Fails if this user cannot do that. */
+export async function claimEntries(claimant: string, claim: Claim): Promise<void> {
+  if (!(await canSetLimits())) {
+    if (claim.entries <= (await presentLimits()).gc_thresh3) return;
+    throw new Error(`Only root can change ${sysctlPrefix}gc_thresh3; run this as root.`);
+  }
+  await withLock(`${ledgerFile}.lock`, async () => {
+    const present = await presentLimits();
+    const place = { boot: await bootId(), claimant, claim };
+    const running = demandOf(await listContainers({}));
+    const { ledger, limits } = claimTable(await readLedger(), present, place, running);
+    // The ledger comes first, so that an interrupted run leaves no unknown value behind.
+    await writeLedger(ledger);
+    await setLimits(limits, present);
+  });
+}
+
+/** Undoes {@link claimEntries}, as far as the other claims allow. */
+export async function releaseEntries(claimant: string): Promise<void> {
+  // A stack on another host's engine has no claim here, and most stacks have none at all.
+  if (!(await isEngineHere())) return;
+  const ledger = await readLedger();
+  if (ledger === undefined) return;
+  if (!(await canSetLimits())) {
+    if (ledger.claims[claimant] === undefined) return;
+    throw new Error(`Only root can restore ${sysctlPrefix}gc_thresh3; run this as root.`);
+  }
+  await withLock(`${ledgerFile}.lock`, async () => {
+    const ledger = await readLedger();
+    if (ledger === undefined) return;
+    const present = await presentLimits();
+    const running = demandOf(await listContainers({}));
+    const released = releaseTable(ledger, present, claimant, running);
+    await setLimits(released.limits, present);
+    await writeLedger(released.ledger);
+    for (const name of released.foreign) {
+      tell(
+        `${sysctlPrefix}${name} is ${present[name]}, which was not set by this project, so it is kept.`,
+      );
+    }
+  });
+}
+
+async function presentLimits(): Promise<Thresholds> {
+  const limits = await readLimits();
+  if (limits === undefined) throw new Error(`${folder} is missing.`);
+  return limits;
+}
+
+async function setLimits(limits: Thresholds, present: Thresholds): Promise<void> {
+  for (const name of thresholdNames) {
+    if (limits[name] === present[name]) continue;
+    await writeFile(`${folder}/${name}`, String(limits[name]));
+    tell(`${sysctlPrefix}${name}: ${present[name]} → ${limits[name]}`);
+  }
+}
+
+async function writeLedger(ledger: Ledger | undefined): Promise<void> {
+  if (ledger === undefined) await rm(ledgerFile, { force: true });
+  else {
+    await writeFile(`${ledgerFile}.new`, JSON.stringify(ledger));
+    await rename(`${ledgerFile}.new`, ledgerFile);
+  }
+}
+
+async function bootId(): Promise<string> {
+  return (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
+}
+
+/** Which stacks have claimed a larger table, and its previous limits: the last stack on the host restores them. */
+export interface Ledger {
+  /** The kernel's boot ID. After a reboot the kernel has its defaults again, and the ledger is void. */
+  readonly boot: string;
+  /** The limits to restore in the end. */
+  readonly before: Thresholds;
+  /** All values that this project has set. Any other value was set by somebody else, and is left alone. */
+  readonly set: Readonly<Record<ThresholdName, readonly number[]>>;
+  readonly claims: Readonly<Record<string, Claim>>;
+}
+
+interface Claim {
+  readonly entries: number;
+  /** A new generation has the limits checked again. See `lib/cluster/observe/generations.ts`. */
+  readonly generation: string;
+}
+
+/**
+ * Adds a claim and raises the limits to the total demand. Nothing is lowered.
+ *
+ * @param running the demand of the stacks with containers on the engine, with or without a claim.
+ */
+export function claimTable(
+  ledger: Ledger = emptyLedger,
+  present: Thresholds,
+  { boot, claimant, claim }: { boot: string; claimant: string; claim: Claim },
+  running: Demand,
+) {
+  const claims = { ...ledger.claims, [claimant]: claim };
+  const limits = raisedFor(totalDemand(claims, running), present);
+  const isOurs = (name: ThresholdName) => ledger.set[name].includes(present[name]);
+  const before = eachLimit((name) => (isOurs(name) ? ledger.before : present)[name]);
+  return { ledger: { boot, before, set: noted(ledger, before, limits), claims }, limits };
+}
+
+/**
+ * Removes a claim, and lowers the limits set by this project as far as the remaining stacks allow.
+ *
+ * @returns the ledger, undefined if it is not needed any more; the limits; and the names of those that somebody else has
+ *   changed, which are therefore kept.
+ */
+export function releaseTable(
+  ledger: Ledger,
+  present: Thresholds,
+  claimant: string,
+  running: Demand,
+) {
+  const others = Object.entries(ledger.claims).filter(([other]) => other !== claimant);
+  const claims = Object.fromEntries(others);
+  const wanted = totalDemand(claims, running);
+  const needed = raisedFor(wanted, ledger.before);
+  const isOurs = (name: ThresholdName) => ledger.set[name].includes(present[name]);
+  const limits = eachLimit((name) =>
+    isOurs(name) ? Math.min(present[name], needed[name]) : present[name],
+  );
+  const isDone = others.length === 0 && wanted <= ledger.before.gc_thresh3;
+  return {
+    ledger: isDone ? undefined : { ...ledger, set: noted(ledger, ledger.before, limits), claims },
+    limits,
+    foreign: thresholdNames.filter(
+      (name) =>
+        ledger.set[name].length > 0 && !isOurs(name) && present[name] !== ledger.before[name],
+    ),
+  };
+}
+
+const emptyLedger: Ledger = {
+  boot: "",
+  before: { gc_thresh1: 0, gc_thresh2: 0, gc_thresh3: 0 },
+  set: { gc_thresh1: [], gc_thresh2: [], gc_thresh3: [] },
+  claims: {},
+};
+
+function noted({ set }: Ledger, before: Thresholds, limits: Thresholds): Ledger["set"] {
+  return eachLimit((name) => {
+    const value = limits[name];
+    return value === before[name] || set[name].includes(value) ? set[name] : [...set[name], value];
+  });
+}
+
+function eachLimit<T>(work: (name: ThresholdName) => T) {
+  const limits = thresholdNames.map((name) => [name, work(name)]);
+  return Object.fromEntries(limits) as Record<ThresholdName, T>;
+}

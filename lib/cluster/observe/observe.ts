@@ -1,0 +1,186 @@
+/** Looks at a running cluster, without changing anything, for faults that the engine's inventory does not show. */
+import { readFile } from "node:fs/promises";
+import { basename, dirname } from "node:path";
+import { configFolder, keyringPath, ownKeyringPath, withoutGuests } from "../../serf/config.ts";
+import { keysIn, sealedGeneration } from "../../serf/keyring.ts";
+import { agentFiles, isOfAnotherFolder, livingAgent } from "../../serf/process.ts";
+import type { Member } from "../../serf/members.ts";
+import type { ContainerInputs } from "../containers/args.ts";
+import { readFiles } from "../containers/configVolume.ts";
+import { editedContainers, type Edit } from "../containers/edits.ts";
+import { agentsThatRun, type FoundContainer, type Inventory } from "../../docker/found.ts";
+import { onEngine } from "../../docker/scope.ts";
+import { firstAnswer, forEachParallel } from "../../host/run.ts";
+import { byName, unexpectedAmong, withDepartures } from "../membership/compare.ts";
+import { type HostView, membersSeenBy } from "../membership/views.ts";
+import { openWithFiles } from "../../serf/open.ts";
+import { agentFaults, type Snapshot } from "./observedCluster.ts";
+
+/** What is known of a cluster that is looked at. */
+interface KnownCluster {
+  /** The host's agent, where that is a process. */
+  readonly host: HostView;
+  /** Returns a container's inputs; undefined if it is unknown, or the container will be replaced anyway. */
+  readonly expectedFor: (found: FoundContainer) => ContainerInputs | undefined;
+  /** The names of agents that are let in. Default: none. */
+  readonly guests?: readonly string[] | undefined;
+}
+
+/** Milliseconds until an agent must answer. */
+const answerTimeout = 3000;
+
+/** How many agents are asked before the cluster counts as not answering. */
+const tries = 3;
+
+/** How many requests are sent to the engine at once. */
+const atOnce = 16;
+
+/** @throws EngineError when the engine does not answer. An agent that does not answer is part of what is found. */
+export async function observeCluster(
+  inventory: Inventory,
+  { host, expectedFor, guests = [] }: KnownCluster,
+): Promise<Snapshot> {
+  const { containers } = inventory;
+  const agents = agentsThatRun(containers);
+  const [drifted, first] = await Promise.all([
+    editedContainers(agents, expectedFor),
+    answerOf(agents, ownView),
+  ]);
+  // An agent without a network still sees all members alive: it cannot send probes, so none of them fails.
+  const isCutOff = ({ name }: { readonly name: string }) =>
+    drifted.get(name)?.some(({ what }) => what === "networks") ?? false;
+  const connected = agents.filter((agent) => !isCutOff(agent));
+  const view = first && isCutOff(first) ? await answerOf(connected, ownView) : first;
+  const members = view && withoutGuests(await confirmedMembers(view, agents), guests);
+  const files = await filesOf(containers, view);
+  const seen = byName(view?.members ?? []);
+  const isAlive = ({ name }: { readonly name: string }) => seen.get(name)?.status === "alive";
+  // Only members that the others do not see have to be asked themselves.
+  const lost = agents.filter((agent) => !isAlive(agent));
+  const keys = new Map<string, readonly string[] | undefined>();
+  await forEachParallel(lost, atOnce, async (agent) => {
+    const own = await ownView(agent).catch(() => undefined);
+    keys.set(agent.name, own?.keys);
+  });
+  for (const { name } of agents.filter(isAlive)) keys.set(name, view!.keys);
+  // If all agents use another key, it is one cluster whose key has to rotate. If some agents are cut off, those
+  // with another key can never rejoin.
+  const common = lost.length === 0 ? undefined : commonKeys(files, [...keys.values()]);
+  const add = (name: string, fault: Edit) =>
+    drifted.set(name, [...(drifted.get(name) ?? []), fault]);
+  for (const [name, found] of keys) {
+    if (found === undefined) add(name, agentFaults.silent);
+    else if (common?.includes(found[0] ?? "") === false) add(name, agentFaults.otherKey);
+  }
+  for (const name of invaded(members ?? [], agents)) add(name, agentFaults.invaded);
+  return {
+    inventory,
+    drifted,
+    members,
+    keys: view?.keys ?? [],
+    files,
+    host: await observeHost(host, isAlive(host), common ?? view?.keys),
+  };
+}
+
+/** The files in the configuration volume. Of several engines each has one: then those that are not intact, if there are any. */
+async function filesOf(
+  containers: readonly FoundContainer[],
+  view: Awaited<ReturnType<typeof ownView>> | undefined,
+): Promise<ReadonlyMap<string, string> | undefined> {
+  const byEngine = Map.groupBy(containers, ({ engine }) => engine?.name);
+  const found = await Promise.all(
+    [...byEngine].map(async ([name, there]) =>
+      view !== undefined && view.engine?.name === name
+        ? view.files
+        : await answerOf(there, ({ id, engine }) => onEngine(engine, () => readFiles(id))),
+    ),
+  );
+  const readable = found.filter((files) => files !== undefined);
+  return readable.find((files) => sealedGeneration(files) === undefined) ?? readable[0];
+}
+
+/** Of a few: those that do not answer are asked again with the members that nobody sees. */
+function answerOf<T>(
+  containers: readonly FoundContainer[],
+  ask: (container: FoundContainer) => Promise<T>,
+): Promise<T | undefined> {
+  return firstAnswer(containers.slice(0, tries), ask).catch(() => undefined);
+}
+
+/** An agent's view, keys and configuration files. */
+async function ownView({ name, engine }: FoundContainer) {
+  const paths = [configFolder, ownKeyringPath];
+  const { rpc, files } = await onEngine(engine, () =>
+    openWithFiles(name, paths, { timeout: answerTimeout }),
+  );
+  try {
+    const keyring = files.get(ownKeyringPath);
+    if (keyring === undefined) throw new Error(`${name} has no ${ownKeyringPath}`);
+    const configs = [...files].filter(([path]) => dirname(path) === configFolder);
+    return {
+      name,
+      engine,
+      members: await rpc.members(),
+      keys: keysIn(keyring),
+      /** Those on its engine, by name. */
+      files: new Map(configs.map(([path, content]) => [basename(path), content])),
+    };
+  } finally {
+    void rpc.close();
+  }
+}
+
+/** The members as an agent sees them; whether those that it takes for failed have left, another one is asked. */
+async function confirmedMembers(
+  { name, members }: Awaited<ReturnType<typeof ownView>>,
+  agents: readonly FoundContainer[],
+): Promise<readonly Member[]> {
+  if (!unexpectedAmong(members, agents).some(({ status }) => status === "failed")) return members;
+  const others = agents.filter((agent) => agent.name !== name);
+  const second = await answerOf(others, ownView);
+  return withDepartures(members, second?.members ?? []);
+}
+
+/** The containers in which another agent runs besides the container's own, found by their addresses. */
+function invaded(members: readonly Member[], agents: readonly FoundContainer[]): string[] {
+  const alive = members.filter(({ status }) => status === "alive");
+  const foreign = unexpectedAmong(alive, agents);
+  const own = alive.filter((member) => !foreign.includes(member));
+  const isShared = (member: Member) => foreign.some(({ address }) => address === member.address);
+  return own.filter(isShared).map(({ name }) => name);
+}
+
+/** The keys of a cluster that has split: those in the written keyring if it is intact, else the most common one. */
+function commonKeys(
+  files: Snapshot["files"],
+  found: readonly (readonly string[] | undefined)[],
+): readonly string[] {
+  if (files !== undefined && sealedGeneration(files) !== undefined) {
+    return keysIn(files.get(basename(keyringPath)));
+  }
+  const inUse = found.flatMap((keys) => keys?.[0] ?? []);
+  const groups = [...Map.groupBy(inUse, (key) => key).values()];
+  const [most = []] = groups.sort((a, b) => b.length - a.length);
+  return most.slice(0, 1);
+}
+
+/** @param common default: any key is accepted. */
+async function observeHost(
+  view: HostView,
+  isAlive: boolean,
+  common: readonly string[] | undefined,
+): Promise<Snapshot["host"]> {
+  const { name, dir } = view;
+  const agent = livingAgent(dir);
+  if (agent === undefined) return undefined;
+  const keys = keysIn(await readFile(agentFiles(dir).keyring, "utf8").catch(() => undefined));
+  const hasCommonKey = common === undefined || keys.some((key) => common.includes(key));
+  const faults: Edit[] = [];
+  if (isOfAnotherFolder(dir)) faults.push(agentFaults.otherFolder);
+  else if (!hasCommonKey) faults.push(agentFaults.otherKey);
+  else if (!isAlive) {
+    await membersSeenBy(view, answerTimeout).catch(() => faults.push(agentFaults.silent));
+  }
+  return { name, generation: agent.generation, faults };
+}

@@ -1,0 +1,64 @@
+import { basename } from "node:path";
+import { keyringPath, tokenPath } from "../../serf/config.ts";
+import { keyringFile } from "../../serf/keyring.ts";
+import type { Member } from "../../serf/members.ts";
+import type { Edit } from "../containers/edits.ts";
+import type { Inventory } from "../../docker/found.ts";
+import type { Secrets } from "../membership/configurations.ts";
+
+/** What there is of a cluster: on its engines, and as its agents see it. */
+export interface Snapshot {
+  readonly inventory: Inventory;
+  /** The faults of running containers, by name. Default: there are none. */
+  readonly drifted?: ReadonlyMap<string, readonly Edit[]>;
+  /** The members as the first agent that answers sees them. Default: none answers. */
+  readonly members?: readonly Member[] | undefined;
+  /** The keys of this agent, the encrypting one first. Default: none is known. */
+  readonly keys?: readonly string[];
+  /** The files in the configuration volume. Default: no container has the volume. */
+  readonly files?: ReadonlyMap<string, string> | undefined;
+  /** The host's agent, with the generation recorded at its start. Default: it is no running process. */
+  readonly host?:
+    | { readonly name: string; readonly generation: string; readonly faults: readonly Edit[] }
+    | undefined;
+  /** The generation of the claim on the kernel's neighbour table. Default: there is none, or the table is too small for it. */
+  readonly table?: string | undefined;
+  /** Whether the members of a Swarm's services see each other. Default: the members are not services, or are new. */
+  readonly hasFormed?: boolean | undefined;
+}
+
+/** The faults of an agent, as opposed to those of its container. */
+export const agentFaults = {
+  silent: { what: "agent", made: "answering", found: "not answering" },
+  otherKey: { what: "gossip key", made: "the cluster's", found: "another" },
+  otherFolder: { what: "folder", made: "this clone's", found: "another" },
+  invaded: { what: "number of agents", made: "one", found: "more than one" },
+} as const satisfies Readonly<Record<string, Edit>>;
+
+/** The differences as the rest of a sentence. */
+export function describeEdits(edits: readonly Edit[]): string {
+  return edits.map(({ what, made, found }) => `${what} is ${found} instead of ${made}`).join("; ");
+}
+
+/** What a preview says of a member that runs and will be recreated; {@link driftIn} reads it. */
+export function recreationNote(name: string, reasons: readonly Edit[]): string {
+  return `${name} will be recreated: ${describeEdits(reasons)}`;
+}
+
+/** How members have drifted, by name, from the notes among a preview's messages. */
+export function driftIn(messages: readonly string[]): ReadonlyMap<string, string> {
+  const notes = messages.map((message) => /^(\S+) will be recreated: (.*)$/.exec(message.trim()));
+  return new Map(notes.flatMap((note) => (note ? [[note[1]!, note[2]!] as const] : [])));
+}
+
+/** Whether a cluster has these secrets and no other key. */
+export function hasSecrets(
+  { keys = [], files }: Pick<Snapshot, "keys" | "files">,
+  { gossipKey, rpcToken }: Secrets,
+): boolean {
+  return (
+    keys.every((key) => key === gossipKey) &&
+    files?.get(basename(keyringPath)) === keyringFile([gossipKey]) &&
+    files.get(basename(tokenPath)) === rpcToken
+  );
+}

@@ -1,0 +1,261 @@
+import { engineHostName, joinerId, type Names } from "../../naming/names.ts";
+import { type SubnetPlan, addressOfIndex, indexOfAddress, prefixFor } from "../../docker/subnet.ts";
+import type { FoundVolume } from "../../docker/found.ts";
+import type { NamedEngine } from "../../docker/scope.ts";
+import { type Engine, enginesFor } from "../../settings/engines.ts";
+import { type JoinerGroup, joinerNames } from "../../settings/groups.ts";
+import type { Settings } from "../../settings/types.ts";
+import { type App, hasInstances } from "../../settings/apps/app.ts";
+
+export interface DeclaredJoiner {
+  /** The name of both the container and the member. */
+  readonly name: string;
+  /** The name of its container's resource in the Pulumi stack, for example `web-2`. */
+  readonly id: string;
+  readonly address: string;
+  readonly group: string;
+  /** The name of its engine; undefined if the stack has only one. */
+  readonly engine?: string | undefined;
+  /** Members with the same turn leave one after the other. Undefined: it leaves when it is taken out. */
+  readonly turn?: number | undefined;
+}
+
+/** What the state says of the members' containers, by name. */
+export interface RecordedPlaces {
+  readonly addresses: ReadonlyMap<string, string>;
+  readonly engines: ReadonlyMap<string, Partial<NamedEngine>>;
+  /** The joiners that leave in turn, by the names of their resources. */
+  readonly departures: ReadonlySet<string>;
+}
+
+/** @param nameOf names a resource in the Pulumi stack. */
+export function declareMembers(
+  {
+    groups,
+    subnet,
+    engines,
+    hostAgent,
+    maxUnavailable,
+  }: Pick<Settings, "groups" | "subnet" | "engines" | "hostAgent" | "maxUnavailable">,
+  { prefix, seed, host }: Pick<Names, "prefix" | "seed" | "host">,
+  recorded: RecordedPlaces,
+  nameOf: (resource: string) => string,
+) {
+  const grouped = groups.map((group) => ({ ...group, joiners: joinerNames([group], prefix) }));
+  const placed = spread(grouped, engines, recorded.engines);
+  const joiners = grouped.flatMap(({ name: group, joiners }) =>
+    joiners.map((name, position) => {
+      const id = nameOf(joinerId(group, position + 1));
+      return { name, id, group, engine: placed.get(name) };
+    }),
+  );
+  const hosts = (hostAgent ? engines : []).map(({ name: engine }) => {
+    const id = nameOf(`host-${engine}`);
+    return { name: engineHostName(prefix, engine), id, group: "host", engine };
+  });
+  const names = [...hosts, ...joiners].map(({ name }) => name);
+  const addresses = assignAddresses(names, subnet, recorded.addresses);
+  const placeOf = <T extends { readonly name: string }>(member: T) => ({
+    ...member,
+    address: addresses.get(member.name)!,
+  });
+  const departures = new Set([...recorded.departures].map(nameOf));
+  const onlyHost: DeclaredJoiner = {
+    name: host,
+    id: nameOf("host"),
+    group: "host",
+    address: subnet.gateway,
+  };
+  const engine = engines[0]?.name;
+  return {
+    seed: { name: seed, id: nameOf("seed"), group: "seed", address: subnet.seed, engine },
+    /** Group by group, each group in index order. */
+    joiners: joiners.map((joiner, index): DeclaredJoiner => {
+      // Who has a departure keeps it: Pulumi would let the member leave if it deleted that alone.
+      const isInTurn = maxUnavailable !== undefined || departures.has(joiner.id);
+      const turn = isInTurn ? index % (maxUnavailable ?? Infinity) : undefined;
+      return { ...placeOf(joiner), turn };
+    }),
+    /** In the order of the engines. */
+    hosts: hostAgent && engines.length === 0 ? [onlyHost] : hosts.map(placeOf),
+  };
+}
+
+/**
+ * Members that stay keep their addresses; new ones get the lowest free addresses, in order. Members leave only after
+ * the new ones have joined, so until then their addresses are taken.
+ *
+ * @param found the addresses of the existing members by name, also of those that leave. An address that several have
+ *   belongs to the first of them.
+ */
+export function assignAddresses(
+  names: readonly string[],
+  subnet: SubnetPlan,
+  found: ReadonlyMap<string, string>,
+): Map<string, string> {
+  const holders = holdersIn(subnet, found);
+  const kept = new Map([...holders].map(([index, name]) => [name, index]));
+  let last = 0;
+  const nextFree = () => {
+    do last++;
+    while (holders.has(last));
+    return last;
+  };
+  return new Map(names.map((name) => [name, addressOfIndex(subnet, kept.get(name) ?? nextFree())]));
+}
+
+/**
+ * Fixed addresses for other containers than members, from the end of the members' range. One for which no address is free is left
+ * out, and gets one from Docker.
+ *
+ * @param found the addresses that are taken, by the names of their containers.
+ */
+export function addressesFromTop(
+  names: readonly string[],
+  subnet: SubnetPlan,
+  found: ReadonlyMap<string, string>,
+): Map<string, string> {
+  const holders = holdersIn(subnet, found);
+  let free = subnet.capacity;
+  for (const name of names.filter((name) => ![...holders.values()].includes(name))) {
+    while (holders.has(free)) free--;
+    if (free > 0) holders.set(free, name);
+  }
+  const own = [...holders].filter(([, name]) => names.includes(name));
+  return new Map(own.map(([index, name]) => [name, addressOfIndex(subnet, index)]));
+}
+
+/** Says that the new members, apart from the seed, do not fit beside those that leave. */
+export function lackOfRoom(
+  members: readonly { readonly name: string }[],
+  subnet: SubnetPlan,
+  found: ReadonlyMap<string, string>,
+): string | undefined {
+  const existing = new Set(holdersIn(subnet, found).values());
+  const joining = members.filter(({ name }) => !existing.has(name)).length;
+  const leaving = existing.size + joining - members.length;
+  const free = subnet.capacity - existing.size;
+  if (joining <= free) return undefined;
+  return (
+    `The configuration adds ${joining} members and takes out ${leaving}, which leave only after the new ones have ` +
+    `joined, but subnet ${subnet.cidr} has ${free} free addresses. Add no more than ${free} in this \`up\` and the ` +
+    `others in the next one, or choose a subnet of /${prefixFor(existing.size + joining)} or larger.`
+  );
+}
+
+/** Who has which address, by its index. */
+function holdersIn(subnet: SubnetPlan, found: ReadonlyMap<string, string>): Map<number, string> {
+  const holders = new Map<number, string>();
+  for (const [name, address] of found) {
+    const index = indexOfAddress(subnet, address);
+    if (index !== undefined && !holders.has(index)) holders.set(index, name);
+  }
+  return holders;
+}
+
+/**
+ * Spreads each group over the engines that it may use. A joiner stays where it is as long as that engine may run it:
+ * moving it would replace it.
+ *
+ * @returns the engines' names by joiner. A group that no engine may run is left out.
+ */
+export function spread(
+  groups: readonly (Pick<JoinerGroup, "on"> & { readonly joiners: readonly string[] })[],
+  engines: readonly Engine[],
+  recorded: ReadonlyMap<string, Partial<NamedEngine>>,
+): Map<string, string> {
+  const placed = new Map<string, string>();
+  const load = (engine: Engine, names: Iterable<string>) =>
+    [...names].filter((name) => placed.get(name) === engine.name).length;
+  for (const group of groups) {
+    const allowed = enginesFor(group, engines);
+    for (const name of group.joiners) {
+      const former = recorded.get(name);
+      const present = former && presentEngine(former, engines);
+      if (present && allowed.includes(present)) placed.set(name, present.name);
+    }
+  }
+  for (const group of groups) {
+    for (const name of group.joiners.filter((one) => !placed.has(one))) {
+      const [emptiest] = enginesFor(group, engines).toSorted(
+        (a, b) =>
+          load(a, group.joiners) - load(b, group.joiners) ||
+          load(a, placed.keys()) - load(b, placed.keys()),
+      );
+      if (emptiest) placed.set(name, emptiest.name);
+    }
+  }
+  return placed;
+}
+
+/**
+ * The engines with data of joiners, by the joiners' names, so that one which comes back finds it: after `npm stop` the state does
+ * not say where it was.
+ *
+ * @param prefix what the names of the stack's members and of their apps' volumes begin with.
+ * @param resourcePrefix what follows in the names of these volumes, except for that with the certificates.
+ */
+export function placesOfData(
+  volumes: readonly FoundVolume[],
+  prefix: string,
+  resourcePrefix = "",
+): Map<string, NamedEngine> {
+  const oldestFirst = volumes.toSorted((a, b) => (a.created ?? 0) - (b.created ?? 0));
+  const joinerIn = (volume: string, start: string) =>
+    volume.startsWith(start) ? /^(.+?-\d+)-./.exec(volume.slice(start.length))?.[1] : undefined;
+  return new Map(
+    oldestFirst.flatMap(({ name, engine }) => {
+      const joiner = joinerIn(name, `${prefix}-${resourcePrefix}`) ?? joinerIn(name, `${prefix}-`);
+      const isOwn = joiner !== undefined && engine !== undefined;
+      return isOwn ? [[`${prefix}-${joiner}`, engine] as const] : [];
+    }),
+  );
+}
+
+/** Finds an earlier engine among those that are configured now. The only one of a stack has become the first of several. */
+function presentEngine(
+  { name, host }: Partial<NamedEngine>,
+  engines: readonly Engine[],
+): Engine | undefined {
+  if (name !== undefined) return engines.find((one) => one.name === name);
+  return engines.find((one) => one.host === host) ?? engines[0];
+}
+
+/**
+ * Says that an engine has got another name. Pulumi would take it for another one, and fail when it removes the former
+ * one's image, which members there use.
+ */
+export function otherName(
+  engines: readonly NamedEngine[],
+  former: readonly NamedEngine[],
+): string | undefined {
+  for (const { name, host } of engines) {
+    const known = former.find((one) => one.host === host);
+    if (known === undefined || known.name === name) continue;
+    return (
+      `engines has the name ${name} for ${host}, but what the stack has there is named after ${known.name}; give that ` +
+      "engine its name back."
+    );
+  }
+  return undefined;
+}
+
+/** The app of a group of members, whose containers are the users' own. */
+export interface GroupApp {
+  readonly group: string;
+  readonly app: App;
+  /** The members beside which it runs, in index order; a roll-out puts a new container there before it ends the old one. */
+  readonly instances: readonly DeclaredJoiner[];
+}
+
+export function planApps(
+  groups: readonly JoinerGroup[],
+  joiners: readonly DeclaredJoiner[],
+): GroupApp[] {
+  return groups.flatMap(({ name: group, app }) => {
+    const all = joiners.filter((joiner) => joiner.group === group);
+    // A job runs once in the whole cluster.
+    const instances = app?.schedule === undefined ? all : all.slice(0, 1);
+    return app && hasInstances(app) && instances.length > 0 ? [{ group, app, instances }] : [];
+  });
+}

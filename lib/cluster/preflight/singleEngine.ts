@@ -1,0 +1,201 @@
+/** Finds obstacles to a stack on the engine and the host, before anything is created. */
+import { networkInterfaces } from "node:os";
+import { lineFaults } from "../../apps/balancer/deliver.ts";
+import { wantedPorts } from "../../apps/balancer/ports.ts";
+import { type Owner, owns, groupLabel } from "../../naming/labels.ts";
+import type { Names } from "../../naming/names.ts";
+import { overlaps } from "../../docker/subnet.ts";
+import { guestsInTheWay, type RemovedThings } from "../containers/guests.ts";
+import { EngineState } from "../observe/generations.ts";
+import { engine } from "../../docker/api.ts";
+import { engineFacts, isEngineHere } from "../../docker/engineInfo.ts";
+import type { FoundContainer, FoundNetwork, Inventory } from "../../docker/found.ts";
+import { type Agents, containersOf } from "../plan/agents.ts";
+import type { RecordedState } from "../state/recorded.ts";
+import { balancedApps, balancerGroup } from "../../settings/groups.ts";
+import type { Settings } from "../../settings/types.ts";
+import type { PlannedService } from "../swarm/plan.ts";
+import { type AgentEngine, hostAgentObstacles } from "./hostAgent.ts";
+import { portObstacle, takenPort, tryPublishing, tryUdp, useOfSwarm } from "./ports.ts";
+import { otherStates, containerNames, takenData, takenNames } from "./takenNames.ts";
+
+/** A stack that is about to be brought up, with what its state says. */
+export interface WantedStack {
+  readonly settings: Settings;
+  readonly names: Names;
+  readonly owner: Owner;
+  readonly agents: Agents;
+  readonly services: readonly PlannedService[];
+  readonly recorded: RecordedState;
+}
+
+/**
+ * Lists the obstacles as sentences that name the setting; empty if there are none. What the stack itself already
+ * uses is not an obstacle.
+ */
+export async function findObstacles(wanted: WantedStack, inventory: Inventory): Promise<string[]> {
+  const { settings, names, owner, agents } = wanted;
+  const own = [...containerNames(settings, names), names.network];
+  const others = otherStates(owner.labels, inventory.namesakes, own);
+  if (others.length > 0) return others;
+  const place = { isHere: await isEngineHere(), engine: await engineFacts() };
+  const { containers } = inventory;
+  const images = [...containersOf(agents).values()].map(({ image }) => image);
+  return [
+    ...takenNames(settings, names, owner, { ...inventory, wantedImages: images }),
+    ...takenData(settings, agents.joiners, names, inventory.foreign),
+    ...subnetObstacles(wanted, inventory.networks, place.isHere),
+    ...rollingObstacles(settings, names, inventory),
+    ...(await guestObstacles(wanted, inventory)),
+    ...(await gossipPortObstacles(settings, containers, place)),
+    ...(await hostAgentObstacles(settings, names, containers, place)),
+    ...(place.isHere ? await balancerObstacles(settings, containers) : []),
+    ...(await lineObstacles(settings, containers, images)),
+  ];
+}
+
+/** @param isHere whether the engine's host is this one. */
+export function subnetObstacles(
+  { settings, owner }: Pick<WantedStack, "settings" | "owner">,
+  networks: readonly FoundNetwork[],
+  isHere: boolean,
+): string[] {
+  const { cidr, gateway } = settings.subnet;
+  const taken = networks
+    .filter((found) => !owns(owner, found))
+    .flatMap(({ name, subnets }) =>
+      subnets
+        .filter((other) => overlaps(cidr, other))
+        .map((other) => `the Docker network ${name} (${other})`),
+    );
+  const interfaces = Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
+    addresses
+      .filter(({ address }) => address !== gateway && overlaps(cidr, `${address}/32`))
+      .map(({ address }) => `the host's interface ${name} (${address})`),
+  );
+  // The bridge of an overlapping network is an interface too, but has been reported as the network.
+  return [...taken, ...(taken.length > 0 || !isHere ? [] : interfaces)].map(
+    (other) =>
+      `subnet is ${cidr}, which overlaps ${other}; choose a free one, for example ` +
+      "`pulumi config set subnet 172.31.0.0/24`",
+  );
+}
+
+function rollingObstacles(
+  { maxUnavailable, subnet }: Settings,
+  names: Names,
+  { networks, containers }: Inventory,
+): string[] {
+  if (maxUnavailable === undefined || !containers.some(({ isRunning }) => isRunning)) return [];
+  return networks
+    .filter((one) => one.name === names.network && one.subnets.join() !== subnet.cidr)
+    .map(
+      ({ subnets }) =>
+        `subnet is ${subnet.cidr}, but the cluster runs in ${subnets.join()}, and changing the network takes ` +
+        `all members down at once, while maxUnavailable is ${maxUnavailable}; set subnet back, or allow that ` +
+        "with `pulumi config set maxUnavailable all`",
+    );
+}
+
+async function gossipPortObstacles(
+  { publishAddress: address, gossipPort: port }: Settings,
+  own: readonly FoundContainer[],
+  { isHere, engine }: AgentEngine,
+): Promise<string[]> {
+  // While the engine keeps restarting the seed's container, it holds its ports only part of the time.
+  if (own.some(({ state }) => state === "restarting")) return [];
+  const use = useOfSwarm(port, engine);
+  const bySwarm = use && portObstacle("gossipPort", port, use);
+  if (!isHere) return bySwarm === undefined ? [] : [bySwarm];
+  const [tcp, udp] = await Promise.all([
+    tryPublishing(own, address, port),
+    tryPublishing(own, address, port, tryUdp),
+  ]);
+  const code = tcp ?? udp;
+  if (code === undefined) return [];
+  if (code === "EADDRNOTAVAIL") {
+    return [
+      `publishAddress is ${address}, which is not an address of this host; set it to one of them`,
+    ];
+  }
+  return [bySwarm ?? takenPort("gossipPort", address, port, code, tcp ? "TCP" : "UDP")];
+}
+
+async function balancerObstacles(
+  { balancer, groups }: Settings,
+  own: readonly FoundContainer[],
+): Promise<string[]> {
+  if (balancer === undefined) return [];
+  const faults = wantedPorts(balancer, balancedApps(groups)).map(
+    async ({ setting, address, port }) => {
+      const code = await tryPublishing(own, address, port);
+      if (code === undefined) return [];
+      return code === "EADDRNOTAVAIL"
+        ? `balancer.address is ${address}, which is not an address of this host; choose one of them`
+        : takenPort(setting, address, port, code);
+    },
+  );
+  return [...new Set((await Promise.all(faults)).flat())];
+}
+
+export function describeObstacles(obstacles: readonly string[]): string {
+  const [only = "", ...others] = obstacles;
+  return others.length === 0
+    ? `The stack cannot be brought up here: ${only}`
+    : `The stack cannot be brought up here, for ${obstacles.length} reasons:\n` +
+        obstacles.map((obstacle) => `  - ${obstacle}`).join("\n");
+}
+
+/** Lines of HAProxy's language that a running balancer refuses, unless another image is about to replace it. */
+export async function lineObstacles(
+  { balancer, groups, subnet }: Pick<Settings, "balancer" | "groups" | "subnet">,
+  own: readonly Pick<FoundContainer, "id" | "isRunning" | "labels">[],
+  images: readonly string[],
+): Promise<string[]> {
+  const running = own.find((one) => one.isRunning && one.labels[groupLabel] === balancerGroup);
+  if (balancer === undefined || running === undefined) return [];
+  const faults = await lineFaults(running.id, balancer, balancedApps(groups), subnet);
+  if (faults.length === 0) return [];
+  const path = `/containers/${running.id}/json`;
+  const { Config } = (await engine({ method: "GET", path })) as { Config: { Image: string } };
+  return images.includes(Config.Image) ? faults : [];
+}
+
+/**
+ * Finds containers of others on the network or a volume that this `up` replaces. It would remove all members first, and
+ * then fail. Otherwise such containers are no obstacle.
+ */
+export async function guestObstacles(wanted: WantedStack, inventory: Inventory): Promise<string[]> {
+  const { networks, volumes } = replacedThings(wanted, inventory);
+  const { labels } = wanted.owner;
+  const successor = `by one with subnet ${wanted.settings.subnet.cidr}`;
+  const fate = "has to be replaced";
+  const guests = await Promise.all([
+    guestsInTheWay({ networks, volumes: [] }, labels, `${fate} ${successor}`),
+    guestsInTheWay({ networks: [], volumes }, labels, fate),
+  ]);
+  return guests.flat();
+}
+
+/** The network and the volumes that exist and get another subnet or another generation. */
+export function replacedThings(
+  { settings, names, recorded }: Pick<WantedStack, "settings" | "names" | "recorded">,
+  inventory: Inventory,
+): RemovedThings {
+  const state = new EngineState(recorded, { inventory });
+  const isRenewed = (before: string | undefined, now: string | undefined) =>
+    before !== undefined && before !== now;
+  return {
+    networks: inventory.networks
+      .filter(({ name }) => name === names.network && recorded.networks.has(name))
+      .filter(
+        (one) =>
+          one.subnets.join() !== settings.subnet.cidr ||
+          isRenewed(recorded.networks.get(one.name), state.ofNetwork(one.name)),
+      )
+      .map(({ name }) => name),
+    volumes: inventory.volumes
+      .filter(({ name }) => isRenewed(recorded.volumes.get(name), state.ofVolume(name)))
+      .map(({ name }) => name),
+  };
+}

@@ -1,0 +1,99 @@
+/** The description of a service's tasks, from which the Pulumi resource is made. */
+import {
+  agentUser,
+  configFile,
+  configFolder,
+  profileArguments,
+  taskStopGrace,
+  logging,
+} from "../../serf/config.ts";
+import { groupLabel, type Labels, roleLabel } from "../../naming/labels.ts";
+import type { Settings } from "../../settings/types.ts";
+import { constraintsOf, type PlannedService } from "./plan.ts";
+
+/** The file with the token that RPC clients must send, which is a secret of its own. */
+export const rpcConfigFile = "rpc.json";
+
+/** The folder for the agent's data, its keyring and its temporary files, in memory. The image has no such folder. */
+const agentFolder = "/serf";
+
+/** Where the agent keeps its keyring in {@link agentFolder}; see docker/task. */
+export const taskKeyringPath = `${agentFolder}/keyring`;
+
+/** A file that Swarm puts into a task's container, readable for the agent alone. */
+export type TaskFile = ReturnType<typeof taskFile>;
+
+/** @param file its name in the folder of configurations. */
+export function taskFile(file: string) {
+  const owner = String(agentUser);
+  return { fileName: `${configFolder}/${file}`, fileUid: owner, fileGid: owner, fileMode: 0o400 };
+}
+
+export function groupFile({ group }: PlannedService): TaskFile {
+  return taskFile(configFile(group));
+}
+
+/** What the tasks of all services have in common. */
+export interface TaskSettings extends Pick<Settings, "limits" | "profile" | "maxUnavailable"> {
+  readonly labels: Labels;
+  /** In CIDR notation. */
+  readonly subnet: string;
+}
+
+/** Where Swarm fills in a value that is left out, it is given here: a refresh would find it changed otherwise. */
+export function describeTask(service: PlannedService, settings: TaskSettings) {
+  const { labels, subnet, profile, maxUnavailable } = settings;
+  const { balancing } = service;
+  const limits = balancing?.limits ?? settings.limits;
+  const processors = String(Math.ceil(limits.cpus));
+  const changes = {
+    // A node whose balancer is down answers nobody.
+    parallelism: balancing ? 1 : (maxUnavailable ?? 0),
+    order: "stop-first",
+    monitor: "10s",
+    maxFailureRatio: "0",
+    delay: "0s",
+  };
+  return {
+    command: balancing ? ["/usr/local/bin/balancer", "task"] : ["/usr/local/bin/task"],
+    arguments: [service.group, subnet, processors, ...profileArguments(profile)],
+    // The only variable; docker/task says why.
+    environment: {
+      SERF_TASK: "{{.Task.Name}} {{.Task.Slot}} {{.Node.Hostname}} {{.Task.ID}}",
+    },
+    labels: { ...labels, [roleLabel]: service.role, [groupLabel]: service.group },
+    isRootReadOnly: true,
+    droppedCapabilities: ["ALL"],
+    folder: { path: agentFolder, mode: 0o777, bytes: 16 * 2 ** 20 },
+    stopGrace: `${taskStopGrace}s`,
+    memoryBytes: limits.memory * 2 ** 20,
+    nanoCpus: Math.round(limits.cpus * 1e9),
+    logDriver: { name: logging.driver, options: logging.options },
+    constraints: constraintsOf(service),
+    healthcheck: healthcheckOf(service, maxUnavailable),
+    update: { ...changes, failureAction: "rollback" },
+    rollback: { ...changes, failureAction: "pause" },
+  };
+}
+
+/**
+ * How Swarm finds out that a task works. In a rolling update it must see another member before the next task is
+ * replaced. The names of unhealthy tasks are not resolved, so the seed need not see anybody: the others would wait for
+ * its name while it waits for them. Where all tasks are replaced at once, running a program in each container every
+ * few seconds is not worth its processor time.
+ */
+function healthcheckOf({ role }: PlannedService, maxUnavailable: number | undefined) {
+  // Stated as well: the provider would keep a check that is no longer declared.
+  if (maxUnavailable === undefined) {
+    return { tests: ["NONE"], interval: "0s", timeout: "0s", retries: 0, startPeriod: "0s" };
+  }
+  const check =
+    role === "seed" ? "serf info" : "serf info | grep -q 'members = [2-9]\\|members = 1[0-9]'";
+  return {
+    tests: ["CMD-SHELL", check],
+    interval: "3s",
+    timeout: "10s",
+    retries: 10,
+    startPeriod: "10s",
+  };
+}

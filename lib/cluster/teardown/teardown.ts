@@ -1,0 +1,141 @@
+/** The steps of a destroy that no provider does. Delete commands run them, so they hold under plain `pulumi destroy`. */
+import { keepUnnamedData } from "../../apps/dataFolders.ts";
+import { awaitRunningRelease } from "../../apps/releaseLock.ts";
+import {
+  appRole,
+  jobRole,
+  type Labels,
+  projectLabel,
+  releaseRole,
+  roleLabel,
+  stackLabel,
+  stateLabel,
+} from "../../naming/labels.ts";
+import { namesOf, volumesOn } from "../../naming/names.ts";
+import { blockingGuests } from "../containers/guests.ts";
+import { agentContainers, removeContainers, removeIfThere } from "../containers/lifecycle.ts";
+import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
+import {
+  findContainers,
+  isOfProgram,
+  listNetworks,
+  listOwnContainers,
+  listVolumes,
+} from "../../docker/inventory.ts";
+import { currentEngine, type NamedEngine, onEach, onEngine } from "../../docker/scope.ts";
+import { UserError } from "../../host/errors.ts";
+import { tell } from "../../host/printable.ts";
+import { CommandError, run } from "../../host/run.ts";
+
+export interface TeardownInput {
+  readonly labels: Labels;
+  /** Default: the stack has one engine. */
+  readonly engines?: readonly NamedEngine[];
+  /** Whether the volume with the agents' data stays. Default: older states do not say, so it may. */
+  readonly retainData?: boolean;
+  /** The Pulumi stack that has the cluster. Default: the one in the labels. */
+  readonly pulumiStack?: string;
+}
+
+/** Set by `npm stop`, which does the same as {@link prepareDestroy} before it calls Pulumi, and has options for it. */
+export const preparedVariable = "SERF_DESTROY_PREPARED";
+
+/** @throws UserError if a container that Pulumi does not manage would make the destroy fail half way. */
+export async function prepareDestroy(input: TeardownInput): Promise<void> {
+  const { labels, engines = [] } = input;
+  if (process.env[preparedVariable]) return;
+  await awaitRunningRelease(labels);
+  await refuseGuests(input);
+  await onEach(engines, () => keepUnnamedData(labels));
+}
+
+async function refuseGuests(input: TeardownInput): Promise<void> {
+  const { labels, engines = [], pulumiStack = labels[stackLabel] } = input;
+  const guests = (await onEach(engines, () => guestsOnThisEngine(input))).flat();
+  if (guests.length === 0) return;
+  // A program may have containers of its own on the network. Pulumi deletes them later in the same destroy.
+  const state = await exportedState(pulumiStack);
+  const blocking = guests.filter(({ id }) => !state?.includes(id));
+  if (blocking.length === 0) return;
+  const list = blocking.map(({ advice }) => `  - ${advice}\n`).join("");
+  if (state === undefined) {
+    tell(`Unless Pulumi manages these containers, the destroy is going to fail:\n${list}`);
+    return;
+  }
+  throw new UserError(
+    `The cluster was not removed, since other containers use its network or its volumes:\n${list}` +
+      "Then run `pulumi destroy` again.",
+  );
+}
+
+async function guestsOnThisEngine({ labels, retainData = true }: TeardownInput) {
+  const names = namesOf(labels[projectLabel], labels[stackLabel]);
+  const { config, data } = volumesOn(names.volumes, currentEngine()?.name);
+  const removedVolumes = [config, ...(retainData ? [] : [data])];
+  const [networks, volumes] = await Promise.all([listNetworks(), listVolumes()]);
+  const ownNames = (found: readonly FoundVolume[]) => own(found, labels).map(({ name }) => name);
+  const removed = {
+    networks: ownNames(networks),
+    volumes: ownNames(volumes).filter((name) => removedVolumes.includes(name)),
+  };
+  return await blockingGuests(removed, labels, "is removed with the stack");
+}
+
+/** The stack's state as JSON; undefined if Pulumi is not on the `PATH`, or cannot export it. */
+async function exportedState(stack: string): Promise<string | undefined> {
+  const args = ["stack", "export", "--non-interactive", "--stack", stack];
+  return await run("pulumi", args, { timeout: 60_000 }).catch((error: unknown) => {
+    if (!(error instanceof CommandError)) throw error;
+    return undefined;
+  });
+}
+
+/** Lets the agents that read a configuration volume leave at once, and removes their containers. */
+export async function dissolveReaders(labels: Labels, volume: string): Promise<void> {
+  const readers = new Set((await findContainers({ volume: [volume] })).map(({ id }) => id));
+  const agents = await agentContainers(labels);
+  const leaving = agents.filter(({ id }) => readers.has(id));
+  // Otherwise an `up` is taking an engine out, or has moved the members to other volumes.
+  const isDestroy =
+    volume === namesOf(labels[projectLabel], labels[stackLabel]).volumes.config &&
+    leaving.length === agents.length;
+  // An older state has no earlier step that does this, and neither has one whose first `up` failed.
+  if (isDestroy) await prepareDestroy({ labels });
+  await removeContainers(leaving);
+  if (isDestroy) await removeDisposableContainers(labels);
+}
+
+/** As {@link dissolveReaders}, on all engines. Only the states of formats 1 and 2 call it. */
+export async function dissolveCluster({ labels, engines = [] }: TeardownInput): Promise<void> {
+  await prepareDestroy({ labels, engines });
+  await onEach(engines, async () => removeContainers(await agentContainers(labels)));
+}
+
+/**
+ * Removes the containers and networks that still carry this state's identity after Pulumi has deleted all that it knows.
+ * The next state has another identity, and would refuse to start beside them.
+ */
+export async function removeUnrecorded({ labels, engines = [] }: TeardownInput): Promise<void> {
+  // Without an identity nothing proves whose they are.
+  if (labels[stateLabel] === undefined) return;
+  const agents = await onEach(engines, () => agentContainers(labels));
+  // An `up` deletes this step as well, if the members become services or an older version of the program runs.
+  if (agents.flat().some(({ isRunning }) => isRunning)) return;
+  await onEach(engines, () => removeDisposableContainers(labels));
+  await onEngine(engines[0], async () => {
+    for (const { id } of own(await listNetworks(), labels)) await removeIfThere(`/networks/${id}`);
+  });
+}
+
+/** Removes the state's containers on this engine, except those in which an app has run. */
+async function removeDisposableContainers(labels: Labels): Promise<void> {
+  const isDisposable = ({ labels, state }: FoundContainer) =>
+    state === "created" || ![appRole, jobRole, releaseRole].includes(labels[roleLabel]!);
+  const containers = await listOwnContainers(labels);
+  await removeContainers(containers.filter(isOfProgram).filter(isDisposable));
+}
+
+function own<T extends FoundVolume>(objects: readonly T[], labels: Labels): T[] {
+  const keys = [projectLabel, stackLabel, stateLabel] as const;
+  return objects.filter((object) => keys.every((key) => object.labels[key] === labels[key]));
+}

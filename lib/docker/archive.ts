@@ -1,0 +1,53 @@
+/** Reads and writes files of a container, also of one that does not run. Its volumes are included. */
+import { buffer } from "node:stream/consumers";
+import { extract, pack } from "tar-stream";
+import { engine, query } from "./api.ts";
+import { engineIfThere } from "../cluster/containers/lifecycle.ts";
+
+export interface ArchivedFile {
+  readonly path: string;
+  readonly content: Buffer;
+  /** Default: everybody may read it. */
+  readonly mode?: number | undefined;
+}
+
+/** Milliseconds. There may be many files. */
+const timeout = 600_000;
+
+/** A file or a folder as a tar archive; undefined if the container does not have it. */
+export async function getArchive(container: string, path: string): Promise<Buffer | undefined> {
+  const request = `/containers/${container}/archive?${query({ path })}`;
+  return (await engineIfThere({ method: "GET", path: request, timeout })) as Buffer | undefined;
+}
+
+/** Unpacks a tar archive into a folder that exists. */
+export async function putArchive(container: string, folder: string, body: Buffer): Promise<void> {
+  const path = `/containers/${container}/archive?${query({ path: folder })}`;
+  await engine({ method: "PUT", path, body, timeout });
+}
+
+/** The regular files in an archive. Their paths begin with the name of what was archived. */
+export async function filesOfArchive(archive: Buffer | undefined): Promise<ArchivedFile[]> {
+  if (archive === undefined) return [];
+  const entries = extract();
+  entries.end(archive);
+  const files: ArchivedFile[] = [];
+  for await (const entry of entries) {
+    const content = await buffer(entry);
+    const { type, name: path, mode } = entry.header;
+    if (type === "file") files.push({ path, content, mode });
+  }
+  return files;
+}
+
+/** @param files with paths below the folder. Folders between are created. */
+export async function putFiles(
+  container: string,
+  folder: string,
+  files: readonly ArchivedFile[],
+): Promise<void> {
+  const archive = pack();
+  for (const { path, content, mode = 0o644 } of files) archive.entry({ name: path, mode }, content);
+  archive.finalize();
+  await putArchive(container, folder, await buffer(archive));
+}

@@ -1,0 +1,167 @@
+/** Builds images with the docker client, when components/cluster/images.ts says so, and removes what stacks have given up. */
+import type { ExecFileException } from "node:child_process";
+import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type ImageSource, onThisMachine, sentFiles } from "../../serf/image.ts";
+import { proxyVariables } from "../../host/proxies.mjs";
+import { quoted } from "../../host/printable.ts";
+import { clientEnvironment, CommandError, run } from "../../host/run.ts";
+import { type Labels, projectLabel, roleLabel, stackLabel } from "../../naming/labels.ts";
+import { isAppImage, namesOf } from "../../naming/names.ts";
+import { engineIfThere, unlessGone } from "../../cluster/containers/lifecycle.ts";
+import { query } from "../api.ts";
+import { listContainers, listImages } from "../inventory.ts";
+import { type Builder, chooseBuilder, dockerfileOf, sshSource } from "./builder.ts";
+import { removeKeptTags } from "./keptTags.ts";
+
+export interface ImageBuild extends Omit<ImageSource, "args"> {
+  readonly image: string;
+  readonly buildArgs: Readonly<Record<string, string>>;
+  readonly labels: Readonly<Record<string, string>>;
+  /** The folder with the user's own event handlers, which join those of the context. Default: none. */
+  readonly handlerFolder?: string | undefined;
+  /** The setting that names the folder, for messages. Default: the folder is the project's own. */
+  readonly setting?: string | undefined;
+}
+
+/** Milliseconds. Serf is compiled in this time. */
+const buildTimeout = 900_000;
+
+/**
+ * Builds an image on the engine itself, whatever builder the user has chosen: one in a container keeps the image in its
+ * own cache. Pulumi gives programs the engine's address, for which the client's context is `default`, and so is its
+ * builder (https://github.com/docker/cli/blob/v28.5.2/cmd/docker/builder.go, which does the same unless a builder is
+ * named).
+ */
+export async function buildImage(build: ImageBuild): Promise<void> {
+  const subject = build.setting ?? `The image ${build.image}`;
+  const builder = await chooseBuilder(build, subject);
+  const env = {
+    ...clientEnvironment(process.env),
+    BUILDX_BUILDER: "default",
+    DOCKER_BUILDKIT: builder.usesBuildKit ? "1" : "0",
+  };
+  const scratch = mkdtempSync(join(tmpdir(), "serf-image-"));
+  try {
+    const paths = [...dockerfileOption(build, builder, scratch), joinedContext(build, scratch)];
+    await run(builder.client, [...buildCommand(build, builder), ...paths], {
+      timeout: buildTimeout,
+      env,
+    });
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    const { killed, message } = error.cause as ExecFileException;
+    const reason = killed ? `, since that takes more than ${buildTimeout / 60_000} minutes` : "";
+    // The last steps say what has failed. The client prints them on standard output without BuildKit, else on standard error.
+    const printed = [error.stdout, error.stderr].join("\n").trim().split("\n").slice(-30);
+    throw new Error(
+      `${subject} cannot be built${reason}. The output ends:\n${quoted(printed.join("\n") || message)}`,
+      { cause: error },
+    );
+  } finally {
+    rmSync(scratch, { recursive: true });
+  }
+}
+
+/** The variable in which a build gets the value of one of its `secrets`. */
+export function secretVariable(index: number): string {
+  return `SERF_BUILD_SECRET_${index}`;
+}
+
+/** The context, or a copy of it with more handlers, since Docker takes a single folder. */
+function joinedContext({ context, handlerFolder }: ImageBuild, scratch: string): string {
+  if (handlerFolder === undefined) return onThisMachine(context);
+  const folder = join(scratch, "context");
+  cpSync(context, folder, { recursive: true });
+  for (const file of sentFiles(handlerFolder)) {
+    const target = join(folder, "handlers", file);
+    cpSync(join(handlerFolder, file), target, { verbatimSymlinks: true });
+  }
+  return folder;
+}
+
+function dockerfileOption(build: ImageBuild, builder: Builder, scratch: string): string[] {
+  const original = dockerfileOf(build);
+  if (builder.dockerfile === undefined) return build.dockerfile ? ["--file", original] : [];
+  const copy = join(scratch, "Dockerfile");
+  writeFileSync(copy, builder.dockerfile);
+  // BuildKit looks for it beside the Dockerfile.
+  if (existsSync(`${original}.dockerignore`))
+    cpSync(`${original}.dockerignore`, `${copy}.dockerignore`);
+  return ["--file", copy];
+}
+
+function buildCommand(build: ImageBuild, { frontend }: Builder): string[] {
+  const { image, target, buildArgs, labels, secrets = [], ssh = [] } = build;
+  // Docker leaves these arguments out of the image's history (https://docs.docker.com/reference/dockerfile/#predefined-args).
+  // The client reads their values from its environment.
+  const proxies = proxyVariables.filter((name) => process.env[name]);
+  return [
+    "build",
+    // Without BuildKit the container of a step that fails would stay.
+    "--force-rm",
+    "--tag",
+    image,
+    ...(target === undefined ? [] : ["--target", target]),
+    ...assigned("--build-arg", { ...(frontend && { BUILDKIT_SYNTAX: frontend }), ...buildArgs }),
+    ...proxies.flatMap((name) => ["--build-arg", name]),
+    ...secrets.flatMap((name, index) => ["--secret", `id=${name},env=${secretVariable(index)}`]),
+    ...ssh.flatMap((entry) => ["--ssh", sshSource(entry).join("=")]),
+    ...assigned("--label", labels),
+  ];
+}
+
+function assigned(option: string, values: Readonly<Record<string, string>>): string[] {
+  return Object.entries(values).flatMap(([name, value]) => [option, `${name}=${value}`]);
+}
+
+export interface ImageRemovalInput {
+  readonly image: string;
+  readonly labels: Labels;
+}
+
+/**
+ * Removes an image of a stack, and the stack's images that have lost their names. When the stack has no container any
+ * more, it also removes images of that repository that an earlier change had left, since they were in use.
+ */
+export async function removeImage({ image, labels }: ImageRemovalInput): Promise<void> {
+  // Containers inherit the image's labels; the role label distinguishes members from other containers.
+  const label = [...Object.entries(labels).map(([key, value]) => `${key}=${value}`), roleLabel];
+  const path = `/containers/json?${query({ all: "1", filters: { ancestor: [image], label } })}`;
+  const users = (await engineIfThere({ method: "GET", path }, [400, 404])) as unknown[] | undefined;
+  // Members still use the image: the change to another one stopped halfway and was reverted.
+  if (users !== undefined && users.length > 0) return;
+  // Of the stack's images: by now the name may belong to an image of somebody else.
+  const names = (await listImages(labels)).flatMap(({ names }) => names);
+  const containers = await listContainers({ ...labels });
+  const isOver = containers.every((one) => one.labels[roleLabel] === undefined);
+  // The release keeps those of the last versions, so that the site can go back; see `lib/apps/versions.ts`.
+  const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
+  if (!isOver && isAppImage(prefix, image)) return;
+  if (isOver) await removeKeptTags(labels);
+  // One from which somebody has made a container stays.
+  for (const name of givenUp(image, names, isOver)) await remove(name, labels);
+  // An image that was pushed still has its digest when its last name is gone.
+  const nameless = (await listImages(labels)).filter(({ names }) => names.length === 0);
+  for (const { id } of nameless) await remove(id, labels);
+}
+
+/** @param reference a name, or the ID of an image without one. */
+async function remove(reference: string, labels: Labels): Promise<void> {
+  try {
+    await unlessGone({ method: "DELETE", path: `/images/${reference}` });
+  } catch (error) {
+    // Another removal of the same destroy may be ahead, which the engine reports in several ways.
+    const left = (await listImages(labels)).flatMap(({ id, names }) =>
+      names.length > 0 ? names : id,
+    );
+    if (left.includes(reference)) throw error;
+  }
+}
+
+/** The names of a stack's images that are removed; `isOver`: the stack has no container any more. */
+export function givenUp(image: string, names: readonly string[], isOver: boolean): string[] {
+  const repository = image.slice(0, image.lastIndexOf(":") + 1);
+  return names.filter((name) => name === image || (isOver && name.startsWith(repository)));
+}

@@ -1,0 +1,20 @@
+import { engine } from "../api.ts";
+
+/**
+ * The base images that setup builds on a machine that reaches no image registry. Raise the number in a tag when
+ * `cli/setup/tools/debianImages.ts` puts something else into the image.
+ */
+export const fallbackImages = {
+  builderImage: "serf-base/builder:1",
+  runtimeImage: "serf-base/runtime:1",
+  haproxyImage: "serf-base/haproxy:1",
+} as const;
+
+/** All names of the engine's images, with tags and with digests. */
+export async function imageNames(): Promise<string[]> {
+  const images = (await engine({ method: "GET", path: "/images/json", timeout: 6000 })) as {
+    readonly RepoTags: readonly string[] | null;
+    readonly RepoDigests: readonly string[] | null;
+  }[];
+  return images.flatMap(({ RepoTags, RepoDigests }) => [RepoTags ?? [], RepoDigests ?? []].flat());
+}

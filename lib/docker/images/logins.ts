@@ -1,0 +1,110 @@
+/** Logins to registries: those that a program gives to its provider, and the docker client's. Neither knows of the other's. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { clientConfig } from "../context.ts";
+import { isMap, parseJson } from "../../host/json.ts";
+import { run } from "../../host/run.ts";
+
+export interface RegistryLogin {
+  /** The registry's host with its port, also as a URL. */
+  readonly address: string;
+  readonly username: string;
+  /** A secret. */
+  readonly password: string;
+}
+
+/** The variable with the login that a program uses, as JSON. */
+export const loginVariable = "SERF_REGISTRY_LOGIN";
+
+/** How the docker client calls Docker Hub, whose images have no host in their names. */
+const dockerHub = "https://index.docker.io/v1/";
+
+/** The key of a registry in the settings of the docker client. */
+function keyOf(address: string): string {
+  const host = address.replace(/^https?:\/\//, "").replace(/\/.*$/, "");
+  return /^(.+\.)?docker\.io$/.test(host) ? dockerHub : host;
+}
+
+function registryOf(image: string): string {
+  const [first = "", ...path] = image.split("/");
+  const hasHost = path.length > 0 && /[.:]|^localhost$/.test(first);
+  return keyOf(hasHost ? first : "docker.io");
+}
+
+export function loginFor<Login extends Pick<RegistryLogin, "address">>(
+  image: string,
+  logins: readonly Login[],
+): Login | undefined {
+  return logins.find(({ address }) => keyOf(address) === registryOf(image));
+}
+
+/**
+ * Does something with the docker client's options for a login.
+ *
+ * @param login default: the client's own logins.
+ */
+export async function withLogin<T>(
+  login: RegistryLogin | undefined,
+  work: (options: readonly string[]) => Promise<T>,
+): Promise<T> {
+  if (login === undefined) return await work([]);
+  // Only this user can read it.
+  const folder = mkdtempSync(join(tmpdir(), "serf-login-"));
+  try {
+    const { address, username, password } = login;
+    const auth = Buffer.from(`${username}:${password}`).toString("base64");
+    const settings = JSON.stringify({ auths: { [keyOf(address)]: { auth } } });
+    writeFileSync(join(folder, "config.json"), settings, { mode: 0o600 });
+    return await work(["--config", folder]);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/**
+ * The header with which the engine logs in to an image's registry; empty if there is no login.
+ *
+ * Source: https://docs.docker.com/reference/api/engine/version/v1.41/#section/Authentication
+ *
+ * @param login default: the docker client's.
+ */
+export async function authHeader(
+  image: string,
+  login?: RegistryLogin,
+): Promise<Record<string, string>> {
+  const serveraddress = registryOf(image);
+  const credentials = login
+    ? { username: login.username, password: login.password }
+    : await clientCredentials(serveraddress);
+  if (credentials === undefined) return {};
+  // The engine wants the padding, which Node.js leaves out of base64url.
+  const encoded = Buffer.from(JSON.stringify({ ...credentials, serveraddress })).toString("base64");
+  return { "x-registry-auth": encoded.replaceAll("+", "-").replaceAll("/", "_") };
+}
+
+type Credentials =
+  Pick<RegistryLogin, "username" | "password"> | { readonly identitytoken: string };
+
+/** Source: https://docs.docker.com/reference/cli/docker/login/#credential-stores */
+async function clientCredentials(registry: string): Promise<Credentials | undefined> {
+  const { auths = {}, credHelpers = {}, credsStore } = clientConfig();
+  const helper = credHelpers[registry] ?? credsStore;
+  if (helper) return await askHelper(helper, registry);
+  const [, { auth = "", identitytoken = "" } = {}] =
+    Object.entries(auths).find(([address]) => keyOf(address) === registry) ?? [];
+  if (identitytoken) return { identitytoken };
+  const [username = "", password] = Buffer.from(auth, "base64").toString().split(/:(.*)/s);
+  return password === undefined ? undefined : { username, password };
+}
+
+async function askHelper(helper: string, registry: string): Promise<Credentials | undefined> {
+  // A helper also fails if it has no login, which a public image does not need.
+  const printed = await run(`docker-credential-${helper}`, ["get"], { input: registry }).catch(
+    () => "",
+  );
+  const answer = parseJson(printed);
+  const { Username: username, Secret: secret } = isMap(answer) ? answer : {};
+  if (typeof username !== "string" || typeof secret !== "string" || secret === "") return undefined;
+  return username === "<token>" ? { identitytoken: secret } : { username, password: secret };
+}

@@ -1,0 +1,202 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Member } from "./members.ts";
+
+/** The gossip port of every agent, except the host's if its setting differs. */
+export const gossipPort = 7946;
+
+/** The loopback port of the RPC of an agent in a container. */
+const rpcPort = 7373;
+
+/** The configurations of all groups in a container; an agent reads its own group's file. */
+export const configFolder = "/etc/serf/config";
+
+/** The agents' data in a container, with a folder for each agent. */
+export const dataFolder = "/var/lib/serf";
+
+/** The user ID and group ID of the agents in the image. */
+export const agentUser = 7946;
+
+/** The file with the RPC token of all agents in containers. */
+export const tokenPath = `${configFolder}/rpc-token`;
+
+/** The file with the gossip keys that agents in containers copy when they start. */
+export const keyringPath = `${configFolder}/keyring`;
+
+/** The agent's own copy of the gossip keys, which it updates when the key rotates. */
+export const ownKeyringPath = "/run/serf/keyring";
+
+export interface AgentIdentity {
+  readonly name: string;
+  /** The address at which the other members reach it. */
+  readonly address: string;
+}
+
+/** The settings that a running agent applies when it is told to reload. */
+export interface AgentConduct {
+  readonly tags: Readonly<Record<string, string>>;
+  /** Event handlers in the form of Serf's `event_handlers`. Default: none. */
+  readonly eventHandlers?: readonly string[];
+  /** The addresses to join at the start, `host` or `host:port`. At least one must answer. */
+  readonly join: readonly string[];
+}
+
+/** The differences of agents that do not run in containers with a network of their own. */
+interface AgentOverrides {
+  /** The loopback port of the RPC. Default: {@link rpcPort}. */
+  readonly rpcPort?: number | undefined;
+  /** The file with the gossip keys, which the agent updates. Default: {@link ownKeyringPath}. */
+  readonly keyringPath?: string;
+}
+
+/** The file in {@link configFolder} that a group's agents read. The seed and the host's agent each form a group. */
+export function configFile(group: string): string {
+  return `${group}.json`;
+}
+
+/**
+ * Serf refuses to start if a key is unknown. Another file may have the token that clients must send: {@link rpcConfig}.
+ */
+export function groupConfig(
+  conduct: AgentConduct,
+  rpcToken: string | undefined,
+  place: AgentOverrides = {},
+): string {
+  return JSON.stringify({
+    ...fixedConfig(place),
+    rpc_auth: rpcToken,
+    tags: conduct.tags,
+    event_handlers: conduct.eventHandlers ?? [],
+    // With start_join the agent would exit while the seed is down; with retry_join it keeps trying.
+    retry_join: conduct.join,
+  });
+}
+
+export function rpcConfig(rpcToken: string): string {
+  return JSON.stringify({ rpc_auth: rpcToken });
+}
+
+/**
+ * Serf's timing profiles: how often agents probe and gossip, and how long they wait for each other. All members of
+ * a cluster should have the same one. Source:
+ * https://github.com/hashicorp/serf/blob/master/docs/agent/options.html.markdown
+ */
+export type Profile = (typeof profiles)[number];
+
+export const profiles = ["lan", "wan", "local"] as const;
+
+export interface AgentStart extends AgentIdentity {
+  /** The gossip port. Default: {@link gossipPort}. */
+  readonly port?: number;
+  /** Default: lan, which is also Serf's default. */
+  readonly profile?: Profile;
+}
+
+export function startArguments(start: AgentStart): string[] {
+  return [
+    `-node=${start.name}`,
+    `-bind=${gossipEndpoint(start)}`,
+    ...profileArguments(start.profile),
+  ];
+}
+
+/** An agent's `host:port`. Without a port, Serf assumes that the agent to join has the same one as itself. */
+export function gossipEndpoint(agent: Pick<AgentStart, "address" | "port">): string {
+  return `${agent.address}:${agent.port ?? gossipPort}`;
+}
+
+export function profileArguments(profile: Profile = "lan"): string[] {
+  return profile === "lan" ? [] : [`-profile=${profile}`];
+}
+
+/** Whether a reload is enough to change a running agent from one configuration to the other. */
+export function differInConductOnly(one: string, other: string): boolean {
+  // What an `AgentConduct` sets.
+  const conduct = { tags: null, event_handlers: null, retry_join: null };
+  const fixed = (config: string) => ({ ...(JSON.parse(config) as object), ...conduct });
+  return isDeepStrictEqual(fixed(one), fixed(other));
+}
+
+/** The part of the configuration that only a restart of the agent can change. */
+export function fixedConfig(place: AgentOverrides = {}): object {
+  return {
+    rpc_addr: `127.0.0.1:${place.rpcPort ?? rpcPort}`,
+    retry_interval: "1s",
+    // `docker stop` sends SIGTERM. Without this, Serf would exit without leaving the cluster.
+    leave_on_terminate: true,
+    broadcast_timeout: announcementTime,
+    // A restarted agent finds the other members through its snapshot, even if it left the cluster before.
+    rejoin_after_leave: true,
+    keyring_file: place.keyringPath ?? ownKeyringPath,
+  };
+}
+
+/** The configuration of a group of agents, which differ only in their names and addresses. */
+export interface Fleet extends AgentConduct {
+  /** A group of joiners, `seed` or `host`. */
+  readonly group: string;
+  /** Default: that of a container with a network of its own. */
+  readonly place?: AgentOverrides;
+}
+
+/** A group's configuration before its join address is known. */
+export type GroupSettings = Omit<Fleet, "join">;
+
+export function withJoinAddress({ place, ...settings }: GroupSettings, address: string): Fleet {
+  // The JSON of existing stacks has the keys in this order.
+  return { ...settings, join: [address], ...(place && { place }) };
+}
+
+type Tags = Readonly<Record<string, string>>;
+
+export const roleTag = "role";
+
+/** @param role `seed`, `host` or the name of a group of joiners. */
+export function memberTags(role: string, common: Tags, own: Tags = {}): Record<string, string> {
+  return { ...common, ...own, [roleTag]: role };
+}
+
+/**
+ * How long an agent that leaves may wait until an announcement is sent, first that it will leave, then that it is gone.
+ * It ends after 3 s whatever it has sent, and would wait for the first alone for up to 5 s: its queue can lose the
+ * message of which it waits to hear that it was sent, when many leave at once (addItem and idGen in memberlist's
+ * queue.go). Without the second, the others find out by probing it.
+ */
+const announcementTime = "2s";
+
+/** Milliseconds after which an agent has left; Serf itself takes up to 3 s. */
+export const leaveTime = 3500;
+
+/**
+ * Seconds that an agent has for leaving before it is killed: what Serf takes, and the rest for a busy host. `stopTime` in
+ * components/apps/images/balancer/container.go is a part of it.
+ */
+export const stopGrace = 10;
+
+/**
+ * The same for a Swarm's task. Agents leave within seconds, but the provider's delete of a service fails if one of its
+ * containers on the manager is not gone by then, and dozens that end at the same moment keep an engine busy. Less than a
+ * minute, since a refresh compares it as a text.
+ *
+ * Source: https://github.com/kreuzwerker/terraform-provider-docker/blob/master/internal/provider/resource_docker_service_funcs.go
+ */
+export const taskStopGrace = 50;
+
+export const logging = {
+  driver: "json-file",
+  options: { "max-size": "5m", "max-file": "3" },
+};
+
+export const allowedGuests =
+  "a list of member names, in which * stands for any characters, for example monitor-*";
+
+/** Whether a text can name guests. A lone `*` would let in whoever has the gossip key. */
+export function isGuestName(text: unknown): text is string {
+  return typeof text === "string" && /^[\w.*-]{1,128}$/.test(text) && /[\w]/.test(text);
+}
+
+/** The members without the agents that users run themselves and that may join; nobody waits for those. */
+export function withoutGuests(members: readonly Member[], guests: readonly string[]): Member[] {
+  const names = guests.map((name) => name.replaceAll(".", "\\.").replaceAll("*", ".*"));
+  const pattern = new RegExp(`^(${names.join("|")})$`);
+  return members.filter(({ name }) => !pattern.test(name));
+}

@@ -1,0 +1,246 @@
+/** The setting `balancer`. What HAProxy is told of it is in `config.ts`. */
+import { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+import { isAddress } from "../../docker/subnet.ts";
+import type { ContainerLimits } from "../../cluster/containers/description.ts";
+import {
+  baseImage,
+  flag,
+  integer,
+  json,
+  optionalText,
+  readAll,
+  type Setting,
+  text,
+  wholeNumber,
+} from "../values/kinds.ts";
+import { SettingsReader } from "../values/reader.ts";
+
+const changesContainer = "the balancer's container is replaced";
+const isReloaded = "the balancer reloads it; no request fails";
+
+const ports = [1, 65535] as const;
+
+/** The settings of the balancer, apart from `tls`. */
+export const balancerSettings = {
+  port: integer(ports, {
+    description: "The host's port for HTTP",
+    default: "8080",
+    change: changesContainer,
+  }),
+  address: text({
+    description: "The host's address at which the balancer's ports are published",
+    default: "127.0.0.1",
+    allowed:
+      "an address of the host, 0.0.0.0 for all IPv4 addresses, or :: for those of IPv6 as well",
+    parse: (received) => (isIP(received) === 0 ? undefined : received),
+    change: changesContainer,
+  }),
+  // See `components/apps/images/balancer/door.go`.
+  count: unlessDefault(
+    integer([1, 2], {
+      description:
+        "How many balancers there are. With 2 no request fails when they are replaced; the second takes as much memory again",
+      default: "1",
+      change: "the balancer's containers are replaced, and its ports are published by others",
+    }),
+  ),
+  answerTimeout: integer([1, 86_400], {
+    description: "Seconds that an app may take for an answer, or for its next part",
+    default: "60",
+    change: isReloaded,
+  }),
+  idleTimeout: integer([1, 86_400], {
+    description: "Seconds that a websocket or a TCP connection may be silent",
+    default: "3600",
+    change: isReloaded,
+  }),
+  maxConnections: integer([10, 100_000], {
+    description: "The most connections of clients at once, from which the memory follows",
+    default: "2000",
+    change: changesContainer,
+  }),
+  trustedProxies: ranges({
+    description:
+      "The addresses of proxies in front of the balancer, whose X-Forwarded-For and X-Forwarded-Proto the apps get",
+    meaning: "none; the balancer writes these headers itself",
+  }),
+  guestNetworks: ranges({
+    description: "Where apps of guests get requests, in addition to the cluster's network",
+    meaning: "nowhere else",
+  }),
+  stats: optionalText({
+    ...wholeNumber(...ports),
+    description:
+      "The host's loopback port with HAProxy's statistics, and the metrics for Prometheus at /metrics",
+    meaning: "none",
+    change: changesContainer,
+  }),
+  image: optionalText({
+    ...baseImage,
+    description: "The image with HAProxy, instead of the one pinned in components/apps/images/balancer/Dockerfile",
+    change: changesContainer,
+  }),
+  maintenance: flag(false, {
+    description: "Whether every request is answered by a page that says so, with status 503",
+    change: isReloaded,
+  }),
+  accessLog: unlessDefault(
+    flag(false, {
+      description: "Whether the balancer's log has a line for each request",
+      change: isReloaded,
+    }),
+  ),
+  haproxy: haproxyLines("the requests to all apps", isReloaded),
+};
+
+function ranges(texts: { readonly description: string; readonly meaning: string }) {
+  return json<readonly string[]>("array", {
+    ...texts,
+    argument: "readonly string[]",
+    allowed: "a list of IPv4 addresses and ranges, for example 10.0.0.0/8",
+    change: isReloaded,
+    read: (reader, key) =>
+      reader.readEach(key, "an IPv4 address or a range, for example 10.0.0.0/8", (range) => {
+        const [address = "", prefix = "32", ...others] = range.split("/");
+        const isPrefix = /^\d\d?$/.test(prefix) && Number(prefix) <= 32 && others.length === 0;
+        return isAddress(address) && isPrefix ? range : undefined;
+      }),
+  });
+}
+
+export const tlsSettings = {
+  port: integer(ports, {
+    description: "The host's port for HTTPS",
+    default: "8443",
+    change: changesContainer,
+  }),
+  certificate: optionalText({
+    description: "The entry of secrets with the certificates and the private key in PEM",
+    meaning: "none; then email must be set",
+    allowed: "the name of an entry of secrets",
+    parse: (received) => received,
+    change: isReloaded,
+  }),
+  email: optionalText({
+    description:
+      "Has certificates ordered for all other hosts, and renewed; the address is for the authority's mails",
+    meaning: "none are ordered",
+    allowed: "an email address",
+    parse: (received) => (/^[^\s@]+@[^\s@]+$/.test(received) ? received : undefined),
+    change: "the balancer's container is replaced when it is added or taken out",
+  }),
+  directory: text({
+    description: "The ACME server that issues them",
+    default: "https://acme-v02.api.letsencrypt.org/directory",
+    allowed: "the URL of a directory, which begins with https://",
+    parse: (received) =>
+      received.startsWith("https://") && URL.canParse(received) ? received : undefined,
+    change: isReloaded,
+  }),
+  directoryRoot: optionalText({
+    description: "Who has signed the certificate of that server",
+    meaning: "an authority that everybody knows",
+    allowed: "a certificate in PEM",
+    parse: (received) => (isCertificate(received) ? received : undefined),
+    change: isReloaded,
+  }),
+  redirect: flag(true, {
+    description: "Whether requests by HTTP are redirected to HTTPS",
+    change: isReloaded,
+  }),
+};
+
+function isCertificate(pem: string): boolean {
+  try {
+    return new X509Certificate(pem).ca;
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * A setting that is undefined instead of its default. The states of running stacks have the balancer's settings, so a new one
+ * must be undefined as long as it is not set.
+ */
+function unlessDefault<T>(setting: Setting<T>): Setting<T | undefined> {
+  return {
+    ...setting,
+    read: (...args) => {
+      const value = setting.read(...args);
+      return String(value) === setting.default ? undefined : value;
+    },
+  };
+}
+
+/** Lines of HAProxy's own language. It checks them itself; see `lib/apps/balancer/deliver.ts`. */
+export function haproxyLines(what: string, change: string) {
+  return optionalText({
+    description: `Lines of HAProxy's configuration for ${what}`,
+    meaning: "none",
+    allowed: "lines that HAProxy accepts",
+    parse: (received) => received,
+    change,
+  });
+}
+
+/** The setting `balancer`, with its defaults. */
+export type Balancer = NonNullable<ReturnType<typeof parseBalancer>>;
+
+/** The setting `balancer.tls`. */
+export type BalancerTls = NonNullable<ReturnType<typeof parseTls>>;
+
+/**
+ * Reads the setting `balancer`.
+ *
+ * @param value as configured: the {@link balancerSettings}, and `tls` with the {@link tlsSettings}.
+ * @param report receives each fault as a sentence that begins with the setting.
+ * @returns undefined if there is no balancer.
+ */
+export function parseBalancer(
+  value: Readonly<Record<string, unknown>>,
+  report: (fault: string) => void,
+) {
+  if (Object.keys(value).length === 0) return undefined;
+  const own = new SettingsReader(value, "balancer.", report);
+  own.refuseOthers([...Object.keys(balancerSettings), "tls"]);
+  const { count, port, address, image, ...others } = readAll(balancerSettings, own);
+  if (count !== undefined && others.stats === ports[1]) {
+    report(
+      `balancer.stats is ${others.stats}, but balancer.count is ${count}, and the second balancer has the next port; choose a lower one`,
+    );
+  }
+  const tls = parseTls(own.readMap("tls"), report);
+  // In the order in which the states of running stacks have them.
+  return { count, port, address, tls, ...others, image };
+}
+
+function parseTls(value: Readonly<Record<string, unknown>>, report: (fault: string) => void) {
+  if (Object.keys(value).length === 0) return undefined;
+  const own = new SettingsReader(value, "balancer.tls.", report);
+  own.refuseOthers(Object.keys(tlsSettings));
+  const all = readAll(tlsSettings, own);
+  const { email, directory, directoryRoot: root, redirect, ...others } = all;
+  if ((others.certificate ?? own.textOf("email")) === undefined) {
+    report(
+      "balancer.tls has neither email nor certificate; set email to your address, and certificates are ordered for all hosts",
+    );
+  }
+  return {
+    ...others,
+    // The ACME server that issues certificates for the hosts of which `certificate` is not.
+    ...(email !== undefined && { authority: { email, directory, root } }),
+    redirect,
+  };
+}
+
+/** KiB for a connection: 40 as long as it has requests, and 12 as a silent websocket. */
+const perConnection = 40;
+
+/** MiB for the agent, and for the HAProxy processes apart from their connections. */
+const idle = 128;
+
+export function balancerLimits({ maxConnections }: Balancer): ContainerLimits {
+  // Up to two processes from before a reload keep theirs.
+  return { memory: idle + Math.ceil((2 * maxConnections * perConnection) / 1024), cpus: 4 };
+}

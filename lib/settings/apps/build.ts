@@ -1,0 +1,91 @@
+/** The setting `build` of an app: a folder, or a map with the words that Docker Compose has for it. */
+import { normalize } from "node:path/posix";
+import type { ImageSource } from "../../serf/image.ts";
+import { optionalText, readAll, type Setting } from "../values/kinds.ts";
+import { matching } from "../values/reader.ts";
+import { newInstances, texts, textsByName } from "../strings.ts";
+
+const context = {
+  description: "The folder that the build can read",
+  allowed: "the path of a folder, for example ./web, ../web, /srv/web or ~/web",
+  // `~ann` would be the home folder of somebody else.
+  parse: matching(/^(?!~(?!\/))[^\n]+$/),
+  change: newInstances,
+};
+
+const nextBuild = "nothing until the image is built again";
+
+const sshEntry = {
+  allowed: "default, for your SSH agent, or ID=PATH, for a key",
+  pattern: /^[\w.-]+(=[^,\n]+)?$/,
+};
+
+export const buildSettings = {
+  context: {
+    ...optionalText({ ...context, meaning: "none; it must be set" }),
+    read: (reader, key) => reader.readRequired(key, context),
+  } satisfies Setting<string | undefined>,
+  dockerfile: optionalText({
+    description: "The Dockerfile, in that folder",
+    meaning: "Dockerfile",
+    allowed: "a path below the folder, for example Dockerfile.prod",
+    parse: (received) =>
+      /^[^/~\n]+/.test(received) && !received.split("/").includes("..")
+        ? normalize(received)
+        : undefined,
+    change: newInstances,
+  }),
+  target: optionalText({
+    description: "The stage of the Dockerfile that becomes the image",
+    meaning: "the last one",
+    allowed: "the name of a stage",
+    parse: matching(/^\w[\w.-]*$/),
+    change: newInstances,
+  }),
+  args: textsByName(
+    {
+      description: "Arguments of the Dockerfile, in plain text",
+      allowed: "a map from names to texts",
+    },
+    { allowed: "letters, digits and _", parse: matching(/^[a-zA-Z_]\w*$/) },
+  ),
+  secrets: texts({
+    description: "Entries of the setting secrets, for RUN --mount=type=secret,id=NAME",
+    allowed: "a list of names",
+    change: nextBuild,
+  }),
+  ssh: texts({
+    description: "SSH agents or keys, for RUN --mount=type=ssh",
+    allowed: `a list of ${sshEntry.allowed}`,
+    change: nextBuild,
+  }),
+};
+
+export const buildSetting: Setting<ImageSource | undefined> = {
+  type: "string",
+  argument: "string | SerfBuildArgs",
+  description: "The folder with a Dockerfile from which the image is built",
+  meaning: "none; then image or container must be set",
+  allowed: `${context.allowed}; or a map with ${Object.keys(buildSettings).join(", ")}`,
+  default: "",
+  change: newInstances,
+  read: (reader, key) => {
+    if (!reader.textOf(key)?.startsWith("{")) {
+      const form = { ...context, allowed: buildSetting.allowed };
+      const folder = reader.read<string | undefined>(key, undefined, form);
+      return folder === undefined ? undefined : { context: folder, args: {} };
+    }
+    const own = reader.within(key);
+    own.refuseOthers(Object.keys(buildSettings));
+    const { context: folder = "", secrets, ssh, ...others } = readAll(buildSettings, own);
+    for (const [index, entry] of ssh.entries()) {
+      if (!sshEntry.pattern.test(entry)) own.refuse(`ssh[${index}]`, entry, sshEntry.allowed);
+    }
+    return {
+      context: folder,
+      ...others,
+      ...(secrets.length > 0 && { secrets }),
+      ...(ssh.length > 0 && { ssh }),
+    };
+  },
+};

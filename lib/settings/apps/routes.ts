@@ -1,0 +1,114 @@
+/** Which app gets which requests. */
+import { wantedPorts } from "../../apps/balancer/ports.ts";
+import type { BalancedApp } from "./balancedApps.ts";
+import type { Balancer } from "./balancer.ts";
+
+/** The requests that an app gets for one of its host names. */
+export interface Route {
+  /** Unlike that of any other route. */
+  readonly name: string;
+  readonly app: BalancedApp;
+  /** Default: any. */
+  readonly host: string | undefined;
+}
+
+/** The routes of HTTP requests, the first that fits first: by the most exact host name, then by the longest path. */
+export function httpRoutes(apps: readonly BalancedApp[]): Route[] {
+  // A host name has up to 253 letters.
+  const exactness = (host = "") => (host === "" || isWildcard(host) ? host.length : 1000);
+  const rank = ({ host, app: { path = "" } }: Route) =>
+    1_000_000 * exactness(host) + withoutSlash(path).length;
+  return httpApps(apps)
+    .flatMap((app) =>
+      hostsOf(app).map((host, index) => ({
+        name: index === 0 ? app.group : `${app.group}_${index}`,
+        app,
+        host,
+      })),
+    )
+    .sort((one, other) => rank(other) - rank(one) || (one.name < other.name ? -1 : 1));
+}
+
+/** The host names of requests from outside for which an ACME server issues certificates: without wildcards. */
+export function certifiedHosts(apps: readonly BalancedApp[]): string[] {
+  const hosts = httpRoutes(apps).flatMap(({ host }) => host ?? []);
+  return [...new Set(hosts)].filter((host) => !isWildcard(host)).sort();
+}
+
+/** The host names of an app's requests; undefined stands for any. */
+export function hostsOf({ host }: Pick<BalancedApp, "host">): readonly (string | undefined)[] {
+  return typeof host === "object" ? host : [host];
+}
+
+/** The first that is no wildcard: the app knows itself by it. */
+export function mainHost(app: Pick<BalancedApp, "host">): string | undefined {
+  return hostsOf(app).find((host) => host !== undefined && !isWildcard(host));
+}
+
+export function isWildcard(host: string): boolean {
+  return host.startsWith("*.");
+}
+
+function httpApps(apps: readonly BalancedApp[]): BalancedApp[] {
+  const { chosen, silent } = candidates(apps);
+  return [...chosen, ...(silent.length === 1 ? silent : [])];
+}
+
+/** The apps with a port to which the balancer sends nothing, although their settings do not say so. */
+export function internalApps(apps: readonly BalancedApp[]): BalancedApp[] {
+  const http = httpApps(apps);
+  return apps.filter((app) => app.tcp === undefined && !app.isInternal && !http.includes(app));
+}
+
+/**
+ * An app wants HTTP requests if it has a check, a host or a path. One that has only a port may as well be a database. It is
+ * `silent` if it could be the one for all other requests: if no app has them, and no other has a host of its own.
+ */
+function candidates(apps: readonly BalancedApp[]) {
+  const http = apps.filter(({ tcp, isInternal }) => tcp === undefined && !isInternal);
+  const wants = ({ check, host, path }: BalancedApp) => (check ?? host ?? path) !== undefined;
+  const chosen = http.filter(wants);
+  const isWhole = chosen.some(({ host, path }) => host !== undefined || path === undefined);
+  return { chosen, silent: isWhole ? [] : http.filter((app) => !wants(app)) };
+}
+
+/** The faults of apps that want the same requests, and of ports that are wanted twice. */
+export function routeFaults(balancer: Balancer, apps: readonly BalancedApp[]): string[] {
+  const { chosen, silent } = candidates(apps);
+  const faults: string[] = [];
+  if (silent.length > 1) {
+    faults.push(
+      `${silent.map(({ group }) => `groups.${group}.app`).join(" and ")} have only a port, which does not say who gets ` +
+        "the requests from outside; give that one a check, for example " +
+        `\`pulumi config set --path groups.${silent[0]!.group}.app.check /\``,
+    );
+  }
+  const owners = new Map<string, string>();
+  const claim = (wanted: string, setting: string, advice: string) => {
+    const owner = owners.get(wanted);
+    if (owner === undefined) owners.set(wanted, setting);
+    else faults.push(`${owner} and ${setting} both want ${wanted}; ${advice}`);
+  };
+  for (const app of chosen) {
+    const advice = "give one of them another host or path, or make it internal";
+    for (const wanted of wantedBy(app)) claim(wanted, `groups.${app.group}.app`, advice);
+  }
+  for (const { setting, port } of wantedPorts(balancer, apps)) {
+    claim(`port ${port}`, setting, "choose another port for one of them");
+  }
+  return faults;
+}
+
+function wantedBy(app: BalancedApp): string[] {
+  const { path } = app;
+  return hostsOf(app).map((host) => {
+    if (host === undefined && path === undefined) return "the requests that no other app gets";
+    const parts = [host && `host ${host.toLowerCase()}`, path && `path ${withoutSlash(path)}`];
+    return `the requests with ${parts.filter(Boolean).join(" and ")}`;
+  });
+}
+
+/** `/api/` gets the same requests as `/api`. */
+export function withoutSlash(path: string): string {
+  return path.replace(/\/+$/, "");
+}

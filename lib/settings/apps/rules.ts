@@ -1,0 +1,278 @@
+import { X509Certificate } from "node:crypto";
+import { createSecureContext } from "node:tls";
+import { wantedPorts } from "../../apps/balancer/ports.ts";
+import type { BalancedApp } from "./balancedApps.ts";
+import {
+  certifiedHosts,
+  hostsOf,
+  isWildcard,
+  routeFaults,
+  internalApps,
+} from "./routes.ts";
+import type { BalancerTls } from "./balancer.ts";
+import { unknownText } from "../../naming/resourceTypes.ts";
+import { dynamicCapacity, prefixFor } from "../../docker/subnet.ts";
+import { quote } from "../values/reader.ts";
+import { type App, filesLimit, hasInstances } from "./app.ts";
+import { appTag, balancedApps, type JoinerGroup, mostInstances } from "../groups.ts";
+import { appPlaceFaults, balancerPlaceFaults, isSpread } from "../topologyRules.ts";
+import { isSecretName, setSecret } from "../strings.ts";
+import type { DeploymentFacts, Settings } from "../types.ts";
+
+export function appFaults(settings: Settings, place: DeploymentFacts): string[] {
+  const { groups, secrets, subnet } = settings;
+  const names = Object.keys(secrets);
+  const most = mostInstances(groups);
+  return [
+    ...balancerFaults(settings),
+    ...afterFaults(groups),
+    names.length > 0 &&
+      !place.isSecret?.("secrets") &&
+      `secrets has ${names.join(", ")} in plain text, where anybody who can read the stack's configuration can see it; ` +
+        `choose another text, and set it with ${setSecret(names[0]!)}`,
+    ...groups.flatMap((group) => groupFaults(group, settings, place)),
+    most > dynamicCapacity(subnet) &&
+      `groups have ${most / 2} instances of apps, and while one changes there are twice as many, but subnet ` +
+        `${subnet.cidr} has ${dynamicCapacity(subnet)} addresses for them; choose a subnet of ` +
+        `/${prefixFor(0, most)} or larger`,
+  ].filter((fault) => typeof fault === "string");
+}
+
+function groupFaults(
+  { name, app, tags }: JoinerGroup,
+  settings: Settings,
+  { sizeOf = () => 0, secretFileIn }: DeploymentFacts,
+): (string | false | undefined)[] {
+  if (app === undefined) return [];
+  const setting = `groups.${name}.app`;
+  const { build, network, port } = app;
+  const dockerfile = build && `${build.context}/${build.dockerfile ?? "Dockerfile"}`;
+  const isMissing = dockerfile !== undefined && typeof sizeOf(dockerfile) !== "number";
+  const secretFile = build && !isMissing && secretFileIn?.(build.context, build.dockerfile);
+  const isUnknown = (secret: string) => !Object.hasOwn(settings.secrets, secret);
+  const known = Object.keys(settings.secrets).join(", ") || "there is none";
+  // Without the value: users put the secret itself there.
+  const notAName = (key: string) =>
+    `${setting}.${key} is not the name of an entry of secrets (${known}); store the text with ${setSecret("NAME")}, and put NAME here`;
+  const unknownSecrets = (key: string, names: readonly string[]) =>
+    names
+      .filter(isUnknown)
+      .map((secret) =>
+        isSecretName(secret)
+          ? `${setting}.${key} has ${secret}, which is not in secrets; set it with ${setSecret(secret)}`
+          : notAName(`${key}[${names.indexOf(secret)}]`),
+      );
+  return [
+    ...appPlaceFaults(app, settings).map((fault) => `${setting}.${fault}`),
+    // Nobody else could ask whether the app answers.
+    network &&
+      !isSpread(settings) &&
+      port !== undefined &&
+      settings.balancer === undefined &&
+      `${setting}.network is ${network}, but there is no balancer, and nobody else reaches that network; set balancer, for ` +
+        "example with `pulumi config set --path balancer.port 8080`",
+    isMissing &&
+      `${setting}.build is ${build!.context}, but there is no file ${dockerfile}; name the folder that has one`,
+    secretFile &&
+      `${setting}.build is ${build.context}, and the image could get ${secretFile} from there, which holds secrets of this ` +
+        "deployment; name a folder with nothing but the app, for example ./web",
+    ...filesFaults(app, sizeOf).map((fault) => `${setting}.files ${fault}`),
+    appTag in tags &&
+      port !== undefined &&
+      `groups.${name}.tags.${appTag} is ${JSON.stringify(tags[appTag])}, but the group has an app, whose port is in ` +
+        "that tag; rename the tag",
+    ...unknownSecrets("secrets", app.secrets),
+    ...unknownSecrets("build.secrets", build?.secrets ?? []),
+    ...Object.entries(app.secretEnvironment)
+      .filter(([, secret]) => isUnknown(secret))
+      .map(([variable]) => notAName(`secretEnvironment.${variable}`)),
+  ];
+}
+
+/** Each as the rest of a sentence that begins with the setting. */
+function filesFaults({ files }: App, sizeOf: NonNullable<DeploymentFacts["sizeOf"]>): string[] {
+  const entries = Object.entries(files).map(([path, source]) => ({
+    path,
+    source,
+    size: sizeOf(source),
+  }));
+  const faults = entries.flatMap(({ path, source, size }) => {
+    if (size === undefined)
+      return `has ${path}: ${source}, but there is no such file; name another`;
+    return size === "folder"
+      ? `has ${path}: ${source}, which is a folder; list its files one by one, or copy it into the image`
+      : [];
+  });
+  const megabytes = entries.reduce((sum, { size }) => sum + Number(size), 0) / 2 ** 20;
+  if (faults.length > 0 || megabytes <= filesLimit) return faults;
+  const { source } = entries.toSorted((a, b) => Number(b.size) - Number(a.size))[0]!;
+  return [
+    `has ${Math.ceil(megabytes)} MB, allowed are ${filesLimit} MB together; copy ${source} into the image instead`,
+  ];
+}
+
+function afterFaults(groups: readonly JoinerGroup[]): string[] {
+  const afterOf = ({ app }: JoinerGroup) => app?.after ?? [];
+  const faults = groups
+    .flatMap((group) =>
+      afterOf(group).map((name) => {
+        const setting = `groups.${group.name}.app.after has ${quote(name)}`;
+        const other = groups.find((one) => one.name === name);
+        if (other?.app === undefined) {
+          const all = groups.filter((one) => one.app && one !== group).map((one) => one.name);
+          return `${setting}, allowed are the other groups with an app: ${all.join(", ") || "there is none"}`;
+        }
+        if (!hasInstances(other.app)) {
+          return `${setting}, whose container is your own, and may start at any time; remove it`;
+        }
+        if (other.app.schedule !== undefined) {
+          return `${setting}, which runs only by its schedule; remove it`;
+        }
+        return other.count === 0 && `${setting}, but groups.${name}.count is 0; remove one of them`;
+      }),
+    )
+    .filter((fault) => fault !== false);
+  if (faults.length > 0) return faults;
+  // Whoever waits for nobody, and for whom nobody waits, is in no circle; then the same holds for others.
+  const circle = groups.reduce(
+    (rest) =>
+      rest.filter(
+        (group) =>
+          rest.some(({ name }) => afterOf(group).includes(name)) &&
+          rest.some((other) => afterOf(other).includes(group.name)),
+      ),
+    groups,
+  );
+  if (circle.length === 0) return [];
+  const links = circle.map(
+    (group) => `groups.${group.name}.app.after is ${afterOf(group).join(", ")}`,
+  );
+  return [`${links.join(", and ")}, so that each waits for itself; remove one`];
+}
+
+function balancerFaults(settings: Settings): string[] {
+  const { groups, balancer } = settings;
+  if (balancer === undefined) return [];
+  const apps = balancedApps(groups);
+  const misplaced = balancerPlaceFaults(balancer, settings);
+  return [
+    ...routeFaults(balancer, apps),
+    apps.length === 0 &&
+      "balancer is set, but no group has an app with a port, to which it could send requests; add one, or run " +
+        "`pulumi config rm balancer`",
+    ...portFaults(settings, apps),
+    certificateFault(settings),
+    balancer.tls?.authority && misplaced.length === 0 && orderFault(balancer.tls, apps),
+    ...misplaced,
+  ].filter((fault) => typeof fault === "string");
+}
+
+/** The ports of the balancer that the cluster itself takes. */
+function portFaults(settings: Settings, apps: readonly BalancedApp[]): string[] {
+  // Only on one engine they are ports of the host.
+  if (isSpread(settings)) return [];
+  const { balancer, gossipPort, rpcPort, hostAgent } = settings;
+  const own = new Map([[gossipPort, "gossipPort"]]);
+  if (hostAgent) own.set(rpcPort, "rpcPort");
+  return wantedPorts(balancer!, apps)
+    .filter(({ port }) => own.has(port))
+    .map(
+      ({ setting, port }) =>
+        `${own.get(port)!} and ${setting} are both ${port}, but they must differ`,
+    );
+}
+
+/** What has no certificate although an authority is to issue them. */
+function orderFault({ certificate, authority }: BalancerTls, apps: readonly BalancedApp[]) {
+  const email = `balancer.tls.email is ${authority!.email}`;
+  const wildcard = apps.flatMap(hostsOf).find((host = "") => isWildcard(host));
+  if (wildcard !== undefined && certificate === undefined) {
+    return (
+      `${email}, but the authority issues none for ${wildcard} that way; put your own into secrets, and name it in ` +
+      "balancer.tls.certificate, or list the names themselves as host"
+    );
+  }
+  return (
+    certifiedHosts(apps).length === 0 &&
+    `${email}, but no app has a host for which a certificate could be ordered; name it, for example with ` +
+      `\`pulumi config set --path groups.${apps[0]?.group ?? "web"}.app.host shop.example\``
+  );
+}
+
+function certificateFault({ balancer, secrets }: Settings): string | undefined {
+  const name = balancer?.tls?.certificate;
+  const pem = name && secrets[name];
+  if (name === undefined || pem === unknownText) return undefined;
+  const advice = `set it with \`pulumi config set --secret --path secrets.${name} < FILE\``;
+  if (pem === undefined) {
+    return `balancer.tls.certificate is ${name}, which is not in secrets; ${advice}`;
+  }
+  const fault = pemFault(pem);
+  return fault && `secrets.${name} ${fault}; ${advice}`;
+}
+
+/** What visitors of the apps will notice. An `up` goes on, since it may mend something else. */
+export function appWarnings({ balancer, secrets }: Settings, now = new Date()): string[] {
+  const name = balancer?.tls?.certificate;
+  const pem = name && secrets[name];
+  // HAProxy serves the first one.
+  const until = pem && pem !== unknownText && new Date(certificatesIn(pem)[0]!.validTo);
+  const isReached = balancer?.port === 80 && !balancer.address.startsWith("127.");
+  return [
+    until &&
+      until < now &&
+      `secrets.${name} has a certificate that expired on ${until.toISOString().slice(0, 10)}, and browsers refuse it. ` +
+        `Renew it; set it with ${setSecret(name)}`,
+    // Who has named a proxy in front knows what that has to pass on.
+    balancer?.tls?.authority &&
+      !isReached &&
+      balancer.trustedProxies.length === 0 &&
+      `balancer.tls.email has certificates ordered, for which the authority asks at port 80 of each host. balancer.port is ${balancer.port} ` +
+        `and balancer.address is ${balancer.address}, so something in front has to pass its requests on; or set them to 80 and 0.0.0.0.`,
+  ].filter((warning) => typeof warning === "string");
+}
+
+/** Why an app with a port gets no requests from the balancer. */
+export function appNotes({ balancer, groups }: Settings): string[] {
+  if (balancer === undefined) return [];
+  return internalApps(balancedApps(groups)).map(
+    ({ group }) =>
+      `groups.${group}.app has a port, but neither check, host nor path, so only other containers reach it.`,
+  );
+}
+
+/** @returns the rest of a sentence that begins with the secret; undefined if HAProxy can serve the certificate. */
+export function pemFault(pem: string): string | undefined {
+  if (/-----\\n/.test(pem)) {
+    return "has \\n as two letters where its lines should end, as forms and variables pass it on";
+  }
+  try {
+    // An empty text would count as not given.
+    const text = `${pem}\n`;
+    createSecureContext({ cert: text, key: text });
+  } catch (error) {
+    const reason = (error as Error).message.split(":").at(-1)!.trim();
+    return `is no certificate with its private key, both in PEM (${reason}), which balancer.tls needs`;
+  }
+  const [first, ...others] = certificatesIn(pem);
+  const keys = pem.match(/-----BEGIN [A-Z ]*PRIVATE KEY-----/g) ?? [];
+  // Those of authorities only lead from the first one to its root.
+  const second = others.find(
+    ({ ca, fingerprint256 }) =>
+      fingerprint256 !== first!.fingerprint256 && (!ca || keys.length > 1),
+  );
+  if (second === undefined) return undefined;
+  return (
+    `has certificates for ${namesIn(first!)} and for ${namesIn(second)}, but the balancer serves only the first one; ` +
+    "get one for all names"
+  );
+}
+
+function certificatesIn(pem: string): X509Certificate[] {
+  const texts = pem.match(/-----BEGIN CERTIFICATE-----[^]+?-----END CERTIFICATE-----/g) ?? [];
+  return texts.map((text) => new X509Certificate(text));
+}
+
+function namesIn({ subjectAltName, subject }: X509Certificate): string {
+  return (subjectAltName ?? subject).replaceAll(/DNS:|CN=/g, "").replaceAll("\n", ", ");
+}

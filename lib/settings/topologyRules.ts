@@ -1,0 +1,195 @@
+/** What is wrong where members run: as services of a Swarm, in containers on several engines, or on one. */
+import { isDeepStrictEqual } from "node:util";
+import type { Balancer } from "./apps/balancer.ts";
+import { readAll } from "./values/kinds.ts";
+import { quote, SettingsReader } from "./values/reader.ts";
+import { type App, appSettings } from "./apps/app.ts";
+import { enginesFor } from "./engines.ts";
+import { table } from "./table.ts";
+import type { DeploymentFacts, Settings } from "./types.ts";
+
+/** Where members run: why settings have no meaning there, and why no gateway can be joined. */
+interface Place {
+  readonly name: string;
+  readonly meaningless: Partial<Record<keyof typeof table, string>>;
+  readonly joining?: string;
+}
+
+const noAddress = "a service's ports are published on all addresses of its nodes, so none is";
+
+const services: Place = {
+  name: "swarm is services",
+  meaningless: {
+    gossipPort: noAddress,
+    publishAddress: noAddress,
+    hostAgentIn: "the agents of the hosts are tasks of a service",
+    hostAgentPort: "the agents of the hosts have addresses of their own on the cluster's network",
+    rpcPort: "the agents of the hosts have loopback interfaces of their own",
+    retainData: "a task's data ends with it",
+    tuneKernel: "the other nodes' kernels cannot be reached from here",
+    startAfterPowerLoss: "Swarm starts tasks again by itself",
+  },
+  joining: "whose members join the tasks of the seed's and of the hosts' service by name",
+};
+
+const noPort = "members reach each other on the cluster's network, so no port is published";
+const separate =
+  "the agents of the hosts are containers with addresses of their own on the cluster's network";
+
+const severalEngines: Place = {
+  name: "engines are set",
+  meaningless: {
+    gossipPort: noPort,
+    publishAddress: noPort,
+    hostAgentIn: separate,
+    hostAgentPort: separate,
+    rpcPort: separate,
+    dockerHost: "the first of them is the engine that is asked first",
+    dockerCertPath: "each of them has a certPath of its own",
+    tuneKernel: "the other engines' kernels cannot be reached from here",
+  },
+  joining: "and no host has an address on the cluster's network",
+};
+
+const noPull = "one engine does not pull the image";
+
+const oneEngine: Place = {
+  name: "neither engines nor swarm is set",
+  meaningless: {
+    registry: noPull,
+    registryUser: noPull,
+    registryPassword: noPull,
+    startAfterPowerLoss: "on one engine Docker starts all containers again by itself",
+  },
+};
+
+const unset = (key: string) => `run \`pulumi config rm ${key}\``;
+
+export function placeFaults(
+  settings: Settings,
+  values: Readonly<Record<string, string>>,
+  isSecret: DeploymentFacts["isSecret"] = () => true,
+): string[] {
+  const { engines, groups, registryUser, registryPassword } = settings;
+  const isServices = settings.swarm === "services";
+  if (isServices && engines.length > 0) {
+    return [
+      "engines are set, and swarm is services, but members are either containers on these engines or services of the " +
+        `Swarm; ${unset("engines")} or \`pulumi config rm swarm\``,
+    ];
+  }
+  const ofContainers = engines.length > 0 ? severalEngines : oneEngine;
+  const { name: place, meaningless, joining } = isServices ? services : ofContainers;
+  return [
+    ...Object.entries(meaningless)
+      .filter(([key]) => values[key] && values[key] !== table[key as keyof typeof table].default)
+      .map(([key, reason]) => {
+        const value = /^registry(User|Password)$/.test(key) ? "set" : quote(values[key]);
+        return `${key} is ${value}, but ${place}, and ${reason}; ${unset(key)}`;
+      }),
+    isSpread(settings) &&
+      settings.registry === undefined &&
+      `${place}, but registry is not set, from which the nodes pull the image; run ` +
+        "`pulumi config set registry registry.example:5000/serf` with your own",
+    registryUser !== undefined &&
+      registryPassword === undefined &&
+      "registryUser is set, but registryPassword is not; set both, or neither",
+    registryUser === undefined &&
+      registryPassword !== undefined &&
+      "registryPassword is set, but registryUser is not; set both, or neither",
+    registryPassword !== undefined &&
+      !isSecret("registryPassword") &&
+      "registryPassword is in plain text in the stack's configuration, where anybody who can read the file can see " +
+        "it; choose another and store it encrypted with `pulumi config set --secret registryPassword`",
+    isServices &&
+      !settings.hostAgent &&
+      "hostAgent is false, but swarm is services, and commands ask the agents of the hosts; run " +
+        "`pulumi config set hostAgent true`",
+    ...groups
+      .filter(({ on }) => !isServices && Object.keys(on).length > 0)
+      .filter((group) => enginesFor(group, engines).length === 0)
+      .map(
+        ({ name, on }) =>
+          `groups.${name}.on is ${JSON.stringify(on)}, but no engine in engines has these labels; add them to one, or remove on`,
+      ),
+    settings.join === "gateway" &&
+      joining !== undefined &&
+      `join is gateway, but ${place}, ${joining}; ${unset("join")}`,
+  ].filter((fault) => typeof fault === "string");
+}
+
+/** Whether members run on several hosts: on several engines, or on the nodes of a Swarm. */
+export function isSpread({ engines, swarm }: Pick<Settings, "engines" | "swarm">): boolean {
+  return engines.length > 0 || swarm === "services";
+}
+
+// What an app cannot have where its instances run on several hosts, and why, with what to do.
+
+const onSeveralHosts = {
+  sharedVolumes:
+    "the instances run on several hosts, each with volumes of its own; remove it, and keep these files in a storage that " +
+    "all hosts reach",
+  network:
+    "only on one engine apps can have networks of their own; remove it, or give the app a stack of its own",
+};
+
+const ofServices = (reason: string) =>
+  `swarm is services, and ${reason}; remove it, or list the nodes in engines instead`;
+
+const asServices = {
+  volumes: ofServices("Swarm may start a task on a node that does not have its data"),
+  assets: ofServices("Swarm starts the tasks before they can get files"),
+  minUptime: ofServices("Swarm decides when a task is running"),
+  stopFirst: ofServices("the new service of an app answers before the old one ends"),
+  release: ofServices("Swarm starts the instances by itself, so run the command before `up`"),
+  schedule: ofServices("Swarm starts a task again or never, but not by the clock"),
+  // A Swarm replaces the balancers, and one with a fault in its configuration answers nobody.
+  haproxy: ofServices("HAProxy cannot check it before it replaces what runs"),
+};
+
+const emptyApp = readAll(appSettings, new SettingsReader({}));
+
+/** What an app cannot have where its instances run, as the rest of a sentence. */
+export function appPlaceFaults(app: App, settings: Settings): string[] {
+  const refused: Partial<Record<keyof App, string>> = {
+    ...(isSpread(settings) && onSeveralHosts),
+    ...(settings.swarm === "services" && asServices),
+  };
+  // Without a balancer nobody reads the lines of HAProxy's configuration.
+  return (Object.keys(refused) as (keyof App)[])
+    .filter((key) => key !== "haproxy" || settings.balancer)
+    .filter((key) => !isDeepStrictEqual(app[key], emptyApp[key]))
+    .map((key) => {
+      // Commands and lines for HAProxy may have a password.
+      const value = key === "release" || key === "haproxy" ? "set" : quote(app[key]);
+      return `${key} is ${value}, but ${refused[key]!}`;
+    });
+}
+
+export function balancerPlaceFaults(balancer: Balancer, settings: Settings): string[] {
+  if (!isSpread(settings)) return [];
+  const { address, count, haproxy, stats, tls } = balancer;
+  const isServices = settings.swarm === "services";
+  const place = isServices
+    ? "swarm is services, where each node has a balancer"
+    : "engines are set, and two balancers share the ports of one host";
+  const published = "but swarm is services, whose ports are open on all addresses of their nodes";
+  return [
+    count !== undefined &&
+      `balancer.count is ${count}, but ${place}; run \`pulumi config rm --path balancer.count\``,
+    isServices &&
+      tls?.authority &&
+      `balancer.tls.email is ${tls.authority.email}, but swarm is services, where each node has a balancer of its own, ` +
+        "and an order would be answered by another one; put a certificate into secrets, and name it in " +
+        "balancer.tls.certificate",
+    isServices &&
+      address !== "0.0.0.0" &&
+      `balancer.address is ${address}, ${published}; run ` +
+        "`pulumi config set --path balancer.address 0.0.0.0`",
+    isServices &&
+      stats !== undefined &&
+      `balancer.stats is ${stats}, ${published}, and the statistics are not for everybody; run ` +
+        "`pulumi config rm --path balancer.stats`",
+    isServices && haproxy !== undefined && `balancer.haproxy is set, but ${asServices.haproxy}`,
+  ].filter((fault) => typeof fault === "string");
+}

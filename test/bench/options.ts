@@ -1,0 +1,67 @@
+import { parseArgs } from "node:util";
+import { profiles } from "../../lib/serf/config.ts";
+import { UserError } from "../../lib/host/errors.ts";
+import { contenderNames } from "./support/result.ts";
+
+/** The most joiners that fit into the bench's subnet. */
+const mostJoiners = 220;
+
+const options = {
+  large: { type: "boolean", default: false },
+  rounds: { type: "string", default: "3" },
+  only: { type: "string" },
+  contender: { type: "string", multiple: true },
+  out: { type: "string", default: "test/bench/results" },
+  parallelism: { type: "string" },
+  profile: { type: "string", default: "lan" },
+  render: { type: "string" },
+} as const;
+
+/** The options' names, and whether each takes a value. */
+export const takesValue = Object.fromEntries(
+  Object.entries(options).map(([name, { type }]) => [name, type === "string"]),
+);
+
+/**
+ * Reads the command line; test/bench/README.md describes the options.
+ *
+ * @throws UserError for an invalid argument, with what is allowed.
+ */
+export function parseOptions(args: readonly string[]) {
+  const { large, rounds, only, contender, out, parallelism, profile, render } = valuesIn(args);
+  const usual = [3, 20, 100, ...(large ? [200] : [])];
+  return {
+    sizes: only?.split(",").map((text) => count("only", text, mostJoiners)) ?? usual,
+    rounds: count("rounds", rounds, 100),
+    contenders:
+      contender?.map((text) => oneOf("contender", text, contenderNames)) ?? contenderNames,
+    out,
+    profile: oneOf("profile", profile, profiles),
+    parallelism: parallelism === undefined ? undefined : count("parallelism", parallelism, 64),
+    render,
+  };
+}
+
+function valuesIn(args: readonly string[]) {
+  try {
+    return parseArgs({ args: [...args], options }).values;
+  } catch (error) {
+    throw new UserError(
+      `${(error as Error).message.replace(/\.?$/, ".")} The options are --large, --rounds R, ` +
+        "--only N,N…, --contender NAME, --out DIR, --parallelism P, --profile P and --render FILE.",
+    );
+  }
+}
+
+function oneOf<T extends string>(option: string, text: string, values: readonly T[]): T {
+  const value = values.find((one) => one === text);
+  if (value !== undefined) return value;
+  const allowed = values.map((one) => JSON.stringify(one)).join(", ");
+  throw new UserError(`--${option} is ${JSON.stringify(text)}, allowed is ${allowed}.`);
+}
+
+function count(option: string, text: string, most: number): number {
+  const value = /^\d+$/.test(text) ? Number(text) : 0;
+  if (value >= 1 && value <= most) return value;
+  throw new UserError(`--${option} is ${JSON.stringify(text)}, allowed is 1 to ${most}.`);
+}

@@ -1,0 +1,26 @@
+import { compareNames, type Member } from "../../../lib/serf/members.ts";
+
+/**
+ * Parses the output of `serf members -format=json`, sorted by name.
+ *
+ * @throws SyntaxError when the text is not a list of members.
+ */
+export function parseMembers(text: string): Member[] {
+  const { members } = JSON.parse(text) as { members?: SerfMember[] | null };
+  if (members === undefined) throw new SyntaxError(`not a list of Serf members: ${text}`);
+  return (members ?? [])
+    .map(({ name, addr, status, tags }) => ({
+      name,
+      address: addr.replace(/:\d+$/, ""),
+      status,
+      tags: tags ?? {},
+    }))
+    .sort((a, b) => compareNames(a.name, b.name));
+}
+
+interface SerfMember {
+  readonly name: string;
+  readonly addr: string;
+  readonly status: Member["status"];
+  readonly tags?: Record<string, string> | null;
+}

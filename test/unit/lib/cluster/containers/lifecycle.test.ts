@@ -1,0 +1,119 @@
+import { beforeEach, expect, test, vi } from "vitest";
+import {
+  logsOfEnded,
+  removeContainers,
+  startStranded,
+  strandedAmong,
+} from "../../../../../lib/cluster/containers/lifecycle.ts";
+import type { FoundContainer } from "../../../../../lib/docker/found.ts";
+import { FakeEngine, frame } from "../../../support/fakeEngine.ts";
+
+vi.mock("../../../../../lib/host/run.ts", async (original) => ({
+  ...(await original<object>()),
+  // The fake agents need no time to leave.
+  pause: () => Promise.resolve(),
+}));
+
+let fake: FakeEngine;
+
+beforeEach(async () => {
+  fake = await FakeEngine.start();
+});
+
+const container = (id: string, state = "running"): FoundContainer => ({
+  id,
+  name: id,
+  state,
+  isRunning: state === "running",
+  labels: {},
+  networks: ["net"],
+  published: [],
+});
+
+const running = (count: number) => Array.from({ length: count }, (_, at) => container(`c${at}`));
+
+function engineOf(version: string, containers: readonly FoundContainer[]): void {
+  const done = { status: 204, body: "" };
+  fake.answers = {
+    "GET /v1.41/version": { body: JSON.stringify({ Version: version }) },
+    "POST /v1.41/networks/net/disconnect": done,
+    ...Object.fromEntries(
+      containers.flatMap(({ id }) => [
+        [`POST /v1.41/containers/${id}/kill?signal=SIGUSR1`, done],
+        [`POST /v1.41/containers/${id}/stop?t=10`, done],
+        [`DELETE /v1.41/containers/${id}?force=1&v=1`, done],
+      ]),
+    ),
+  };
+}
+
+const told = (what: string) => fake.asked.filter(({ request }) => request.includes(what)).length;
+
+test.each([
+  ["20.10.24", 9],
+  ["27.5.1", 9],
+  ["28.0.0", 0],
+  ["29.4.0", 0],
+  ["dev", 9],
+])(
+  "many containers all leave; with engine %s, %d are disconnected from their network",
+  async (version, out) => {
+    const many = running(9);
+    engineOf(version, many);
+    await removeContainers(many);
+    expect(told("signal=SIGUSR1")).toBe(9);
+    expect(told("/disconnect")).toBe(out);
+    expect(told("/stop")).toBe(9);
+    expect(told("DELETE")).toBe(9);
+  },
+);
+
+test("a few are simply stopped and removed", async () => {
+  const few = running(8);
+  engineOf("20.10.24", few);
+  await removeContainers(few);
+  expect(fake.asked).toHaveLength(16);
+});
+
+test("an error gets the logs of containers that ended or were restarted, of three at most", async () => {
+  const answersOf = (name: string, Running: boolean, RestartCount: number, log = "") => {
+    const state = { Name: `/${name}`, State: { Running }, RestartCount };
+    return {
+      [`GET /v1.41/containers/${name}/json`]: { body: JSON.stringify(state) },
+      [`GET /v1.41/containers/${name}/logs?stdout=1&stderr=1&tail=8`]: {
+        type: "application/octet-stream",
+        body: frame(2, Buffer.from(log)),
+      },
+    };
+  };
+  fake.answers = {
+    "GET /v1.41/containers/gone/json": { status: 404, body: '{"message":"No such container"}' },
+    ...answersOf("well", true, 0),
+    ...answersOf("a", true, 3, "no such tag\n"),
+    ...answersOf("b", false, 0, "one\ntwo\n"),
+    ...answersOf("c", false, 0),
+    ...answersOf("d", false, 0, "one more"),
+  };
+  expect(await logsOfEnded(["gone", "well"])).toBe("");
+  expect(await logsOfEnded(["gone", "well", "a", "b", "c", "d"])).toBe(
+    "\nThe container a has ended and was restarted 3 times, and its log ends:\n  no such tag" +
+      "\nThe container b is not running, and its log ends:\n  one\n  two" +
+      "\nThe container c is not running, and its log is empty.",
+  );
+});
+
+test("only what an engine could not start for want of its network is started again", async () => {
+  const [lost, stuck] = [container("lost", "exited"), container("stuck", "exited")];
+  const inspected = (text: string) => ({ body: JSON.stringify({ State: { Error: text } }) });
+  fake.answers = {
+    "GET /v1.41/containers/stopped/json": inspected(""),
+    "GET /v1.41/containers/lost/json": inspected("network 0gl4iheg3v2t not found"),
+    "GET /v1.41/containers/stuck/json": inspected("attaching to network failed"),
+    "POST /v1.41/containers/lost/start": { status: 204, body: "" },
+    "POST /v1.41/containers/stuck/start": { status: 500, body: '{"message":"no"}' },
+  };
+  const others = [container("runs"), container("stopped", "exited")];
+  const stranded = await strandedAmong([...others, lost, stuck]);
+  expect(stranded).toEqual([lost, stuck]);
+  expect(await startStranded(stranded)).toEqual([lost]);
+});

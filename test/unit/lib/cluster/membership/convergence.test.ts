@@ -1,0 +1,45 @@
+import { expect, test } from "vitest";
+import {
+  adviceOnLargeCluster,
+  describeStates,
+  membersAtFault,
+  mistaggedIn,
+} from "../../../../../lib/cluster/membership/convergence.ts";
+import type { Difference, ViewState } from "../../../../../lib/cluster/membership/compare.ts";
+
+function state(name: string, differences: readonly Difference[], error?: string): ViewState {
+  return { view: { kind: "container", name }, members: [], differences, error };
+}
+
+const lost: Difference = { name: "b", address: "10.0.0.3", fault: "failed" };
+const mistagged: Difference = { name: "c", address: "10.0.0.4", fault: "wrong tags" };
+const unexpected: Difference = { name: "x", address: "10.0.0.9", fault: "unexpected" };
+
+test("a cluster that has not formed is described by what each view is missing", () => {
+  const expected = ["seed", "b", "c"].map((name) => ({ name, address: "10.0.0.2", tags: {} }));
+  const states = [state("seed", [lost]), state("c", [], "no connection\nat line 1")];
+  expect(describeStates({ expected, profile: "lan", timeout: 60 }, states).split("\n")).toEqual([
+    "The cluster of 3 has not formed within 60 s (setting convergenceTimeout):",
+    "SEEN BY  MEMBER  ADDRESS   FAULT",
+    "seed     b       10.0.0.3  failed",
+    "c        -       -         no answer: no connection",
+  ]);
+});
+
+test("the logs are those of members that do not answer, or that others do not see as expected", () => {
+  const states = [state("seed", [lost, unexpected]), state("b", [lost]), state("c", [], "silent")];
+  expect(membersAtFault(states)).toEqual(["b", "c"]);
+});
+
+test("members with other tags than configured are told to reload once, whoever sees them", () => {
+  expect(mistaggedIn([state("seed", [lost, mistagged]), state("b", [mistagged])])).toEqual(["c"]);
+});
+
+test("a large cluster that does not form gets a hint about the profile wan, unless it is set", () => {
+  expect(adviceOnLargeCluster(99, "lan")).toBe("");
+  const expected = Array.from({ length: 100 }, () => ({ name: "b", address: "", tags: {} }));
+  expect(describeStates({ expected, profile: "lan", timeout: 60 }, [])).toMatch(
+    /\n100 agents .*`pulumi config set profile wan` \(profile is lan\)/,
+  );
+  expect(adviceOnLargeCluster(100, "wan")).toBe("");
+});

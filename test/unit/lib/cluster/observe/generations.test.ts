@@ -1,0 +1,193 @@
+import { describe, expect, test } from "vitest";
+import type { SwarmFormationInput } from "../../../../../lib/cluster/swarm/convergence.ts";
+import { EngineState } from "../../../../../lib/cluster/observe/generations.ts";
+import { emptyInventory } from "../../../support/inventory.ts";
+import type { Snapshot } from "../../../../../lib/cluster/observe/observedCluster.ts";
+import { type Inventory } from "../../../../../lib/docker/found.ts";
+import { recordedIn, type RecordedState } from "../../../../../lib/cluster/state/recorded.ts";
+
+const recorded: RecordedState = {
+  ...recordedIn([]),
+  containers: new Map([
+    ["seed", "1"],
+    ["joiner", "3"],
+  ]),
+  networks: new Map([["net", "1"]]),
+  images: new Map([["serf:1", "9"]]),
+  volumes: new Map([["data", "1"]]),
+  neighbourTable: "2",
+  hostProcess: "4",
+  cluster: "6",
+  endpoint: "127.0.0.1:32768",
+};
+
+const labelled = (generation: string) => ({ "serf.generation": generation, "serf.spec": "spec" });
+const container = (name: string, generation: string, changes: object = {}) => ({
+  id: name,
+  name,
+  isRunning: true,
+  labels: labelled(generation),
+  published: [],
+  ...changes,
+});
+const whole: Inventory = {
+  ...emptyInventory,
+  containers: [container("seed", "1"), container("joiner", "3")],
+  networks: [{ id: "2", name: "net", labels: labelled("1"), subnets: ["10.9.0.0/24"] }],
+  images: [{ id: "3", names: ["serf:1"], labels: labelled("9") }],
+  volumes: [{ name: "data", labels: labelled("1") }],
+};
+const observation: Partial<Snapshot> = {
+  host: { name: "host", generation: "4", faults: [] },
+  table: "2",
+};
+const engineState = (inventory: Partial<Inventory> = {}, seen: Partial<Snapshot> = {}) =>
+  new EngineState(recorded, {
+    ...observation,
+    ...seen,
+    inventory: { ...whole, ...inventory },
+  });
+
+test("the container of a failed release is made again when somebody has removed it", () => {
+  const labels = { ...labelled("1"), "serf.member": "web-1" };
+  const former = container("old", "1", { labels });
+  const generations = (...containers: Inventory["containers"]) => {
+    const apps = new Map([["web-1", { container: "new", generation: "1" } as never]]);
+    const releases = new Map([["web", { container: "migration", generation: "1" } as never]]);
+    const inventory = { ...whole, containers };
+    const state = new EngineState({ ...recorded, apps, releases }, { ...observation, inventory });
+    return [state.ofApp("web-1"), state.ofRelease("web", ["web-1"])];
+  };
+  const failed = container("new", "1", { labels, isRunning: false });
+  const migration = container("migration", "1", { isRunning: false });
+  expect(generations(former, failed, migration)).toEqual(["1", "1"]);
+  expect(generations(former, failed)).toEqual(["1", "2"]);
+  expect(generations(former)).toEqual(["2", "2"]);
+  // Once the app is released its command is not needed any more.
+  expect(generations(container("new", "1", { labels }))).toEqual(["1", "1"]);
+});
+
+/** All generations, including those of things that are not recorded. */
+const all = (of: EngineState) => ({
+  seed: of.ofContainer("seed"),
+  joiner: of.ofContainer("joiner"),
+  net: of.ofNetwork("net"),
+  image: of.ofImage("serf:1"),
+  data: of.ofVolume("data"),
+  table: of.ofNeighbourTable,
+  host: of.ofHostProcess,
+  others: [of.ofContainer("x"), of.ofNetwork("x"), of.ofImage("x"), of.ofVolume("x")],
+});
+const kept = {
+  seed: "1",
+  joiner: "3",
+  net: "1",
+  image: "9",
+  data: "1",
+  table: "2",
+  host: "4",
+  others: ["1", "1", "1", "1"],
+};
+const edit = { what: "memory", made: "1", found: "2" };
+
+describe("a generation", () => {
+  test("is the recorded one for what exists, and the first for what is new", () => {
+    expect(all(engineState())).toEqual(kept);
+  });
+
+  test.each<[string, Partial<Inventory>, Partial<Snapshot>, object]>([
+    ["a container is missing", { containers: [container("seed", "1")] }, {}, { joiner: "4" }],
+    [
+      "a container does not run",
+      { containers: [container("seed", "1", { isRunning: false }), container("joiner", "3")] },
+      {},
+      { seed: "2" },
+    ],
+    ["a container was edited", {}, { drifted: new Map([["joiner", [edit]]]) }, { joiner: "4" }],
+    [
+      "a container has no generation",
+      { containers: [container("seed", "1", { labels: {} }), container("joiner", "3")] },
+      {},
+      { seed: "2" },
+    ],
+    [
+      "a container has an older generation",
+      { containers: [container("seed", "1"), container("joiner", "2")] },
+      {},
+      { joiner: "4" },
+    ],
+    ["the network is missing", { networks: [] }, {}, { net: "2" }],
+    ["the image is missing", { images: [] }, {}, { image: "10" }],
+    ["the volume is missing", { volumes: [] }, {}, { data: "2" }],
+    ["the neighbour table has become too small", {}, { table: undefined }, { table: "3" }],
+    ["the host's agent is dead", {}, { host: undefined }, { host: "5" }],
+    [
+      "the host's agent has a fault",
+      {},
+      { host: { name: "host", generation: "4", faults: [edit] } },
+      { host: "5" },
+    ],
+    [
+      "the host's agent was started with another generation",
+      {},
+      { host: { name: "host", generation: "3", faults: [] } },
+      { host: "5" },
+    ],
+  ])("is the next one only for the thing concerned when %s", (_, inventory, seen, changes) => {
+    expect(all(engineState(inventory, seen))).toEqual({ ...kept, ...changes });
+  });
+
+  test("is the first for what is not recorded, whatever is found", () => {
+    const found = { inventory: { ...whole, containers: [container("x", "7")] }, ...observation };
+    expect(new EngineState(recordedIn([]), found).ofContainer("x")).toBe("1");
+  });
+
+  test("of a Swarm's cluster is the next one if its members do not see each other", () => {
+    const formation: SwarmFormationInput = {
+      services: [],
+      network: "net",
+      timeout: 60,
+      profile: "lan",
+      labels: { "serf.project": "serf", "serf.stack": "test" },
+      incarnations: [],
+      generation: "2",
+    };
+    const of = (look: Partial<Snapshot>) =>
+      new EngineState({ ...recorded, formation }, { inventory: whole, ...look }).ofFormation;
+    expect([of({ hasFormed: true }), of({ hasFormed: false }), of({})]).toEqual(["2", "3", "2"]);
+    expect(engineState().ofFormation).toBe("1");
+  });
+
+  test("is the same next one when the deployment in between did not get that far", () => {
+    const later: RecordedState = { ...recorded, containers: new Map([["joiner", "4"]]) };
+    const look = { inventory: { ...whole, containers: [container("joiner", "3")] } };
+    expect(new EngineState(later, look).ofContainer("joiner")).toBe("5");
+  });
+
+  test("is the recorded one without an observation", () => {
+    const offline = new EngineState(recorded);
+    expect(offline.isOffline).toBe(true);
+    expect(all(offline)).toEqual(kept);
+    expect(offline.ofCluster([], { gossipKey: "any", rpcToken: "any" })).toBe("6");
+    expect(engineState().isOffline).toBe(false);
+  });
+});
+
+test("only a running container counts as running; without an observation, a recorded one", () => {
+  const stopped = { containers: [container("seed", "1", { isRunning: false })] };
+  expect([engineState().runs("seed"), engineState().runs("x")]).toEqual([true, false]);
+  expect(engineState(stopped).runs("seed")).toBe(false);
+  const offline = new EngineState(recorded);
+  expect([offline.runs("seed"), offline.runs("x")]).toEqual([true, false]);
+});
+
+test("a running member is replaced if its description changed or it has drifted, and no other", () => {
+  const isReplaced = (spec: string, ...seen: Parameters<typeof engineState>) =>
+    engineState(...seen).isReplaced("seed", spec);
+  expect(isReplaced("spec")).toBe(false);
+  expect(isReplaced("other")).toBe(true);
+  expect(isReplaced("spec", {}, { drifted: new Map([["seed", [edit]]]) })).toBe(true);
+  const stopped = { containers: [container("seed", "1", { isRunning: false })] };
+  expect(isReplaced("other", stopped)).toBe(false);
+  expect(isReplaced("other", { containers: [] })).toBe(false);
+});

@@ -1,0 +1,64 @@
+import { expect, test } from "vitest";
+import { labelsOf } from "../../../../../lib/naming/labels.ts";
+import type { FoundVolume } from "../../../../../lib/docker/found.ts";
+import {
+  inheritedVolumes,
+  isAppVolume,
+  keptNotes,
+  type Things,
+} from "../../../../../lib/cluster/observe/leftovers.ts";
+
+const labels = labelsOf("serf", "dev", "own");
+
+test.each([
+  ["serf-dev-db-1-data", true],
+  ["serf-dev-main-db-12-files-1", true],
+  ["serf-dev-db-0-shared", true],
+  ["serf-dev-data", false],
+  ["serf-dev-config", false],
+  ["serf-dev-lease", false],
+  // Of one of several engines, whose names have no part that begins with a digit.
+  ["serf-dev-data-rack-b2", false],
+  ["serf-other-db-1-data", false],
+])("the volume %s is an app's: %s", (name, expected) => {
+  expect(isAppVolume(labels, name)).toBe(expected);
+});
+
+const volume = (name: string, state: string): FoundVolume => ({
+  name,
+  labels: labelsOf("serf", "dev", state),
+});
+
+const things: Things = {
+  containers: [],
+  networks: [],
+  volumes: [volume("serf-dev-db-1-data", "earlier"), volume("serf-dev-data", "earlier")],
+  images: [],
+  swarm: [],
+  engines: [],
+};
+
+test("a state gets the data of apps that earlier ones have left, unless another one runs", () => {
+  const network = { id: "1", name: "serf-dev", subnets: [] };
+  const withNetworkOf = (state: string): Things => ({
+    ...things,
+    networks: [{ ...network, labels: labelsOf("serf", "dev", state) }],
+  });
+  const names = (found: Things) => inheritedVolumes(found, labels).map(({ name }) => name);
+  expect(names(things)).toEqual(["serf-dev-db-1-data"]);
+  expect(names(withNetworkOf("own"))).toEqual(["serf-dev-db-1-data"]);
+  expect(names(withNetworkOf("another"))).toEqual([]);
+});
+
+test("the command that removes kept data reaches its engine", () => {
+  const [one, other] = [{ host: "ssh://me@a" }, { host: "tcp://b:2376", certPath: "/certs" }];
+  const on = (name: string, engine: typeof one) => ({
+    ...volume(name, "own"),
+    engine: { name: engine.host, ...engine },
+  });
+  expect(keptNotes([on("x", one), on("y", other), on("z", one)])).toEqual([
+    "Stack dev keeps data in the volumes x, z, for apps that start again. `docker --host ssh://me@a volume rm x z` deletes that data for good.",
+    "Stack dev keeps data in the volume y, for apps that start again. `docker --host tcp://b:2376 --tlsverify --tlscacert=/certs/ca.pem " +
+      "--tlscert=/certs/cert.pem --tlskey=/certs/key.pem volume rm y` deletes that data for good.",
+  ]);
+});

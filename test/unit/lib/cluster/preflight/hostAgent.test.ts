@@ -1,0 +1,159 @@
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { type AddressInfo, createServer, type Server } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, describe, expect, test, vi } from "vitest";
+import { stopAgent } from "../../../../../lib/serf/process.ts";
+import { namesOf } from "../../../../../lib/naming/names.ts";
+import type { FoundContainer } from "../../../../../lib/docker/found.ts";
+import type { EngineFacts } from "../../../../../lib/docker/engineInfo.ts";
+import { hostAgentObstacles } from "../../../../../lib/cluster/preflight/hostAgent.ts";
+import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { startProcess } from "../../../support/agentProcess.ts";
+import { facts } from "../../../support/inventory.ts";
+import { place } from "../../../support/settings.ts";
+
+/** What the members on another machine find there. */
+const there = vi.hoisted(() => ({ status: "alive", fault: undefined as string | undefined }));
+
+vi.mock("../../../../../lib/cluster/membership/views.ts", async (original) => ({
+  ...(await original<object>()),
+  membersSeenBy: () =>
+    Promise.resolve([{ name: "serf-unit-obstacles-host", status: there.status }]),
+}));
+vi.mock("../../../../../lib/apps/instances.ts", async (original) => ({
+  ...(await original<object>()),
+  faultAt: () => Promise.resolve(there.fault),
+}));
+
+async function obstacles(
+  config: Record<string, string | number>,
+  {
+    isHere = true,
+    own = [] as FoundContainer[],
+    ...told
+  }: Partial<EngineFacts> & {
+    isHere?: boolean;
+    own?: FoundContainer[];
+  } = {},
+): Promise<string> {
+  const texts = Object.entries(config).map(([key, value]) => [key, String(value)] as const);
+  const settings = parseSettings(
+    // An unused network, and an RPC port that is not checked.
+    { subnet: "10.254.253.0/24", rpcPort: "22199", ...Object.fromEntries<string>(texts) },
+    { ...place, recorded: {} },
+  );
+  const engine = { ...facts, ...told };
+  const names = namesOf("serf", "unit-obstacles");
+  return (await hostAgentObstacles(settings, names, own, { isHere, engine })).join("\n");
+}
+
+describe("the port of the host's agent", () => {
+  const servers: Server[] = [];
+
+  afterEach(() => {
+    for (const server of servers.splice(0)) server.close();
+  });
+
+  async function listener(host: string): Promise<number> {
+    const server = createServer().listen(0, host);
+    servers.push(server);
+    await once(server, "listening");
+    return (server.address() as AddressInfo).port;
+  }
+
+  test.each(["0.0.0.0", "::"])("is taken if something listens on %s", async (host) => {
+    const hostAgentPort = await listener(host);
+    expect(await obstacles({ hostAgentPort })).toMatch(
+      new RegExp(
+        `^hostAgentPort is ${hostAgentPort}, but another process listens .*, for example ` +
+          `\`pulumi config set hostAgentPort \\d+\`$`,
+      ),
+    );
+    expect(await obstacles({ hostAgentPort, hostAgent: "false" })).toBe("");
+    // A port on another host cannot be checked.
+    expect(await obstacles({ hostAgentPort }, { isHere: false })).toBe("");
+  });
+
+  test.runIf(process.platform === "linux")("is taken by an agent of the same name", async () => {
+    const hostAgentPort = await listener("0.0.0.0");
+    const dir = mkdtempSync(join(tmpdir(), "serf-obstacle-"));
+    const start = {
+      name: "serf-unit-obstacles-host",
+      address: "10.254.253.1",
+      port: hostAgentPort,
+    };
+    await startProcess(dir, start, "its token");
+    try {
+      expect(await obstacles({ hostAgentPort })).toMatch(
+        /but serf-unit-obstacles-host, process \d+, uses that port; .* end it with `kill \d+`/,
+      );
+    } finally {
+      await stopAgent(dir);
+      rmSync(dir, { recursive: true });
+    }
+  });
+
+  test("is not taken if something listens on another address", async () => {
+    expect(await obstacles({ hostAgentPort: await listener("127.0.0.1") })).toBe("");
+  });
+
+  test("is taken if it is used over UDP", async () => {
+    const socket = createSocket("udp4").bind(0);
+    await once(socket, "listening");
+    expect(await obstacles({ hostAgentPort: socket.address().port })).toContain("hostAgentPort");
+    socket.close();
+  });
+
+  const swarm = "hostAgentPort is 7946, but the engine is a Swarm node, which uses that port";
+
+  test("is taken by a Swarm on another host, unless another port is set or the agent already had it", async () => {
+    const place = { isHere: false, isSwarmNode: true };
+    expect(await obstacles({}, place)).toContain(swarm);
+    expect(await obstacles({}, place)).toContain("`pulumi config set hostAgentPort 7947`");
+    expect(await obstacles({ hostAgentPort: 7947 }, place)).toBe("");
+    const up = {
+      id: "",
+      name: "serf-unit-obstacles-host",
+      isRunning: true,
+      labels: {},
+      published: [],
+    };
+    expect(await obstacles({}, { ...place, own: [up] })).toBe("");
+  });
+});
+
+test("with remapped users, the host's agent cannot be a container", async () => {
+  const hostAgentPort = 22198;
+  const inContainer = { hostAgentPort, hostAgentIn: "container" };
+  const remapped = await obstacles(inContainer, { remapsUsers: true });
+  expect(remapped).toContain("userns-remap");
+  expect(remapped).toContain("run `pulumi config set hostAgentIn process` or");
+  const remote = await obstacles(inContainer, { remapsUsers: true, isHere: false });
+  expect(remote).toContain("needs; run `pulumi config set hostAgent false`");
+  expect(await obstacles({ hostAgentPort }, { remapsUsers: true })).toBe("");
+  expect(await obstacles(inContainer)).toBe("");
+});
+
+test("a process on the engine's host has to be ended there before a container takes its place", async () => {
+  const container = (role: string) => ({
+    id: role,
+    name: `serf-unit-obstacles-${role}`,
+    isRunning: true,
+    labels: { "serf.role": role },
+    published: [],
+  });
+  const own = [container("seed")];
+  expect(await obstacles({}, { isHere: false, own })).toBe(
+    "the host's agent is a process on the engine's host, where only a command on that machine can end it; run " +
+      "`pulumi config set hostAgentIn container` and `npm start` there, then go on here",
+  );
+  expect(await obstacles({}, { isHere: false, own: [...own, container("host")] })).toBe("");
+  // One that was removed a moment ago still counts as alive.
+  there.fault = "does not answer: connection refused";
+  expect(await obstacles({}, { isHere: false, own })).toBe("");
+  Object.assign(there, { status: "failed", fault: undefined });
+  expect(await obstacles({}, { isHere: false, own })).toBe("");
+});

@@ -1,0 +1,82 @@
+import { networkInterfaces } from "node:os";
+import { describe, expect, test } from "vitest";
+import { labelsOf } from "../../../../../lib/naming/labels.ts";
+import { namesOf } from "../../../../../lib/naming/names.ts";
+import { planSubnet } from "../../../../../lib/docker/subnet.ts";
+import { replacedThings, subnetObstacles } from "../../../../../lib/cluster/preflight/singleEngine.ts";
+import { recordedIn } from "../../../../../lib/cluster/state/recorded.ts";
+import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { emptyInventory } from "../../../support/inventory.ts";
+import { place } from "../../../support/settings.ts";
+
+const names = namesOf("serf", "test");
+const labels = labelsOf("serf", "test");
+const generation = (value: string) => ({ ...labels, "serf.generation": value });
+const { data } = names.volumes;
+
+const resource = (type: string, name: string) => ({
+  urn: `urn:pulumi:test::serf::${type}::${name}`,
+  type,
+  outputs: { name, labels: [{ label: "serf.generation", value: "1" }] },
+});
+const recorded = recordedIn([
+  resource("docker:index/network:Network", names.network),
+  resource("docker:index/volume:Volume", data),
+]);
+
+/** What an `up` with this subnet replaces of a stack in 10.9.0.0/24. */
+function replaced(subnet: string, network = "1", volume = "1", state = recorded) {
+  const inventory = {
+    ...emptyInventory,
+    networks: [
+      { id: "1", name: names.network, labels: generation(network), subnets: ["10.9.0.0/24"] },
+      { id: "2", name: "bridge", labels: {}, subnets: ["10.8.0.0/24"] },
+    ],
+    volumes: [{ name: data, labels: generation(volume) }],
+  };
+  const settings = parseSettings({ subnet }, place);
+  return replacedThings({ settings, names, recorded: state }, inventory);
+}
+
+test("another subnet replaces the network, and another generation whatever has it", () => {
+  const networks = [names.network];
+  expect(replaced("10.9.0.0/24")).toEqual({ networks: [], volumes: [] });
+  expect(replaced("10.7.0.0/24")).toEqual({ networks, volumes: [] });
+  expect(replaced("10.9.0.0/24", "2", "2")).toEqual({ networks, volumes: [data] });
+});
+
+test("what is not in the state is not replaced", () => {
+  expect(replaced("10.7.0.0/24", "2", "2", recordedIn([]))).toEqual({ networks: [], volumes: [] });
+});
+
+describe("a subnet", () => {
+  const owner = { labels, recorded: new Set<string>() };
+  const [loopback] = Object.entries(networkInterfaces()).find(([, addresses]) =>
+    addresses?.some(({ address }) => address === "127.0.0.1"),
+  )!;
+  const others = [{ id: "1", name: "other", labels: {}, subnets: ["127.0.0.0/16"] }];
+  const obstacles = (gateway: string, isHere = true, networks = [] as typeof others) => {
+    const subnet = { ...planSubnet("10.9.0.0/24")!, cidr: "127.0.0.0/24", gateway };
+    const settings = { ...parseSettings({}, place), subnet };
+    return subnetObstacles({ settings, owner }, networks, isHere);
+  };
+  const sentence = (taken: string) =>
+    `subnet is 127.0.0.0/24, which overlaps ${taken}; choose a free one, for example \`pulumi config set subnet 172.31.0.0/24\``;
+
+  test("must not have the address of one of the host's interfaces, except its own bridge", () => {
+    expect(obstacles("127.0.0.9")).toEqual([
+      sentence(`the host's interface ${loopback} (127.0.0.1)`),
+    ]);
+    expect(obstacles("127.0.0.1")).toEqual([]);
+  });
+
+  test("may have it if the engine is on another host", () => {
+    expect(obstacles("127.0.0.9", false)).toEqual([]);
+  });
+
+  test("must not overlap a Docker network, whose bridge is not named as well", () => {
+    expect(obstacles("127.0.0.9", true, others)).toEqual([
+      sentence("the Docker network other (127.0.0.0/16)"),
+    ]);
+  });
+});

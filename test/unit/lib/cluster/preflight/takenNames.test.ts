@@ -1,0 +1,132 @@
+import { expect, test } from "vitest";
+import { imageRef } from "../../../../../lib/serf/image.ts";
+import { labelsOf } from "../../../../../lib/naming/labels.ts";
+import { namesOf } from "../../../../../lib/naming/names.ts";
+import { otherStates, takenData, takenNames } from "../../../../../lib/cluster/preflight/takenNames.ts";
+import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { emptyInventory } from "../../../support/inventory.ts";
+import { place } from "../../../support/settings.ts";
+
+const names = namesOf("serf", "test");
+const labels = labelsOf("serf", "test", "own");
+const owner = { labels, recorded: new Set<string>() };
+const { foreign: nothing } = emptyInventory;
+
+function faultsOf(
+  values: Record<string, string>,
+  foreign: object,
+  networks: { name: string; labels: Record<string, string> }[] = [],
+): string[] {
+  const settings = parseSettings(values, place);
+  const choices = [settings, ...settings.groups.map(({ image }) => ({ ...settings, ...image }))];
+  return takenNames(settings, names, owner, {
+    wantedImages: choices.map((choice) => imageRef(names.prefix, choice)),
+    foreign: { ...nothing, ...foreign },
+    networks: networks.map((one) => ({ ...one, id: "1", subnets: [] })),
+  });
+}
+
+const network = "serf-test";
+
+test("the stack's own things, and things with other names, are not in the way", () => {
+  expect(faultsOf({}, {}, [{ name: network, labels }])).toEqual([]);
+  const others = { containers: ["serf-test-joiner-4"], volumes: ["data"], images: ["serf-test:1"] };
+  expect(faultsOf({}, others, [{ name: "serf", labels: {} }])).toEqual([]);
+});
+
+test.each(["serf-test-seed", "serf-test-joiner-3"])("a container named %s is refused", (name) => {
+  expect(faultsOf({}, { containers: [name] })).toEqual([
+    `the engine has a container named ${name} that does not belong to this stack, which needs the name; ` +
+      `rename it with \`docker rename ${name} NAME\`, remove it, or give the stack another name`,
+  ]);
+});
+
+test("a container with the host agent's name is refused if the host's agent is a container", () => {
+  const others = { containers: ["serf-test-host"] };
+  expect(faultsOf({}, others)).toEqual([]);
+  expect(faultsOf({ hostAgentIn: "container" }, others)).toHaveLength(1);
+});
+
+test("so are those of the clock and of the ports of two balancers, if there are any", () => {
+  const containers = ["serf-test-clock", "serf-test-balancer-port-8080"];
+  const app = { image: "nginx", port: 80 };
+  const job = { image: "nginx", schedule: "0 3 * * *" };
+  const stack = (balancer: object) => ({
+    groups: JSON.stringify({ web: { count: 1, app }, nightly: { count: 1, app: job } }),
+    balancer: JSON.stringify({ port: 8080, ...balancer }),
+  });
+  expect(faultsOf({}, { containers })).toEqual([]);
+  expect(faultsOf(stack({}), { containers })).toHaveLength(1);
+  expect(faultsOf(stack({ count: 2 }), { containers })).toHaveLength(2);
+});
+
+test.each([{}, labelsOf("serf", "other"), { "serf.project": "serf" }])(
+  "a network with the labels %j is refused",
+  (found) => {
+    expect(faultsOf({}, {}, [{ name: network, labels: found }])).toEqual([
+      "the engine has a network named serf-test that does not belong to this stack, which needs the name; " +
+        "remove it with `docker network rm serf-test`, or give the stack another name",
+    ]);
+  },
+);
+
+test("a volume is refused, except a data volume with retainData", () => {
+  const others = { volumes: ["serf-test-config", "serf-test-data"] };
+  const [config, data, ...more] = faultsOf({}, others);
+  expect(config).toMatch(
+    /volume named serf-test-config .*; remove it with `docker volume rm serf-/,
+  );
+  expect(data).toMatch(
+    /volume named serf-test-data .*with `pulumi config set retainData true`, remove/,
+  );
+  expect(more).toEqual([]);
+  expect(faultsOf({ retainData: "true" }, others)).toEqual([config]);
+});
+
+test("the data of another stack's app is refused, and what this stack has left is not", () => {
+  const groups = JSON.stringify({
+    "a-db": { count: 1, app: { image: "postgres:18", volumes: { data: "/data" } } },
+  });
+  const settings = parseSettings({ groups }, place);
+  const faults = (id: string, ...stackVolumes: string[]) =>
+    takenData(settings, [{ id, group: "a-db" }], names, { stackVolumes });
+  expect(faults("a-db-1")).toEqual([]);
+  expect(faults("a-db-1", "serf-test-a-db-1-data")).toEqual([
+    "the engine has a volume named serf-test-a-db-1-data that does not belong to this stack, which needs the name; it has " +
+      "the data of another stack's app, so give the group another name, or give the stack another name",
+  ]);
+  // In another program the cluster's name is a part of it.
+  expect(faults("app-a-db-1", "serf-test-a-db-1-data")).toEqual([]);
+  expect(faults("app-a-db-1", "serf-test-app-a-db-1-data")).toHaveLength(1);
+});
+
+test("an image is refused, including a group's", () => {
+  const settings = parseSettings({}, place);
+  const images = [settings, { ...settings, serfVersion: "0.10.4" }].map((choice) =>
+    imageRef(names.prefix, choice),
+  );
+  expect(faultsOf({}, { images })).toHaveLength(1);
+  const groups = '{"web":{"count":1,"serfVersion":"0.10.4"},"db":1}';
+  const found = faultsOf({ groups }, { images });
+  expect(found).toHaveLength(2);
+  expect(found[1]).toContain(`remove it with \`docker image rm ${images[1]!}\``);
+});
+
+test("a stack of the same name with another state is in the way if it has a name that is needed", () => {
+  const other = labelsOf("serf", "test", "other");
+  const seed = { id: "1", name: "serf-test-seed", isRunning: true, published: [], labels: other };
+  const lease = { "serf.owner": "anna", "serf.backend": "file://host/home/anna/state" };
+  const namesakes = {
+    containers: [{ ...seed, created: Date.UTC(2026, 11, 17, 20, 5) }],
+    networks: [],
+    volumes: [{ name: "serf-test-lease", labels: { ...other, ...lease } }],
+  };
+  expect(otherStates(labels, namesakes, ["serf-test-joiner-1"])).toEqual([]);
+  expect(otherStates(labels, namesakes, ["serf-test-seed"])).toEqual([
+    "the engine has the stack test of anna, created 2026-12-17 20:05 UTC, with its state in " +
+      "file://host/home/anna/state, which is not the state at hand; to work on that one, move that state to a backend " +
+      "that both reach; or give yours another name, " +
+      "`npm start -- --stack NAME`, or, if that state is lost, remove what it has here with " +
+      "`npm stop -- --stack test`",
+  ]);
+});

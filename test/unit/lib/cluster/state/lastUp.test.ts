@@ -1,0 +1,36 @@
+import { expect, test } from "vitest";
+import { lastUpIn } from "../../../../../lib/cluster/state/lastUp.ts";
+import { resources, volumes } from "../../../support/deployed.ts";
+
+test("the last `up` has made the containers, files and members of the state", () => {
+  const lastUp = lastUpIn(resources);
+  expect(lastUp).toMatchObject({
+    host: { name: "serf-test-host", generation: "3", rpcPort: 7373 },
+    expected: [{ name: "serf-test-seed" }],
+    storage: {
+      generation: "6",
+      volumes,
+      gossipKey: "key",
+      rpcToken: "token",
+      fleets: [{ group: "seed" }, { group: "joiner" }],
+    },
+  });
+  const { agents, containers, images } = lastUp;
+  expect([...agents.keys()]).toEqual(["serf-test-seed", "serf-test-joiner-1"]);
+  expect(containers.map(({ id }) => id)).toEqual(["seed-id", "joiner-id"]);
+  expect(images).toEqual(["serf-test:1"]);
+});
+
+test("of an empty state no `up` is known", () => {
+  expect(lastUpIn([])).toEqual({
+    containers: [],
+    networks: [],
+    volumes: [],
+    images: [],
+    agents: new Map(),
+    host: undefined,
+    keyRotation: 0,
+    expected: undefined,
+    storage: undefined,
+  });
+});

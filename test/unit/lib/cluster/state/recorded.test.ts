@@ -1,0 +1,286 @@
+import * as pulumi from "@pulumi/pulumi";
+import { expect, test } from "vitest";
+// Before what it replaces.
+import { declare, stateOf, types } from "../../../support/mocks.ts";
+import { stackCluster } from "../../../../../components/stack/cluster.ts";
+import { readState } from "../../../../../components/stack/identity.ts";
+import { recordedIn } from "../../../../../lib/cluster/state/recorded.ts";
+import { readRecorded, recordedStacks } from "../../../../live/quick/released/recorded.ts";
+
+const labels = (generation: string) => [
+  { label: "serf.project", value: "serf" },
+  { label: "serf.stack", value: "test" },
+  { label: "serf.generation", value: generation },
+];
+
+/** As Pulumi returns them, with further properties of the provider. */
+const state = stateOf([
+  ["pulumi:pulumi:Stack", "serf-test", { image: "sha256:1" }],
+  [types.provider, "default-engine", { version: "5.2.0" }],
+  [types.provider, "engine-a", { version: "5.2.0", host: "tcp://a:2375" }],
+  [types.provider, "engine-b", { host: "tcp://b:2376", certPath: "/certs" }],
+  [
+    types.container,
+    "seed",
+    {
+      id: "4f0c",
+      name: "serf-test-seed",
+      labels: [...labels("2"), { label: "serf.state", value: "own" }],
+      networksAdvanced: [{ name: "serf-test", ipv4Address: "10.9.0.2", aliases: null }],
+      networkDatas: [{ ipAddress: "10.9.0.2" }],
+      ports: [{ internal: 7946, external: 32768, ip: "127.0.0.1", protocol: "tcp" }],
+    },
+  ],
+  [
+    types.container,
+    "joiner-1",
+    {
+      name: "serf-test-joiner-1",
+      labels: labels("1"),
+      networksAdvanced: [{ name: "serf-test", ipv4Address: "10.9.0.7" }],
+    },
+  ],
+  [
+    types.container,
+    "host",
+    { name: "serf-test-host", labels: labels("3"), networkMode: "host", networksAdvanced: null },
+  ],
+  [
+    types.network,
+    "network",
+    { name: "serf-test", labels: labels("4"), ipamConfigs: [{ subnet: "10.9.0.0/24" }] },
+  ],
+  [
+    types.volume,
+    "lease",
+    {
+      name: "serf-test-lease",
+      labels: [
+        ...labels("1"),
+        { label: "serf.owner", value: "anna" },
+        { label: "serf.backend", value: "s3://states" },
+      ],
+    },
+  ],
+  [types.volume, "storage-data", { name: "serf-test-data", labels: labels("5") }],
+  [types.image, "image", { name: "serf-test:1", build: { label: { "serf.generation": "6" } } }],
+  [types.image, "image-web", { name: "serf-test:2", triggers: { built: "7" }, build: null }],
+  ["serf:cluster:Storage", "storage", { generation: "8" }],
+  [
+    "serf:cluster:HostAgent",
+    "host",
+    { memberName: "serf-test-host", rpcPort: 7373, generation: "9" },
+  ],
+  [types.command, "formation", { stdin: '{"generation":"11"}' }],
+  ["serf:cluster:NeighbourTable", "neighbour-table", { generation: "10" }],
+  ["command:local:Command", "joiner-1-departure", {}],
+  ["serf:cluster:Seed", "seed", { endpoint: "127.0.0.1:32768" }],
+  [
+    "serf:cluster:Convergence",
+    "convergence",
+    { members: [{ name: "serf-test-seed", tags: { role: "seed" } }] },
+  ],
+  ["serf:cluster:SerfImage", "image", { builder: "client", standInBuilder: "own/go:1" }],
+  ["serf:cluster:SerfImage", "image-web", { builder: "client", standInBuilder: "own/go:1" }],
+]);
+
+test("a state has the generations and addresses of everything in a stack", () => {
+  const members = ["seed", "joiner-1", "host"].map((name) => `serf-test-${name}`);
+  expect(recordedIn(state)).toEqual({
+    project: "serf",
+    identity: "own",
+    hasProvider: true,
+    hasThings: true,
+    hasServices: false,
+    ids: new Set(["4f0c"]),
+    backend: "s3://states",
+    engineHost: { host: "unix:///var/run/docker.sock" },
+    containers: new Map([
+      ["serf-test-seed", "2"],
+      ["serf-test-joiner-1", "1"],
+      ["serf-test-host", "3"],
+    ]),
+    apps: new Map(),
+    releases: new Map(),
+    appArguments: new Map(),
+    appImages: new Map(),
+    appVolumes: new Map(),
+    releaseRecord: { checks: undefined, versions: [] },
+    releasedContainers: new Map(),
+    containerIds: new Map(
+      members.map((name) => [name, name.endsWith("seed") ? "4f0c" : undefined]),
+    ),
+    specs: new Map(members.map((name) => [name, undefined])),
+    balancerPorts: new Map(),
+    networks: new Map([["serf-test", "4"]]),
+    volumes: new Map([
+      ["serf-test-lease", "1"],
+      ["serf-test-data", "5"],
+    ]),
+    images: new Map([
+      ["serf-test:1", "6"],
+      ["serf-test:2", "7"],
+    ]),
+    addresses: new Map([
+      ["serf-test-seed", "10.9.0.2"],
+      ["serf-test-joiner-1", "10.9.0.7"],
+    ]),
+    stack: "test",
+    allocation: { subnet: "10.9.0.0/24", gossipPort: 32768, rpcPort: 7373 },
+    owner: "anna",
+    tags: new Map([["serf-test-seed", { role: "seed" }]]),
+    cluster: "8",
+    processLimits: undefined,
+    hostProcess: "9",
+    hostAgentIn: "process",
+    neighbourTable: "10",
+    engines: new Map(
+      ["seed", "joiner-1", "host"].map((name) => [
+        `serf-test-${name}`,
+        { host: "unix:///var/run/docker.sock" },
+      ]),
+    ),
+    engineHosts: [
+      { name: "a", host: "tcp://a:2375" },
+      { name: "b", host: "tcp://b:2376", certPath: "/certs" },
+    ],
+    pulledOn: new Set(),
+    formation: { generation: "11" },
+    appServices: [],
+    logins: new Map(),
+    departures: new Set(["joiner-1"]),
+    endpoint: "127.0.0.1:32768",
+    builder: "client",
+    standIns: { builderImage: "own/go:1", runtimeImage: undefined, haproxyImage: undefined },
+  });
+});
+
+test("a member on one of several engines has its name and address", () => {
+  const on = (engine: string) => [...labels("1"), { label: "serf.engine", value: engine }];
+  const container = (name: string, engine: string): [string, string, object] => [
+    ...([types.container, name] as const),
+    { name, labels: on(engine) },
+  ];
+  const { engines } = recordedIn([
+    ...state,
+    ...stateOf([container("web-1", "b"), container("web-2", "forgotten")]),
+  ]);
+  expect(engines.get("web-1")).toEqual({ name: "b", host: "tcp://b:2376", certPath: "/certs" });
+  expect(engines.get("web-2")).toEqual({ name: "forgotten" });
+});
+
+test("what a service uses belongs to the stack, also if the state has lost it", () => {
+  const taskSpec = {
+    networksAdvanceds: [{ id: "n1" }],
+    containerSpec: { secrets: [{ secretId: "s1" }], configs: [{ configId: "c1" }] },
+  };
+  const service = { urn: "web", type: types.service, id: "w1", outputs: { taskSpec } };
+  expect(recordedIn([service]).ids).toEqual(new Set(["w1", "n1", "s1", "c1"]));
+});
+
+test("a state has things as soon as one has been made, and as long as one is to be deleted", () => {
+  const provider = { urn: "a::default-engine", type: types.provider, id: "own" };
+  expect(recordedIn([provider])).toMatchObject({ hasThings: false, identity: "own" });
+  expect(recordedIn([provider, { urn: "b", type: types.command }]).hasThings).toBe(true);
+  const former = { type: types.container, outputs: { name: "x", labels: labels("1") } };
+  const { hasThings, ids, containers } = recordedIn([
+    { ...former, urn: "c", id: "1", delete: true },
+  ]);
+  expect({ hasThings, ids, containers }).toEqual({
+    hasThings: true,
+    ids: new Set(["1"]),
+    containers: new Map(),
+  });
+});
+
+test("of containers with the same address, the one that runs with it comes first", () => {
+  const container = (name: string, more: object): [string, string, object] => [
+    ...([types.container, name] as const),
+    { name, networksAdvanced: [{ name: "n", ipv4Address: "10.9.0.3" }], ...more },
+  ];
+  const { addresses } = recordedIn(
+    stateOf([
+      container("web-1", { networkDatas: [] }),
+      container("web-2", {}),
+      container("joiner-1", { networkDatas: [{ ipAddress: "10.9.0.3" }] }),
+    ]),
+  );
+  expect([...addresses.keys()]).toEqual(["joiner-1", "web-1", "web-2"]);
+});
+
+test("the RPC port of a host's agent in a container is in its environment", () => {
+  const envs = ["GOMAXPROCS=1", "SERF_RPC_ADDR=127.0.0.1:24007"];
+  const { allocation } = recordedIn(stateOf([[types.container, "host", { name: "x", envs }]]));
+  expect(allocation).toEqual({ subnet: undefined, gossipPort: undefined, rpcPort: 24007 });
+});
+
+test.each([
+  ["no labels", { name: "x" }, [["x", ""]]],
+  ["labels of others", { name: "x", labels: [{ label: "a", value: "b" }] }, [["x", ""]]],
+  ["no name", { labels: labels("1") }, []],
+  ["a network without an address", { name: "x", networksAdvanced: [{ name: "n" }] }, [["x", ""]]],
+  ["nothing", {}, []],
+])("a container with %s has no generation, or is ignored", (_, outputs, expected) => {
+  const { containers, addresses } = recordedIn(stateOf([[types.container, "x", outputs]]));
+  expect([...containers, ...addresses]).toEqual(expected);
+});
+
+test.each([false, true])(
+  "a program reads its state through Pulumi, also with secrets in it; preview: %s",
+  async (preview) => {
+    const secret = stateOf([[types.command, "x", { stdout: pulumi.secret("token") }]]);
+    let read: unknown;
+    const all = [...state, ...secret];
+    await declare(async () => (read = await readState(stackCluster())), { preview, state: all });
+    expect(read).toEqual(recordedIn(state));
+  },
+);
+
+test("a volume that an earlier state has left does not say whose the stack is", () => {
+  const of = (state: string, more: object[] = []) => [
+    ...labels("1"),
+    { label: "serf.state", value: state },
+    ...more,
+  ];
+  const volumes = [
+    [types.volume, "db-1-data", { name: "serf-test-db-1-data", labels: of("earlier") }],
+    [
+      types.volume,
+      "lease",
+      { name: "serf-test-lease", labels: of("own", [{ label: "serf.owner", value: "anna" }]) },
+    ],
+  ] as const;
+  const { identity, volumes: generations } = recordedIn(stateOf([...volumes]));
+  expect(identity).toBe("own");
+  // Its labels are not compared with what is declared: they cannot change.
+  expect([...generations.values()]).toEqual(["", "1"]);
+  // An interrupted first `up` has brought nothing up yet.
+  expect(recordedIn(stateOf([volumes[0]]))).toMatchObject({
+    stack: undefined,
+    identity: undefined,
+  });
+});
+
+test("every output may be missing, as of an imported resource, and says the same if it is a secret", () => {
+  const tried = new Set<string>();
+  for (const stack of recordedStacks) {
+    const { resources } = readRecorded(stack).deployment;
+    const expected = recordedIn(resources);
+    for (const [index, { type, outputs = {} }] of resources.entries()) {
+      for (const [key, value] of Object.entries(outputs)) {
+        if (tried.has(`${type} ${key}`)) continue;
+        tried.add(`${type} ${key}`);
+        const readWith = (other: unknown) =>
+          recordedIn(
+            resources.with(index, { ...resources[index]!, outputs: { ...outputs, [key]: other } }),
+          );
+        expect(() => readWith(null), key).not.toThrow();
+        const signature = {
+          "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270",
+        };
+        const secret = { ...signature, plaintext: JSON.stringify(value) };
+        expect(readWith(secret), key).toEqual(expected);
+      }
+    }
+  }
+});

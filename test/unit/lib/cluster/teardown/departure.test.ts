@@ -1,0 +1,41 @@
+import { expect, test, vi } from "vitest";
+import { labelsOf } from "../../../../../lib/naming/labels.ts";
+import * as lifecycle from "../../../../../lib/cluster/containers/lifecycle.ts";
+import { leaveInTurn } from "../../../../../lib/cluster/membership/convergence.ts";
+import {
+  findContainers,
+  listNetworks,
+  listOwnContainers,
+  listVolumes,
+} from "../../../../../lib/docker/inventory.ts";
+import { dissolveCluster, dissolveReaders } from "../../../../../lib/cluster/teardown/teardown.ts";
+
+vi.mock(import("../../../../../lib/cluster/containers/lifecycle.ts"));
+vi.mock(import("../../../../../lib/docker/inventory.ts"));
+
+const labels = labelsOf("serf", "test");
+const [one, two] = ["joiner-1", "joiner-2"].map((name) => ({
+  id: name,
+  name,
+  isRunning: true,
+  labels: {},
+  published: [],
+}));
+
+test("a member leaves alone when it is its turn, and with all others when the cluster ends", async () => {
+  vi.mocked(lifecycle.agentContainers).mockResolvedValue([one!, two!]);
+  for (const list of [listNetworks, listVolumes, listOwnContainers])
+    vi.mocked(list).mockResolvedValue([]);
+  await leaveInTurn({ name: "joiner-2", turn: 0, labels });
+  await dissolveCluster({ labels });
+  expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([[[two]], [[one, two]]]);
+});
+
+test("with a volume only the members leave that read it", async () => {
+  vi.mocked(lifecycle.removeContainers).mockClear();
+  vi.mocked(lifecycle.agentContainers).mockResolvedValue([one!, two!]);
+  vi.mocked(findContainers).mockResolvedValue([one!, { ...two!, id: "a guest" }]);
+  await dissolveReaders(labels, "serf-test-config-b");
+  expect(vi.mocked(findContainers).mock.calls).toEqual([[{ volume: ["serf-test-config-b"] }]]);
+  expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([[[one]]]);
+});

@@ -1,0 +1,67 @@
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { beforeEach, expect, test } from "vitest";
+import { buildImage } from "../../../../../lib/docker/images/build.ts";
+import { fakeClients } from "../../../support/fakeClient.ts";
+import { temporaryFolder } from "../../../support/temporaryFolder.ts";
+
+let folder: string;
+
+const buildWith = (build: string) => fakeClients({ version: "20.10.24", build });
+
+beforeEach(() => {
+  folder = temporaryFolder();
+  // Says with which builder and arguments it was called.
+  buildWith(`echo "$BUILDX_BUILDER $DOCKER_BUILDKIT: $*" > '${folder}/called'`);
+  process.env["BUILDX_BUILDER"] = "in-a-container";
+});
+
+test("a build that fails names the setting, and ends with what it has printed", async () => {
+  buildWith("echo 'libfoo is missing'; echo 'exit code 4' >&2; exit 1");
+  const setting = "groups.web.app.build";
+  const build = { image: "serf-test:1", context: "docker", buildArgs: {}, labels: {}, setting };
+  await expect(buildImage(build)).rejects.toThrow(
+    /^groups\.web\.app\.build cannot be built\. The output ends:\n  libfoo is missing\s+exit code 4$/,
+  );
+});
+
+test("the image is built on the engine, whatever builder the user has chosen", async () => {
+  await buildImage({
+    image: "serf-test:1",
+    context: "docker",
+    buildArgs: { SERF_VERSION: "0.11.0" },
+    labels: { "serf.stack": "test" },
+  });
+  expect(readFileSync(join(folder, "called"), "utf8")).toBe(
+    "default 1: build --force-rm --tag serf-test:1 --build-arg SERF_VERSION=0.11.0 --label serf.stack=test docker\n",
+  );
+});
+
+test("the user's own handlers join those of the context", async () => {
+  const own = join(folder, "own");
+  mkdirSync(own);
+  writeFileSync(join(own, "deploy"), "", { mode: 0o755 });
+  buildWith(`for context; do :; done; ls -l "$context" "$context/handlers" > '${folder}/called'`);
+  const handlerFolder = relative(".", own);
+  await buildImage({ image: "a:1", context: "docker", buildArgs: {}, labels: {}, handlerFolder });
+  const listed = readFileSync(join(folder, "called"), "utf8");
+  for (const name of ["agent", "load", "deploy"]) {
+    expect(listed).toMatch(new RegExp(`^-rwxr-xr-x.* ${name}$`, "m"));
+  }
+  expect(listed).toContain(" Dockerfile\n");
+  const [, context = ""] = /^(.*)\/handlers:$/m.exec(listed)!;
+  expect(existsSync(context)).toBe(false);
+});
+
+test("the words of Docker Compose become the client's options, and `~` is this user's home folder", async () => {
+  process.env["HOME"] = folder;
+  mkdirSync(join(folder, "web"));
+  for (const file of ["web/Dockerfile.prod", "key"]) writeFileSync(join(folder, file), "");
+  const source = { context: "~/web", dockerfile: "Dockerfile.prod", target: "site" };
+  const mounts = { secrets: ["npm"], ssh: ["git=~/key"] };
+  await buildImage({ image: "serf-test:1", ...source, ...mounts, buildArgs: {}, labels: {} });
+  expect(readFileSync(join(folder, "called"), "utf8")).toContain(
+    `--target site --secret id=npm,env=SERF_BUILD_SECRET_0 --ssh git=${folder}/key ` +
+      `--file ${folder}/web/Dockerfile.prod ${folder}/web\n`,
+  );
+});

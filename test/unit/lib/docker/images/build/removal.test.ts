@@ -1,0 +1,55 @@
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { labelsOf } from "../../../../../../lib/naming/labels.ts";
+import { query } from "../../../../../../lib/docker/api.ts";
+import { listContainers, listImages } from "../../../../../../lib/docker/inventory.ts";
+import { givenUp, removeImage } from "../../../../../../lib/docker/images/build.ts";
+import { FakeEngine } from "../../../../support/fakeEngine.ts";
+
+vi.mock(import("../../../../../../lib/docker/inventory.ts"));
+
+const names = ["serf-test:1", "serf-test:2", "own/name:1"];
+
+test("only the image goes while members run, whose image may have another of its names", () => {
+  expect(givenUp("serf-test:1", names, false)).toEqual(["serf-test:1"]);
+});
+
+test("with the last member the images of earlier changes go, but never a name that somebody else gave", () => {
+  expect(givenUp("serf-test:1", names, true)).toEqual(["serf-test:1", "serf-test:2"]);
+});
+
+describe("an image", () => {
+  const labels = labelsOf("serf", "test");
+  const label = ["serf.project=serf", "serf.stack=test", "serf.role"];
+  const members = query({ all: "1", filters: { ancestor: ["serf-test:1"], label } });
+  const users = `GET /v1.41/containers/json?${members}`;
+  const removal = "DELETE /v1.41/images/serf-test:1";
+  const found = { id: "sha256:1", names: ["serf-test:1"], labels };
+  let engine: FakeEngine;
+
+  beforeEach(async () => {
+    engine = await FakeEngine.start();
+    vi.mocked(listContainers).mockResolvedValue([]);
+  });
+
+  afterEach(() => engine.stop());
+
+  test("stays as long as a member uses it", async () => {
+    engine.answers = { [users]: { body: "[{}]" } };
+    await removeImage({ image: "serf-test:1", labels });
+    expect(engine.asked.map(({ request }) => request)).toEqual([users]);
+  });
+
+  test("that another removal takes at the same moment is no fault, and one that stays is", async () => {
+    const body = JSON.stringify({ message: "unrecognized image ID sha256:1" });
+    const none = { body: "[]" };
+    engine.answers = {
+      [users]: none,
+      "GET /v1.41/images/json": none,
+      [removal]: { status: 500, body },
+    };
+    vi.mocked(listImages).mockResolvedValueOnce([found]).mockResolvedValue([]);
+    await removeImage({ image: "serf-test:1", labels });
+    vi.mocked(listImages).mockResolvedValue([found]);
+    await expect(removeImage({ image: "serf-test:1", labels })).rejects.toThrow("unrecognized");
+  });
+});

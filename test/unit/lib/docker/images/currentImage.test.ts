@@ -1,0 +1,52 @@
+import { expect, test } from "vitest";
+import { currentImage } from "../../../../../lib/docker/images/currentImage.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
+
+const [first, second] = ["sha256:1", "sha256:2"];
+
+/** Previews `shop:1`. The registry has these digests by the tag, or by a digest. */
+async function preview(apiVersion: string, image: object, registry: Record<string, string>) {
+  const engine = await FakeEngine.start();
+  engine.apiVersion = apiVersion;
+  const ofRegistry = ["shop:1", `shop@${first}`].map((name) => {
+    const body = JSON.stringify({ Descriptor: { digest: registry[name] } });
+    return [
+      `GET /v${apiVersion}/distribution/${name}/json`,
+      { status: registry[name] ? 200 : 404, body },
+    ] as const;
+  });
+  engine.answers = {
+    [`GET /v${apiVersion}/images/shop:1/json`]: { body: JSON.stringify({ Id: "id", ...image }) },
+    ...Object.fromEntries(ofRegistry),
+  };
+  return await currentImage("shop:1", false);
+}
+
+const inContainerd = { Descriptor: {}, RepoDigests: [`shop@${first}`] };
+
+test.each(["1.52", "1.53"])(
+  "with API %s a local image is not taken for its namesake in a registry",
+  async (api) => {
+    expect(await preview(api, inContainerd, { "shop:1": second })).toMatchObject({
+      id: "id",
+      isPulled: false,
+    });
+  },
+);
+
+test.each([
+  ["1.52", inContainerd],
+  ["1.53", { ...inContainerd, Identity: { Pull: [{ Repository: "docker.io/library/shop" }] } }],
+  ["1.41", { RepoDigests: [`shop@${first}`] }],
+])("with API %s a pulled image follows its tag", async (api, image) => {
+  const registry = { "shop:1": second, [`shop@${first}`]: first };
+  expect(await preview(api, image, registry)).toEqual({ id: second, isPulled: true });
+});
+
+test("any of an image's digests shows that the engine has it", async () => {
+  const image = { RepoDigests: [`shop@${first}`, `shop@${second}`] };
+  expect(await preview("1.41", image, { "shop:1": second })).toMatchObject({
+    isPulled: false,
+    onEngine: image,
+  });
+});

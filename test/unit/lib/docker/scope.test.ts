@@ -1,0 +1,53 @@
+import { expect, test, vi } from "vitest";
+import { chosenEngine } from "../../../../lib/docker/context.ts";
+import {
+  currentEngine,
+  currentEnvironment,
+  onEach,
+  onEngine,
+  takenOut,
+  withMainEngine,
+} from "../../../../lib/docker/scope.ts";
+import { pause } from "../../../../lib/host/run.ts";
+
+const [a, b] = [
+  { name: "a", host: "tcp://10.0.0.1:2376", certPath: "/certs/a" },
+  { name: "b", host: "unix:///run/b.sock" },
+];
+
+test("work on an engine uses it, also after it has waited", async () => {
+  const found = await onEach([a, b], async () => {
+    await pause(1);
+    return [chosenEngine(), currentEnvironment()["DOCKER_CERT_PATH"]];
+  });
+  expect(found).toEqual([
+    [{ host: a.host, source: "The engine a", certPath: "/certs/a" }, "/certs/a"],
+    [{ host: b.host, source: "The engine b" }, ""],
+  ]);
+});
+
+test("without an engine it is that of the process, also within other work", async () => {
+  expect(currentEngine()).toBe(undefined);
+  expect(currentEnvironment()).toBe(process.env);
+  expect(onEngine(a, () => onEngine(undefined, currentEngine))).toBe(undefined);
+  expect(await onEach([], () => Promise.resolve(currentEngine()))).toEqual([undefined]);
+});
+
+test("a cluster's engine takes precedence over the environment's, and leaves that alone", async () => {
+  vi.stubEnv("DOCKER_HOST", "tcp://environment.example:2375");
+  const main = { host: "tcp://a.example:2376" };
+  const found = await withMainEngine(main, async () => {
+    await pause(1);
+    return [chosenEngine(), onEngine(b, chosenEngine), onEngine(undefined, chosenEngine)];
+  });
+  expect(found.map((one) => one?.host)).toEqual([main.host, b.host, main.host]);
+  expect(chosenEngine()?.host).toBe("tcp://environment.example:2375");
+});
+
+test("an engine is taken out when neither its name nor its address is listed", () => {
+  const c = { name: "c", host: "tcp://c:2375" };
+  expect(takenOut([a, b, c], [a, b])).toEqual([c]);
+  expect(takenOut([a, b], [a, b, c])).toEqual([]);
+  expect(takenOut([a, b], [a, { ...b, name: "renamed" }])).toEqual([]);
+  expect(takenOut([a, b], [a, { ...b, host: "tcp://moved:2375" }])).toEqual([]);
+});

@@ -1,0 +1,27 @@
+import { expect, test } from "vitest";
+import { labelsOf, owns } from "../../../../lib/naming/labels.ts";
+
+const identified = { labels: labelsOf("serf", "dev", "own"), recorded: new Set(["1"]) };
+const former = { labels: labelsOf("serf", "dev"), recorded: new Set(["1", "net"]) };
+const found = (state: string | undefined, id: string, networks: readonly string[] = []) => ({
+  id,
+  networks,
+  labels: labelsOf("serf", "dev", state),
+});
+
+test("what carries a state's identity is its own, recorded or not", () => {
+  expect(owns(identified, found("own", "1"))).toBe(true);
+  expect(owns(identified, found("own", "2"))).toBe(true);
+});
+
+test("what carries another identity, or none, is somebody else's, whatever its name", () => {
+  expect(owns(identified, found("other", "1"))).toBe(false);
+  expect(owns(identified, found(undefined, "1"))).toBe(false);
+});
+
+test("a state from before there were identities owns what it has recorded, and what is on its network", () => {
+  expect(owns(former, found(undefined, "1"))).toBe(true);
+  expect(owns(former, found(undefined, "2", ["net"]))).toBe(true);
+  expect(owns(former, found(undefined, "2", ["another"]))).toBe(false);
+  expect(owns(former, found("other", "2", ["net"]))).toBe(false);
+});

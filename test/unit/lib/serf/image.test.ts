@@ -1,0 +1,198 @@
+import { chmodSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import {
+  hashBuild,
+  imageRef,
+  inRegistry,
+  isRepository,
+  registryOf,
+  secretFileIn,
+} from "../../../../lib/serf/image.ts";
+import { parseSettings } from "../../../../lib/settings/settings.ts";
+import { place } from "../../support/settings.ts";
+import { temporaryFolder } from "../../support/temporaryFolder.ts";
+
+describe("hashBuild", () => {
+  let dir: string;
+  beforeEach(() => {
+    dir = temporaryFolder();
+    writeFileSync(join(dir, "Dockerfile"), "FROM scratch\n");
+    mkdirSync(join(dir, "handlers"));
+    writeFileSync(join(dir, "handlers", "load"), "echo 1\n", { mode: 0o644 });
+  });
+
+  const hash = (args: Record<string, string> = { A: "1", B: "2" }) => hashBuild(dir, args);
+
+  test("is the same for the same content, whatever the order and the times", () => {
+    const before = hash();
+    writeFileSync(join(dir, "Dockerfile"), "FROM scratch\n");
+    expect(hash({ B: "2", A: "1" })).toBe(before);
+    expect(before).toMatch(/^[0-9a-f]{12}$/);
+  });
+
+  test.each<[string, () => void]>([
+    ["a file's content", () => writeFileSync(join(dir, "handlers", "load"), "echo 2\n")],
+    ["a file's executable bit", () => chmodSync(join(dir, "handlers", "load"), 0o755)],
+    ["a new file, even an empty one", () => writeFileSync(join(dir, "new"), "")],
+    ["a file's absence", () => rmSync(join(dir, "handlers", "load"))],
+    ["a link", () => symlinkSync("load", join(dir, "handlers", "now"))],
+    [
+      "the target of a link",
+      () => {
+        rmSync(join(dir, "link"));
+        symlinkSync("handlers", join(dir, "link"));
+      },
+    ],
+    ["what only one of Docker's builders leaves out", () => writeFileSync(join(dir, "a.log"), "1")],
+    ["what the list spells in capitals", () => writeFileSync(join(dir, "data"), "1")],
+  ])("changes with %s", (_, change) => {
+    writeFileSync(join(dir, ".dockerignore"), "*.log\nDATA\n");
+    writeFileSync(join(dir, "Dockerfile.dockerignore"), "*.md\nDATA\n");
+    symlinkSync("Dockerfile", join(dir, "link"));
+    const before = hash();
+    change();
+    expect(hash()).not.toBe(before);
+  });
+
+  test("is the same however the folder is named", () => {
+    expect(hashBuild(`${dir}/`, { A: "1", B: "2" })).toBe(hash());
+    expect(hashBuild(`./${relative(".", dir)}`, { A: "1", B: "2" })).toBe(hash());
+  });
+
+  test("does not change with what .dockerignore names", () => {
+    writeFileSync(join(dir, ".dockerignore"), "node_modules\n*.log\nDockerfile\n");
+    const before = hash();
+    mkdirSync(join(dir, "node_modules"));
+    writeFileSync(join(dir, "node_modules", "a.js"), "1");
+    writeFileSync(join(dir, "b.log"), "1");
+    expect(hash()).toBe(before);
+    writeFileSync(join(dir, "Dockerfile"), "FROM other\n");
+    expect(hash()).not.toBe(before);
+  });
+
+  test("changes with the stage, and with the Dockerfile, which is sent whatever .dockerignore names", () => {
+    writeFileSync(join(dir, ".dockerignore"), "*\n");
+    const other = () => hashBuild(dir, {}, { dockerfile: "handlers/load" });
+    const before = other();
+    expect(new Set([hash({}), before, hashBuild(dir, {}, { target: "web" })]).size).toBe(3);
+    writeFileSync(join(dir, "handlers", "load"), "echo 2\n");
+    expect(other()).not.toBe(before);
+  });
+
+  test("changes with a build argument's name and value", () => {
+    expect(new Set([hash({ A: "1" }), hash({ A: "2" }), hash({ B: "1" }), hash({})]).size).toBe(4);
+  });
+});
+
+test("an image's name depends on the user's own handlers, and not on where they are", () => {
+  const nameWith = (handlerFolder?: string) =>
+    imageRef("serf", {
+      serfVersion: "0.11.0",
+      builderImage: undefined,
+      runtimeImage: undefined,
+      handlerFolder,
+    });
+  const [first, clone] = [temporaryFolder(), temporaryFolder()];
+  for (const dir of [first, clone]) {
+    writeFileSync(join(dir, "deploy"), "echo 1\n", { mode: 0o755 });
+  }
+  const before = nameWith(first);
+  expect(nameWith(clone)).toBe(before);
+  expect(nameWith()).not.toBe(before);
+  writeFileSync(join(first, "deploy"), "echo 2\n");
+  expect(nameWith(first)).not.toBe(before);
+});
+
+test.each([
+  ["registry.example/serf", true],
+  ["registry.example:5000/team/serf", true],
+  ["localhost:5000/serf", true],
+  ["10.0.0.1:5000/serf", true],
+  ["registry:5000/serf", true],
+  // Docker would take these for repositories of its own registry.
+  ["serf", false],
+  ["team/serf", false],
+  ["registry.example/serf:1", false],
+  ["registry.example/", false],
+  ["https://registry.example/serf", false],
+  ["registry.example/Serf", false],
+])("%s is a repository with a registry: %s", (text, is) => {
+  expect(isRepository(text)).toBe(is);
+});
+
+test("an image keeps its tag, and the login is that of the registry's host", () => {
+  const values = { swarm: "services", registry: "registry.example:5000/team/serf" };
+  const registry = registryOf(parseSettings(values, place));
+  expect(registry.address).toBe("registry.example:5000");
+  const plain = registryOf(parseSettings({ ...values, registryInsecure: "true" }, place));
+  expect(plain.address).toBe("http://registry.example:5000");
+  expect(inRegistry(registry, "serf-demo:0123456789ab")).toBe(
+    "registry.example:5000/team/serf:0123456789ab",
+  );
+});
+
+describe("secretFileIn", () => {
+  const before = process.cwd();
+  beforeEach(() => {
+    process.chdir(temporaryFolder());
+    for (const file of ["Dockerfile", ".serf/passphrase", "web/Dockerfile", "web/index.html"]) {
+      write(file);
+    }
+  });
+  afterEach(() => process.chdir(before));
+  const write = (file: string, text = "") => {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
+  };
+
+  test("finds them in the project's folder, and nothing in a folder with only the app", () => {
+    expect(secretFileIn(".", [])).toBe(".serf/passphrase");
+    expect(secretFileIn("./web", [])).toBeUndefined();
+  });
+
+  test.each([
+    ["that leads to the project", "."],
+    ["into them", ".serf"],
+  ])("finds them through a link %s", (_, target) => {
+    symlinkSync(target, "site");
+    expect(secretFileIn("site", [])).toMatch(/passphrase$/);
+  });
+
+  test("takes no offence at a link, which is sent as one", () => {
+    symlinkSync("../.serf/passphrase", "web/link");
+    expect(secretFileIn("web", [])).toBeUndefined();
+  });
+
+  test("finds those of another clone, and a backend of Pulumi's", () => {
+    write("web/old/.serf/state/a.json");
+    expect(secretFileIn("web", [])).toBe("old/.serf/state/a.json");
+    rmSync("web/old", { recursive: true });
+    write("web/state/.pulumi/stacks/dev.json");
+    expect(secretFileIn("web", [])).toBe("state/.pulumi/stacks/dev.json");
+  });
+
+  test("finds files that the user keeps there, also by a link to them", () => {
+    write("web/keys/key.pem");
+    symlinkSync("web/keys", "certificates");
+    expect(secretFileIn("web", ["certificates/key.pem", "missing"])).toBe("keys/key.pem");
+  });
+
+  test.each([
+    ["leaves out what no builder gets", { ".dockerignore": ".serf\n" }, undefined],
+    [
+      "counts what the Dockerfile's own list lets in",
+      { ".dockerignore": ".serf\n", "Dockerfile.dockerignore": "*.md\n" },
+      ".serf/passphrase",
+    ],
+    [
+      "counts what the older builder gets",
+      { "Dockerfile.dockerignore": ".serf\n" },
+      ".serf/passphrase",
+    ],
+    ["counts exceptions", { ".dockerignore": ".serf/*\n!.serf/passphrase\n" }, ".serf/passphrase"],
+  ])("%s", (_, lists, expected) => {
+    for (const [file, text] of Object.entries(lists)) write(file, text);
+    expect(secretFileIn(".", [])).toBe(expected);
+  });
+});

@@ -1,0 +1,250 @@
+import { describe, expect, test } from "vitest";
+import { groupTags } from "../../../../../lib/settings/groups.ts";
+import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { faultsOf, place } from "../../../support/settings.ts";
+
+const web = { image: "nginx:1.29" };
+
+describe("the app of a group", () => {
+  const configured = (app: object, more: object = {}) => ({
+    groups: JSON.stringify({ web: { count: 2, app } }),
+    ...more,
+  });
+
+  test("needs only an image", () => {
+    const { groups } = parseSettings(configured(web), place);
+    expect(groups[1]!.app).toMatchObject({
+      image: "nginx:1.29",
+      port: undefined,
+      environment: {},
+      limits: {},
+      stopTimeout: 10,
+    });
+  });
+
+  test("takes whole numbers and booleans without quotes", () => {
+    const app = { ...web, command: ["serve", 8080], environment: { PORT: 8080, DEBUG: true } };
+    const { groups } = parseSettings(configured(app), place);
+    expect(groups[1]!.app).toMatchObject({
+      command: ["serve", "8080"],
+      environment: { PORT: "8080", DEBUG: "true" },
+    });
+  });
+
+  test.each<[string, object]>([
+    [" has no image, build or container; set one of them", { image: "" }],
+    [".image is nginx:1, and build is ./web, but", { image: "nginx:1", build: "./web" }],
+    [".build is ./web, and container is web, but", { build: "./web", container: "web", port: 80 }],
+    [".container is web, but port is not set; set the", { container: "web" }],
+    [".volumes has /data twice", { volumes: { a: "/data" }, sharedVolumes: { b: "/data" } }],
+    [`.files has the name "site.conf", allowed are`, { files: { "site.conf": "./site.conf" } }],
+    [`.assets is "assets", allowed is an absolute path`, { assets: "assets" }],
+    [`.container is "a:80", allowed is the name`, { container: "a:80", port: 80 }],
+    [".volumes is set, but web is a", { container: "web", port: 80, volumes: { data: "/data" } }],
+    [`.host is "a b", allowed is a host name`, { port: 80, host: "a b" }],
+    [`.host[1] is "*", allowed is a host name, for`, { port: 80, host: ["a.example", "*"] }],
+    [`.host[0] is "[1]", allowed is a host`, { port: 80, host: [[1]] }],
+    [`.host is "[]", allowed is a host`, { port: 80, host: [] }],
+    [".redirect is true, but host is a.b; list", { port: 80, host: ["a.b"], redirect: true }],
+    [
+      ".redirect is true, but host is *.a,a; list",
+      { port: 80, host: ["*.a", "a"], redirect: true },
+    ],
+    [".stripPath is true, but path is not set; set the path", { port: 80, stripPath: true }],
+    [".internal is true, but host is a.example,", { port: 80, internal: true, host: "a.example" }],
+    [".haproxy is set, but port is not set; set", { haproxy: "balance source" }],
+    [`.build is "~ann/web", allowed is the path of a folder`, { build: "~ann/web" }],
+    [".build.context is not set, allowed is the path", { build: { target: "web" } }],
+    [`.build.dockerfile is "../a", allowed`, { build: { context: "web", dockerfile: "../a" } }],
+    [".build.file is not a setting; the settings are", { build: { context: "web", file: "x" } }],
+    [`.port is "http", allowed is a whole number`, { port: "http" }],
+    [".check is /, but port is not set; set the app's port", { check: "/" }],
+    [`.check is "health", allowed is a path`, { port: 80, check: "health" }],
+    [".check is /, but tcp is 5432, and only HTTP has it", { port: 5432, tcp: 5432, check: "/" }],
+    [`.environment has the name "A=B", allowed are names`, { environment: { "A=B": "1" } }],
+    [`.volumes.data is "data", allowed is an absolute path`, { volumes: { data: "data" } }],
+    [`.limits.cpus is "many", allowed is a number`, { limits: { cpus: "many" } }],
+    [
+      '.schedule is "0 25 * * *", allowed is the five fields of a crontab, minute, hour, day, month and ' +
+        "weekday, for example 0 3 * * MON-FRI; or a shortcut such as @daily; its hour is 25, and hours are 0 to 23",
+      { schedule: "0 25 * * *" },
+    ],
+    ["@daily; that day never comes", { schedule: "0 0 30 2 *" }],
+    ['.timeZone is "Mars", allowed is the name of a', { schedule: "0 3 * * *", timeZone: "Mars" }],
+    [".schedule is set, but a job gets no requests and", { schedule: "0 3 * * *", port: 80 }],
+    [".timeZone is set, but schedule is not; set it, for example", { timeZone: "UTC" }],
+    [`.command[0] is [1], allowed is a string`, { command: [[1]] }],
+    [".environment.VERSION is 1.1, which is not a string, and", { environment: { VERSION: 1.1 } }],
+    [".ports is not a setting; the settings are image, build, container, port", { ports: 1 }],
+    [".secrets has token, which is not in secrets; set it with `pulumi", { secrets: ["token"] }],
+    [
+      ".secretEnvironment.TOKEN is not the name of an entry of secrets",
+      { secretEnvironment: { TOKEN: "token" } },
+    ],
+    [`.secretEnvironment has the name "A-B", allowed`, { secretEnvironment: { "A-B": "token" } }],
+    [".secretEnvironment has A, and", { secretEnvironment: { A: "b" }, environment: { A: "1" } }],
+  ])("%s", (expected, app) => {
+    const isWhole = ["image", "build", "container"].some((key) => key in app);
+    const faults = faultsOf(configured(isWhole ? app : { ...web, ...app }));
+    expect(faults.join("\n")).toContain(expected);
+  });
+
+  test("needs a Dockerfile in the folder from which it is built", () => {
+    const app = configured({ build: "web" });
+    expect(
+      faultsOf(app, { sizeOf: (path: string) => (path === "web/Dockerfile" ? 1 : undefined) }),
+    ).toEqual([]);
+    expect(faultsOf(app, { sizeOf: () => undefined })).toEqual([
+      "groups.web.app.build is web, but there is no file web/Dockerfile; name the folder that has one",
+    ]);
+    const named = configured({ build: { context: "../web", dockerfile: "Dockerfile.prod" } });
+    expect(faultsOf(named, { sizeOf: () => undefined })).toEqual([
+      "groups.web.app.build is ../web, but there is no file ../web/Dockerfile.prod; name the folder that has one",
+    ]);
+  });
+
+  test.each(["./web", "../web", "/srv/web", "~/web"])("is built from the folder %s", (folder) => {
+    const built = (build: unknown) =>
+      parseSettings(configured({ build }), place).groups[1]!.app!.build;
+    expect(built(folder)).toEqual({ context: folder, args: {} });
+    const more = { context: folder, dockerfile: "a/Dockerfile", target: "web", args: { N: 1 } };
+    expect(built(more)).toEqual({ ...more, args: { N: "1" } });
+  });
+
+  test("needs the files that it gets", () => {
+    const app = configured({ ...web, files: { "/etc/site.conf": "./site.conf" } });
+    expect(faultsOf(app)).toEqual([]);
+    expect(faultsOf(app, { sizeOf: () => undefined })).toEqual([
+      "groups.web.app.files has /etc/site.conf: ./site.conf, but there is no such file; name another",
+    ]);
+    expect(faultsOf(app, { sizeOf: () => "folder" })).toEqual([
+      "groups.web.app.files has /etc/site.conf: ./site.conf, which is a folder; list its files one by one, or copy it into the image",
+    ]);
+    expect(faultsOf(app, { sizeOf: () => 10 * 2 ** 20 })).toEqual([]);
+    expect(faultsOf(app, { sizeOf: () => 200 * 2 ** 20 })).toEqual([
+      "groups.web.app.files has 200 MB, allowed are 10 MB together; copy ./site.conf into the image instead",
+    ]);
+  });
+
+  test("does not print a secret that stands in place of its name", () => {
+    const secretEnvironment = { DATABASE_URL: "postgres://u:PASSWORD@db/x" };
+    const [fault] = faultsOf(configured({ ...web, secretEnvironment }));
+    expect(fault).toContain(
+      "secretEnvironment.DATABASE_URL is not the name of an entry of secrets",
+    );
+    expect(fault).not.toContain("PASSWORD");
+    const [listed] = faultsOf(configured({ ...web, secrets: [secretEnvironment.DATABASE_URL] }));
+    expect(listed).toMatch(/^groups\.web\.app\.secrets\[0\] is not the name(?!.*PASSWORD)/);
+  });
+
+  test("is not built from a folder with secrets of the deployment", () => {
+    const app = configured({ build: "." });
+    expect(faultsOf(app, { secretFileIn: () => ".serf/passphrase" })).toEqual([
+      "groups.web.app.build is ., and the image could get .serf/passphrase from there, which holds secrets of this " +
+        "deployment; name a folder with nothing but the app, for example ./web",
+    ]);
+  });
+
+  test("is refused as a text", () => {
+    const groups = JSON.stringify({ web: { count: 1, app: "nginx" } });
+    expect(faultsOf({ groups })).toEqual([
+      `groups.web.app is "nginx", allowed is a map with image or build, port and others`,
+    ]);
+  });
+
+  test("needs room for the old and the new instances", () => {
+    const groups = (count: number) => ({ groups: JSON.stringify({ web: { count, app: web } }) });
+    expect(faultsOf(groups(15))).toEqual([]);
+    expect(faultsOf(groups(16))).toEqual([
+      "groups have 16 instances of apps, and while one changes there are twice as many, but subnet 172.30.0.0/24 has " +
+        "31 addresses for them; choose a subnet of /23 or larger",
+    ]);
+  });
+
+  test.each([
+    [{ ...web, port: 80 }, "80"],
+    [{ container: "api", port: 80 }, "api:80"],
+  ])("tells the members of its group where %o is", (app, tag) => {
+    const { groups } = parseSettings(configured(app), place);
+    expect(groupTags({ rack: "a7" }, groups[1]!)).toEqual({ role: "web", rack: "a7", app: tag });
+  });
+
+  test("has its port in the tag app, which no other tag may be", () => {
+    const groups = JSON.stringify({
+      web: { count: 1, tags: { app: "x" }, app: { ...web, port: 80 } },
+    });
+    expect(faultsOf({ groups })).toEqual([
+      `groups.web.tags.app is "x", but the group has an app, whose port is in that tag; rename the tag`,
+    ]);
+  });
+});
+
+describe("secrets", () => {
+  const secrets = JSON.stringify({ token: "s3cret" });
+  const isSecret = (key: string) => key === "secrets";
+
+  test("are texts by name", () => {
+    expect(parseSettings({ secrets }, { ...place, isSecret }).secrets).toEqual({ token: "s3cret" });
+  });
+
+  test("are refused in plain text, without being shown", () => {
+    const [fault = "", ...others] = faultsOf({ secrets });
+    expect(others).toEqual([]);
+    expect(fault).toContain("secrets has token in plain text");
+    expect(fault).not.toContain("s3cret");
+  });
+
+  test.each([
+    ["s3cret", "secrets is not a map; set each text with"],
+    [`{"a b":"s3cret"}`, `secrets has the name "a b", allowed are letters`],
+    [`{"token":["s3cret"]}`, "secrets.token is not a text; set it with"],
+  ])("no message has the text of %s", (value, expected) => {
+    const faults = faultsOf({ secrets: value }, { isSecret }).join("\n");
+    expect(faults).toContain(expected);
+    expect(faults).not.toContain("s3cret");
+  });
+});
+
+describe("the order of apps", () => {
+  const app = (...after: string[]) => ({ count: 1, app: { ...web, after } });
+  const faults = (groups: object) => faultsOf({ groups: JSON.stringify(groups) });
+
+  test("is free as long as none waits for itself", () => {
+    expect(faults({ web: app("api", "db"), api: app("db"), db: app(), job: app("web") })).toEqual(
+      [],
+    );
+  });
+
+  test.each<[string, object]>([
+    [
+      `groups.web.app.after has "bd", allowed are the other groups with an app: db, job`,
+      { web: app("bd"), db: app(), job: app(), plain: 1 },
+    ],
+    [
+      `groups.web.app.after has "plain", allowed are the other groups with an app: there is none`,
+      { web: app("plain"), plain: 1 },
+    ],
+    [
+      `groups.web.app.after has "db", but groups.db.count is 0; remove one of them`,
+      { web: app("db"), db: { ...app(), count: 0 } },
+    ],
+    [
+      `groups.web.app.after has "db", whose container is your own, and may start at any time; remove it`,
+      { web: app("db"), db: { count: 1, app: { container: "db", port: 1 } } },
+    ],
+    [
+      `groups.web.app.after has "nightly", which runs only by its schedule; remove it`,
+      { web: app("nightly"), nightly: { count: 1, app: { ...web, schedule: "0 3 * * *" } } },
+    ],
+    [
+      "groups.web.app.after is web, so that each waits for itself; remove one",
+      { web: app("web"), job: app("web") },
+    ],
+    [
+      "groups.web.app.after is db, and groups.db.app.after is job, web, so that each waits for itself; remove one",
+      { web: app("db"), db: app("job", "web"), job: app(), last: app("web") },
+    ],
+  ])("%s", (expected, groups) => {
+    expect(faults(groups)).toEqual([expected]);
+  });
+});

@@ -1,0 +1,123 @@
+import { expect, test } from "vitest";
+import {
+  balancerLimits,
+  balancerSettings,
+  parseBalancer,
+  tlsSettings,
+} from "../../../../../lib/settings/apps/balancer.ts";
+
+type Values = Readonly<Record<string, unknown>>;
+
+function parse(value: Values) {
+  const faults: string[] = [];
+  const balancer = parseBalancer(value, (fault) => void faults.push(fault));
+  return { balancer, faults };
+}
+
+const defaults = {
+  address: "127.0.0.1",
+  port: 8080,
+  tls: undefined,
+  stats: undefined,
+  image: undefined,
+  maintenance: false,
+  answerTimeout: 60,
+  idleTimeout: 3600,
+  maxConnections: 2000,
+  trustedProxies: [],
+  guestNetworks: [],
+};
+
+test("an empty map is no balancer", () => {
+  expect(parse({})).toEqual({ balancer: undefined, faults: [] });
+});
+
+test.each<[Values, object?]>([
+  [{ port: "80" }, { port: 80 }],
+  [{ port: 80, address: "0.0.0.0", stats: 8404, maintenance: true, maxConnections: 500 }],
+  [{ trustedProxies: ["10.0.0.0/8", "192.0.2.7"], answerTimeout: 5, idleTimeout: 9 }],
+  [{ tls: { port: 443, certificate: "site", redirect: false } }],
+  [{ tls: { certificate: "site" } }, { tls: { port: 8443, certificate: "site", redirect: true } }],
+  [
+    { tls: { email: "ops@shop.example" } },
+    {
+      tls: {
+        port: 8443,
+        authority: {
+          email: "ops@shop.example",
+          directory: "https://acme-v02.api.letsencrypt.org/directory",
+        },
+        redirect: true,
+      },
+    },
+  ],
+])("%j", (value, expected = value) => {
+  expect(parse(value)).toEqual({ balancer: { ...defaults, ...expected }, faults: [] });
+});
+
+test.each<[string, Values]>([
+  [`balancer.port is "0", allowed is a whole number from 1 to 65535`, { port: 0 }],
+  [
+    `balancer.address is "localhost", allowed is an address of the host, 0.0.0.0 for all IPv4 addresses, or :: for those of IPv6 as well`,
+    { address: "localhost" },
+  ],
+  [
+    `balancer.prot is not a setting; the settings are ${Object.keys(balancerSettings).join(", ")}, tls`,
+    { prot: 80 },
+  ],
+  [`balancer.tls is "true", allowed is a map`, { tls: true }],
+  [
+    `balancer.tls has neither email nor certificate; set email to your address, and certificates are ordered for all hosts`,
+    { tls: { port: 443 } },
+  ],
+  [`balancer.tls.email is "ops", allowed is an email address`, { tls: { email: "ops" } }],
+  [
+    `balancer.tls.directory is "http://ca.example", allowed is the URL of a directory, which begins with https://`,
+    { tls: { email: "ops@shop.example", directory: "http://ca.example" } },
+  ],
+  [
+    `balancer.tls.directoryRoot is "ca.pem", allowed is a certificate in PEM`,
+    { tls: { email: "ops@shop.example", directoryRoot: "ca.pem" } },
+  ],
+  [
+    `balancer.tls.cert is not a setting; the settings are ${Object.keys(tlsSettings).join(", ")}`,
+    { tls: { certificate: "site", cert: "site" } },
+  ],
+  [`balancer.trustedProxies is "10.0.0.1", allowed is a list`, { trustedProxies: "10.0.0.1" }],
+  ...["10.0.0.0/33", "10.0.0.0/8/8", "cdn.example", "::1"].map((proxy): [string, Values] => [
+    `balancer.trustedProxies[1] is "${proxy}", allowed is an IPv4 address or a range, for example 10.0.0.0/8`,
+    { trustedProxies: ["10.0.0.1", proxy] },
+  ]),
+  ['balancer.count is "3", allowed is a whole number from 1 to 2', { count: 3 }],
+  [
+    "balancer.stats is 65535, but balancer.count is 2, and the second balancer has the next port; choose a lower one",
+    { count: 2, stats: 65535 },
+  ],
+  [`balancer.maintenance is "yes", allowed is true or false`, { maintenance: "yes" }],
+])("%s", (fault, value) => {
+  expect(parse(value).faults).toEqual([fault]);
+});
+
+// Otherwise an `up` of another version would release the apps of all running stacks again.
+test("is written as in the states of running stacks", () => {
+  const written = (value: Values) => JSON.stringify(parse(value).balancer);
+  expect(written({ port: 80 })).toBe(
+    '{"port":80,"address":"127.0.0.1","answerTimeout":60,"idleTimeout":3600,"maxConnections":2000,' +
+      '"trustedProxies":[],"guestNetworks":[],"maintenance":false}',
+  );
+  const tls = { redirect: false, email: "ops@shop.example", certificate: "site" };
+  const all = { image: "haproxy:3.2", haproxy: "#", accessLog: true, stats: 8404, count: 2, tls };
+  expect(written(all)).toBe(
+    '{"count":2,"port":8080,"address":"127.0.0.1","tls":{"port":8443,"certificate":"site","authority":' +
+      '{"email":"ops@shop.example","directory":"https://acme-v02.api.letsencrypt.org/directory"},"redirect":false},' +
+      '"answerTimeout":60,"idleTimeout":3600,"maxConnections":2000,"trustedProxies":[],"guestNetworks":[],' +
+      '"stats":8404,"maintenance":false,"accessLog":true,"haproxy":"#","image":"haproxy:3.2"}',
+  );
+});
+
+test("after a reload there is memory for the connections of two processes", () => {
+  const memory = (maxConnections: number) =>
+    balancerLimits(parseBalancer({ port: 80, maxConnections }, () => undefined)!).memory;
+  expect(memory(2048)).toBe(128 + 80 + 80);
+  expect(memory(10_240)).toBe(128 + 400 + 400);
+});

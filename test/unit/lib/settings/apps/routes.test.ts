@@ -1,0 +1,100 @@
+import { expect, test } from "vitest";
+import { httpRoutes, internalApps, routeFaults } from "../../../../../lib/settings/apps/routes.ts";
+import { parseBalancer } from "../../../../../lib/settings/apps/balancer.ts";
+
+const balancer = parseBalancer({ port: 80, stats: 8404 }, () => undefined)!;
+
+test("a host name goes before a path, and a long path before a short one", () => {
+  const apps = [
+    { group: "rest", check: "/" },
+    { group: "db", tcp: 5432 },
+    { group: "short", path: "/a" },
+    { group: "host", host: "a.example" },
+    { group: "long", path: "/a/b" },
+    { group: "both", host: "a.example", path: "/a" },
+  ];
+  const order = httpRoutes(apps).map(({ name }) => name);
+  expect(order).toEqual(["both", "host", "long", "short", "rest"]);
+});
+
+test("an exact host name goes before a wildcard, and a long wildcard before a short one", () => {
+  const apps = [
+    { group: "wide", host: "*.example", path: "/a/long/path" },
+    { group: "mixed", host: ["*.shop.example", "a.example", "b.example"] },
+    { group: "exact", host: "www.shop.example" },
+  ];
+  const order = httpRoutes(apps).map(({ host }) => host);
+  expect(order).toEqual([
+    ...["www.shop.example", "a.example", "b.example"],
+    ...["*.shop.example", "*.example"],
+  ]);
+});
+
+test.each([
+  ["alone it gets all requests", [], true],
+  ["beside a path it gets those for the rest of the site", [{ path: "/api" }], true],
+  ["beside a port for TCP connections", [{ tcp: 5432 }], true],
+  ["beside an app with a check it may be a database", [{ check: "/up" }], false],
+  ["beside an app with a host as well", [{ host: "shop.example" }], false],
+])("an app with only a port: %s", (_, others, isPublic) => {
+  const db = { group: "db" };
+  const apps = [db, ...others.map((other, index) => ({ group: `other-${index}`, ...other }))];
+  expect(httpRoutes(apps).some(({ app }) => app === db)).toBe(isPublic);
+  expect(internalApps(apps)).toEqual(isPublic ? [] : [db]);
+  expect(routeFaults(balancer, apps)).toEqual([]);
+});
+
+test("an internal app is checked, and gets no requests", () => {
+  const apps = [
+    { group: "web", check: "/" },
+    { group: "api", check: "/up", isInternal: true as const },
+  ];
+  expect(httpRoutes(apps).map(({ name }) => name)).toEqual(["web"]);
+  expect(internalApps(apps)).toEqual([]);
+  expect(routeFaults(balancer, apps)).toEqual([]);
+});
+
+test.each([
+  [[{ group: "a" }, { group: "b", path: "/b" }, { group: "c", tcp: 5432 }], []],
+  [[{ group: "a" }, { group: "b" }, { group: "c", host: "c.example" }], []],
+  [
+    [{ group: "a" }, { group: "b" }],
+    [
+      "groups.a.app and groups.b.app have only a port, which does not say who gets the requests from outside; " +
+        "give that one a check, for example `pulumi config set --path groups.a.app.check /`",
+    ],
+  ],
+  [
+    [
+      { group: "a", tcp: 80 },
+      { group: "b", tcp: 8404 },
+    ],
+    [
+      "balancer.port and groups.a.app.tcp both want port 80; choose another port for one of them",
+      "balancer.stats and groups.b.app.tcp both want port 8404; choose another port for one of them",
+    ],
+  ],
+])("%j has the faults %j", (apps, faults) => {
+  expect(routeFaults(balancer, apps)).toEqual(faults);
+});
+
+test.each([
+  ["that no other app gets", [{ check: "/" }, { check: "/" }]],
+  [
+    "with host a.example and path /api",
+    [
+      { host: "A.example", path: "/api" },
+      { host: "a.example", path: "/api/" },
+    ],
+  ],
+  [
+    "with host *.shop.example",
+    [{ host: ["a.example", "*.shop.example"] }, { host: ["b.example", "*.shop.example"] }],
+  ],
+])("two apps cannot have the requests %s", (wanted, apps) => {
+  const both = apps.map((app, index) => ({ group: `app-${index}`, ...app }));
+  expect(routeFaults(balancer, both)).toEqual([
+    `groups.app-0.app and groups.app-1.app both want the requests ${wanted}; give one of them another host or path, ` +
+      "or make it internal",
+  ]);
+});

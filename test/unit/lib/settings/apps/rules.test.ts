@@ -1,0 +1,113 @@
+import { generateKeyPairSync } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { unknownText } from "../../../../../lib/naming/resourceTypes.ts";
+import { appNotes, appWarnings, pemFault } from "../../../../../lib/settings/apps/rules.ts";
+import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { faultsOf, place } from "../../../support/settings.ts";
+
+const read = (name: string) =>
+  readFileSync(join(import.meta.dirname, "../../apps/balancer", `${name}.pem`), "utf8");
+
+// Made for this test alone: `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 36500`.
+const pem = read("site");
+const [certificate, key] = pem.split(/(?=-----BEGIN PRIVATE KEY-----)/) as [string, string];
+const tls = { certificate: "site" };
+
+const isSecret = (setting: string) => setting === "secrets";
+const configured = (balancer?: object, site = pem, host: unknown = "shop.example") => ({
+  groups: JSON.stringify({
+    web: { count: 1, app: { image: "nginx", port: 80, check: "/", host } },
+    db: { count: 1, app: { image: "postgres", port: 5432 } },
+  }),
+  secrets: JSON.stringify({ site }),
+  ...(balancer && { balancer: JSON.stringify(balancer) }),
+});
+const settingsOf = (...values: Parameters<typeof configured>) =>
+  parseSettings(configured(...values), { ...place, isSecret });
+
+test("an expired certificate is named with its date", () => {
+  expect(appWarnings(settingsOf({ tls }))).toEqual([]);
+  const later = new Date("2999-01-01");
+  expect(appWarnings(settingsOf({ tls }), later)).toEqual([
+    expect.stringMatching(
+      /^secrets\.site has a certificate that expired on 2126-11-27, and browsers refuse it\. Renew it; set it with `/,
+    ),
+  ]);
+  expect(appWarnings(settingsOf({ tls }, unknownText), later)).toEqual([]);
+});
+
+test("an ACME server that may not reach the balancer is a warning", () => {
+  const warnings = (balancer: object) =>
+    appWarnings(settingsOf({ tls: { ...tls, email: "ops@shop.example" }, ...balancer }));
+  expect(warnings({})).toEqual([
+    expect.stringMatching(
+      /port 80 of each host\. balancer\.port is 8080 and balancer\.address is 127/,
+    ),
+  ]);
+  expect(warnings({ port: 80, address: "0.0.0.0" })).toEqual([]);
+  expect(warnings({ trustedProxies: ["192.0.2.7"] })).toEqual([]);
+});
+
+test("an app that the balancer leaves to other containers is named", () => {
+  expect(appNotes(settingsOf({ port: 80 }))).toEqual([
+    "groups.db.app has a port, but neither check, host nor path, so only other containers reach it.",
+  ]);
+  expect(appNotes(settingsOf())).toEqual([]);
+});
+
+test("a certificate and its key fit in any order", () => {
+  expect(pemFault(pem)).toBeUndefined();
+  expect(pemFault(`${key}${certificate}`)).toBeUndefined();
+});
+
+test("another key does not fit, nor one of them alone, nor what is none of both", () => {
+  const { privateKey: otherKey } = generateKeyPairSync("ec", {
+    namedCurve: "P-256",
+    privateKeyEncoding: { type: "pkcs8", format: "pem" },
+    publicKeyEncoding: { type: "spki", format: "pem" },
+  });
+  for (const text of [`${certificate}${otherKey}`, key, certificate, "/etc/ssl/site.pem", ""]) {
+    expect(pemFault(text)).toMatch(/^is no certificate with its private key, .*\(.*\w{5}.*\)/);
+  }
+});
+
+test("lines that a form has joined are named as that", () => {
+  expect(pemFault(pem.replaceAll("\n", "\\n"))).toMatch(/^has \\n as two letters/);
+});
+
+test("a second certificate is refused, and those of authorities are not", () => {
+  expect(pemFault(`${pem}${read("second")}`)).toMatch(
+    /^has certificates for .+ and for second\.example, but the balancer serves only the first one/,
+  );
+  // The one for the test is its own authority.
+  expect(pemFault(`${pem}${certificate}`)).toBeUndefined();
+});
+
+test("the settings refuse what no authority can issue", () => {
+  const faults = (host: unknown, more: object = {}) => {
+    const balancer = { address: "0.0.0.0", tls: { email: "ops@shop.example", ...more } };
+    return faultsOf(configured(balancer, pem, host), { isSecret });
+  };
+  expect(faults("shop.example")).toEqual([]);
+  expect(faults(["shop.example", "*.shop.example"], tls)).toEqual([]);
+  expect(faults(["shop.example", "*.shop.example"])).toEqual([
+    "balancer.tls.email is ops@shop.example, but the authority issues none for *.shop.example that way; put your own into " +
+      "secrets, and name it in balancer.tls.certificate, or list the names themselves as host",
+  ]);
+  expect(faults("")).toEqual([
+    "balancer.tls.email is ops@shop.example, but no app has a host for which a certificate could be ordered; name it, for " +
+      "example with `pulumi config set --path groups.web.app.host shop.example`",
+  ]);
+});
+
+test("the settings refuse what HAProxy could not read", () => {
+  const faults = (site: string) => faultsOf(configured({ tls }, site), { isSecret });
+  expect(faults(unknownText)).toEqual([]);
+  expect(faults(certificate)).toEqual([
+    expect.stringMatching(
+      /^secrets\.site is no certificate with its private key, .* --path secrets\.site < FILE`$/,
+    ),
+  ]);
+});
