@@ -4,7 +4,7 @@ import { ClusterNetwork } from "./components/cluster/clusterNetwork.ts";
 import { ClusterSecrets } from "./components/cluster/clusterSecrets.ts";
 import { declareImages } from "./components/cluster/images.ts";
 import { declareEngines, declareLease } from "./components/cluster/engines.ts";
-import { declareGate } from "./components/cluster/convergence.ts";
+import { declareConvergence } from "./components/cluster/convergence.ts";
 import { declareHostAgent } from "./components/cluster/hostAgentArgs.ts";
 import { Joiners } from "./components/cluster/joiners.ts";
 import {
@@ -60,7 +60,7 @@ export default stackProgram((plan) => {
   );
   const host =
     firstHost ?? declareHostAgent(plan, engines, { joinAddress: seed.endpoint, secrets, joiners });
-  const gate = declareGate(plan, engines, seed, joiners, host);
+  const gate = declareConvergence(plan, engines, seed, joiners, host);
 
   const apps = declareApps(plan, images, engines, gate.formed);
   const storages = engines.map(({ storage }) => storage);

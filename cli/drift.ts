@@ -3,10 +3,10 @@ import { forReader } from "../lib/host/wording.ts";
 import { formatTable, wrapCells } from "../lib/host/table.ts";
 import { keptNotes, whose } from "../lib/cluster/observe/leftovers.ts";
 import { print, tell } from "../lib/host/printable.ts";
-import { recordedIn } from "../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 import { healthRows } from "./support/drift/health.ts";
 import { plannedChanges } from "./support/drift/rows.ts";
-import { lookAtCluster, unrecorded } from "./support/drift/inspect.ts";
+import { inspectForDrift, unrecorded } from "./support/drift/inspect.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { requireEngine } from "./support/stack/engineOfStack.ts";
 import { notUp } from "./support/stack/state.ts";
@@ -44,12 +44,12 @@ async function findDrift(given: CommandStack) {
     tell(`The engine has ${whose(stack, state)}, which is not the state at hand.`);
   }
   for (const note of keptNotes(kept)) tell(note);
-  if (!recordedIn(resources).hasThings) {
+  if (!readRecordedState(resources).hasResources) {
     if (rows.length > 0) return rows;
     throw notUp(stack);
   }
   // First, since Pulumi keeps the processors busy and agents might not answer in time while it runs.
   const planned = await plannedChanges(place, await readingOptions(resources));
-  const sight = await lookAtCluster(place, true);
+  const sight = await inspectForDrift(place, true);
   return [...planned, ...rows, ...sight.faults, ...(await healthRows(sight))];
 }

@@ -1,6 +1,6 @@
 /** `npm run event -- NAME [PAYLOAD]`: sends a user event to all members. */
 import { UserError } from "../lib/host/errors.ts";
-import { eventFaults } from "../lib/serf/eventLimits.ts";
+import { eventErrors } from "../lib/serf/eventLimits.ts";
 import { throughAgent } from "./support/agents.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { payloadFrom } from "./support/events.ts";
@@ -22,7 +22,7 @@ await command(
   },
   async ({ positionals: [name = "", argument], options: { coalesce = true }, ...place }) => {
     const payload = await payloadFrom(argument);
-    const faults = eventFaults({ name, payload });
+    const faults = eventErrors({ name, payload });
     if (faults.length > 0) throw new UserError(faults.join("\n"));
     await requireOwnCluster(place);
     const through = await throughAgent(place.stack, async (agent) => {

@@ -16,7 +16,7 @@ import { tellOther } from "./support/stack/engineOfStack.ts";
 import { currentProject } from "./support/stack/state.ts";
 
 /** Milliseconds between two looks for new containers. */
-const lookPause = 2000;
+const pollPause = 2000;
 
 await command(
   {
@@ -100,7 +100,7 @@ async function followLogs(
       const prefix = container.title.padEnd(width);
       void eachLine(container, ["--follow", ...flags], (line) => print(`${prefix}  ${line}`));
     }
-    await pause(lookPause);
+    await pause(pollPause);
   }
 }
 

@@ -2,7 +2,7 @@
 import type { Member } from "../lib/serf/members.ts";
 import { joinerName, namesOf } from "../lib/naming/names.ts";
 import { UserError } from "../lib/host/errors.ts";
-import { queryFaults } from "../lib/serf/eventLimits.ts";
+import { queryErrors } from "../lib/serf/eventLimits.ts";
 import type { Query, QueryRecord } from "../lib/serf/messages.ts";
 import type { SerfRpc } from "../lib/serf/rpc.ts";
 import {
@@ -48,7 +48,7 @@ await command(
     const query = { name, payload, nodes: options.node, tags: tagFilters(options.tag), timeout };
     // Serf counts the sender's name into the size. Any agent may send it, so use the longest possible name.
     const from = joinerName(namesOf(currentProject(), stack).prefix, "a".repeat(16), 1000);
-    const faults = queryFaults({ ...query, from });
+    const faults = queryErrors({ ...query, from });
     if (faults.length > 0) throw new UserError(faults.join("\n"));
 
     await requireOwnCluster(place);

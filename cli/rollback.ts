@@ -2,7 +2,7 @@
 import { awaitRunningRelease } from "../lib/apps/releaseLock.ts";
 import { latestRecord } from "../lib/apps/releaseRecord.ts";
 import {
-  formerVersion,
+  previousVersion,
   reconfiguredGroups,
   rollbackVariable,
   type Version,
@@ -15,7 +15,7 @@ import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
 import { formatTable } from "../lib/host/table.ts";
 import { findImage } from "../lib/docker/images/pull.ts";
-import { recordedIn } from "../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 import { isDefaultMeant } from "./support/stack/question.ts";
 import { command } from "./support/stack/arguments.ts";
 import { recover } from "./support/stack/recovery.ts";
@@ -34,7 +34,7 @@ const line = {
 
 await command(line, async ({ isNamed, options, ...given }) => {
   const { stack } = given;
-  const { hasServices, releaseRecord } = recordedIn(given.resources);
+  const { hasServices, releaseRecord } = readRecordedState(given.resources);
   if (hasServices) {
     throw new UserError(
       `Stack ${stack} has swarm: services, where each app is released by itself, so there is no former version of all. Set ` +
@@ -46,7 +46,7 @@ await command(line, async ({ isNamed, options, ...given }) => {
   await awaitRunningRelease(labels);
   const containers = (await onEach(place.settings.engines, () => listOwnContainers(labels))).flat();
   const { versions } = await latestRecord(releaseRecord, containers);
-  const former = formerVersion(versions);
+  const former = previousVersion(versions);
   if (former === undefined) {
     throw new UserError(
       `Stack ${stack} has no former version: no release has changed an image of its apps yet.`,

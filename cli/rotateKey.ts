@@ -11,8 +11,8 @@ import { runPulumi } from "./support/stack/stack.ts";
 import { notUp, readState, refuseUnusable } from "./support/stack/state.ts";
 import { bringUp } from "./support/up.ts";
 import { print } from "../lib/host/printable.ts";
-import { lastUpIn } from "../lib/cluster/state/lastUp.ts";
-import { recordedIn } from "../lib/cluster/state/recorded.ts";
+import { readLastUp } from "../lib/cluster/state/lastUp.ts";
+import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 
 const purpose =
   "Replaces the gossip key while all members keep running. Continues a rotation that was interrupted.";
@@ -22,7 +22,7 @@ const line = { command: "npm run rotate-key", purpose, state: "usable" } as cons
 await command(line, async (given) => {
   const { stack, settings, resources } = given;
   // Any backend but the embedded one keeps the record of a stack that was stopped.
-  if (!recordedIn(resources).hasThings) throw notUp(stack);
+  if (!readRecordedState(resources).hasResources) throw notUp(stack);
   const place = await given.withTools();
   const { env } = place;
   await recover(place);
@@ -36,7 +36,7 @@ await command(line, async (given) => {
     // The failed `up` may have been in the middle of a rotation, which is complete now.
     const made = { ...place, ...(await readState(stack, env)) };
     refuseUnusable(made);
-    const [before, now] = [given, made].map((one) => lastUpIn(one.resources).storage?.gossipKey);
+    const [before, now] = [given, made].map((one) => readLastUp(one.resources).storage?.gossipKey);
     if (before !== undefined && now !== before) return 0;
   }
   const set = ["config", "set", "--stack", stack];
@@ -46,7 +46,7 @@ await command(line, async (given) => {
     print(`${configFile(stack)} has a new gossipKey.`);
   } else {
     // The file may be older than the last rotation, whose number would request nothing.
-    const { keyRotation: recorded } = lastUpIn(resources);
+    const { keyRotation: recorded } = readLastUp(resources);
     const next = Math.max(Number(settings.value("keyRotation") ?? 0), recorded) + 1;
     await runPulumi([...set, "keyRotation", String(next)], env);
     print(`${configFile(stack)} has keyRotation: ${next}, which requests a new key.`);

@@ -8,7 +8,7 @@ import { createStack } from "./support/stack/stack.ts";
 import { readState } from "./support/stack/state.ts";
 import { bringUp } from "./support/up.ts";
 import { print } from "../lib/host/printable.ts";
-import { recordedIn } from "../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 
 const line = {
   command: "npm start",
@@ -33,7 +33,7 @@ await command(line, async ({ options, ...given }) => {
   if (code === 0 || exists) return code;
   const made = await readState(stack, place.env);
   // A first start that was refused has made nothing, so nothing is left to stop.
-  if (made.exists && !recordedIn(made.resources).hasThings) {
+  if (made.exists && !readRecordedState(made.resources).hasResources) {
     await forget(place);
     await finish(stack);
   }

@@ -11,12 +11,12 @@ import { currentEnvironment, onEach } from "../lib/docker/scope.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { look } from "./support/status/readStatus.ts";
 import { PageServer, after, type PageEvent, pageState } from "./support/status/pageServer.ts";
-import { isWell, screenOf, type Status } from "./support/status/screen.ts";
+import { isHealthy, screenOf, type Status } from "./support/status/screen.ts";
 import { clusterEvents } from "./support/events.ts";
 import { currentProject } from "./support/stack/state.ts";
 
 /** Milliseconds between two looks: with `--watch`, and on the page without an event, for the requests. */
-const lookPause = 2000;
+const pollPause = 2000;
 
 /** Milliseconds until the page reads the stack's state again, which is slow: if all is well, and while an `up` may mend it. */
 const [readPause, urgentReadPause] = [30_000, 5000];
@@ -60,7 +60,7 @@ await command(
       return 0;
     }
     print(json ? JSON.stringify(status, null, 2) : show(status, place));
-    return isWell(status) ? 0 : 1;
+    return isHealthy(status) ? 0 : 1;
   },
 );
 
@@ -80,7 +80,7 @@ async function showLive(look: () => Promise<string>): Promise<never> {
   let screen = await look();
   for (;;) {
     process.stdout.write(`\u001b[H\u001b[2J${printable(screen)}\n`);
-    await pause(lookPause);
+    await pause(pollPause);
     screen = await look().catch((error: unknown) => (error as Error).message);
   }
 }
@@ -123,11 +123,11 @@ async function keepLive(page: PageServer, place: CommandStack, status: Status): 
   while (!signal.aborted) {
     news = Promise.withResolvers();
     if (page.isWatched) {
-      if (Date.now() - readAt > (state.isWell ? readPause : urgentReadPause)) void readAgain();
+      if (Date.now() - readAt > (state.isHealthy ? readPause : urgentReadPause)) void readAgain();
       state = stateOf(await look(place).catch((error: unknown) => error as Error));
     }
     page.publish({ ...state, events });
-    await Promise.race([news.promise, pause(lookPause)]);
+    await Promise.race([news.promise, pause(pollPause)]);
   }
 
   function stateOf(found: Status | Error) {
@@ -144,7 +144,7 @@ async function keepLive(page: PageServer, place: CommandStack, status: Status): 
   async function repeat(follow: () => Promise<void>): Promise<void> {
     while (!signal.aborted) {
       await follow().catch(() => undefined);
-      await pause(lookPause);
+      await pause(pollPause);
     }
   }
 }

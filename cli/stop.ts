@@ -14,7 +14,7 @@ import { destroy, removeLost } from "./support/destroy.ts";
 import { refuseOtherEngine, refuseProtected } from "./support/destroyChecks.ts";
 import { nameEngine } from "./support/up.ts";
 import { print } from "../lib/host/printable.ts";
-import { recordedIn } from "../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 
 const line = {
   command: "npm stop",
@@ -42,7 +42,7 @@ await command(line, async ({ options, isNamed, ...given }) => {
   const { stack, exists, fault } = given;
   refuseProtected(given);
   const owner = ownerOf(given);
-  const { hasThings: isUp } = recordedIn(given.resources);
+  const { hasResources: isUp } = readRecordedState(given.resources);
   // Before the toolchain, which would start an engine on this machine.
   const hasMoved = isUp && (await refuseOtherEngine(given, yes));
   const isMeant = !isUp || isNamed || yes || (await isDefaultMeant(given, "Destroy", "npm stop"));

@@ -24,7 +24,7 @@ await program(line, ({ values: { "pull-request": number, commit }, positionals: 
           commit: checked("commit", commit ?? ""),
         }
       : undefined;
-  const fault = planFault(file, merged);
+  const fault = planError(file, merged);
   if (fault === undefined) return;
   throw new UserError(
     `The plan ${file} ${fault}, so nothing was deployed; run \`deploy\` by hand.`,
@@ -36,7 +36,7 @@ await program(line, ({ values: { "pull-request": number, commit }, positionals: 
  *
  * @param merged undefined: the plan may be of anything.
  */
-function planFault(file: string, merged: ProposedChange | undefined): string | undefined {
+function planError(file: string, merged: ProposedChange | undefined): string | undefined {
   // A link could lead to the key to the engine.
   if (!lstatSync(file, { throwIfNoEntry: false })?.isFile()) return "is not a regular file";
   const plan = parseJson(readFileSync(file, "utf8"));

@@ -133,9 +133,9 @@ function showDetail() {
 }
 
 function show() {
-  const { title, isWell, notes, status, events } = state;
+  const { title, isHealthy, notes, status, events } = state;
   const { members, groups } = status;
-  document.body.dataset["state"] = isWell ? "well" : "gone";
+  document.body.dataset["state"] = isHealthy ? "well" : "gone";
   document.title = title;
   put("h1", title);
   const alive = sum(groups.map((group) => group.alive));

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { configFile, configFiles, yamlText } from "../../lib/host/projectFiles.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
-import { stackFileFaults } from "../../lib/settings/stackFile.ts";
+import { stackFileErrors } from "../../lib/settings/stackFile.ts";
 import { createStack, isNoStack, runPulumi } from "./stack/stack.ts";
 
 /** Creates a stack that has a file but is not up: Pulumi changes the configuration only of what its backend has. */
@@ -27,10 +27,10 @@ export async function refuseMisplaced(
 ): Promise<void> {
   // Asking for the selected stack takes as long as many of Pulumi's commands.
   const hasFault = (file: string) =>
-    yamlText(file) === undefined || stackFileFaults(file).length > 0;
+    yamlText(file) === undefined || stackFileErrors(file).length > 0;
   if (!configFiles().some(hasFault)) return;
   const selected = () => runPulumi(["stack", "--show-name"], env).catch(() => "");
-  const faults = stackFileFaults(configFile(parse(args).stack ?? (await selected()).trim()));
+  const faults = stackFileErrors(configFile(parse(args).stack ?? (await selected()).trim()));
   if (faults.length > 0) throw new SettingsError(faults);
 }
 

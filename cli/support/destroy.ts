@@ -21,10 +21,10 @@ import {
   mountedBy,
   statesOf,
   remove,
-  readThings,
+  readObjects,
   select,
   statesWith,
-  type Things,
+  type DockerObjects,
   whose,
   withoutVolumes,
 } from "../../lib/cluster/observe/leftovers.ts";
@@ -59,7 +59,7 @@ export async function destroy(
   const owner = ownerOf(place);
   await awaitRunningRelease(owner.labels);
   await checkVolumes(place, owner);
-  const found = await ownThings(owner, engines);
+  const found = await ownObjects(owner, engines);
   const inUse = mountedBy(found.containers);
   const ofOthers = found.volumes.filter(
     ({ name, labels }) =>
@@ -89,7 +89,7 @@ export async function destroy(
   const code = await deploy("destroy", stack, variables, ...flags);
   if (code !== 0) return code;
   // The state has nothing any more, and a later one has another identity: nobody can be using this.
-  const left = await ownThings(owner, engines);
+  const left = await ownObjects(owner, engines);
   await remove(owner.labels, withoutVolumes(left, isKept));
   tellKept(left, isKeptByChoice);
   const spared = ofOthers.filter(({ name }) => !isKeptByChoice(name));
@@ -103,7 +103,7 @@ export async function destroy(
   return 0;
 }
 
-function tellKept({ volumes }: Things, isKept: (volume: string) => boolean): void {
+function tellKept({ volumes }: DockerObjects, isKept: (volume: string) => boolean): void {
   for (const note of keptNotes(volumes.filter(({ name }) => isKept(name)))) print(note);
 }
 
@@ -147,9 +147,9 @@ async function checkVolumes(place: Stack, owner: Owner): Promise<void> {
 }
 
 /** What a state has on the engines, with the volumes of apps that it has from earlier ones. */
-async function ownThings(owner: Owner, engines: readonly NamedEngine[]): Promise<Things> {
+async function ownObjects(owner: Owner, engines: readonly NamedEngine[]): Promise<DockerObjects> {
   const { [projectLabel]: project, [stackLabel]: stack } = owner.labels;
-  const all = await readThings(labelsOf(project, stack), engines);
+  const all = await readObjects(labelsOf(project, stack), engines);
   const own = select(all, (found) => owns(owner, found));
   return { ...own, volumes: [...own.volumes, ...inheritedVolumes(all, owner.labels)] };
 }
@@ -189,7 +189,7 @@ export async function removeLost(
 ): Promise<readonly Labels[] | undefined> {
   const { stack, settings, env, fault } = place;
   const labels = labelsOf(project, stack);
-  const all = await readThings(labels, settings.engines);
+  const all = await readObjects(labels, settings.engines);
   const isKept = keptVolumes(place, removesAppData);
   const things = withoutVolumes(all, isKept);
   const states = statesWith(things);
@@ -235,7 +235,7 @@ export async function removeLost(
   await remove(labels, things);
   for (const one of removed) await onEach(settings.engines, () => removeKeptTags(one));
   for (const agent of agents) await endAgent(agent);
-  tellKept(await readThings(labels, settings.engines), isKept);
+  tellKept(await readObjects(labels, settings.engines), isKept);
   return removed;
 }
 

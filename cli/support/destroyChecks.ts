@@ -1,14 +1,14 @@
 /** What keeps `npm stop` from removing a stack. */
 import type { Labels } from "../../lib/naming/labels.ts";
-import { guestsInTheWay } from "../../lib/cluster/containers/guests.ts";
-import type { Things } from "../../lib/cluster/observe/leftovers.ts";
+import { guestConflicts } from "../../lib/cluster/containers/guests.ts";
+import type { DockerObjects } from "../../lib/cluster/observe/leftovers.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
 import { defaultHost } from "../../lib/docker/host.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
 import { onEach } from "../../lib/docker/scope.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { hasAnyOf, mayBeElsewhere } from "../../lib/cluster/preflight/severalEngines.ts";
-import { recordedIn } from "../../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { ownerOf, type Stack } from "./stack/state.ts";
 import { hasMoved } from "./up.ts";
 
@@ -19,14 +19,14 @@ import { hasMoved } from "./up.ts";
 export async function refuseGuests(
   stack: string,
   labels: Labels,
-  { networks, volumes, engines }: Things,
+  { networks, volumes, engines }: DockerObjects,
 ): Promise<void> {
   const removed = {
     networks: networks.map(({ name }) => name),
     volumes: volumes.map(({ name }) => name),
   };
   const guests = await onEach(engines, () =>
-    guestsInTheWay(removed, labels, "is removed with the stack"),
+    guestConflicts(removed, labels, "is removed with the stack"),
   );
   const lines = guests.flat().map((guest) => `  - ${guest}\n`);
   if (lines.length === 0) return;
@@ -40,7 +40,7 @@ export async function refuseGuests(
 export function refuseProtected({ stack, settings, resources }: Stack): void {
   const isSet = settings.wants("protect");
   const isRecorded = resources.some(({ protect = false }) => protect);
-  if (!isRecorded && !(isSet && recordedIn(resources).hasThings)) return;
+  if (!isRecorded && !(isSet && readRecordedState(resources).hasResources)) return;
   const steps = [
     ...(isSet ? [`\`npm run pulumi -- config set --stack ${stack} protect false\``] : []),
     `\`npm start -- --stack ${stack}\``,
@@ -60,7 +60,7 @@ export function refuseProtected({ stack, settings, resources }: Stack): void {
  */
 export async function refuseOtherEngine(place: Stack, isSure: boolean): Promise<boolean> {
   const { stack, env, settings, resources } = place;
-  const { engineHost, ids } = recordedIn(resources);
+  const { engineHost, ids } = readRecordedState(resources);
   const present = chosenEngine()?.host ?? defaultHost;
   if (engineHost === undefined || settings.engines.length > 0 || ids.size === 0) return false;
   if (await hasMoved(resources)) return true;

@@ -12,8 +12,8 @@ import { namesOf, project } from "../../lib/naming/names.ts";
 import {
   describe,
   isAppVolume,
-  readThings,
-  type Things,
+  readObjects,
+  type DockerObjects,
   withoutVolumes,
 } from "../../lib/cluster/observe/leftovers.ts";
 import { engine } from "../../lib/docker/api.ts";
@@ -24,7 +24,7 @@ import { foreground } from "../../lib/host/foreground.mjs";
 import { print } from "../../lib/host/printable.ts";
 import { forEachParallel } from "../../lib/host/run.ts";
 import { formatTable } from "../../lib/host/table.ts";
-import { recordedIn } from "../../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { ttlSeconds } from "../../lib/settings/parts.ts";
 import { listSwarmLeases } from "../../lib/cluster/swarm/inventory.ts";
 import { askAtTerminal } from "./stack/question.ts";
@@ -98,7 +98,7 @@ async function whereStateIs(
 ): Promise<ListedStack["state"]> {
   const { resources, fault } = await readState(name, env);
   if (fault !== undefined) return "unreadable";
-  return recordedIn(resources).ids.isDisjointFrom(ids) ? "elsewhere" : "here";
+  return readRecordedState(resources).ids.isDisjointFrom(ids) ? "elsewhere" : "here";
 }
 
 /** Adds the host's agent, which the engine does not know if it is a process. */
@@ -109,7 +109,7 @@ function withHostAgent(stack: EngineStack): EngineStack {
   return { ...stack, members: stack.members + 1, running };
 }
 
-export interface EngineContent extends Pick<Things, "containers" | "networks" | "volumes"> {
+export interface EngineContent extends Pick<DockerObjects, "containers" | "networks" | "volumes"> {
   /** The labels of the leases in its Swarm. */
   readonly swarmLeases: readonly FoundLabels[];
 }
@@ -245,7 +245,7 @@ export async function takeDown(names: readonly string[], run: (name: string) => 
 /** What a stack has, without what is kept when it is destroyed; one line per thing. */
 async function thingsOf(stack: string, env: NodeJS.ProcessEnv, removesAppData: boolean) {
   const place = await readStack(stack, env);
-  const things = await readThings(ownerOf(place).labels, place.settings.engines);
+  const things = await readObjects(ownerOf(place).labels, place.settings.engines);
   const removed = withoutVolumes(things, keptVolumes(place, removesAppData));
   return describe(removed).map((line) => `  - ${line}`);
 }

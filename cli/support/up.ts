@@ -21,7 +21,7 @@ import { listContainers, listNetworks } from "../../lib/docker/inventory.ts";
 import { onEach } from "../../lib/docker/scope.ts";
 import { isMap, parseJson } from "../../lib/host/json.ts";
 import { print } from "../../lib/host/printable.ts";
-import { recordedIn } from "../../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { balancerGroup } from "../../lib/settings/groups.ts";
 import { listInSwarm, requireLeader } from "../../lib/docker/swarm.ts";
 import { throughAgent } from "./agents.ts";
@@ -102,7 +102,7 @@ async function presentIn(resources: readonly RecordedResource[]): Promise<Record
  * its networks; of several, none counts as moved.
  */
 export async function hasMoved(resources: readonly RecordedResource[]): Promise<boolean> {
-  const { engineHost, engineHosts, ids } = recordedIn(resources);
+  const { engineHost, engineHosts, ids } = readRecordedState(resources);
   if (engineHost === undefined || engineHosts.length > 0) return false;
   const { host, certPath }: EngineHost = chosenEngine() ?? { host: defaultHost };
   if (engineHost.host === host) {
@@ -144,7 +144,7 @@ function throughThisEngine(resource: RecordedResource): RecordedResource {
  * none if the members are containers.
  */
 export async function readingOptions(resources: readonly RecordedResource[]): Promise<string[]> {
-  if (!recordedIn(resources).hasServices) return [];
+  if (!readRecordedState(resources).hasServices) return [];
   await requireLeader();
   return ["--refresh", ...(isManagerChanged(resources) ? ["--run-program"] : [])];
 }

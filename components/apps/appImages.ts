@@ -30,7 +30,7 @@ export function declareAppImages(
     new Map(engines.map((engine) => [engine.named?.name, declare(engine)]));
   // What the cluster builds for itself has no former version; a group may have the same name.
   const hasVersions = source.buildArgs === undefined;
-  const rollback = hasVersions ? plan.engineState.rollbackImage(group) : undefined;
+  const rollback = hasVersions ? plan.generations.rollbackImage(group) : undefined;
   const former = rollback && restoredImage(plan, source);
   if (former !== undefined || app.build === undefined) {
     const image = former?.reference ?? app.image!;
@@ -65,7 +65,7 @@ export function imageRefOf(plan: StackPlan, source: AppSource): string {
 
 /** The image that a rollback gives an app in place of the one that its settings name. */
 function restoredImage(plan: StackPlan, source: AppSource): AppImage | undefined {
-  const rollback = plan.engineState.rollbackImage(source.group);
+  const rollback = plan.generations.rollbackImage(source.group);
   // Under another name the same image would look like a new version to the next preview.
   return rollback && !isDeployedAs(rollback, plan, source) ? rollback : undefined;
 }
@@ -92,7 +92,7 @@ export function declareSharedImage(
 /** Whether the settings name this image of a version, and the state still has it under that name. */
 function isDeployedAs({ name, reference }: AppImage, plan: StackPlan, source: AppSource): boolean {
   const { image, build } = source.app;
-  const { appImages } = plan.engineState.recorded;
+  const { appImages } = plan.generations.recorded;
   const recorded = [...appImages.values()].filter((one) => one.name === name);
   if (recorded.length === 0) return false;
   // The name of a built image has a hash of its content.

@@ -87,7 +87,7 @@ export class AppService extends pulumi.ComponentResource {
     const entry = task.secretEnvironment && readingEntry(task.secretEnvironment);
     const behindEntry = async () => {
       if (isUnitTest()) return [...task.arguments];
-      const { appArguments } = plan.engineState.recorded;
+      const { appArguments } = plan.generations.recorded;
       const known = pulumi.runtime.isDryRun() ? appArguments.get(resource) : undefined;
       // The engine of this process has the image as well, under its own name.
       const variables = Object.entries(app.environment).map((variable) => variable.join("="));

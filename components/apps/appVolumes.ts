@@ -1,6 +1,6 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { makeVolumes } from "../../lib/apps/dataFolders.ts";
+import { createVolumes } from "../../lib/apps/dataFolders.ts";
 import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
 import {
   backendLabel,
@@ -13,7 +13,7 @@ import {
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import type { StackEngines } from "../cluster/engines.ts";
 import { after, type StackPlan } from "../stack/plan.ts";
-import { changesNothing } from "../stack/runMode.ts";
+import { isReadOnlyRun } from "../stack/runMode.ts";
 import { type DeclaredMount, ownMounts, sharedMounts } from "./instanceData.ts";
 
 export interface AppVolume {
@@ -26,19 +26,19 @@ const fixedLabels: readonly string[] = [backendLabel, creatorLabel, pathLabel];
 
 /** @param named the engine of the instance, if there are several. */
 export function declareAppVolumes(
-  { labels, lease, engineState }: StackPlan,
+  { labels, lease, generations }: StackPlan,
   mounts: readonly DeclaredMount[],
   named: NamedEngine | undefined,
   opts: pulumi.CustomResourceOptions,
 ): AppVolume[] {
   return mounts.map(({ path, name, resource }) => {
-    if (engineState.appVolumes.isLost(name)) {
+    if (generations.appVolumes.isLost(name)) {
       void pulumi.log.warn(
         `The volume ${name} is gone from the engine, so its app starts with an empty ${path}.`,
       );
     }
-    const generation = engineState.ofVolume(name);
-    const recorded = engineState.appVolumes.recorded(name);
+    const generation = generations.ofVolume(name);
+    const recorded = generations.appVolumes.recorded(name);
     // The engine never changes the labels of an existing volume.
     const origin = recorded
       ? Object.fromEntries([...recorded.labels].filter(([label]) => fixedLabels.includes(label)))
@@ -56,10 +56,10 @@ export function declareAppVolumes(
     // To Pulumi the volume of an instance that has moved to another engine is the same, so it makes none there. The engine itself
     // would make one without the labels by which it is found.
     const make = async () => {
-      await onEngine(named, () => makeVolumes([{ path, name }], all));
+      await onEngine(named, () => createVolumes([{ path, name }], all));
       return name;
     };
-    return { path, name: named && !changesNothing() ? created.apply(make) : created };
+    return { path, name: named && !isReadOnlyRun() ? created.apply(make) : created };
   });
 }
 
@@ -68,12 +68,12 @@ const keepsData = { deleteBeforeReplace: true, retainOnDelete: true };
 
 /** Volumes of instances that have been taken out stay declared: an instance that comes back gets them again. */
 export function declareKeptVolumes(plan: StackPlan, engines: StackEngines): void {
-  const { agents, engineState, nameOf } = plan;
+  const { agents, generations, nameOf } = plan;
   const wanted = agents.apps.flatMap((app) => [
     ...sharedMounts(plan, app),
     ...app.instances.flatMap((instance) => ownMounts(plan, app, instance)),
   ]);
-  const kept = engineState.keptVolumes(new Set(wanted.map(({ name }) => name)));
+  const kept = generations.keptVolumes(new Set(wanted.map(({ name }) => name)));
   // A component without children would be a change of each stack that has none.
   if (kept.length === 0) return;
   // The type of an app is part of the URN of its volumes.

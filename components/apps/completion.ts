@@ -6,7 +6,7 @@ import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
 import { findUnhealthy } from "../../lib/apps/siteHealth.ts";
 import { findServiceFailure, type ServiceTraffic } from "../../lib/apps/serviceTraffic.ts";
 import { knownValue } from "../stack/outputValues.ts";
-import { changesNothing } from "../stack/runMode.ts";
+import { isReadOnlyRun } from "../stack/runMode.ts";
 
 /**
  * Fails unless the declared containers are released, and every app is healthy. Pulumi deletes nothing if the program fails, so the
@@ -18,7 +18,7 @@ export async function verifyRelease(
   release: local.Command,
   containers: readonly pulumi.Output<string>[],
 ): Promise<void> {
-  if (changesNothing()) return;
+  if (isReadOnlyRun()) return;
   // Pulumi returns no outputs for a resource that has failed, and the recorded ones for one that was left out.
   const input = await knownValue(release.stdin);
   const ids = await Promise.all(containers.map(knownValue));
@@ -45,7 +45,7 @@ export async function verifyServices(
   gates: readonly local.Command[],
   formed: pulumi.Output<unknown>,
 ): Promise<void> {
-  if (changesNothing() || (await knownValue(formed)) === undefined) return;
+  if (isReadOnlyRun() || (await knownValue(formed)) === undefined) return;
   const failures = gates.map(async ({ stdin }) => {
     const input = await knownValue(stdin);
     if (input === undefined) return [];

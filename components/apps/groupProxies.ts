@@ -31,7 +31,7 @@ export class GroupProxies extends pulumi.ComponentResource {
 
   constructor(name: string, { plan, apps, engines, networkOf }: GroupProxiesArgs) {
     super("serf:cluster:GroupProxies", name, {}, after(plan));
-    const { agents, engineState, names, nameOf, settings } = plan;
+    const { agents, generations, names, nameOf, settings } = plan;
     const wanted = apps.flatMap((app) =>
       engines
         .filter(({ named }) => app.instances.some(({ engine }) => engine === named?.name))
@@ -49,7 +49,7 @@ export class GroupProxies extends pulumi.ComponentResource {
       settings.subnet,
       new Map([
         ...members.map(({ name, address }) => [name, address] as const),
-        ...engineState.recorded.addresses,
+        ...generations.recorded.addresses,
       ]),
     );
     const proxies = wanted.map(({ app, engine: { named, link }, id, name }) => {
@@ -76,7 +76,7 @@ export class GroupProxies extends pulumi.ComponentResource {
           provider: link.providers.docker,
           deleteBeforeReplace: true,
           // A newer image is no reason to cut its connections.
-          ignoreChanges: engineState.runs(name) ? ["image"] : [],
+          ignoreChanges: generations.runs(name) ? ["image"] : [],
         },
       );
       return { group, container, engine: named };

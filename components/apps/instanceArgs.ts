@@ -1,12 +1,12 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { logging } from "../../lib/serf/config.ts";
-import { dataFolders, makeVolumes } from "../../lib/apps/dataFolders.ts";
+import { dataFolders, createVolumes } from "../../lib/apps/dataFolders.ts";
 import type { Mount } from "../../lib/apps/dataGuard.ts";
 import { readFiles } from "../../lib/apps/files.ts";
 import { goesOn, type RecordedInstance } from "../../lib/apps/recorded.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
-import type { GroupApp, DeclaredJoiner } from "../../lib/cluster/plan/members.ts";
+import type { GroupApp, PlacedMember } from "../../lib/cluster/plan/members.ts";
 import {
   appLabel,
   appRole,
@@ -30,7 +30,7 @@ import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
 import { forReader } from "../../lib/host/wording.ts";
 import { runError } from "../stack/inputError.ts";
 import type { StackPlan } from "../stack/plan.ts";
-import { changesNothing, isUnitTest, startsNothing } from "../stack/runMode.ts";
+import { isReadOnlyRun, isUnitTest, isRefreshOrDestroy } from "../stack/runMode.ts";
 import type { AppVolume } from "./appVolumes.ts";
 import { instanceData } from "./instanceData.ts";
 import { othersBefore, secretFiles, specOf, withSameSettings } from "./instanceSpec.ts";
@@ -43,7 +43,7 @@ export interface ContainerPlace {
   readonly image: pulumi.Output<string>;
   /** Its name with the tag. */
   readonly version: string;
-  readonly instance: DeclaredJoiner;
+  readonly instance: PlacedMember;
   readonly named: NamedEngine | undefined;
   /** Whether a proxy has the group's name. Otherwise the instance has it. */
   readonly hasProxy: boolean;
@@ -63,12 +63,12 @@ export function instanceArgs(
   const { plan, groupApp, image, instance } = place;
   const { group, app } = groupApp;
   const { schedule, timeZone, runTimeout } = app;
-  const former = plan.engineState.recorded.apps.get(instance.name);
+  const former = plan.generations.recorded.apps.get(instance.name);
   const others = othersBefore(plan, groupApp, instance);
   const spec = specOf(app, instance.id, others);
   const role = schedule === undefined ? appRole : jobRole;
   const labels = {
-    ...labelsOf(place, role, spec, plan.engineState.ofApp(instance.name), instance.name),
+    ...labelsOf(place, role, spec, plan.generations.ofApp(instance.name), instance.name),
     ...(app.stopFirst && { [stopFirstLabel]: "true" }),
     ...(schedule !== undefined && { [scheduleLabel]: `${timeZone} ${schedule}` }),
     ...(runTimeout !== undefined && { [timeoutLabel]: String(runTimeout) }),
@@ -76,9 +76,9 @@ export function instanceArgs(
   const own = `${instance.name}.internal`;
   // Before all apps of an `up` were one release, the balancer's program found an instance by a name with its port.
   const withPort = app.port === undefined ? [] : [`${app.port}.${own}`];
-  const formerAliases = [own, ...withPort, group];
+  const legacyAliases = [own, ...withPort, group];
   const files = secretFiles(plan, app);
-  const wanted = { labels: new Map(Object.entries(labels)), aliases: formerAliases, files };
+  const wanted = { labels: new Map(Object.entries(labels)), aliases: legacyAliases, files };
   const goesOnWith = (image: string) =>
     app.network === undefined && goesOn(former, { image, ...wanted });
   // Known in a preview unless it really depends on the image.
@@ -114,21 +114,21 @@ export function instanceArgs(
     // As a whole: the provider crashes in a preview if only the aliases are unknown.
     networksAdvanced: pulumi
       .all([place.network, isFormer])
-      .apply(([name, isFormer]) => [{ name, aliases: isFormer ? formerAliases : aliases }]),
+      .apply(([name, isFormer]) => [{ name, aliases: isFormer ? legacyAliases : aliases }]),
   };
 }
 
 /** The container of the command `release` of an app, which the release starts as well. It has no data and no name on the network. */
 export function releaseArgs(place: ContainerPlace): docker.ContainerArgs {
   const { group, app, instances } = place.groupApp;
-  const { engineState } = place.plan;
+  const { generations } = place.plan;
   const id = `${group}-release`;
   const spec = specOf(app, id);
   const members = instances.map(({ name }) => name);
-  const generation = engineState.ofRelease(group, members);
+  const generation = generations.ofRelease(group, members);
   return {
     ...commonArgs(place),
-    ...programArgs(place, app.release, spec, engineState.recorded.releases.get(group)),
+    ...programArgs(place, app.release, spec, generations.recorded.releases.get(group)),
     hostname: id,
     labels: labelList(labelsOf(place, releaseRole, spec, generation)),
     restart: "no",
@@ -186,10 +186,10 @@ async function foldersOf(
   const prefix = `${plan.names.prefix}-${instance.id}`;
   return await onEngine(named, async () => {
     const { mounts, losses, warnings } = await dataFolders(image, data, prefix, former);
-    if (losses.length > 0 && !startsNothing()) throw runError([...new Set(losses)].join("\n"));
+    if (losses.length > 0 && !isRefreshOrDestroy()) throw runError([...new Set(losses)].join("\n"));
     for (const warning of warnings) void pulumi.log.warn(forReader(warning));
-    if (!changesNothing())
-      await makeVolumes(mounts, { ...plan.labels, ...originLabels(plan.lease) });
+    if (!isReadOnlyRun())
+      await createVolumes(mounts, { ...plan.labels, ...originLabels(plan.lease) });
     return mounts;
   });
 }

@@ -8,9 +8,9 @@ import {
 } from "../../lib/apps/dataGuard.ts";
 import { groupLabel, pathLabel } from "../../lib/naming/labels.ts";
 import { joinerId } from "../../lib/naming/names.ts";
-import type { DeclaredJoiner, GroupApp } from "../../lib/cluster/plan/members.ts";
+import type { PlacedMember, GroupApp } from "../../lib/cluster/plan/members.ts";
 import type { StackPlan } from "../stack/plan.ts";
-import { startsNothing } from "../stack/runMode.ts";
+import { isRefreshOrDestroy } from "../stack/runMode.ts";
 import { withSameSettings } from "./instanceSpec.ts";
 
 /** A volume that the settings of an instance name. */
@@ -24,10 +24,10 @@ export function sharedMounts(
   plan: StackPlan,
   { group, app, instances }: GroupApp,
 ): DeclaredMount[] {
-  const { names, nameOf, engineState } = plan;
+  const { names, nameOf, generations } = plan;
   return Object.entries(app.sharedVolumes).map(([key, path]) => {
     const [all, first] = [`${joinerId(group, 0)}-${key}`, `${instances[0]!.id}-${key}`];
-    const exists = (volume: string) => engineState.appVolumes.exists(`${names.prefix}-${volume}`);
+    const exists = (volume: string) => generations.appVolumes.exists(`${names.prefix}-${volume}`);
     return !exists(all) && exists(first) && !Object.hasOwn(app.volumes, key)
       ? { path, name: `${names.prefix}-${first}`, resource: first }
       : { path, name: `${names.prefix}-${all}`, resource: nameOf(all) };
@@ -38,7 +38,7 @@ export function sharedMounts(
 export function ownMounts(
   { names }: StackPlan,
   { app }: GroupApp,
-  { id }: DeclaredJoiner,
+  { id }: PlacedMember,
 ): DeclaredMount[] {
   return Object.entries(app.volumes).map(([key, path]) => {
     return { path, name: `${names.prefix}-${id}-${key}`, resource: `${id}-${key}` };
@@ -48,21 +48,21 @@ export function ownMounts(
 export function instanceData(
   plan: StackPlan,
   groupApp: GroupApp,
-  instance: DeclaredJoiner,
+  instance: PlacedMember,
 ): InstanceData {
-  const { names, engineState } = plan;
+  const { names, generations } = plan;
   const { group, app } = groupApp;
   const declared = [...sharedMounts(plan, groupApp), ...ownMounts(plan, groupApp, instance)];
   const owners = [instance.id, joinerId(group, 0)].map((id) => `${names.prefix}-${id}-`);
-  const stored = engineState.appVolumes.stored
+  const stored = generations.appVolumes.stored
     .filter(({ name }) => owners.some((owner) => name.startsWith(owner)))
     .map(({ name, labels }) => ({ name, path: labels[pathLabel] }));
-  const released = engineState.releasedContainer(instance.name);
+  const released = generations.releasedContainer(instance.name);
   const withOrigin = (mount: Mount) => ({
     ...mount,
-    isDeclared: engineState.appVolumes.recorded(mount.name) !== undefined,
+    isDeclared: generations.appVolumes.recorded(mount.name) !== undefined,
   });
-  const isNew = (mount: Mount) => !engineState.appVolumes.exists(mount.name);
+  const isNew = (mount: Mount) => !generations.appVolumes.exists(mount.name);
   const inherited = mountsOfRemovedGroups(plan, declared.filter(isNew));
   const hasMoved =
     released?.engine !== undefined &&
@@ -80,10 +80,10 @@ export function instanceData(
 
 /** A group that is taken out while a new one gets an empty volume at the same path has probably been renamed. */
 function mountsOfRemovedGroups(
-  { engineState, agents }: StackPlan,
+  { generations, agents }: StackPlan,
   empty: readonly Mount[],
 ): PreviousMount[] {
-  const removed = [...engineState.recorded.apps.values()].filter(
+  const removed = [...generations.recorded.apps.values()].filter(
     ({ labels }) => !agents.apps.some(({ group }) => group === labels.get(groupLabel)),
   );
   return empty.flatMap(({ path }) => {
@@ -94,7 +94,7 @@ function mountsOfRemovedGroups(
 
 /** @throws pulumi.RunError if the settings would let an app start without its data. */
 export function refuseDataLoss(plan: StackPlan): void {
-  if (startsNothing()) return;
+  if (isRefreshOrDestroy()) return;
   const losses = plan.agents.apps.flatMap((app) =>
     app.instances
       .filter((instance) => withSameSettings(plan, app, instance) === undefined)

@@ -5,7 +5,7 @@ import { readFiles } from "../../lib/apps/files.ts";
 import type { RecordedInstance } from "../../lib/apps/recorded.ts";
 import { appLabel, engineLabel, generationLabel, specLabel } from "../../lib/naming/labels.ts";
 import { hashOf } from "../../lib/cluster/containers/description.ts";
-import type { DeclaredJoiner, GroupApp } from "../../lib/cluster/plan/members.ts";
+import type { PlacedMember, GroupApp } from "../../lib/cluster/plan/members.ts";
 import { type App, secretsOf } from "../../lib/settings/apps/app.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { imageRefOf } from "./appImages.ts";
@@ -25,7 +25,7 @@ export function specOf(app: App, id: string, others: readonly OtherApp[] = []): 
 export function othersBefore(
   plan: StackPlan,
   { app }: GroupApp,
-  instance: DeclaredJoiner,
+  instance: PlacedMember,
 ): OtherApp[] {
   return plan.agents.apps.flatMap(({ group, app: { port, network }, instances }) =>
     app.after.includes(group) &&
@@ -49,9 +49,9 @@ export function secretFiles({ settings }: StackPlan, app: App): ReadonlyMap<stri
 export function withSameSettings(
   plan: StackPlan,
   groupApp: GroupApp,
-  instance: DeclaredJoiner,
+  instance: PlacedMember,
 ): RecordedInstance | undefined {
-  const recorded = plan.engineState.recorded.apps.get(instance.name);
+  const recorded = plan.generations.recorded.apps.get(instance.name);
   const isSame =
     recorded?.labels.get(engineLabel) === instance.engine &&
     recorded?.labels.get(specLabel) ===
@@ -63,7 +63,7 @@ export function withSameSettings(
 export function unchangedContainer(
   plan: StackPlan,
   groupApp: GroupApp,
-  instance: DeclaredJoiner,
+  instance: PlacedMember,
 ): RecordedInstance | undefined {
   const recorded = withSameSettings(plan, groupApp, instance);
   if (recorded === undefined) return undefined;
@@ -71,7 +71,7 @@ export function unchangedContainer(
   const secrets = [...files].filter(([file]) => file.startsWith(`${secretsFolder}/`));
   const isSame =
     labels.get(appLabel) === imageRefOf(plan, groupApp) &&
-    labels.get(generationLabel) === plan.engineState.ofApp(instance.name) &&
+    labels.get(generationLabel) === plan.generations.ofApp(instance.name) &&
     isDeepStrictEqual(new Map(secrets), secretFiles(plan, groupApp.app));
   return isSame ? recorded : undefined;
 }
@@ -82,7 +82,7 @@ export function unchangedContainer(
  */
 export function holdsOwnName(plan: StackPlan, groupApp: GroupApp): boolean {
   const { group, app, instances } = groupApp;
-  const { apps } = plan.engineState.recorded;
+  const { apps } = plan.generations.recorded;
   if (app.schedule !== undefined) return true;
   return instances
     .filter(({ name }) => apps.get(name)?.aliases.includes(group))

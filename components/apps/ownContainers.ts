@@ -3,9 +3,9 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { dataFolder, logging } from "../../lib/serf/config.ts";
 import type { GroupApp } from "../../lib/cluster/plan/members.ts";
-import { addressesOf, heldPorts, holderOf, httpPort } from "../../lib/apps/balancer/ports.ts";
+import { addressesOf, proxiedPorts, portProxyName, httpPort } from "../../lib/apps/balancer/ports.ts";
 import {
-  clockRole,
+  schedulerRole,
   generationLabel,
   groupLabel,
   jobRole,
@@ -27,7 +27,7 @@ import { declareAppImages } from "./appImages.ts";
 
 /** The rights that none of them needs are taken away. */
 export function ownArgs(
-  { labels, engineState }: StackPlan,
+  { labels, generations }: StackPlan,
   name: string,
   role: string,
   group: string,
@@ -39,7 +39,7 @@ export function ownArgs(
       ...labels,
       [roleLabel]: role,
       [groupLabel]: group,
-      [generationLabel]: engineState.ofContainer(name),
+      [generationLabel]: generations.ofContainer(name),
     }),
     readOnly: true,
     capabilities: { drops: ["ALL"] },
@@ -66,7 +66,7 @@ export function declareOwnImage(
   engines: readonly StackEngine[],
   parent: pulumi.Resource,
 ): (engine: string | undefined) => pulumi.Output<string> {
-  const builderImage = plan.settings.builderImage ?? plan.standIns.builderImage;
+  const builderImage = plan.settings.builderImage ?? plan.fallbacks.builderImage;
   const source = {
     group: name,
     app: { image: undefined, build: { context, args: {} } },
@@ -87,7 +87,7 @@ export function declareClock(
   engines: StackEngines,
   declared: readonly pulumi.Resource[],
 ): pulumi.Resource {
-  const { names, labels, settings, nameOf, engineState } = plan;
+  const { names, labels, settings, nameOf, generations } = plan;
   const options = after(plan, ...declared);
   const parent = new pulumi.ComponentResource("serf:cluster:Clock", nameOf("clock"), {}, options);
   const isEverywhere = settings.startAfterPowerLoss;
@@ -101,12 +101,12 @@ export function declareClock(
     ...(isEverywhere && { SERF_STRANDED: { label: own, status: ["exited"] } }),
   };
   for (const { named, link } of used) {
-    const socket = engineState.isOffline ? undefined : onEngine(named, engineSocket);
+    const socket = generations.isOffline ? undefined : onEngine(named, engineSocket);
     const source = pulumi.output(socket).apply((path) => path ?? defaultSocket);
     new docker.Container(
       nameOn(named, nameOf("clock")),
       {
-        ...ownArgs(plan, nameOn(named, names.clock), clockRole, "clock", { memory: 64, cpus: 0.5 }),
+        ...ownArgs(plan, nameOn(named, names.clock), schedulerRole, "clock", { memory: 64, cpus: 0.5 }),
         image: idOn(named?.name),
         envs: Object.entries(filters).map(([name, filter]) =>
           orUnknown(`${name}=${JSON.stringify(filter)}`),
@@ -119,7 +119,7 @@ export function declareClock(
         provider: link.providers.docker,
         deleteBeforeReplace: true,
         // Only the engine can say where its socket is.
-        ignoreChanges: engineState.isOffline ? ["mounts"] : [],
+        ignoreChanges: generations.isOffline ? ["mounts"] : [],
       },
     );
   }
@@ -139,16 +139,16 @@ export function declareHeldPorts(
   network: pulumi.Input<string>,
   formed: pulumi.Resource,
 ): pulumi.Resource[] {
-  const { engine, engineState, names, nameOf, settings } = plan;
+  const { engine, generations, names, nameOf, settings } = plan;
   const { balancer, groups } = settings;
-  const ports = balancer ? heldPorts(balancer, balancedApps(groups)) : [];
+  const ports = balancer ? proxiedPorts(balancer, balancedApps(groups)) : [];
   if (ports.length === 0) return [];
   const type = "serf:cluster:HeldPorts";
   const options = after(plan, formed);
   const parent = new pulumi.ComponentResource(type, nameOf("balancer-ports"), {}, options);
   const balancers = serviceName(names.prefix, balancerGroup);
   for (const port of ports) {
-    const name = holderOf(balancers, port);
+    const name = portProxyName(balancers, port);
     new docker.Container(
       nameOf(`balancer-port-${port}`),
       {
@@ -173,7 +173,7 @@ export function declareHeldPorts(
         provider: engine.providers.docker,
         deleteBeforeReplace: true,
         // A newer image is no reason to interrupt it.
-        ignoreChanges: engineState.runs(name) ? ["image"] : [],
+        ignoreChanges: generations.runs(name) ? ["image"] : [],
       },
     );
   }

@@ -15,7 +15,7 @@ import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
 import type { GroupApp } from "../../lib/cluster/plan/members.ts";
 import { runError } from "../stack/inputError.ts";
 import type { StackPlan } from "../stack/plan.ts";
-import { changesNothing, isUnitTest } from "../stack/runMode.ts";
+import { isReadOnlyRun, isUnitTest } from "../stack/runMode.ts";
 
 export interface ProgramPlace {
   readonly plan: StackPlan;
@@ -45,7 +45,7 @@ export function programArgs(
     const isSame = former?.image === image && former.labels.get(specLabel) === spec;
     if (isSame) return hasSecrets || isWaitingEntry(former.entry);
     // To look, a container is made, which is not for a preview.
-    if (changesNothing()) return true;
+    if (isReadOnlyRun()) return true;
     return (await onEngine(named, () => filesIn(image, shell, plan.labels))) !== undefined;
   };
   const entry = image.apply(async (image) => {

@@ -14,7 +14,7 @@ import type { StackEngine } from "../cluster/engines.ts";
 import { throwInputError } from "../stack/inputError.ts";
 import type { StackPlan } from "../stack/plan.ts";
 import { runProgram } from "../stack/runProgram.ts";
-import { changesNothing } from "../stack/runMode.ts";
+import { isReadOnlyRun } from "../stack/runMode.ts";
 
 export type ImageEngine = Pick<StackEngine, "named" | "link">;
 
@@ -41,7 +41,7 @@ const unknownList = unknownText as unknown as string[];
 /** Declares an app's image on one engine. Pulumi looks at a tag again only if the image's `pullTriggers` change. */
 export function declarePulledImage(
   name: string,
-  { engineState, cluster }: StackPlan,
+  { generations, cluster }: StackPlan,
   { group, image, followsTag }: WantedImage,
   { named, link }: ImageEngine,
   parent: pulumi.Resource,
@@ -49,16 +49,16 @@ export function declarePulledImage(
   const resourceName = nameOn(named, name);
   const input = { image, setting: `groups.${group}.app.image` };
   const login = loginFor(image, cluster.logins ?? []);
-  const recorded = engineState.recorded.appImages.get(
+  const recorded = generations.recorded.appImages.get(
     resourceName.slice(cluster.resourcePrefix.length),
   );
   const resolve = async (): Promise<ResolvedTag> => {
-    if (recorded === undefined || engineState.isOffline)
+    if (recorded === undefined || generations.isOffline)
       return { triggers: recorded?.triggers ?? [] };
     const { planFile } = pulumiCommand();
     const savedPlan = planFile === undefined ? undefined : readSavedPlan(planFile);
     const planned = plannedTriggers(savedPlan, resourceName, recorded.triggers);
-    const mayPull = !changesNothing();
+    const mayPull = !isReadOnlyRun();
     return await resolveTag({ ...input, recorded, login, followsTag, planned, mayPull });
   };
   const resolved = onEngine(named, resolve).catch(throwInputError);
@@ -84,13 +84,13 @@ export function declarePulledImage(
     },
     { parent, provider: link.providers.docker, dependsOn: puller },
   );
-  const deployed = [...engineState.recorded.apps.values()].find(
+  const deployed = [...generations.recorded.apps.values()].find(
     ({ labels }) => labels.get(groupLabel) === group && labels.get(engineLabel) === named?.name,
   );
   return {
     id: resource.imageId.apply(async (found) => {
       const id = (await resolved).reviewed?.id ?? found;
-      return engineState.isOffline
+      return generations.isOffline
         ? id
         : await onEngine(named, () => stableId(id, deployed?.image));
     }),

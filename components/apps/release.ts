@@ -58,8 +58,8 @@ export function declareApps(
   const jobs = agents.apps.filter(({ app }) => app.schedule !== undefined);
   const declareJobs = (...first: readonly pulumi.Resource[]) => {
     const declared = jobs.map((job) => declare(job, ...first));
-    const hasClock = jobs.length > 0 || settings.startAfterPowerLoss;
-    return hasClock ? [...declared, declareClock(plan, jobs, engines, declared)] : [];
+    const hasScheduler = jobs.length > 0 || settings.startAfterPowerLoss;
+    return hasScheduler ? [...declared, declareClock(plan, jobs, engines, declared)] : [];
   };
   const apps = agents.apps.filter((one) => !jobs.includes(one)).map((one) => declare(one));
   if (apps.length === 0 && settings.balancer === undefined) {
@@ -70,7 +70,7 @@ export function declareApps(
     engines: engines.flatMap(({ named }) => named ?? []),
     apps: apps.map(({ released }) => released),
     balancing: balancingOf(plan, engines),
-    unrecorded: plan.engineState.unrecordedRelease,
+    unrecorded: plan.generations.unrecordedRelease,
   });
   const name = nameOf(releaseName);
   const options = after(plan, formed, ...apps);

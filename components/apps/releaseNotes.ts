@@ -15,14 +15,14 @@ export function announceRelease(place: ContainerPlace): void {
 }
 
 /** A preview shows no change of a container that a failed `up` has created, although the next `up` releases it. */
-function noteUnreleased({ plan: { engineState }, groupApp: { instances } }: ContainerPlace): void {
-  for (const { id, name } of instances.filter(({ name }) => engineState.awaitsRelease(name))) {
-    void pulumi.log.info(unreleasedNote(id, engineState.recorded.releasedContainers.get(name)));
+function noteUnreleased({ plan: { generations }, groupApp: { instances } }: ContainerPlace): void {
+  for (const { id, name } of instances.filter(({ name }) => generations.awaitsRelease(name))) {
+    void pulumi.log.info(unreleasedNote(id, generations.recorded.releasedContainers.get(name)));
   }
 }
 
 function noteIrreversible({ plan, groupApp, instance }: ContainerPlace): void {
-  const folders = plan.engineState.recorded.apps.get(instance.name)?.volumes.keys() ?? [];
+  const folders = plan.generations.recorded.apps.get(instance.name)?.volumes.keys() ?? [];
   const shared = Object.values(groupApp.app.sharedVolumes);
   const hasData = [...folders].some((path) => !shared.includes(path));
   if (hasData && unchangedContainer(plan, groupApp, instance) === undefined) {
@@ -33,7 +33,7 @@ function noteIrreversible({ plan, groupApp, instance }: ContainerPlace): void {
 /** Instances from before there were proxies have the group's name themselves, and take its addresses with them. */
 function warnOfNewAddresses({ plan, groupApp, instance, hasProxy, image }: ContainerPlace): void {
   const { group, app } = groupApp;
-  const recorded = plan.engineState.recorded.apps.get(instance.name);
+  const recorded = plan.generations.recorded.apps.get(instance.name);
   const hasClients = plan.agents.apps.some(
     (other) => other !== groupApp && other.app.network === app.network && !other.app.schedule,
   );

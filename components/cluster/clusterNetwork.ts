@@ -10,7 +10,7 @@ export class ClusterNetwork extends pulumi.ComponentResource {
   readonly networkName: pulumi.Output<string>;
 
   constructor(
-    { nameOf, names, labels, settings, engineState }: StackPlan,
+    { nameOf, names, labels, settings, generations }: StackPlan,
     { dependsOn = [], ...opts }: pulumi.ComponentResourceOptions,
   ) {
     const { subnet, engines, groups } = settings;
@@ -24,7 +24,7 @@ export class ClusterNetwork extends pulumi.ComponentResource {
         {
           ...args,
           name,
-          labels: labelList({ ...labels, ...role, [generationLabel]: engineState.ofNetwork(name) }),
+          labels: labelList({ ...labels, ...role, [generationLabel]: generations.ofNetwork(name) }),
         },
         // The subnets of the old and the new network would overlap.
         { parent: this, dependsOn, deleteBeforeReplace: true },

@@ -13,14 +13,14 @@ import type { StackEngines } from "./engines.ts";
 import type { Members } from "./member.ts";
 
 /** The wait for the cluster to form, the limits of its containers, set meanwhile, and the events, sent afterwards. */
-export function declareGate(
+export function declareConvergence(
   plan: StackPlan,
   engines: StackEngines,
   seed: Members,
   joiners: Members,
   host: Members | undefined,
 ) {
-  const { nameOf, settings, names, labels, agents, engineState } = plan;
+  const { nameOf, settings, names, labels, agents, generations } = plan;
   const isSpread = agents.engines.length > 0;
   // Both orders are in the state of existing stacks, where another one would be a change.
   const inOrder = isSpread ? [seed, host, joiners] : [seed, joiners, host];
@@ -28,7 +28,7 @@ export function declareGate(
 
   const limits = engines.map(({ named, link }) => {
     const there = containers.filter(({ engine }) => engine.named === named);
-    const generation = engineState.ofProcessLimits;
+    const generation = generations.ofProcessLimits;
     // The provider's container has no input for it.
     const input: ProgramInput<ProcessLimitsInput> = {
       containers: pulumi.all(there.map(({ resource }) => resource.id)),

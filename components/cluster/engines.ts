@@ -72,7 +72,7 @@ export function declareEngines(
   secrets: ClusterSecrets,
   network: ClusterNetwork,
 ): StackEngines {
-  const { agents, cluster, engineState, isHidden, settings } = plan;
+  const { agents, cluster, generations, isHidden, settings } = plan;
   const [main, ...others] = agents.engines;
   const linkTo = (engine: NamedEngine) => {
     const provider = `${cluster.resourcePrefix}${engineProvider}${engine.name}`;
@@ -98,10 +98,10 @@ export function declareEngines(
   const table = declareNeighbourTable(plan, plan.engine);
   // Before the network is replaced, its members are deleted. A gossip key that changes in the same `up` would rotate through them
   // meanwhile, so whoever writes it waits. Only the first `up` gains time by not waiting, and has no members yet.
-  const former = engineState.recorded.networks.has(plan.names.network) ? [network] : [];
+  const former = generations.recorded.networks.has(plan.names.network) ? [network] : [];
   const link = main ? linkTo(main) : plan.engine;
   // If another one was the first, what it has pulled stays declared: Pulumi would remove the image while members there use it.
-  const hasPulled = main && engineState.recorded.pulledOn.has(main.name);
+  const hasPulled = main && generations.recorded.pulledOn.has(main.name);
   const pulled = hasPulled ? pullImages(plan, main, images, link) : [];
   const first = declare(main, link, [...former, ...pulled]);
   const rest = others.map((engine) => {
@@ -132,13 +132,13 @@ function pullImages(
  * makes the next `up` enlarge it, and a preview shows that.
  */
 export function declareNeighbourTable(
-  plan: Pick<StackPlan, "nameOf" | "settings" | "labels" | "engineState">,
+  plan: Pick<StackPlan, "nameOf" | "settings" | "labels" | "generations">,
   opts: pulumi.ComponentResourceOptions,
 ): pulumi.Resource[] {
-  const { nameOf, settings, labels, engineState } = plan;
+  const { nameOf, settings, labels, generations } = plan;
   if (!settings.tuneKernel) return [];
   const entries = wantedEntries(agentsOnHost(settings.groups));
-  const generation = engineState.ofNeighbourTable;
+  const generation = generations.ofNeighbourTable;
   const input: NeighbourTableInput = { labels, entries, generation };
   const programs = { create: "neighbourTable claim", delete: "neighbourTable release" };
   const run = { inputs: { ...input }, outputs: () => ({ generation }), ...programs, input };
@@ -147,10 +147,10 @@ export function declareNeighbourTable(
 
 /** Says who has the stack, and for how long, on an empty volume: labels can only be changed by replacing the object. */
 export function declareLease(plan: StackPlan): pulumi.Resource {
-  const { nameOf, names, labels, engineState, lease: terms, engine } = plan;
+  const { nameOf, names, labels, generations, lease: terms, engine } = plan;
   const name = nameOf("lease");
   const parent = new pulumi.ComponentResource("serf:cluster:Lease", name, terms, engine);
-  const generation = engineState.ofVolume(names.lease);
+  const generation = generations.ofVolume(names.lease);
   const all = {
     ...leaseLabels(labels, terms),
     ...(generation !== undefined && { [generationLabel]: generation }),

@@ -22,7 +22,7 @@ export function declareHostAgent(
   engines: StackEngines,
   { joinAddress, secrets, joiners }: HostJoin,
 ): Members | undefined {
-  const { agents, cluster, engineState, labels, names, settings } = plan;
+  const { agents, cluster, generations, labels, names, settings } = plan;
   const group = agents.hostGroup!;
   const members = agents.hosts.map((host) => memberArgs(plan, engines, host));
   const [member] = members;
@@ -50,7 +50,7 @@ export function declareHostAgent(
     rpcPort: settings.rpcPort,
     labels,
     timeout: settings.convergenceTimeout,
-    generation: engineState.ofHostProcess,
+    generation: generations.ofHostProcess,
   };
   const { gossipKey, rpcToken } = secrets;
   const args = { joinAddress, agent, gossipKey, rpcToken, slot: member.slot };

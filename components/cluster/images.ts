@@ -13,7 +13,7 @@ import {
 import { generationLabel, type Labels } from "../../lib/naming/labels.ts";
 import { balancerImageType, orUnknown, serfImageType } from "../../lib/naming/resourceTypes.ts";
 import { type ImageBuild, type ImageRemovalInput, secretVariable } from "../../lib/docker/images/build.ts";
-import type { ImageTrialInput } from "../../lib/cluster/membership/imageCheck.ts";
+import type { ImageCheckInput } from "../../lib/cluster/membership/imageCheck.ts";
 import { after, type StackPlan } from "../stack/plan.ts";
 import { type ProgramInput, runProgram } from "../stack/runProgram.ts";
 
@@ -21,7 +21,7 @@ export type Images = ReturnType<typeof declareImages>;
 
 /** The stack's image, and one for each group that chooses another; other engines and nodes pull from the registry. */
 export function declareImages(plan: StackPlan) {
-  const { nameOf, settings, agents, standIns } = plan;
+  const { nameOf, settings, agents, fallbacks } = plan;
   const main = declareSerfImage(plan, "image", settings);
   const ofSerf = new Map([[main.ref, main]]);
   for (const { name, image } of settings.groups) {
@@ -36,7 +36,7 @@ export function declareImages(plan: StackPlan) {
       type: balancerImageType,
       // The agent is taken from the stack's image.
       source: { ...build, image: build.ref, context: balancerContext, after: [main] },
-      outputs: { standIn: standIns.haproxyImage, program: build.program },
+      outputs: { standIn: fallbacks.haproxyImage, program: build.program },
     });
   const all = [...ofSerf.values(), ...(balancer ? [balancer] : [])];
   const isShared = settings.registry !== undefined;
@@ -88,8 +88,8 @@ export class MemberImage extends pulumi.ComponentResource {
 
 /** The tag is a hash of the inputs: only their change builds the image again, and a preview shows the new name. */
 export function declareSerfImage(plan: StackPlan, id: string, wanted: ImageChoice): MemberImage {
-  const { nameOf, settings, standIns, builder, labels } = plan;
-  const choice = imageChoice(wanted, standIns);
+  const { nameOf, settings, fallbacks, builder, labels } = plan;
+  const choice = imageChoice(wanted, fallbacks);
   const { handlerFolder } = choice;
   const ref = refOf(plan, wanted);
   const name = nameOf(id);
@@ -100,21 +100,21 @@ export function declareSerfImage(plan: StackPlan, id: string, wanted: ImageChoic
     outputs: {
       ref,
       builder,
-      standInBuilder: standIns.builderImage,
-      standInRuntime: standIns.runtimeImage,
+      standInBuilder: fallbacks.builderImage,
+      standInRuntime: fallbacks.runtimeImage,
     },
   });
   const { limits, convergenceTimeout: timeout, maxUnavailable } = settings;
   // In a rolling change a broken image must be found before the first member is replaced.
   if (maxUnavailable !== undefined) {
-    const input: ProgramInput<ImageTrialInput> = { image: image.name, labels, limits, timeout };
+    const input: ProgramInput<ImageCheckInput> = { image: image.name, labels, limits, timeout };
     runProgram(`${name}-trial`, { create: "imageTrial", input }, { parent: image });
   }
   return image;
 }
 
-function refOf({ names, standIns }: StackPlan, choice: ImageChoice): string {
-  return imageRef(names.prefix, imageChoice(choice, standIns));
+function refOf({ names, fallbacks }: StackPlan, choice: ImageChoice): string {
+  return imageRef(names.prefix, imageChoice(choice, fallbacks));
 }
 
 /** An image in the registry from which other engines pull it. It stays there when the stack is destroyed. */
@@ -167,13 +167,13 @@ interface ImageBuildArgs extends Omit<ImageBuild, "labels"> {
 /** Declares an image that is built on the engine, and removed with the stack. */
 export function declareImageBuild(
   name: string,
-  { labels: ownLabels, engineState, builder, settings }: StackPlan,
+  { labels: ownLabels, generations, builder, settings }: StackPlan,
   { isForApp = false, after = [], ...args }: ImageBuildArgs,
   opts: pulumi.CustomResourceOptions,
 ): docker.RemoteImage {
   const { image, context, buildArgs, setting, handlerFolder, dockerfile, target, secrets, ssh } =
     args;
-  const generation = engineState.ofImage(image);
+  const generation = generations.ofImage(image);
   const labels = { ...ownLabels, [generationLabel]: generation };
   // The provider removes images by name, also the replacement of one that was lost. The image depends on the command
   // that removes it, which is therefore destroyed last, when no container uses the image any more.
@@ -181,7 +181,7 @@ export function declareImageBuild(
   // In the order in which the states of running stacks have them.
   const own = { image, context, buildArgs, labels, setting, handlerFolder };
   const input: ImageBuild = { ...own, dockerfile, target, secrets, ssh };
-  const isBuilt = isForApp && engineState.recorded.images.get(image) === generation;
+  const isBuilt = isForApp && generations.recorded.images.get(image) === generation;
   // The provider's own build uses BuildKit on the engine of its process's `DOCKER_HOST`, without TLS. It ignores the
   // provider's `host` and the docker client's contexts
   // (https://github.com/kreuzwerker/terraform-provider-docker/blob/96d331c98ff4/internal/provider/docker_cli.go).

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { GroupSettings } from "../../lib/serf/config.ts";
-import { departureOf } from "../../lib/naming/names.ts";
-import type { DepartureInput } from "../../lib/cluster/membership/convergence.ts";
+import { leaveResourceName } from "../../lib/naming/names.ts";
+import type { GracefulLeaveInput } from "../../lib/cluster/membership/convergence.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { runProgram } from "../stack/runProgram.ts";
 import { environmentOf, type StackEngines, writeJoinConfig } from "./engines.ts";
@@ -65,9 +65,9 @@ export class Joiners extends pulumi.ComponentResource implements Members {
   #declareDeparture(joiner: JoinerArgs): pulumi.Resource | undefined {
     const { id, container, engine, labels, leaveQueue } = joiner;
     if (leaveQueue === undefined) return undefined;
-    const input: DepartureInput = { name: container.name, turn: leaveQueue, labels };
+    const input: GracefulLeaveInput = { name: container.name, turn: leaveQueue, labels };
     const run = { delete: "converge leave", input, environment: environmentOf(engine) };
-    return runProgram(departureOf(id), run, { parent: this, deletedWith: engine.departure });
+    return runProgram(leaveResourceName(id), run, { parent: this, deletedWith: engine.departure });
   }
 }
 

@@ -1,21 +1,21 @@
 /** Takes from the plan what the components with members need, so that they do not have to know the plan. */
 import type * as pulumi from "@pulumi/pulumi";
-import { makeVolumes } from "../../lib/apps/dataFolders.ts";
+import { createVolumes } from "../../lib/apps/dataFolders.ts";
 import { stopContainer } from "../../lib/apps/instances.ts";
-import { holderOf } from "../../lib/apps/balancer/ports.ts";
+import { portProxyName } from "../../lib/apps/balancer/ports.ts";
 import { originLabels } from "../../lib/naming/labels.ts";
 import { serviceName } from "../../lib/naming/names.ts";
 import { onEngine } from "../../lib/docker/scope.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
 import { awaited, type StackPlan } from "../stack/plan.ts";
-import { changesNothing } from "../stack/runMode.ts";
+import { isReadOnlyRun } from "../stack/runMode.ts";
 import { engineOf, type StackEngine, type StackEngines } from "./engines.ts";
 import type { JoinerArgs } from "./joiners.ts";
 import type { MemberArgs, Members } from "./member.ts";
 import type { SeedArgs } from "./seed.ts";
 
 export function memberArgs(
-  { labels, engineState, change }: StackPlan,
+  { labels, generations, change }: StackPlan,
   engines: StackEngines,
   member: PlannedMember,
 ): MemberArgs {
@@ -25,8 +25,8 @@ export function memberArgs(
     container,
     engine: engineOf(engines, member),
     labels,
-    generation: engineState.ofContainer(name),
-    recordedId: engineState.recorded.containerIds.get(name),
+    generation: generations.ofContainer(name),
+    recordedId: generations.recorded.containerIds.get(name),
     slot: change?.slotOf(name),
   };
 }
@@ -37,7 +37,7 @@ export function seedArgs(plan: StackPlan, engines: StackEngines): SeedArgs {
   return {
     member: memberArgs(plan, engines, seed),
     // Not from `plan.change`, which a preview lacks: a saved plan must have the same dependencies as its `up`.
-    isReplacedLast: isRolling && plan.engineState.isReplaced(seed.name, specOf(seed.container)),
+    isReplacedLast: isRolling && plan.generations.isReplaced(seed.name, specOf(seed.container)),
   };
 }
 
@@ -47,7 +47,7 @@ export function joinerArgs(plan: StackPlan, engines: StackEngines, index: number
   return {
     ...member,
     leaveQueue: joiner.turn,
-    prepare: changesNothing() ? undefined : preparationOf(plan, member.engine, joiner),
+    prepare: isReadOnlyRun() ? undefined : preparationOf(plan, member.engine, joiner),
   };
 }
 
@@ -72,18 +72,18 @@ export function joinersOptions(
 
 /** What a balancer needs before its container is created; undefined for other joiners. */
 function preparationOf(
-  { engineState, labels, lease, names }: StackPlan,
+  { generations, labels, lease, names }: StackPlan,
   { named }: StackEngine,
   { group, container: { ownMounts = [], ports = [] } }: PlannedMember,
 ): JoinerArgs["prepare"] {
   const volumes = ownMounts.map(({ volume, path }) => ({ name: volume, path }));
   const portProxies = ports
-    .map(({ port }) => holderOf(serviceName(names.prefix, group), port))
-    .filter((proxy) => engineState.runs(proxy));
+    .map(({ port }) => portProxyName(serviceName(names.prefix, group), port))
+    .filter((proxy) => generations.runs(proxy));
   if (volumes.length + portProxies.length === 0) return undefined;
   return async () => {
     // Docker would create the volumes without the labels by which they are found.
-    await onEngine(named, () => makeVolumes(volumes, { ...labels, ...originLabels(lease) }));
+    await onEngine(named, () => createVolumes(volumes, { ...labels, ...originLabels(lease) }));
     // A single balancer takes its ports back from the port proxies, which Pulumi deletes only at the end.
     await Promise.all(portProxies.map((proxy) => stopContainer(proxy, 1)));
   };

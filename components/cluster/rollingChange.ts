@@ -2,13 +2,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import { startArguments } from "../../lib/serf/config.ts";
 import { runningHostAgent } from "../../lib/serf/process.ts";
-import { closedReason } from "../../lib/apps/balancer/deliver.ts";
+import { whyNotReady } from "../../lib/apps/balancer/deliver.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import type { Names } from "../../lib/naming/names.ts";
 import { stateOf } from "../../lib/cluster/containers/lifecycle.ts";
-import type { EngineState } from "../../lib/cluster/observe/generations.ts";
+import type { Generations } from "../../lib/cluster/observe/generations.ts";
 import { containerLog } from "../../lib/docker/exec.ts";
-import { type NamedEngine, onEach, takenOut } from "../../lib/docker/scope.ts";
+import { type NamedEngine, onEach, removedFrom } from "../../lib/docker/scope.ts";
 import {
   describeDown,
   describeStop,
@@ -25,7 +25,7 @@ import { balancerGroup } from "../../lib/settings/groups.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 
 /** A container that the engine has restarted this often is considered failed. */
-const mostRestarts = 3;
+const maxRestarts = 3;
 
 export interface ChangedMembers {
   /** Members that are not running. They wait for nobody, since creating them takes no member down. */
@@ -158,7 +158,7 @@ export class RollingChange {
 async function closedAmong(balancers: readonly string[]): Promise<StepState["faults"]> {
   const faults = new Map<string, string>();
   for (const name of balancers) {
-    const reason = await closedReason(name);
+    const reason = await whyNotReady(name);
     if (reason !== undefined) faults.set(name, reason);
   }
   return faults;
@@ -166,23 +166,23 @@ async function closedAmong(balancers: readonly string[]): Promise<StepState["fau
 
 async function endOf(name: string): Promise<boolean> {
   const state = await stateOf(name).catch(() => undefined);
-  return (state?.restarts ?? 0) >= mostRestarts;
+  return (state?.restarts ?? 0) >= maxRestarts;
 }
 
 /** The rolling change of a stack; undefined if it replaces all members at once, and has no more than one balancer. */
-export function changeOf(
+export function planRollingChange(
   settings: Settings,
   { hostAgentDir: dir }: Names,
   labels: Labels,
   agents: Agents,
-  engineState: EngineState,
+  generations: Generations,
 ): RollingChange | undefined {
-  const rolling = rollingOf(settings, dir, labels, agents, engineState.recorded.engineHosts);
-  return rolling && new RollingChange(rolling, changedMembers(settings, dir, agents, engineState));
+  const rolling = rolloutSettings(settings, dir, labels, agents, generations.recorded.engineHosts);
+  return rolling && new RollingChange(rolling, changedMembers(settings, dir, agents, generations));
 }
 
 /** @param recorded the engines that have something of the stack, if it has several. */
-export function rollingOf(
+export function rolloutSettings(
   { balancer, convergenceTimeout: timeout, maxUnavailable }: Settings,
   dir: string,
   labels: Labels,
@@ -198,7 +198,7 @@ export function rollingOf(
     timeout,
     seed: { name, address },
     // Until they have left, the members on an engine that has been taken out count as well.
-    engines: [...engines, ...takenOut(recorded, engines)],
+    engines: [...engines, ...removedFrom(recorded, engines)],
     balancers: balancer?.count === undefined ? [] : balancers.map((one) => one.name),
     ...(host && {
       host: {
@@ -216,11 +216,11 @@ export function changedMembers(
   { maxUnavailable }: Pick<Settings, "maxUnavailable">,
   dir: string,
   { engines, seed, joiners, hosts, isHostProcess, endpoint }: Agents,
-  engineState: EngineState,
+  generations: Generations,
 ): ChangedMembers {
   const replacedOf = (members: readonly PlannedMember[]) =>
     members
-      .filter(({ name, container }) => engineState.isReplaced(name, specOf(container)))
+      .filter(({ name, container }) => generations.isReplaced(name, specOf(container)))
       .map(({ name }) => name);
   if (maxUnavailable === undefined) {
     const balancers = joiners.filter(({ group }) => group === balancerGroup);
@@ -232,18 +232,18 @@ export function changedMembers(
     ? [joiners, [...hosts, seed]]
     : [[...joiners, seed], ...(isHostProcess ? [] : [hosts])];
   const all = stages.flat().map(({ name }) => name);
-  const fresh = all.filter((name) => !engineState.runs(name));
+  const fresh = all.filter((name) => !generations.runs(name));
   const replaced = stages.map(replacedOf);
   const [host] = hosts;
   if (!isHostProcess || host === undefined) return { fresh, replaced };
   const process = runningHostAgent(dir);
   // It joins through the seed's published port, so it has to wait until the seed has that port.
   const waitsForPort =
-    engineState.recorded.endpoint !== endpoint && replaced.flat().includes(seed.name);
+    generations.recorded.endpoint !== endpoint && replaced.flat().includes(seed.name);
   if (process === undefined && !waitsForPort) return { fresh: [...fresh, host.name], replaced };
   const isAsStarted = process?.isAsStarted({
     args: startArguments(host.container),
-    generation: engineState.ofHostProcess,
+    generation: generations.ofHostProcess,
     image: seed.container.image,
   });
   return { fresh, replaced: [...replaced, isAsStarted ? [] : [host.name]] };

@@ -37,13 +37,13 @@ export class Storage extends pulumi.ComponentResource {
   readonly write: (name: string, files: WrittenFiles, parent: pulumi.Resource) => local.Command;
 
   constructor(plan: StackPlan, { named, link, image, secrets, needed }: StorageArgs) {
-    const { labels, engineState, agents, settings } = plan;
+    const { labels, generations, agents, settings } = plan;
     const name = nameOn(named, plan.nameOf("storage"));
     const names = volumesOn(plan.names.volumes, named?.name);
     super(storageType, name, { names }, link);
 
     const volume = (kind: keyof VolumeNames) => {
-      const generation = engineState.ofVolume(names[kind]);
+      const generation = generations.ofVolume(names[kind]);
       return new docker.Volume(
         `${name}-${kind}`,
         {
@@ -66,7 +66,7 @@ export class Storage extends pulumi.ComponentResource {
     const { gossipKey, rpcToken } = secrets;
     const input = pulumi.secret({ gossipKey, rpcToken });
     const generation = pulumi.unsecret(
-      input.apply((known) => engineState.ofCluster(agents.expected, known)),
+      input.apply((known) => generations.ofCluster(agents.expected, known)),
     );
     this.files = { image, volumes, generation };
     this.write = (name, { part, fleets, environment: engine }, parent) => {

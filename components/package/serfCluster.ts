@@ -140,7 +140,7 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
       const planned = await programCluster(this, name, options, { ...args });
       return await withMainEngine(planned.engine, async () => {
         const plan = await planStack(planned);
-        this.#engine = plan.toldEngine;
+        this.#engine = plan.providerEngine;
         const { outputs, network, isDone } = cluster.declare(plan);
         this.#declared.resolve({ network });
         await isDone;

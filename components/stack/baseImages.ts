@@ -1,4 +1,4 @@
-import type { StandIns } from "../../lib/serf/image.ts";
+import type { FallbackImages } from "../../lib/serf/image.ts";
 import { fallbackImages, imageNames } from "../../lib/docker/images/fallbackImages.ts";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 
@@ -7,12 +7,12 @@ import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
  * pass their choice in variables. Under plain Pulumi a stack keeps what it was built from,
  * since other base images would replace every member, and a new stack takes the fallback images if the engine has them.
  */
-export async function chooseBaseImages(recorded: RecordedState): Promise<StandIns> {
+export async function chooseBaseImages(recorded: RecordedState): Promise<FallbackImages> {
   let names: Promise<string[]> | undefined;
   const choose = async (image: keyof typeof fallbackImages, variable: string, isBuilt: boolean) => {
     const chosen = process.env[variable];
     if (chosen || process.env[`${variable}_PINNED`]) return chosen || undefined;
-    if (isBuilt) return recorded.standIns[image];
+    if (isBuilt) return recorded.fallbacks[image];
     names ??= imageNames();
     return (await names).find((name) => name === fallbackImages[image]);
   };

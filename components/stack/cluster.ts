@@ -5,7 +5,7 @@ import type { EngineHost } from "../../lib/docker/host.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { configuredEngine } from "../../lib/settings/settings.ts";
-import { stackFileFaults } from "../../lib/settings/stackFile.ts";
+import { stackFileErrors } from "../../lib/settings/stackFile.ts";
 
 /** Names, labels, resources, settings, state and engine follow from it alone, so that a stack can have several. */
 export interface Cluster {
@@ -66,7 +66,7 @@ export function stackCluster(): Cluster {
     configuration: {
       values,
       isSecret: (key) => secretKeys.includes(`${namespace}${key}`),
-      faults: stackFileFaults(configFile(stack)),
+      faults: stackFileErrors(configFile(stack)),
     },
     engine: configuredEngine(values),
   };

@@ -51,7 +51,7 @@ export function imageBuilder(
  * Whether a preview that contacts no engine can name the configured one all the same: for `ssh://` the provider makes
  * no connection when it is configured. A plan that is saved in such a preview fits the `up` on the engine.
  */
-export function isNamedOffline({
+export function canNameEngineOffline({
   dockerHost,
   engines,
 }: Pick<Settings, "dockerHost" | "engines">): boolean {

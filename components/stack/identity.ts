@@ -5,7 +5,7 @@ import { stateLabel, type Owner } from "../../lib/naming/labels.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
 import { backendName, isSameBackend } from "../../lib/host/backend.ts";
 import { pause } from "../../lib/host/run.ts";
-import { type RecordedState, recordedIn, recordedOwner } from "../../lib/cluster/state/recorded.ts";
+import { type RecordedState, readRecordedState, recordedOwner } from "../../lib/cluster/state/recorded.ts";
 import type { Cluster } from "./cluster.ts";
 import { isUnitTest } from "./runMode.ts";
 
@@ -40,7 +40,7 @@ export function backendOf(
 
 /** @throws pulumi.RunError if the stack or its project has been renamed, which changes nothing on the engine. */
 export async function readState(cluster: Cluster): Promise<RecordedState> {
-  const recorded = recordedIn(cluster.ownResources(await readResources()));
+  const recorded = readRecordedState(cluster.ownResources(await readResources()));
   const { project = cluster.project, stack = cluster.stack } = recorded;
   if (project === cluster.project && stack === cluster.stack) return recorded;
   if (cluster.resourcePrefix !== "") {

@@ -1,9 +1,9 @@
 import { existsSync, statSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { join } from "node:path";
-import { type Allocation, auto, type Taken, together } from "../../lib/settings/allocate.ts";
-import { reserve, readTaken } from "../../lib/cluster/observe/taken.ts";
-import { onThisMachine, buildContext, secretFileIn } from "../../lib/serf/image.ts";
+import { type Allocation, auto, type UsedAddresses, together } from "../../lib/settings/allocate.ts";
+import { reserve, readUsedAddresses } from "../../lib/cluster/observe/taken.ts";
+import { expandHome, buildContext, secretFileIn } from "../../lib/serf/image.ts";
 import type { Owner } from "../../lib/naming/labels.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
 import { engineElsewhere } from "../../lib/docker/engineInfo.ts";
@@ -38,14 +38,14 @@ export async function loadSettings(cluster: Cluster, recorded: RecordedState) {
       ),
     ];
     const ownSecretFileIn = (folder: string, dockerfile?: string) =>
-      secretFileIn(onThisMachine(folder), secretFiles, dockerfile);
+      secretFileIn(expandHome(folder), secretFiles, dockerfile);
     const builtIn = join(buildContext, "handlers");
     const scripts = findHandlers(builtIn, values["handlerFolder"], ownSecretFileIn);
     const place: DeploymentFacts = {
       stack: cluster.stack,
       platform: process.platform,
       handlerFiles: scripts.files,
-      fileFaults: [...faults, ...scripts.faults],
+      fileErrors: [...faults, ...scripts.faults],
       engine,
       ...(isReached
         ? { elsewhere: await engineElsewhere() }
@@ -54,14 +54,14 @@ export async function loadSettings(cluster: Cluster, recorded: RecordedState) {
       isSecret,
       autonaming: pulumi.runtime.allConfig()["pulumi:autonaming"],
       sizeOf: (path) => {
-        const place = onThisMachine(path);
+        const place = expandHome(path);
         if (!existsSync(place)) return undefined;
         const found = statSync(place);
         return found.isDirectory() ? "folder" : found.isFile() ? found.size : undefined;
       },
       secretFileIn: ownSecretFileIn,
     };
-    const parse = (taken?: Taken) => parseSettings(values, { ...place, taken });
+    const parse = (taken?: UsedAddresses) => parseSettings(values, { ...place, taken });
     const isLeftToUs = allocated.some(
       (key) => (values[key] || auto) === auto && recorded.allocation[key] === undefined,
     );
@@ -86,8 +86,8 @@ async function reachesEngines(cluster: Cluster, engines: readonly Engine[]): Pro
   return await reachesEngine(cluster.engine, advice || cluster.adviceOnEngine);
 }
 
-async function parseWithChoice(parse: (taken: Taken) => Settings, owner: Owner): Promise<Settings> {
-  if (pulumi.runtime.isDryRun()) return parse(await readTaken(owner));
+async function parseWithChoice(parse: (taken: UsedAddresses) => Settings, owner: Owner): Promise<Settings> {
+  if (pulumi.runtime.isDryRun()) return parse(await readUsedAddresses(owner));
   // What was reserved first: a run that has ended since then has its network on the engine.
-  return await reserve(async (reserved) => parse(together(reserved, await readTaken(owner))));
+  return await reserve(async (reserved) => parse(together(reserved, await readUsedAddresses(owner))));
 }

@@ -15,11 +15,11 @@ import { readInventories } from "../../lib/docker/inventory.ts";
 import type { NamedEngine } from "../../lib/docker/scope.ts";
 import { remove, describe, select } from "../../lib/cluster/observe/leftovers.ts";
 import type { Settings } from "../../lib/settings/types.ts";
-import type { SwarmThing } from "../../lib/docker/swarm.ts";
-import { thingsInSwarm } from "../../lib/cluster/swarm/inventory.ts";
-import { changesNothing } from "./runMode.ts";
+import type { SwarmObject } from "../../lib/docker/swarm.ts";
+import { objectsInSwarm } from "../../lib/cluster/swarm/inventory.ts";
+import { isReadOnlyRun } from "./runMode.ts";
 
-type Found = Labelled & Partial<Pick<SwarmThing, "kind" | "created"> & { readonly state: string }>;
+type Found = Labelled & Partial<Pick<SwarmObject, "kind" | "created"> & { readonly state: string }>;
 
 /**
  * Reads what the engines have, and removes what an interrupted `up` of this state has made but not recorded: Pulumi
@@ -39,7 +39,7 @@ export async function ownInventory(
   const engines = [...settings.engines, ...former];
   const [inventory, swarm] = await Promise.all([
     readInventories(engines, owner),
-    settings.swarm === "services" ? thingsInSwarm({ ...owner.labels }, ["service"]) : [],
+    settings.swarm === "services" ? objectsInSwarm({ ...owner.labels }, ["service"]) : [],
   ]);
   const recorded = swarm.filter(({ id }) => owner.recorded.has(id));
   /** Whether it is an app's service that came after the state's: that of a former version came before. */
@@ -65,7 +65,7 @@ export async function ownInventory(
   );
   const lines = describe(left);
   if (lines.length === 0) return inventory;
-  const isPreview = isDestroy ? pulumi.runtime.isDryRun() : changesNothing();
+  const isPreview = isDestroy ? pulumi.runtime.isDryRun() : isReadOnlyRun();
   void pulumi.log.info(
     `An earlier \`up\` failed or was interrupted, and the state does not have all that it made. ` +
       `${isPreview ? "The next `up` removes" : "Removing"} ${lines.join("; ")}.`,

@@ -3,25 +3,25 @@ import { agentIn, stopStackAgent } from "../../lib/serf/stackAgent.ts";
 import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
 import { wantedPorts } from "../../lib/apps/balancer/ports.ts";
 import { registryOf } from "../../lib/serf/image.ts";
-import type { LeaseTerms } from "../../lib/naming/labels.ts";
+import type { OwnershipRecord } from "../../lib/naming/labels.ts";
 import { namesOf } from "../../lib/naming/names.ts";
-import { EngineState } from "../../lib/cluster/observe/generations.ts";
+import { Generations } from "../../lib/cluster/observe/generations.ts";
 import { currentUser } from "../../lib/host/backend.ts";
 import { balancerEngine, planAgents } from "../../lib/cluster/plan/agents.ts";
-import { lackOfRoom, otherName, placesOfData } from "../../lib/cluster/plan/members.ts";
+import { subnetFullError, renamedEngineError, enginesWithData } from "../../lib/cluster/plan/members.ts";
 import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import { balancedApps } from "../../lib/settings/groups.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { planServices } from "../../lib/cluster/swarm/plan.ts";
-import { changeOf } from "../cluster/rollingChange.ts";
+import { planRollingChange } from "../cluster/rollingChange.ts";
 import { chooseBaseImages } from "./baseImages.ts";
 import { claim, type Cluster } from "./cluster.ts";
-import { engineToName, imageBuilder, isNamedOffline, linkEngine } from "./engineLink.ts";
+import { engineToName, imageBuilder, canNameEngineOffline, linkEngine } from "./engineLink.ts";
 import { backendOf, ownerOf, readState } from "./identity.ts";
 import { loadSettings } from "./loadSettings.ts";
-import { checkDocker, takeSnapshot, volumesOn, type Wanted } from "./preflight.ts";
-import { changesNothing, isUnitTest } from "./runMode.ts";
+import { checkDocker, observeStack, volumesOn, type Wanted } from "./preflight.ts";
+import { isReadOnlyRun, isUnitTest } from "./runMode.ts";
 
 /** The desired state of a cluster, and what its engine has of it. */
 export type StackPlan = Awaited<ReturnType<typeof planStack>>;
@@ -37,37 +37,37 @@ export async function planStack(cluster: Cluster) {
   const { settings, isReached } = await loadSettings(cluster, recorded);
   const { link, ...place } = placeOf(cluster, settings, recorded, isReached);
   const owner = await ownerOf(cluster, link.providers.docker, recorded);
-  if (!changesNothing()) await awaitRunningRelease(owner.labels);
+  if (!isReadOnlyRun()) await awaitRunningRelease(owner.labels);
   const names = namesOf(cluster.project, cluster.stack);
   const nameOf = (resource: string) => `${cluster.resourcePrefix}${resource}`;
-  const standIns = isReached ? await chooseBaseImages(recorded) : recorded.standIns;
+  const fallbacks = isReached ? await chooseBaseImages(recorded) : recorded.fallbacks;
   const volumes = isReached ? await volumesOn(settings.engines) : [];
-  const places = placesOfData(volumes, names.prefix, cluster.resourcePrefix);
+  const places = enginesWithData(volumes, names.prefix, cluster.resourcePrefix);
   const known = { ...recorded, engines: new Map([...places, ...recorded.engines]) };
-  const agents = planAgents(settings, names, nameOf, known, standIns);
+  const agents = planAgents(settings, names, nameOf, known, fallbacks);
   // The seed and the agent of the only engine's host always have the same addresses.
   const assigned = [...agents.joiners, ...(agents.engines.length > 0 ? agents.hosts : [])];
   const fault =
-    otherName(settings.engines, recorded.engineHosts) ??
-    lackOfRoom(assigned, settings.subnet, recorded.addresses);
+    renamedEngineError(settings.engines, recorded.engineHosts) ??
+    subnetFullError(assigned, settings.subnet, recorded.addresses);
   if (fault !== undefined) throw new pulumi.RunError(fault);
   const engine = balancerEngine(settings, agents) ?? cluster.engine;
   refuseSharedPorts({ ...cluster, engine }, settings);
 
   const isSwarm = settings.swarm === "services";
-  const services = isSwarm ? planServices(settings, names.prefix, standIns) : [];
-  const wanted: Wanted = { cluster, settings, names, owner, agents, services, standIns, recorded };
+  const services = isSwarm ? planServices(settings, names.prefix, fallbacks) : [];
+  const wanted: Wanted = { cluster, settings, names, owner, agents, services, fallbacks, recorded };
   if (isReached) await checkDocker(wanted, place.builder === "client");
-  const snapshot = isReached ? await takeSnapshot(wanted) : undefined;
+  const snapshot = isReached ? await observeStack(wanted) : undefined;
   if (cluster.mayHaveProcess && !settings.hostAgent && recorded.hostAgentIn !== "process") {
     // Pulumi stops only what the state has, which an interrupted `up` may not have recorded.
-    if (!changesNothing()) await stopStackAgent(agentIn(names.hostAgentDir));
+    if (!isReadOnlyRun()) await stopStackAgent(agentIn(names.hostAgentDir));
   }
 
-  const engineState = new EngineState(recorded, snapshot);
+  const generations = new Generations(recorded, snapshot);
   const { labels } = owner;
-  const isReplacedAtOnce = isSwarm || changesNothing();
-  const lease: LeaseTerms = {
+  const isReplacedAtOnce = isSwarm || isReadOnlyRun();
+  const lease: OwnershipRecord = {
     owner: settings.owner ?? recorded.owner ?? currentUser(),
     backend: backendOf(owner, recorded),
     ttl: settings.ttl,
@@ -79,10 +79,10 @@ export async function planStack(cluster: Cluster) {
     nameOf,
     labels,
     lease,
-    engineState,
+    generations,
     ...place,
     /** Schedules the replacement of members in containers a few at a time; undefined: all are replaced at once. */
-    change: isReplacedAtOnce ? undefined : changeOf(settings, names, labels, agents, engineState),
+    change: isReplacedAtOnce ? undefined : planRollingChange(settings, names, labels, agents, generations),
   };
 }
 
@@ -93,7 +93,7 @@ function placeOf(
   isReached: boolean,
 ) {
   const named = cluster.engine ?? engineToName();
-  const isHidden = !isReached && !isNamedOffline(settings) && !isUnitTest();
+  const isHidden = !isReached && !canNameEngineOffline(settings) && !isUnitTest();
   const registry = settings.swarm === "services" ? registryOf(settings) : undefined;
   const link = linkEngine(cluster, named, isHidden, settings.engines, registry);
   // The program's provider may know more than the address, for example logins to registries.
@@ -106,7 +106,7 @@ function placeOf(
     /** The options of all components with resources on the engine. */
     engine: isGiven ? { ...link, providers: { docker: provider } } : link,
     /** The engine that its provider is told; undefined if the provider finds it by itself. */
-    toldEngine: isHidden ? { host: offlineEngine } : named,
+    providerEngine: isHidden ? { host: offlineEngine } : named,
     builder: imageBuilder(recorded.builder, isReached, named),
   };
 }

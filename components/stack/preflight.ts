@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { StandIns } from "../../lib/serf/image.ts";
+import type { FallbackImages } from "../../lib/serf/image.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 import { dockerProviderType } from "../../lib/naming/resourceTypes.ts";
 import { containerArgs } from "../../lib/cluster/containers/args.ts";
@@ -8,28 +8,28 @@ import { startStranded, strandedAmong } from "../../lib/cluster/containers/lifec
 import { isFormed } from "../../lib/cluster/swarm/convergence.ts";
 import { recreationReasons } from "../../lib/cluster/observe/generations.ts";
 import { observeCluster } from "../../lib/cluster/observe/observe.ts";
-import { describeEdits, recreationNote, type Snapshot } from "../../lib/cluster/observe/observedCluster.ts";
+import { describeEdits, recreationNote, type ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { EngineError, pingEngine } from "../../lib/docker/api.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
 import { engineFacts } from "../../lib/docker/engineInfo.ts";
 import type { FoundContainer, FoundVolume, Inventory } from "../../lib/docker/found.ts";
 import type { EngineHost } from "../../lib/docker/host.ts";
 import { answerTime, listVolumes } from "../../lib/docker/inventory.ts";
-import { type NamedEngine, onEach, onEngine, takenOut } from "../../lib/docker/scope.ts";
+import { type NamedEngine, onEach, onEngine, removedFrom } from "../../lib/docker/scope.ts";
 import { forReader } from "../../lib/host/wording.ts";
 import { hostView } from "../../lib/cluster/membership/views.ts";
 import { checkNeighbourTable } from "../../lib/cluster/neighbourTable/check.ts";
 import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
-import { dockerObstacles } from "../../lib/apps/preflight.ts";
+import { dockerErrors } from "../../lib/apps/preflight.ts";
 import {
-  checkFormerEngine,
-  checkFormerEngines,
-  findEngineObstacles,
-  findSwarmObstacles,
+  checkPreviousEngine,
+  checkPreviousEngines,
+  findSeveralEnginesErrors,
+  findSwarmErrors,
 } from "../../lib/cluster/preflight/severalEngines.ts";
 import {
-  describeObstacles,
-  findObstacles,
+  describePreflightErrors,
+  findSingleEngineErrors,
   type WantedStack,
 } from "../../lib/cluster/preflight/singleEngine.ts";
 import { offlineEngine, offlineVariable } from "../../lib/cluster/preflight/offline.ts";
@@ -37,15 +37,15 @@ import { engineProvider } from "../../lib/cluster/state/recorded.ts";
 import type { Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";
 import { ownInventory } from "./ownInventory.ts";
-import { changesNothing, startsNothing } from "./runMode.ts";
+import { isReadOnlyRun, isRefreshOrDestroy } from "./runMode.ts";
 
 export interface Wanted extends WantedStack {
   readonly cluster: Cluster;
-  readonly standIns: StandIns;
+  readonly fallbacks: FallbackImages;
 }
 
 /** Looks at the engines, the host and the cluster, and refuses with every obstacle what would fail halfway. */
-export async function takeSnapshot(wanted: Wanted): Promise<Snapshot> {
+export async function observeStack(wanted: Wanted): Promise<ObservedCluster> {
   const { swarm, engines } = wanted.settings;
   if (swarm === "services") return await lookAtServices(wanted);
   return engines.length > 0 ? await lookAtEngines(wanted) : await lookAtEngine(wanted);
@@ -53,11 +53,11 @@ export async function takeSnapshot(wanted: Wanted): Promise<Snapshot> {
 
 /** Refuses what the docker client, or this kind of engine, would fail at halfway. */
 export async function checkDocker(wanted: Wanted, buildsByClient: boolean): Promise<void> {
-  if (!startsNothing()) refuse(await dockerObstacles(wanted, buildsByClient));
+  if (!isRefreshOrDestroy()) refuse(await dockerErrors(wanted, buildsByClient));
 }
 
 function refuse(obstacles: readonly string[]): void {
-  if (obstacles.length > 0) throw new pulumi.RunError(describeObstacles(obstacles));
+  if (obstacles.length > 0) throw new pulumi.RunError(describePreflightErrors(obstacles));
 }
 
 function warn(warnings: readonly string[]): void {
@@ -93,14 +93,14 @@ export async function reachesEngine(
   }
 }
 
-async function lookAtEngine(wanted: Wanted): Promise<Snapshot> {
+async function lookAtEngine(wanted: Wanted): Promise<ObservedCluster> {
   const { settings, owner, recorded } = wanted;
   const [inventory, table] = await Promise.all([
     ownInventory(owner, settings),
     checkNeighbourTable(settings, owner.labels),
   ]);
-  const former = await checkFormerEngine(recorded, inventory);
-  refuse([...(await findObstacles(wanted, inventory)), ...table.obstacles, ...former.obstacles]);
+  const former = await checkPreviousEngine(recorded, inventory);
+  refuse([...(await findSingleEngineErrors(wanted, inventory)), ...table.obstacles, ...former.obstacles]);
   warn([...table.warnings, ...former.warnings]);
   return { ...(await lookAtMembers(wanted, inventory)), table: table.generation };
 }
@@ -108,7 +108,7 @@ async function lookAtEngine(wanted: Wanted): Promise<Snapshot> {
 async function lookAtMembers(
   { settings, names, agents }: Wanted,
   inventory: Inventory,
-): Promise<Snapshot> {
+): Promise<ObservedCluster> {
   const wanted = containersOf(agents);
   const snapshot = await observeCluster(inventory, {
     host: hostView(names, settings.rpcPort),
@@ -139,17 +139,17 @@ export async function volumesOn(engines: readonly NamedEngine[]): Promise<FoundV
 }
 
 /** Also at those that have been taken out of the setting `engines`. */
-async function lookAtEngines(wanted: Wanted): Promise<Snapshot> {
+async function lookAtEngines(wanted: Wanted): Promise<ObservedCluster> {
   const { cluster, settings, owner, recorded } = wanted;
-  const former = takenOut(recorded.engineHosts, settings.engines);
-  const silent = await Promise.all(former.map((engine) => obstacleToLeaving(engine, cluster)));
+  const former = removedFrom(recorded.engineHosts, settings.engines);
+  const silent = await Promise.all(former.map((engine) => engineRemovalErrors(engine, cluster)));
   refuse(silent.flat());
   const found = await ownInventory(owner, settings, former);
-  const { obstacles, warnings } = await checkFormerEngines(settings, recorded, found.containers);
+  const { obstacles, warnings } = await checkPreviousEngines(settings, recorded, found.containers);
   refuse(obstacles);
   warn(warnings);
   const inventory = await withStranded(found);
-  refuse(await findEngineObstacles(wanted, inventory));
+  refuse(await findSeveralEnginesErrors(wanted, inventory));
   return await lookAtMembers(wanted, inventory);
 }
 
@@ -157,7 +157,7 @@ async function lookAtEngines(wanted: Wanted): Promise<Snapshot> {
 async function withStranded(inventory: Inventory): Promise<Inventory> {
   const stranded = await strandedAmong(inventory.containers);
   if (stranded.length === 0) return inventory;
-  const isPreview = changesNothing();
+  const isPreview = isReadOnlyRun();
   const names = stranded.map(({ name }) => name).join(", ");
   void pulumi.log.info(
     `Docker did not start these again when their host came back: ${names}. ` +
@@ -172,7 +172,7 @@ async function withStranded(inventory: Inventory): Promise<Inventory> {
   };
 }
 
-async function obstacleToLeaving(
+async function engineRemovalErrors(
   engine: NamedEngine,
   { resourcePrefix }: Cluster,
 ): Promise<string[]> {
@@ -192,13 +192,13 @@ async function obstacleToLeaving(
   }
 }
 
-async function lookAtServices(wanted: Wanted): Promise<Snapshot> {
+async function lookAtServices(wanted: Wanted): Promise<ObservedCluster> {
   const { settings, owner, recorded } = wanted;
   const { formation } = recorded;
   const [inventory, hasFormed] = await Promise.all([
     ownInventory(owner, settings),
     formation && isFormed(formation),
   ]);
-  refuse(await findSwarmObstacles(wanted, inventory));
+  refuse(await findSwarmErrors(wanted, inventory));
   return { inventory, hasFormed };
 }

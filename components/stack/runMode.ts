@@ -10,11 +10,11 @@ export function isUnitTest(): boolean {
 }
 
 /** Whether nothing outside of the program may be changed: in all but an `up`. */
-export function changesNothing(): boolean {
-  return pulumi.runtime.isDryRun() || isUnitTest() || startsNothing();
+export function isReadOnlyRun(): boolean {
+  return pulumi.runtime.isDryRun() || isUnitTest() || isRefreshOrDestroy();
 }
 
 /** Whether the program runs for a refresh or a destroy, which apply nothing that it declares. */
-export function startsNothing(): boolean {
+export function isRefreshOrDestroy(): boolean {
   return pulumiCommand().operation !== undefined;
 }

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { withMainEngine, takenOut } from "../../lib/docker/scope.ts";
+import { withMainEngine, removedFrom } from "../../lib/docker/scope.ts";
 import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
 import { adaptSdk } from "./adaptSdk.ts";
 import { stackCluster, type Cluster } from "./cluster.ts";
@@ -43,5 +43,5 @@ async function clearUnrecorded(cluster: Cluster): Promise<void> {
   const { settings } = await loadSettings(cluster, recorded);
   const { providers } = linkEngine(cluster, cluster.engine ?? engineToName(), false);
   const owner = await ownerOf(cluster, providers.docker, recorded);
-  await ownInventory(owner, settings, takenOut(recorded.engineHosts, settings.engines), true);
+  await ownInventory(owner, settings, removedFrom(recorded.engineHosts, settings.engines), true);
 }

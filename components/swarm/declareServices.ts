@@ -104,7 +104,7 @@ export function declareServices(
     ...wait(members),
     profile: settings.profile,
     incarnations,
-    generation: plan.engineState.ofFormation,
+    generation: plan.generations.ofFormation,
   };
   const resultIn = (printed: Printed) =>
     printed.apply((text) =>
@@ -185,7 +185,7 @@ class OverlayNetwork extends pulumi.ComponentResource {
   readonly ready: pulumi.Resource;
 
   constructor(
-    { nameOf, names, labels, settings, engineState }: StackPlan,
+    { nameOf, names, labels, settings, generations }: StackPlan,
     images: Images,
     opts: pulumi.ComponentResourceOptions,
   ) {
@@ -193,7 +193,7 @@ class OverlayNetwork extends pulumi.ComponentResource {
     super("serf:swarm:Network", name, { networkName, labels, subnet }, opts);
 
     // A network that the state has lost is taken over.
-    const lost = engineState.lostNetwork(networkName);
+    const lost = generations.lostNetwork(networkName);
     const network = new docker.Network(
       name,
       {

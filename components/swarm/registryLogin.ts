@@ -33,10 +33,10 @@ export function loginOf(
   return { serverAddress: address, username, password: pulumi.secret(password) };
 }
 
-function isRecorded({ settings, engineState }: StackPlan, resource: string): boolean {
+function isRecorded({ settings, generations }: StackPlan, resource: string): boolean {
   const { user: username, password, address: serverAddress } = registryOf(settings);
   const login = { serverAddress, username, password };
-  return isDeepStrictEqual(engineState.recorded.logins.get(resource), login);
+  return isDeepStrictEqual(generations.recorded.logins.get(resource), login);
 }
 
 /**

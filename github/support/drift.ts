@@ -11,7 +11,7 @@ export type DriftRow = Readonly<Record<(typeof columns)[number], string>>;
 export const label = "drift";
 
 /** GitHub refuses a longer text. */
-export const mostCharacters = 65_536;
+export const maxCharacters = 65_536;
 
 const sides: readonly unknown[] = ["configuration", "state", "engine", "membership"];
 
@@ -43,7 +43,7 @@ export function markerOf(stack: string): string {
   return `<!-- serf-cluster: the drift of stack ${stack} -->`;
 }
 
-/** The issue's text, never longer than {@link mostCharacters}. */
+/** The issue's text, never longer than {@link maxCharacters}. */
 export function driftBody(stack: string, rows: readonly DriftRow[], runUrl?: string): string {
   const cells = rows.map((row) => columns.map((name) => row[name]));
   for (let shown = rows.length; ; shown = Math.floor(shown / 2)) {
@@ -57,7 +57,7 @@ export function driftBody(stack: string, rows: readonly DriftRow[], runUrl?: str
         "issue is updated while they change, and closed when they are gone.",
       ...(runUrl === undefined ? [] : [`${runStart}${runUrl}).`]),
     ].join("\n\n");
-    if (body.length <= mostCharacters) return body;
+    if (body.length <= maxCharacters) return body;
   }
 }
 

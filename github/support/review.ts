@@ -8,7 +8,7 @@ import { inRolloutOrder } from "./stacks.ts";
 export const marker = "<!-- serf-cluster: the review of this pull request -->";
 
 /** GitHub refuses a longer comment. */
-export const mostCharacters = 65_536;
+export const maxCharacters = 65_536;
 
 export interface CommentParts {
   readonly reviews: readonly Review[];
@@ -19,7 +19,7 @@ export interface CommentParts {
   readonly runUrl: string | undefined;
 }
 
-/** The comment, never longer than {@link mostCharacters}. */
+/** The comment, never longer than {@link maxCharacters}. */
 export function commentOf(parts: CommentParts): string {
   const order = inRolloutOrder(parts.reviews.map(({ stack }) => stack));
   const reviews = order.map((stack) => parts.reviews.find((one) => one.stack === stack)!);
@@ -28,7 +28,7 @@ export function commentOf(parts: CommentParts): string {
   let shown = reviews;
   for (;;) {
     const text = layout(shown, parts, shown !== reviews);
-    if (text.length <= mostCharacters) return text;
+    if (text.length <= maxCharacters) return text;
     const longest = shown.reduce((a, b) => (contentOf(b).length > contentOf(a).length ? b : a));
     if (contentOf(longest) === "") return joined([marker, fewVerdicts(reviews), footer(parts)]);
     const less: Partial<Review> =
@@ -80,7 +80,7 @@ function fewVerdicts(reviews: readonly Review[]): string {
   for (const review of reviews) {
     const line = verdictLine(review, false);
     length += line.length + 1;
-    if (length > mostCharacters - 2000) break;
+    if (length > maxCharacters - 2000) break;
     lines.push(line);
   }
   const hidden = reviews.length - lines.length;

@@ -1,7 +1,7 @@
 /** The balancers' part in a release. */
 import type { BalancedInstance } from "../settings/apps/balancedApps.ts";
 import { balancerConfig } from "./balancer/config.ts";
-import { deliverConfig, hasDoor, lineFaults } from "./balancer/deliver.ts";
+import { deliverConfig, hasReadinessMarker, lineErrors } from "./balancer/deliver.ts";
 import type { Labels } from "../naming/labels.ts";
 import { onEngine } from "../docker/scope.ts";
 import { dnsName, type InstanceContainer, instanceState } from "./instances.ts";
@@ -13,7 +13,7 @@ export async function checkLines(balancing: Balancing | undefined): Promise<void
   const { balancers, settings, apps, subnet } = balancing;
   const found = await Promise.all(
     balancers.map(({ container, engine }) =>
-      onEngine(engine, () => lineFaults(container, settings, apps, subnet)),
+      onEngine(engine, () => lineErrors(container, settings, apps, subnet)),
     ),
   );
   const faults = [...new Set(found.flat())];
@@ -37,7 +37,7 @@ export async function switchTraffic(
   const containers = balancers.map(({ container }) => container);
   await onEngine(engine, async () => {
     // One that is alone listens for holders of its ports as well: they come with a second balancer, before the next release.
-    const count = settings.count ?? ((await hasDoor(place.container)) ? 1 : undefined);
+    const count = settings.count ?? ((await hasReadinessMarker(place.container)) ? 1 : undefined);
     const config = balancerConfig({ ...settings, count }, directedApps, subnet);
     await deliverConfig({ ...place, containers, config, certificate, labels });
   });

@@ -1,4 +1,4 @@
-import { hashBuild, type ImageSource, onThisMachine, type StandIns } from "../serf/image.ts";
+import { hashBuild, type ImageSource, expandHome, type FallbackImages } from "../serf/image.ts";
 import { imageName, type Names } from "../naming/names.ts";
 
 /** A folder may be large, and is read once in each run. */
@@ -9,7 +9,7 @@ const hashes = new WeakMap<ImageSource, string>();
  * image again, and a preview shows the new name.
  */
 export function builtImage(
-  { names, standIns: { runtimeImage } }: { readonly names: Names; readonly standIns: StandIns },
+  { names, fallbacks: { runtimeImage } }: { readonly names: Names; readonly fallbacks: FallbackImages },
   { group, buildArgs: own }: { readonly group: string; readonly buildArgs?: ImageSource["args"] },
   build: ImageSource,
 ): { readonly ref: string; readonly buildArgs: ImageSource["args"] } {
@@ -17,7 +17,7 @@ export function builtImage(
   const standIn = runtimeImage === undefined ? {} : { RUNTIME_IMAGE: runtimeImage };
   const buildArgs = own ?? { ...standIn, ...args };
   const hash =
-    hashes.get(build) ?? hashBuild(onThisMachine(context), buildArgs, { dockerfile, target });
+    hashes.get(build) ?? hashBuild(expandHome(context), buildArgs, { dockerfile, target });
   hashes.set(build, hash);
   return { ref: imageName(names.prefix, `${group}-${hash}`), buildArgs };
 }

@@ -119,7 +119,7 @@ export async function keepUnnamedData(labels: Labels): Promise<void> {
       const name = volumeOf(one.labels[memberLabel]!, path);
       // Where a newer container has that volume, it has the newer data.
       if ((await findContainers({ volume: [name] })).length > 0) continue;
-      await makeVolumes([{ path, name }], labels);
+      await createVolumes([{ path, name }], labels);
       const mounts = [`--volume=${from}:/from:ro`, `--volume=${name}:/to`];
       const options = ["--rm", "--user=0", "--network=none", "--entrypoint=sh", ...mounts];
       const copy = "find /to -mindepth 1 -maxdepth 1 -exec rm -rf {} \\; && cp -a /from/. /to";
@@ -132,7 +132,7 @@ export async function keepUnnamedData(labels: Labels): Promise<void> {
 const longest = 86_400;
 
 /** Makes the volumes that do not exist yet, with the labels by which they are found. */
-export async function makeVolumes(folders: readonly Mount[], labels: Labels): Promise<void> {
+export async function createVolumes(folders: readonly Mount[], labels: Labels): Promise<void> {
   for (const { name } of folders) {
     const body = { Name: name, Labels: labels };
     await engine({ method: "POST", path: "/volumes/create", body });

@@ -4,7 +4,7 @@ import { onEngine } from "../docker/scope.ts";
 import { pause } from "../host/run.ts";
 import { proxiedPeers } from "./groupProxy.ts";
 import { pollInterval } from "./health.ts";
-import { hasFormerWorker, type InstanceContainer, peersOf } from "./instances.ts";
+import { hasOldWorker, type InstanceContainer, peersOf } from "./instances.ts";
 
 type Container = Pick<InstanceContainer, "container" | "engine">;
 
@@ -35,7 +35,7 @@ export async function drain(
     // A client that connected before the switch may send its first request now, and the previous HAProxy process routes it.
     const mayGetMore = async () =>
       Date.now() < switchedAt + requestTime &&
-      (await ask(balancers, hasFormerWorker)).includes(true);
+      (await ask(balancers, hasOldWorker)).includes(true);
     if (Date.now() >= deadline || (open === 0 && !(await mayGetMore()))) return open;
     await pause(pollInterval);
   }

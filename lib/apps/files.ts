@@ -1,7 +1,7 @@
 /** The files that the containers of an app get in addition to their image. */
 import { constants, readFileSync, statSync } from "node:fs";
 import { dirname } from "node:path/posix";
-import { onThisMachine } from "../serf/image.ts";
+import { expandHome } from "../serf/image.ts";
 import { type Labels, roleLabel } from "../naming/labels.ts";
 import { getArchive, putArchive } from "../docker/archive.ts";
 import { withContainer } from "../cluster/containers/lifecycle.ts";
@@ -15,7 +15,7 @@ import type { Version } from "./versions.ts";
 /** The files of the project that an app gets. The state has their content, and not where they were. */
 export function readFiles({ files }: App) {
   return Object.entries(files).map(([path, source]) => {
-    const place = onThisMachine(source);
+    const place = expandHome(source);
     return {
       /** In the container. */
       path,
@@ -30,7 +30,7 @@ export function readFiles({ files }: App) {
  * Gives the files of the former version to the instances that have never run. Their names change with their content, and a browser
  * that has a page of that version asks for them.
  */
-export async function addFormerAssets(
+export async function addPreviousAssets(
   { apps, labels }: ReleaseInput,
   earlier: readonly Version[],
 ): Promise<void> {

@@ -1,7 +1,7 @@
 /** Talks to the container that holds the stable address of a group; `components/apps/images/proxy` has its program. */
 import { anyHost } from "./balancer/backends.ts";
 import { putFiles } from "../docker/archive.ts";
-import { logsOfEnded } from "../cluster/containers/lifecycle.ts";
+import { logsOfExited } from "../cluster/containers/lifecycle.ts";
 import { execute } from "../docker/exec.ts";
 import { inspect } from "../docker/inventory.ts";
 import type { CheckedInstance } from "./health.ts";
@@ -36,7 +36,7 @@ export async function routeTo(
   try {
     await execute(proxy, ["proxy", "route", route], routeTimeout);
   } catch (error) {
-    const reason = (await logsOfEnded([proxy])) || ` ${(error as Error).message}`;
+    const reason = (await logsOfExited([proxy])) || ` ${(error as Error).message}`;
     throw new Error(`groups.${group}.app: the group's proxy does not work.${reason}`, {
       cause: error,
     });

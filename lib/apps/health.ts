@@ -6,7 +6,7 @@ import { quoted } from "../host/printable.ts";
 import { pause } from "../host/run.ts";
 import {
   type AppCheck,
-  faultAt,
+  probeApp,
   type InstanceContainer,
   type InstanceState,
   instanceState,
@@ -80,7 +80,7 @@ export function awaitHealthy(
       if (restarts > first.restarts + 1 || (isRestarting && isLate)) {
         return { what: `keeps exiting, and was restarted ${restarts} times`, hasEnded: true };
       }
-      const fault = check && !isRestarting ? await faultAt(address, check, askedBy) : undefined;
+      const fault = check && !isRestarting ? await probeApp(address, check, askedBy) : undefined;
       if (fault !== undefined && isLate) {
         const where = `at port ${check!.port}${check!.path ?? ""}`;
         return { what: `${fault} ${where}, and ${startTimeout} s are over`, hasEnded: false };

@@ -1,6 +1,6 @@
 import { anyHost } from "./balancer/backends.ts";
 import { mainHost } from "../settings/apps/routes.ts";
-import { engineIfThere } from "../cluster/containers/lifecycle.ts";
+import { requestIfExists } from "../cluster/containers/lifecycle.ts";
 import { engine, type EngineError } from "../docker/api.ts";
 import { execute } from "../docker/exec.ts";
 import { inspect } from "../docker/inventory.ts";
@@ -112,7 +112,7 @@ export async function startContainer(container: string, setting: string): Promis
  */
 export async function stopContainer(container: string, seconds: number): Promise<void> {
   const timeout = (seconds + 30) * 1000;
-  await engineIfThere({ method: "POST", path: `/containers/${container}/stop`, timeout });
+  await requestIfExists({ method: "POST", path: `/containers/${container}/stop`, timeout });
 }
 
 // Finds out whether an instance of an app can take requests, from inside the cluster's network.
@@ -144,7 +144,7 @@ const longestLine = 8192;
  * @param from the container of a member.
  * @returns undefined if the app answers as it should, else what it does instead.
  */
-export async function faultAt(
+export async function probeApp(
   address: string,
   { port, path, host = anyHost }: AppCheck,
   from: string,
@@ -155,7 +155,7 @@ export async function faultAt(
     const request = `GET ${path} HTTP/1.1\r\nhost: ${host}\r\nconnection: close\r\n\r\n`;
     const hasLine = (answer: string) => answer.includes("\n") || answer.length > longestLine;
     const answer = await askThrough(connection, request, answerTimeout, hasLine);
-    return answer === "" ? "does not answer" : statusFault(answer.split("\n")[0]!);
+    return answer === "" ? "does not answer" : statusFailure(answer.split("\n")[0]!);
   } catch (error) {
     return error instanceof ConnectionError
       ? `does not answer: ${error.message}`
@@ -164,7 +164,7 @@ export async function faultAt(
 }
 
 /** The fault in the first line of an answer by HTTP. */
-export function statusFault(line: string): string | undefined {
+export function statusFailure(line: string): string | undefined {
   const [, status, reason] = /^HTTP\/\d\.\d (\d{3}) ?(.*?)\r?\n?$/.exec(line) ?? [];
   if (status === undefined) return "does not answer by HTTP";
   return Number(status) < 400 ? undefined : `answers with ${`${status} ${reason!}`.trim()}`;
@@ -178,7 +178,7 @@ export async function peersOf(container: string): Promise<string[]> {
 }
 
 /** Whether a balancer's HAProxy has processes from before a reload: beside its first one, and the one that takes new connections. */
-export async function hasFormerWorker(balancer: string): Promise<boolean> {
+export async function hasOldWorker(balancer: string): Promise<boolean> {
   return (await execute(balancer, ["pidof", "haproxy"])).trim().split(/\s+/).length > 2;
 }
 

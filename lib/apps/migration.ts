@@ -4,7 +4,7 @@ import { containerLog } from "../docker/exec.ts";
 import { listOwnContainers } from "../docker/inventory.ts";
 import { onEach, onEngine } from "../docker/scope.ts";
 import { quoted, tell } from "../host/printable.ts";
-import { lookUntil } from "../host/run.ts";
+import { pollUntil } from "../host/run.ts";
 import { logEnding } from "./health.ts";
 import { type InstanceState, instanceState, startContainer, stopContainer } from "./instances.ts";
 import type { AppRelease, ReleaseCommand, ReleaseInput } from "./releaseInput.ts";
@@ -46,7 +46,7 @@ export async function runMigration(
 /** Waits for a container's exit, and stops it after the timeout. Returns its state before that; both times are in seconds. */
 async function finish(container: string, timeout: number, stopTimeout: number) {
   const hasExited = ({ isRunning }: InstanceState) => !isRunning;
-  const state = await lookUntil(hasExited, timeout * 1000, () => instanceState(container));
+  const state = await pollUntil(hasExited, timeout * 1000, () => instanceState(container));
   if (state.isRunning) await stopContainer(container, stopTimeout);
   return state;
 }

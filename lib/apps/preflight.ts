@@ -1,7 +1,7 @@
 /** Finds what this machine's docker client, or the kind of engine, cannot do for a stack. */
 import { builtImage } from "./builtImage.ts";
-import type { StandIns } from "../serf/image.ts";
-import { clientObstacle } from "../docker/client.ts";
+import type { FallbackImages } from "../serf/image.ts";
+import { clientError } from "../docker/client.ts";
 import { chosenEngine } from "../docker/context.ts";
 import { onEach, onEngine } from "../docker/scope.ts";
 import { engineSocket } from "../docker/socket.ts";
@@ -9,10 +9,10 @@ import { UserError } from "../host/errors.ts";
 import { chooseBuilder, neededFeature } from "../docker/images/builder.ts";
 import type { WantedStack } from "../cluster/preflight/singleEngine.ts";
 
-type Wanted = WantedStack & { readonly standIns: StandIns };
+type Wanted = WantedStack & { readonly fallbacks: FallbackImages };
 
 /** @param buildsByClient whether the docker client builds the members' image, and not Pulumi's provider. */
-export async function dockerObstacles(wanted: Wanted, buildsByClient: boolean): Promise<string[]> {
+export async function dockerErrors(wanted: Wanted, buildsByClient: boolean): Promise<string[]> {
   const { groups, engines, handlerFolder, hostAgent, hostAgentIn, startAfterPowerLoss } =
     wanted.settings;
   const usesClient =
@@ -21,15 +21,15 @@ export async function dockerObstacles(wanted: Wanted, buildsByClient: boolean): 
     startAfterPowerLoss ||
     (hostAgent && hostAgentIn === "process") ||
     groups.some(({ app }) => app?.image ?? app?.build);
-  const ofClient = usesClient ? await onEach(engines, clientObstacle) : [];
+  const ofClient = usesClient ? await onEach(engines, clientError) : [];
   const obstacles = ofClient.some(Boolean)
     ? ofClient
-    : [...(await buildObstacles(wanted)), ...(await socketObstacles(wanted))];
+    : [...(await buildErrors(wanted)), ...(await socketErrors(wanted))];
   return [...new Set(obstacles)].filter((obstacle) => obstacle !== undefined);
 }
 
 /** Only of images that the stack does not have yet: whoever deploys other changes needs no BuildKit. */
-async function buildObstacles(wanted: Wanted): Promise<string[]> {
+async function buildErrors(wanted: Wanted): Promise<string[]> {
   const obstacles: string[] = [];
   for (const { name: group, app } of wanted.settings.groups) {
     const build = app?.build;
@@ -44,7 +44,7 @@ async function buildObstacles(wanted: Wanted): Promise<string[]> {
 }
 
 /** The scheduler starts jobs through the engine's socket. */
-async function socketObstacles({ settings, agents }: Wanted): Promise<(string | undefined)[]> {
+async function socketErrors({ settings, agents }: Wanted): Promise<(string | undefined)[]> {
   const jobs = agents.apps.filter(({ app }) => app.schedule !== undefined);
   const obstacles = jobs.map(({ group, instances: [job] }) => {
     const engine = settings.engines.find(({ name }) => name === job?.engine);

@@ -1,6 +1,6 @@
 /** What the Pulumi program tells a release. The state stores it, so a default is never written out. */
 import type { BalancedApp } from "../settings/apps/balancedApps.ts";
-import type { BalancerPlace } from "./balancer/deliver.ts";
+import type { BalancerTarget } from "./balancer/deliver.ts";
 import type { Balancer } from "../settings/apps/balancer.ts";
 import type { Labels } from "../naming/labels.ts";
 import type { SubnetPlan } from "../docker/subnet.ts";
@@ -54,5 +54,5 @@ export interface Balancing {
   readonly apps: readonly BalancedApp[];
   /** The certificates and the private key in PEM, a secret. Default: there is no HTTPS. */
   readonly certificate?: string | undefined;
-  readonly balancers: readonly BalancerPlace[];
+  readonly balancers: readonly BalancerTarget[];
 }

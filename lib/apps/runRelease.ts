@@ -3,7 +3,7 @@ import { listOwnContainers } from "../docker/inventory.ts";
 import { onEach } from "../docker/scope.ts";
 import { tell } from "../host/printable.ts";
 import { checkLines } from "./balancing.ts";
-import { addFormerAssets } from "./files.ts";
+import { addPreviousAssets } from "./files.ts";
 import { release } from "./release.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 import { latestRecord, type ReleaseRecord, storeRecord } from "./releaseRecord.ts";
@@ -11,7 +11,7 @@ import { DockerSite } from "./site.ts";
 import {
   declaredVersion,
   earlierVersions,
-  formerEngines,
+  removedEngines,
   lastVersions,
   removeOldImages,
 } from "./versions.ts";
@@ -27,11 +27,11 @@ export async function runRelease(
 ): Promise<ReleaseRecord> {
   const { labels, apps } = input;
   await checkLines(input.balancing);
-  const engines = [...input.engines, ...(await formerEngines(input, recorded.engines))];
+  const engines = [...input.engines, ...(await removedEngines(input, recorded.engines))];
   const containers = (await onEach(engines, () => listOwnContainers(labels))).flat();
   const previous = await latestRecord(recorded, containers);
   const earlier = await earlierVersions(previous.versions, containers);
-  await addFormerAssets(input, earlier);
+  await addPreviousAssets(input, earlier);
 
   let current = previous;
   const record = async (groups: readonly string[]) => {

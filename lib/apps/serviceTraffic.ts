@@ -11,7 +11,7 @@ import { type View, ask, membersSeenBy } from "../cluster/membership/views.ts";
 import { balancerGroup } from "../settings/groups.ts";
 import { listInSwarm, readSwarm, type SwarmTask, taskLog } from "../docker/swarm.ts";
 import { localViews } from "../cluster/swarm/members.ts";
-import { type AppCheck, faultAt } from "./instances.ts";
+import { type AppCheck, probeApp } from "./instances.ts";
 import type { AppRelease } from "./releaseInput.ts";
 
 export interface ServiceTraffic
@@ -107,7 +107,7 @@ async function faultsOf(
   await Promise.all(
     addresses.map(async (address) => {
       for (;;) {
-        const fault = await faultAt(address, check, from);
+        const fault = await probeApp(address, check, from);
         if (fault === undefined) return;
         if (Date.now() > deadline) return faults.set(address, fault);
         await pause(pollInterval);

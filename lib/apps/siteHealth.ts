@@ -1,7 +1,7 @@
 /** Checks a whole site: its instances, and the balancers in front of them. */
 import { isUnconfigured } from "./balancer/deliver.ts";
 import { onEngine } from "../docker/scope.ts";
-import { forEachParallel, lookUntil } from "../host/run.ts";
+import { forEachParallel, pollUntil } from "../host/run.ts";
 import { awaitHealthy, type CheckedInstance, describeFailure } from "./health.ts";
 import type { Balancing } from "./releaseInput.ts";
 import { type BalancedServer, balancedServers } from "./servers.ts";
@@ -39,7 +39,7 @@ async function balancerFailures(balancer: string, healthy: ReadonlySet<string>):
   if (await isUnconfigured(balancer)) return [];
   const isLeftOut = ({ member, status }: BalancedServer) =>
     status === "down" && healthy.has(member);
-  const servers = await lookUntil(
+  const servers = await pollUntil(
     (found) => found !== undefined && !found.some(isLeftOut),
     noticeTime,
     () => balancedServers(balancer).catch(() => undefined),

@@ -14,11 +14,11 @@ import {
   stateLabel,
 } from "../naming/labels.ts";
 import { isAppImage, namesOf } from "../naming/names.ts";
-import { unlessGone } from "../cluster/containers/lifecycle.ts";
+import { requestIgnoringGone } from "../cluster/containers/lifecycle.ts";
 import { engine, pingEngine } from "../docker/api.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { inspect, listImages, stackImage } from "../docker/inventory.ts";
-import { type NamedEngine, onEach, onEngine, takenOut } from "../docker/scope.ts";
+import { type NamedEngine, onEach, onEngine, removedFrom } from "../docker/scope.ts";
 import { addKeptTags, removeKeptTags } from "../docker/images/keptTags.ts";
 import {
   type EngineImage,
@@ -42,19 +42,19 @@ export interface AppImage {
 }
 
 /** Milliseconds for an engine that has been taken out to answer. */
-const formerTimeout = 6000;
+const removedEngineTimeout = 6000;
 
 /**
  * The engines that have been taken out since the last release, and still have its containers. One that does not answer is lost:
  * its user has said so, or the `up` would have been refused.
  */
-export async function formerEngines(
+export async function removedEngines(
   { engines }: Pick<ReleaseInput, "engines">,
   earlier: readonly NamedEngine[] = [],
 ): Promise<readonly NamedEngine[]> {
   // Without the setting `engines` nothing tells which of the earlier ones is the only one now.
-  const former = engines.length === 0 ? [] : takenOut(earlier, engines);
-  const pings = former.map((one) => onEngine(one, () => pingEngine(formerTimeout)));
+  const former = engines.length === 0 ? [] : removedFrom(earlier, engines);
+  const pings = former.map((one) => onEngine(one, () => pingEngine(removedEngineTimeout)));
   const answers = await Promise.allSettled(pings);
   return former.filter((_, index) => answers[index]!.status === "fulfilled");
 }
@@ -91,7 +91,7 @@ const keptVersions = 2;
 export const rollbackVariable = "SERF_ROLLBACK";
 
 /** The images that a rollback gives to the apps; undefined if none has had another one. An app that is new keeps its own. */
-export function formerVersion([now = {}, ...earlier]: readonly Version[]): Version | undefined {
+export function previousVersion([now = {}, ...earlier]: readonly Version[]): Version | undefined {
   const former = earlier.find((one) =>
     Object.entries(now).some(
       ([group, { reference }]) => (one[group]?.reference ?? reference) !== reference,
@@ -208,7 +208,7 @@ export async function removeOldImages(
       return names.length > 0 ? names : [id];
     });
     for (const image of new Set([...built, ...pulled])) {
-      await unlessGone({ method: "DELETE", path: `/images/${image}` });
+      await requestIgnoringGone({ method: "DELETE", path: `/images/${image}` });
     }
   });
 }

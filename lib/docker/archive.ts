@@ -2,7 +2,7 @@
 import { buffer } from "node:stream/consumers";
 import { extract, pack } from "tar-stream";
 import { engine, query } from "./api.ts";
-import { engineIfThere } from "../cluster/containers/lifecycle.ts";
+import { requestIfExists } from "../cluster/containers/lifecycle.ts";
 
 export interface ArchivedFile {
   readonly path: string;
@@ -17,7 +17,7 @@ const timeout = 600_000;
 /** A file or a folder as a tar archive; undefined if the container does not have it. */
 export async function getArchive(container: string, path: string): Promise<Buffer | undefined> {
   const request = `/containers/${container}/archive?${query({ path })}`;
-  return (await engineIfThere({ method: "GET", path: request, timeout })) as Buffer | undefined;
+  return (await requestIfExists({ method: "GET", path: request, timeout })) as Buffer | undefined;
 }
 
 /** Unpacks a tar archive into a folder that exists. */

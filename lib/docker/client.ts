@@ -11,7 +11,7 @@ const commonApi = 44;
 const tooNew = /client version \S+ is too new\. Maximum supported API version is ([\d.]+\d)/;
 
 /** Why the docker client cannot use the engine, although this project's own requests succeed. */
-export async function clientObstacle(): Promise<string | undefined> {
+export async function clientError(): Promise<string | undefined> {
   if ((await apiVersion()) >= commonApi) return undefined;
   try {
     await docker(["version", "--format", "{{.Client.Version}}"], 30_000, currentEnvironment());

@@ -41,7 +41,7 @@ export function onEach<T>(engines: readonly NamedEngine[], work: () => Promise<T
 }
 
 /** The engines that are not listed any more, under another name neither. */
-export function takenOut(
+export function removedFrom(
   earlier: readonly NamedEngine[],
   engines: readonly NamedEngine[],
 ): NamedEngine[] {

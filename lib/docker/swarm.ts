@@ -1,7 +1,7 @@
 /** What a manager of a Swarm says that the Swarm has. */
 import type { Labels } from "../naming/labels.ts";
 import { taskName } from "../naming/names.ts";
-import { removeIfThere } from "../cluster/containers/lifecycle.ts";
+import { removeIfExists } from "../cluster/containers/lifecycle.ts";
 import { engine, query, EngineError } from "./api.ts";
 import type { FoundLabels } from "./found.ts";
 import { demultiplex } from "./exec.ts";
@@ -11,7 +11,7 @@ import { pause } from "../host/run.ts";
 const paths = { service: "/services", secret: "/secrets", configuration: "/configs" } as const;
 
 /** A service, or what services use. */
-export type SwarmThing = Awaited<ReturnType<typeof listInSwarm>>[number];
+export type SwarmObject = Awaited<ReturnType<typeof listInSwarm>>[number];
 
 /** A task. It looks like the container that it has on its node, under whose name its member is known. */
 export type SwarmTask = ReturnType<typeof taskFrom>;
@@ -57,8 +57,8 @@ export async function listInSwarm(kind: keyof typeof paths, labels: FoundLabels 
   }));
 }
 
-export async function removeEach(things: readonly SwarmThing[]): Promise<void> {
-  for (const { kind, id } of things) await removeIfThere(`${paths[kind]}/${id}`);
+export async function removeEach(things: readonly SwarmObject[]): Promise<void> {
+  for (const { kind, id } of things) await removeIfExists(`${paths[kind]}/${id}`);
 }
 
 export async function listNodes() {
@@ -108,7 +108,7 @@ export interface ApiTask {
 
 export function taskFrom(
   task: ApiTask,
-  services: readonly SwarmThing[],
+  services: readonly SwarmObject[],
   nodes: readonly SwarmNode[],
   network: string,
 ) {

@@ -16,7 +16,7 @@ export async function withLock(path, task, { isQuiet = false } = {}) {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
   let waiting = isQuiet;
   while (!(await take(path))) {
-    const holder = await holderOf(path);
+    const holder = await portProxyName(path);
     if (holder !== undefined && startTimeOf(holder.pid) !== holder.born) {
       await removeDead(path, holder);
       continue;
@@ -53,7 +53,7 @@ async function take(path) {
 /** @typedef {{ pid: number, born: string }} Holder */
 
 /** @param {string} path */
-async function holderOf(path) {
+async function portProxyName(path) {
   // There is none when it was just released.
   const text = await readFile(path, "utf8").catch(() => undefined);
   return text === undefined ? undefined : /** @type {Holder} */ (JSON.parse(text));
@@ -73,7 +73,7 @@ async function removeDead(path, dead) {
   } catch {
     return;
   }
-  const found = await holderOf(aside);
+  const found = await portProxyName(aside);
   if (found?.pid === dead.pid && found.born === dead.born) await rm(aside, { force: true });
   else await rename(aside, path);
 }

@@ -48,7 +48,7 @@ const makers = new Map([
 ]);
 
 /** @type {Map<string, string>} the sources of the stand-in modules, by URL. */
-const standIns = new Map();
+const fallbacks = new Map();
 
 module.registerHooks({
   resolve(specifier, context, next) {
@@ -56,11 +56,11 @@ module.registerHooks({
     const make = isSdk ? makers.get(specifier) : undefined;
     if (make === undefined) return next(specifier, context);
     const url = new URL(`stand-in/${specifier}.cjs`, import.meta.url).href;
-    standIns.set(url, make(fileURLToPath(next(specifier, context).url)));
+    fallbacks.set(url, make(fileURLToPath(next(specifier, context).url)));
     return { url, format: "commonjs", shortCircuit: true };
   },
   load(url, context, next) {
-    const source = standIns.get(url);
+    const source = fallbacks.get(url);
     if (source === undefined) return next(url, context);
     return { format: "commonjs", source, shortCircuit: true };
   },

@@ -66,7 +66,7 @@ export function clientEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 export { pause };
 
 /** Looks every 300 ms until what is found will do, or the time in milliseconds is up. Returns what was found last. */
-export async function lookUntil<Found>(
+export async function pollUntil<Found>(
   willDo: (found: Found) => boolean,
   time: number,
   look: () => Promise<Found>,

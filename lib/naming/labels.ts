@@ -36,7 +36,7 @@ export function isAgentRole(role: unknown): boolean {
 export const appRole = "app";
 export const releaseRole = "release";
 export const jobRole = "job";
-export const clockRole = "clock";
+export const schedulerRole = "clock";
 export const portRole = "port";
 export const proxyRole = "proxy";
 
@@ -68,7 +68,7 @@ export const engineLabel = "serf.engine";
 /** How often the labelled object had to be recreated; `lib/cluster/observe/generations.ts` explains generations. */
 export const generationLabel = "serf.generation";
 
-// On the lease of a stack; see {@link LeaseTerms}.
+// On the lease of a stack; see {@link OwnershipRecord}.
 export const ownerLabel = "serf.owner";
 export const backendLabel = "serf.backend";
 export const ttlLabel = "serf.ttl";
@@ -129,7 +129,7 @@ export function owns({ labels, recorded }: Owner, found: Labelled): boolean {
 }
 
 /** Who has a stack, for how long, and which ports it uses on the engine's host. */
-export interface LeaseTerms {
+export interface OwnershipRecord {
   /** Who brought it up first, or who is named as its owner. */
   readonly owner: string;
   /**
@@ -144,13 +144,13 @@ export interface LeaseTerms {
 }
 
 /** The labels by which a volume with data says whose it is, also when its state and the lease are gone. */
-export function originLabels({ owner, backend }: LeaseTerms): Record<string, string> {
+export function originLabels({ owner, backend }: OwnershipRecord): Record<string, string> {
   return { [creatorLabel]: owner, ...(backend !== undefined && { [backendLabel]: backend }) };
 }
 
 export function leaseLabels(
   labels: Labels,
-  { owner, backend, ttl, ports }: LeaseTerms,
+  { owner, backend, ttl, ports }: OwnershipRecord,
 ): Record<string, string> {
   return {
     ...labels,

@@ -61,12 +61,12 @@ export function proxyId(group: string, network: string | undefined): string {
 const departure = "-departure";
 
 /** The name of the resource that lets a joiner leave in turn, by that of the joiner's. */
-export function departureOf(joiner: string): string {
+export function leaveResourceName(joiner: string): string {
   return `${joiner}${departure}`;
 }
 
 /** The joiner that a resource lets leave; undefined if it is another resource. */
-export function departingBy(resource: string): string | undefined {
+export function leavingJoinerOf(resource: string): string | undefined {
   return resource.endsWith(departure) ? resource.slice(0, -departure.length) : undefined;
 }
 

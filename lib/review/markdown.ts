@@ -31,9 +31,9 @@ interface ReviewedStack {
 }
 
 /** GitHub takes 65,536 characters for a comment; some are left for who posts it. */
-export const mostCharacters = 60_000;
+export const maxCharacters = 60_000;
 
-/** The review as Markdown, never longer than {@link mostCharacters}. */
+/** The review as Markdown, never longer than {@link maxCharacters}. */
 export function markdownReview(preview: Preview, of: ReviewedStack): string {
   const { verdict, warnings, notes, table, counts, lines } = reviewOf(preview, of);
   const head = [
@@ -50,7 +50,7 @@ export function markdownReview(preview: Preview, of: ReviewedStack): string {
     const more = hidden > 0 ? `\n  … and ${hidden} more` : "";
     const changes = codeBlock(lines.slice(0, shown).join("\n") + more, "diff");
     const review = `${head}\n\n<details><summary>All changes</summary>\n\n${changes}\n\n</details>\n`;
-    if (shown === 0 || review.length <= mostCharacters) return review;
+    if (shown === 0 || review.length <= maxCharacters) return review;
   }
 }
 
@@ -69,7 +69,7 @@ export function textReview(preview: Preview, of: ReviewedStack): string {
 }
 
 export function failedReview(preview: Preview | undefined, said: string, stack: string): string {
-  const reason = reasonOf(preview, said).slice(0, mostCharacters / 2);
+  const reason = reasonOf(preview, said).slice(0, maxCharacters / 2);
   return [
     `### Stack \`${stack}\``,
     "**The preview failed, so nothing is known of what an `up` would change.**",

@@ -3,7 +3,7 @@ import { generationLabel, groupLabel, roleLabel, labelsIn } from "../naming/labe
 import { compareNames } from "../serf/members.ts";
 import { commandType, containerType, hostAgentType } from "../naming/resourceTypes.ts";
 import { parseJson } from "../host/json.ts";
-import { agentFaults, describeEdits } from "../cluster/observe/observedCluster.ts";
+import { agentDrift, describeEdits } from "../cluster/observe/observedCluster.ts";
 import { inLeavingOrder } from "../cluster/membership/rollout.ts";
 import { balancerGroup } from "../settings/groups.ts";
 import {
@@ -83,7 +83,7 @@ function repaired(
   const isRepaired = change.fate === "restarts" && before !== undefined && before !== after;
   if (!isRepaired) return change;
   const how = drift.get(change.name) ?? "not running";
-  const isDown = how === "not running" || how === describeEdits([agentFaults.silent]);
+  const isDown = how === "not running" || how === describeEdits([agentDrift.silent]);
   // In these two the program keeps the generation.
   const others = change.reasons.filter((reason) => reason !== "labels" && reason !== "generation");
   return { ...change, fate: isDown ? "returns" : "restarts", reasons: [...others, how] };
@@ -118,8 +118,8 @@ function hostProcess(step: PreviewStep, isProcessChanged: boolean): MemberChange
 function reloadedGroups(steps: readonly PreviewStep[]): ReadonlySet<string> {
   const groups = steps.flatMap((step) => {
     if (actionOf(step) !== "update") return [];
-    const former = fleetsIn(step.oldState?.inputs);
-    const fleets = [...fleetsIn(step.newState?.inputs)];
+    const former = groupConfigsIn(step.oldState?.inputs);
+    const fleets = [...groupConfigsIn(step.newState?.inputs)];
     const other = fleets.filter(
       ([group, fleet]) => ![undefined, fleet].includes(former.get(group)),
     );
@@ -129,7 +129,7 @@ function reloadedGroups(steps: readonly PreviewStep[]): ReadonlySet<string> {
 }
 
 /** What configurations a command writes, by the group of agents; none for any other resource. */
-function fleetsIn(inputs: Readonly<Record<string, unknown>> = {}): ReadonlyMap<string, string> {
+function groupConfigsIn(inputs: Readonly<Record<string, unknown>> = {}): ReadonlyMap<string, string> {
   const environment = inputs["environment"] as Readonly<Record<string, unknown>> | undefined;
   // In a preview it may be a secret, or unknown.
   const written = parseJson(String(environment?.["SERF_CONFIGURATIONS"]));

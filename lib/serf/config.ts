@@ -32,7 +32,7 @@ export interface AgentIdentity {
 }
 
 /** The settings that a running agent applies when it is told to reload. */
-export interface AgentConduct {
+export interface ReloadableConfig {
   readonly tags: Readonly<Record<string, string>>;
   /** Event handlers in the form of Serf's `event_handlers`. Default: none. */
   readonly eventHandlers?: readonly string[];
@@ -57,7 +57,7 @@ export function configFile(group: string): string {
  * Serf refuses to start if a key is unknown. Another file may have the token that clients must send: {@link rpcConfig}.
  */
 export function groupConfig(
-  conduct: AgentConduct,
+  conduct: ReloadableConfig,
   rpcToken: string | undefined,
   place: AgentOverrides = {},
 ): string {
@@ -109,8 +109,8 @@ export function profileArguments(profile: Profile = "lan"): string[] {
 }
 
 /** Whether a reload is enough to change a running agent from one configuration to the other. */
-export function differInConductOnly(one: string, other: string): boolean {
-  // What an `AgentConduct` sets.
+export function differsOnlyInReloadable(one: string, other: string): boolean {
+  // What an `ReloadableConfig` sets.
   const conduct = { tags: null, event_handlers: null, retry_join: null };
   const fixed = (config: string) => ({ ...(JSON.parse(config) as object), ...conduct });
   return isDeepStrictEqual(fixed(one), fixed(other));
@@ -131,7 +131,7 @@ export function fixedConfig(place: AgentOverrides = {}): object {
 }
 
 /** The configuration of a group of agents, which differ only in their names and addresses. */
-export interface Fleet extends AgentConduct {
+export interface GroupConfig extends ReloadableConfig {
   /** A group of joiners, `seed` or `host`. */
   readonly group: string;
   /** Default: that of a container with a network of its own. */
@@ -139,9 +139,9 @@ export interface Fleet extends AgentConduct {
 }
 
 /** A group's configuration before its join address is known. */
-export type GroupSettings = Omit<Fleet, "join">;
+export type GroupSettings = Omit<GroupConfig, "join">;
 
-export function withJoinAddress({ place, ...settings }: GroupSettings, address: string): Fleet {
+export function withJoinAddress({ place, ...settings }: GroupSettings, address: string): GroupConfig {
   // The JSON of existing stacks has the keys in this order.
   return { ...settings, join: [address], ...(place && { place }) };
 }

@@ -16,14 +16,14 @@ const oneByte = 1;
  * The faults of an event, as sentences. An event without faults can be sent by every agent with the default limits:
  * numbers that grow with the cluster's clock are counted at their maximum length.
  */
-export function eventFaults(event: Content): string[] {
+export function eventErrors(event: Content): string[] {
   const message = { LTime: int64, ...contentOf(event), CC: oneByte };
   // Serf's default `user_event_size_limit`.
   return faultsOf("event", event, oneByte + packedMap(message), 512);
 }
 
-/** Like {@link eventFaults}, for a query by the member `from`; its filters count as well. */
-export function queryFaults(query: Query & { readonly from: string }): string[] {
+/** Like {@link eventErrors}, for a query by the member `from`; its filters count as well. */
+export function queryErrors(query: Query & { readonly from: string }): string[] {
   const { from, nodes = [], tags = {} } = query;
   const filters = [
     ...(nodes.length > 0 ? [packedList(nodes.map((node) => packed(node)))] : []),

@@ -26,13 +26,13 @@ export interface ImageChoice {
 export const buildContext = ownPath("docker");
 
 /** Fills in the stand-ins for base images that are not set. */
-export function imageChoice(from: ImageChoice, standIns: StandIns): ImageChoice {
+export function imageChoice(from: ImageChoice, fallbacks: FallbackImages): ImageChoice {
   const { serfVersion, builderImage, runtimeImage, handlerFolder } = from;
   return {
     serfVersion,
     ...(handlerFolder !== undefined && { handlerFolder }),
-    builderImage: builderImage ?? standIns.builderImage,
-    runtimeImage: runtimeImage ?? standIns.runtimeImage,
+    builderImage: builderImage ?? fallbacks.builderImage,
+    runtimeImage: runtimeImage ?? fallbacks.runtimeImage,
   };
 }
 
@@ -52,7 +52,7 @@ export function buildArgsOf({ serfVersion, builderImage, runtimeImage }: ImageCh
 }
 
 /** Images to use instead of those pinned in the Dockerfiles; see setup. Default: the pinned ones. */
-export interface StandIns {
+export interface FallbackImages {
   readonly builderImage?: string | undefined;
   readonly runtimeImage?: string | undefined;
   readonly haproxyImage?: string | undefined;
@@ -61,7 +61,7 @@ export interface StandIns {
 export type ImageBuilder = "client" | "provider";
 
 export interface ImageSource {
-  /** The folder, as its user has written it; see {@link onThisMachine}. */
+  /** The folder, as its user has written it; see {@link expandHome}. */
   readonly context: string;
   /** Below the folder. Default: `Dockerfile`. */
   readonly dockerfile?: string | undefined;
@@ -75,7 +75,7 @@ export interface ImageSource {
 }
 
 /** States have the path with `~`, which holds for every user. */
-export function onThisMachine(path: string): string {
+export function expandHome(path: string): string {
   return path.startsWith("~/") ? join(homedir(), path.slice(2)) : path;
 }
 

@@ -19,7 +19,7 @@ export const missingGossipKey =
   `run ${setKey}`;
 
 /** What is wrong with a configured gossip key, as a sentence that never contains the key. */
-export function gossipKeyFault(key: string, isSecret: boolean): string | undefined {
+export function gossipKeyError(key: string, isSecret: boolean): string | undefined {
   const bytes = Buffer.from(key, "base64");
   if (bytes.toString("base64") !== key) return `gossipKey is not base64, allowed is ${allowedKeys}`;
   if (!keyLengths.includes(bytes.length)) {

@@ -23,15 +23,15 @@ export interface RecordedAllocation {
 }
 
 /** What others use. */
-export interface Taken {
+export interface UsedAddresses {
   /** In CIDR notation. */
   readonly subnets: readonly string[];
   readonly ports: ReadonlySet<number>;
 }
 
-export const nothingTaken: Taken = { subnets: [], ports: new Set() };
+export const noUsedAddresses: UsedAddresses = { subnets: [], ports: new Set() };
 
-export function together(...all: readonly Taken[]): Taken {
+export function together(...all: readonly UsedAddresses[]): UsedAddresses {
   return {
     subnets: all.flatMap(({ subnets }) => subnets),
     ports: new Set(all.flatMap(({ ports }) => [...ports])),
@@ -45,7 +45,7 @@ interface AllocationInput {
   /** The number of apps' containers for which it must have room as well. */
   readonly instances: number;
   readonly recorded: RecordedAllocation;
-  readonly taken: Taken;
+  readonly taken: UsedAddresses;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { eventFaults } from "../serf/eventLimits.ts";
+import { eventErrors } from "../serf/eventLimits.ts";
 import { truth } from "./values/kinds.ts";
 import type { SettingsReader } from "./values/reader.ts";
 import { exactText, readText } from "./strings.ts";
@@ -20,7 +20,7 @@ export function readEvents(reader: SettingsReader, key: string): DeclaredEvent[]
     const payload = readText(own, "payload", content, exactText);
     const coalesce = own.read("coalesce", false, truth);
     if (name === undefined || payload === undefined) return [];
-    for (const fault of eventFaults({ name, payload: Buffer.from(payload) })) {
+    for (const fault of eventErrors({ name, payload: Buffer.from(payload) })) {
       reader.report(`${own.prefix.slice(0, -1)}: ${fault}`);
     }
     return [{ name, payload, coalesce }];

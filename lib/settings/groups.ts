@@ -45,7 +45,7 @@ const allowedNames =
   "lower-case letters, digits and dashes, beginning with a letter, at most 16 characters, and not seed or host";
 
 /** How many containers of apps there can be: while an app changes, the old and the new ones run at the same time. */
-export function mostInstances(groups: readonly JoinerGroup[]): number {
+export function maxInstances(groups: readonly JoinerGroup[]): number {
   return (
     2 * groups.reduce((sum, { app, count }) => sum + (app && hasInstances(app) ? count : 0), 0)
   );
@@ -116,7 +116,7 @@ export function groupTags(
   });
 }
 
-export function tagFaults(
+export function tagErrors(
   common: Readonly<Record<string, string>>,
   groups: readonly JoinerGroup[],
 ): string[] {
@@ -140,7 +140,7 @@ function readApp(group: SettingsReader): App {
   const app = readAll(appSettings, own);
   own.refuseOthers(Object.keys(appSettings));
   // A setting that was refused would count as missing.
-  const others = own.faults.length === 0 ? partFaults(app, Object.keys(own.values)) : [];
+  const others = own.faults.length === 0 ? combinationErrors(app, Object.keys(own.values)) : [];
   for (const fault of others) group.report(`${group.prefix}app${fault}`);
   return app;
 }
@@ -152,7 +152,7 @@ const ofAnyContainer = [
 ];
 
 /** What does not fit together, as the rest of a sentence; the keys are those of all that is set. */
-function partFaults(app: App, keys: readonly string[]): string[] {
+function combinationErrors(app: App, keys: readonly string[]): string[] {
   const { image, container, port, check, host, path, tcp, schedule } = app;
   const [build, haproxy] = [app.build?.context, app.haproxy && "set"];
   const shown = { image, build, container, check, host, path, tcp, haproxy };

@@ -61,7 +61,7 @@ export function parseHandlers(
       const isOff = isFlag(all[name], false);
       // A handler can be turned off even if its file is missing.
       if (isOff && usual.has(name)) return [];
-      const fault = fileFault(name, name in configured, files, folder);
+      const fault = fileError(name, name in configured, files, folder);
       if (fault !== undefined) report(fault);
       return isOff ? [] : [parseHandler(name, all[name], report)];
     });
@@ -74,7 +74,7 @@ export function eventHandlers(handlers: readonly Handler[]): string[] {
   );
 }
 
-function fileFault(
+function fileError(
   name: string,
   isConfigured: boolean,
   files: readonly HandlerFile[],
@@ -121,14 +121,14 @@ function parseHandler(name: string, value: unknown, report: Report): Handler {
     report(`${key} is ${quote(value)}, allowed is ${allowed}`);
   }
   events.forEach((event, index) => {
-    const fault = eventFault(event, index, events);
+    const fault = eventError(event, index, events);
     if (fault !== undefined) report(`${key} has the event ${JSON.stringify(event)}${fault}`);
   });
   return { name, events, timeout };
 }
 
 /** Why a handler cannot have one of its events, as the rest of a sentence. */
-function eventFault(event: string, index: number, all: readonly string[]): string | undefined {
+function eventError(event: string, index: number, all: readonly string[]): string | undefined {
   // Serf splits an entry at its first equals sign, and the part before it at commas.
   const isNamed = /^(user|query):[^\s,=\u0000-\u001f\u007f]+$/.test(event);
   if (!isNamed && ![...memberEvents, "user", "query", "*"].includes(event)) {

@@ -1,4 +1,4 @@
-import { gossipKeyFault, missingGossipKey } from "../serf/keyring.ts";
+import { gossipKeyError, missingGossipKey } from "../serf/keyring.ts";
 import { allowedStackNames, isStackName } from "../naming/names.ts";
 import {
   containerType,
@@ -10,8 +10,8 @@ import { prefixFor } from "../docker/subnet.ts";
 import { defaultHost } from "../docker/host.ts";
 import { quote } from "./values/reader.ts";
 import { hasInstances } from "./apps/app.ts";
-import { appFaults } from "./apps/rules.ts";
-import { balancerGroup, maxJoiners, plainGroup, tagFaults } from "./groups.ts";
+import { appErrors } from "./apps/rules.ts";
+import { balancerGroup, maxJoiners, plainGroup, tagErrors } from "./groups.ts";
 import type { DeploymentFacts, Settings } from "./types.ts";
 
 /** @param isHere whether the engine is on this Linux host. */
@@ -30,7 +30,7 @@ export function contradictions(
   return [
     gossipKey === undefined
       ? settings.requireGossipKey && missingGossipKey
-      : gossipKeyFault(gossipKey, isSecret("gossipKey")),
+      : gossipKeyError(gossipKey, isSecret("gossipKey")),
     gossipKey !== undefined &&
       settings.keyRotation !== 0 &&
       `keyRotation is ${settings.keyRotation}, but gossipKey is set, and keyRotation replaces only ` +
@@ -58,9 +58,9 @@ export function contradictions(
       : joiners + hosts > subnet.capacity &&
         `${groups.length > 1 ? "joiners and groups have" : "joiners is"} ${joiners}, but subnet ${subnet.cidr} ` +
           `has room for ${subnet.capacity - hosts}; choose a subnet of /${prefixFor(joiners + hosts)} or larger`,
-    ...tagFaults(settings.tags, groups),
-    ...appFaults(settings, place),
-    ...autonamingFaults(settings, place.autonaming),
+    ...tagErrors(settings.tags, groups),
+    ...appErrors(settings, place),
+    ...autonamingErrors(settings, place.autonaming),
     settings.join === "gateway" &&
       !hostAgent &&
       "join is gateway, but hostAgent is false, and with gateway all members join the host's agent; " +
@@ -121,7 +121,7 @@ interface Naming {
  *
  * @param text the setting's value as JSON. Default: Pulumi's own names, which are random.
  */
-function autonamingFaults({ swarm, groups }: Settings, text = "{}"): string[] {
+function autonamingErrors({ swarm, groups }: Settings, text = "{}"): string[] {
   const naming = JSON.parse(text) as Naming;
   const hasApps = groups.some(({ app }) => app && hasInstances(app));
   const succeeded =
@@ -130,10 +130,10 @@ function autonamingFaults({ swarm, groups }: Settings, text = "{}"): string[] {
       : hasApps
         ? [containerType]
         : [];
-  return [...new Set(succeeded.flatMap((type) => namingFault(type, naming) ?? []))];
+  return [...new Set(succeeded.flatMap((type) => namingError(type, naming) ?? []))];
 }
 
-function namingFault(type: string, naming: Naming): string | undefined {
+function namingError(type: string, naming: Naming): string | undefined {
   const docker = naming.providers?.["docker"];
   const ofDocker = ".providers.docker";
   const levels: readonly (readonly [string, Naming | undefined])[] = [

@@ -1,13 +1,13 @@
-import { allocate, auto, nothingTaken, type Taken, together } from "./allocate.ts";
+import { allocate, auto, noUsedAddresses, type UsedAddresses, together } from "./allocate.ts";
 import { wantedPorts } from "../apps/balancer/ports.ts";
 import { type EngineHost, isLocalEngine } from "../docker/host.ts";
 import { readAll } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
-import { balancedApps, balancerGroup, mostInstances, plainGroup } from "./groups.ts";
+import { balancedApps, balancerGroup, maxInstances, plainGroup } from "./groups.ts";
 import type { Engine } from "./engines.ts";
 import { parseHandlers } from "./handlers.ts";
 import { contradictions } from "./rules.ts";
-import { placeFaults } from "./topologyRules.ts";
+import { topologyErrors } from "./topologyRules.ts";
 import { table } from "./table.ts";
 import type { Configured, DeploymentFacts, Settings } from "./types.ts";
 
@@ -42,12 +42,12 @@ export function parseSettings(
   const isHere = isEngineHere(configured, place);
   const settings = { ...settle(configured, place, isHere), handlers };
   const faults = [
-    ...(place.fileFaults ?? []),
+    ...(place.fileErrors ?? []),
     ...reader.faults,
     ...contradictions(settings, place, isHere).filter(
       (fault) => !followsFrom(reader.faults, fault),
     ),
-    ...placeFaults(settings, values, place.isSecret),
+    ...topologyErrors(settings, values, place.isSecret),
   ];
   if (faults.length > 0) throw new SettingsError(faults);
   return settings;
@@ -93,7 +93,7 @@ function settle(
     ...allocate(configured, {
       stack,
       joiners: all.reduce((sum, { count }) => sum + count, configured.engines.length),
-      instances: mostInstances(groups),
+      instances: maxInstances(groups),
       recorded,
       taken: withOwnPorts(configured, taken),
     }),
@@ -104,7 +104,7 @@ function settle(
 }
 
 /** Adds the configured ports, so that no other port of the stack is chosen to be the same. */
-function withOwnPorts(configured: Configured, taken: Taken = nothingTaken): Taken {
+function withOwnPorts(configured: Configured, taken: UsedAddresses = noUsedAddresses): UsedAddresses {
   const { gossipPort, rpcPort, hostAgentPort, balancer, groups } = configured;
   const balanced = balancer ? wantedPorts(balancer, balancedApps(groups)) : [];
   const ports = [gossipPort, rpcPort, hostAgentPort, ...balanced.map(({ port }) => port)];

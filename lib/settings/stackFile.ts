@@ -6,12 +6,12 @@ import { isMap } from "../host/json.ts";
 import { table } from "./table.ts";
 
 /** @throws UserError when the file is not in UTF-8. */
-export function stackFileFaults(file: string): string[] {
-  return existsSync(file) ? faultsIn(file, readYaml(file)) : [];
+export function stackFileErrors(file: string): string[] {
+  return existsSync(file) ? errorsIn(file, readYaml(file)) : [];
 }
 
 /** Other keys beside the section `config` may be the user's own, for example a map that the section merges. */
-export function faultsIn(file: string, text: string): string[] {
+export function errorsIn(file: string, text: string): string[] {
   let content: unknown;
   try {
     content = parse(text, { merge: true });

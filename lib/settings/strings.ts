@@ -67,7 +67,7 @@ export function readText(
   spelling = plainText,
 ): string | undefined {
   const text = spelling(value);
-  if (text === undefined) reader.report(textFault(`${reader.prefix}${key}`, value));
+  if (text === undefined) reader.report(textError(`${reader.prefix}${key}`, value));
   return text;
 }
 
@@ -109,7 +109,7 @@ export function setSecret(name: string): string {
  * YAML turns unquoted text into numbers, booleans and dates, and Pulumi passes on the result: 1.10 becomes 1.1, 007
  * becomes 7, True becomes true. The original spelling is lost.
  */
-function textFault(key: string, value: unknown): string {
+function textError(key: string, value: unknown): string {
   if (value === null || value === undefined) {
     return `${key} has no value; set one, or "" for an empty string`;
   }

@@ -65,7 +65,7 @@ const oneEngine: Place = {
 
 const unset = (key: string) => `run \`pulumi config rm ${key}\``;
 
-export function placeFaults(
+export function topologyErrors(
   settings: Settings,
   values: Readonly<Record<string, string>>,
   isSecret: DeploymentFacts["isSecret"] = () => true,
@@ -150,7 +150,7 @@ const asServices = {
 const emptyApp = readAll(appSettings, new SettingsReader({}));
 
 /** What an app cannot have where its instances run, as the rest of a sentence. */
-export function appPlaceFaults(app: App, settings: Settings): string[] {
+export function appTopologyErrors(app: App, settings: Settings): string[] {
   const refused: Partial<Record<keyof App, string>> = {
     ...(isSpread(settings) && onSeveralHosts),
     ...(settings.swarm === "services" && asServices),
@@ -166,7 +166,7 @@ export function appPlaceFaults(app: App, settings: Settings): string[] {
     });
 }
 
-export function balancerPlaceFaults(balancer: Balancer, settings: Settings): string[] {
+export function balancerTopologyErrors(balancer: Balancer, settings: Settings): string[] {
   if (!isSpread(settings)) return [];
   const { address, count, haproxy, stats, tls } = balancer;
   const isServices = settings.swarm === "services";

@@ -1,4 +1,4 @@
-import type { Allocation, RecordedAllocation, Taken } from "./allocate.ts";
+import type { Allocation, RecordedAllocation, UsedAddresses } from "./allocate.ts";
 import type { EngineHost } from "../docker/host.ts";
 import type { Values } from "./values/kinds.ts";
 import type { JoinerGroup } from "./groups.ts";
@@ -33,7 +33,7 @@ export interface DeploymentFacts {
   /** The scripts that handlers can name. */
   readonly handlerFiles: readonly HandlerFile[];
   /** What is wrong with the stack's file as a whole. Default: nothing. */
-  readonly fileFaults?: readonly string[];
+  readonly fileErrors?: readonly string[];
   /** The docker client's engine. Default: the one at the local socket. */
   readonly engine?: EngineHost | undefined;
   /** Why the engine is not on this Linux host, although its address is local; see `whyElsewhere`. Default: it may be. */
@@ -43,7 +43,7 @@ export interface DeploymentFacts {
   /** The subnet and the ports according to the state. Default: none. */
   readonly recorded?: RecordedAllocation;
   /** The subnets and ports of others. Default: none, or the engine has not been asked. */
-  readonly taken?: Taken | undefined;
+  readonly taken?: UsedAddresses | undefined;
   /** The value of `pulumi:autonaming` as JSON. Default: not set. */
   readonly autonaming?: string | undefined;
   /** The bytes of the file at a path; `folder`, or undefined if there is nothing. Default: there is a small file. */

@@ -1,7 +1,7 @@
 /** Containers that cannot do more than they need, and whom nobody reaches who need not. */
 import { isDeepStrictEqual } from "node:util";
-import { clockRole, groupLabel, proxyRole, roleLabel } from "../../lib/naming/labels.ts";
-import { containerRule, type Faults, found, labelsIn, listIn, mapIn } from "./rule.ts";
+import { schedulerRole, groupLabel, proxyRole, roleLabel } from "../../lib/naming/labels.ts";
+import { containerRule, type Findings, found, labelsIn, listIn, mapIn } from "./rule.ts";
 
 /** The addresses that stand for all addresses of a host. The provider's default is the first. */
 const allAddresses: readonly unknown[] = ["0.0.0.0", "::", "", undefined];
@@ -42,7 +42,7 @@ export const hardening = [
       // The proxy sets NAT rules, which concern only its own network namespace.
       const isProxy = labelsIn(inputs).get(roleLabel) === proxyRole;
       const isAllowed = isProxy && isDeepStrictEqual(adds, ["CAP_NET_ADMIN"]);
-      return capabilityFaults(
+      return capabilityViolations(
         "capabilities.drops",
         drops,
         "capabilities.adds",
@@ -51,7 +51,7 @@ export const hardening = [
     },
     service: ({ capDrops, capAdds }) => {
       const spec = "taskSpec.containerSpec";
-      return capabilityFaults(`${spec}.capDrops`, capDrops, `${spec}.capAdds`, capAdds);
+      return capabilityViolations(`${spec}.capDrops`, capDrops, `${spec}.capAdds`, capAdds);
     },
   }),
 
@@ -109,18 +109,18 @@ export const hardening = [
       "No folder of the engine's host is mounted into a container, and its socket only into the clock without a network.",
     container: (inputs) => {
       // The clock starts the jobs, and nobody can reach it.
-      const isClock =
-        labelsIn(inputs).get(roleLabel) === clockRole && inputs["networkMode"] === "none";
+      const isScheduler =
+        labelsIn(inputs).get(roleLabel) === schedulerRole && inputs["networkMode"] === "none";
       const paths = listIn(inputs["volumes"]).map((volume) => mapIn(volume)["hostPath"]);
-      const mounts = listIn(inputs["mounts"]).filter((mount) => !isClock || !isEngineSocket(mount));
+      const mounts = listIn(inputs["mounts"]).filter((mount) => !isScheduler || !isEngineSocket(mount));
       return [
         ...paths.map(
           (path) => path !== undefined && found("volumes.hostPath", path, "volumes.volumeName"),
         ),
-        ...mountFaults("mounts", mounts),
+        ...mountViolations("mounts", mounts),
       ];
     },
-    service: ({ mounts }) => mountFaults("taskSpec.containerSpec.mounts", mounts),
+    service: ({ mounts }) => mountViolations("taskSpec.containerSpec.mounts", mounts),
   }),
 
   containerRule({
@@ -176,7 +176,7 @@ export const hardening = [
 ];
 
 /** What is wrong with the dropped and the added capabilities, in the inputs with these names. */
-function capabilityFaults(dropsInput: string, drops: unknown, addsInput: string, adds: unknown) {
+function capabilityViolations(dropsInput: string, drops: unknown, addsInput: string, adds: unknown) {
   const dropsAll = listIn(drops).some((name) => /^(CAP_)?ALL$/i.test(String(name)));
   const addsNone = adds === undefined || (Array.isArray(adds) && adds.length === 0);
   return [
@@ -190,7 +190,7 @@ function isPositive(value: unknown): boolean {
 }
 
 /** @param input the name of the mounts. */
-function mountFaults(input: string, mounts: unknown): Faults {
+function mountViolations(input: string, mounts: unknown): Findings {
   return listIn(mounts).flatMap((mount) => {
     const { type, source, volumeOptions } = mapIn(mount);
     // Docker's own volume driver mounts the folder that is named by this option.

@@ -57,14 +57,14 @@ export interface StackRule extends Omit<ResourceRule, "types" | "check"> {
 type Inputs = Declared["inputs"];
 
 /** What breaks a rule, and `false` for each input that is as it must be. */
-export type Faults = readonly (string | false)[];
+export type Findings = readonly (string | false)[];
 
 interface ContainerRule extends Omit<ResourceRule, "types" | "check"> {
   /** Whether it is for the containers of apps as well. Default: it is. */
   readonly ofApps?: boolean;
-  readonly container: (inputs: Inputs) => Faults;
+  readonly container: (inputs: Inputs) => Findings;
   /** Gets what a service says of its tasks' containers, and all of its inputs. Default: no service can break the rule. */
-  readonly service?: (spec: Inputs, inputs: Inputs) => Faults;
+  readonly service?: (spec: Inputs, inputs: Inputs) => Findings;
 }
 
 /** A rule about containers, also those of services. */

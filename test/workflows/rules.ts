@@ -189,7 +189,7 @@ export const rules = {
 } satisfies Readonly<Record<string, (given: Given) => readonly string[]>>;
 
 /** What breaks the rules in a workflow's file, each with the rule's name. */
-export function faultsIn(file: string, text: string): string[] {
+export function errorsIn(file: string, text: string): string[] {
   const workflow = parse(text) as Workflow;
   const { on } = workflow;
   const triggers = typeof on === "string" ? [on] : Array.isArray(on) ? on : Object.keys(on);

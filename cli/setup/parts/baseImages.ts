@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { clientObstacle } from "../../../lib/docker/client.ts";
+import { clientError } from "../../../lib/docker/client.ts";
 import { fallbackImages, imageNames } from "../../../lib/docker/images/fallbackImages.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { docker } from "../../../lib/host/run.ts";
@@ -66,7 +66,7 @@ function imageProvider(
       return made.every((image) => present.has(image)) ? fallbackPart : undefined;
     },
     provide: async () => {
-      const obstacle = await clientObstacle();
+      const obstacle = await clientError();
       if (obstacle !== undefined) throw new UserError(`Base images are missing, and ${obstacle}.`);
       try {
         for (const image of pinned) {

@@ -6,7 +6,7 @@ import { defaultHost } from "../../../lib/docker/host.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { pause, run } from "../../../lib/host/run.ts";
 import { isOnPath } from "../../../lib/host/searchPath.ts";
-import { hasPackage, installPackages, obstacleToPackages } from "../tools/debian.ts";
+import { hasPackage, installPackages, whyPackagesUnavailable } from "../tools/debian.ts";
 import { during } from "../tools/progress.ts";
 import type { Part, Provider } from "./part.ts";
 
@@ -49,7 +49,7 @@ async function answeringEngine(source: string): Promise<Part | undefined> {
 const localVersion = () => pingEngine(5000);
 
 async function provideEngine(): Promise<Part> {
-  const obstacle = await obstacleToInstalling();
+  const obstacle = await whyNotInstallable();
   if (obstacle !== undefined) {
     throw new UserError(`No Docker engine answers, and ${obstacle} See ${documentation}`);
   }
@@ -66,7 +66,7 @@ async function provideEngine(): Promise<Part> {
 }
 
 async function provideClient(): Promise<Part> {
-  const obstacle = obstacleToPackages();
+  const obstacle = whyPackagesUnavailable();
   if (obstacle !== undefined) {
     throw new UserError(`${noClient}, and installing it ${obstacle}. See ${documentation}`);
   }
@@ -84,7 +84,7 @@ async function installBuildx(): Promise<void> {
 }
 
 /** Why the engine cannot be installed and started here, as the second half of a sentence. */
-async function obstacleToInstalling(): Promise<string | undefined> {
+async function whyNotInstallable(): Promise<string | undefined> {
   const chosen = chosenEngine();
   if (chosen !== undefined)
     return `${chosen.source} is ${chosen.host}. Start that engine, or choose none.`;
@@ -92,7 +92,7 @@ async function obstacleToInstalling(): Promise<string | undefined> {
   if (said.includes("EACCES")) {
     return "this user has no access to it. Run as a member of the group docker.";
   }
-  const packages = obstacleToPackages();
+  const packages = whyPackagesUnavailable();
   return packages && `installing or starting one ${packages}.`;
 }
 

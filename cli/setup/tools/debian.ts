@@ -3,7 +3,7 @@ import { run } from "../../../lib/host/run.ts";
 import { during } from "./progress.ts";
 
 /** Why packages cannot be installed here, as the second half of a sentence; undefined when they can. */
-export function obstacleToPackages(): string | undefined {
+export function whyPackagesUnavailable(): string | undefined {
   if (process.getuid?.() !== 0) return "needs root";
   const file = "/etc/os-release";
   const isDebian = /^(ID|ID_LIKE)=.*\b(debian|ubuntu)\b/m;

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { UserError } from "../../../lib/host/errors.ts";
 import { run } from "../../../lib/host/run.ts";
 import { provide } from "./cache.ts";
-import { installPackages, obstacleToPackages } from "./debian.ts";
+import { installPackages, whyPackagesUnavailable } from "./debian.ts";
 import { during } from "./progress.ts";
 import { goToolchain, oldestGo } from "./versions.ts";
 
@@ -55,7 +55,7 @@ async function provideGo(): Promise<string> {
   const module = `golang.org/toolchain@v0.0.1-go${version}.linux-${arch}`;
   const folder = await provide(`go-${version}-linux-${arch}`, async (folder) => {
     if ((await ask("go")) === undefined) {
-      const obstacle = obstacleToPackages();
+      const obstacle = whyPackagesUnavailable();
       if (obstacle !== undefined) throw needsGo(`installing it ${obstacle}`);
       await installPackages("Go", "golang-go", "ca-certificates");
     }

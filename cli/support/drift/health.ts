@@ -12,7 +12,7 @@ import type { FoundContainer } from "../../../lib/docker/found.ts";
 import { engineTime } from "../../../lib/docker/engineInfo.ts";
 import { onEngine } from "../../../lib/docker/scope.ts";
 import { type DriftRow, engineRow } from "./rows.ts";
-import type { Sight } from "./inspect.ts";
+import type { DriftObservation } from "./inspect.ts";
 
 /** An instance that Docker has restarted after it exited by itself. */
 export interface RestartedInstance {
@@ -50,7 +50,7 @@ export async function answersOf<T>(
   return answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
 }
 
-export async function healthRows({ containers, balancers }: Sight): Promise<DriftRow[]> {
+export async function healthRows({ containers, balancers }: DriftObservation): Promise<DriftRow[]> {
   const [restarted, answering, certificates = []] = await Promise.all([
     restartedInstances(containers),
     answersOf(balancers, ({ name }) => balancedServers(name).then(() => name)),

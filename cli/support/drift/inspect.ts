@@ -10,11 +10,11 @@ import {
 } from "../../../lib/naming/labels.ts";
 import type { ExpectedMember, Member } from "../../../lib/serf/members.ts";
 import { namesOf } from "../../../lib/naming/names.ts";
-import { lookAtSwarm, type SwarmFormationInput } from "../../../lib/cluster/swarm/convergence.ts";
+import { observeSwarm, type SwarmFormationInput } from "../../../lib/cluster/swarm/convergence.ts";
 import {
   describe,
   mountedBy,
-  readThings,
+  readObjects,
   select,
   statesWith,
   withoutVolumes,
@@ -25,15 +25,15 @@ import { listContainers, readInventories } from "../../../lib/docker/inventory.t
 import { isEngineHere } from "../../../lib/docker/engineInfo.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { hostView, type View, viewThrough } from "../../../lib/cluster/membership/views.ts";
-import { lastUpIn } from "../../../lib/cluster/state/lastUp.ts";
-import { recordedIn } from "../../../lib/cluster/state/recorded.ts";
+import { readLastUp } from "../../../lib/cluster/state/lastUp.ts";
+import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import type { DeclaredService } from "../../../lib/cluster/swarm/members.ts";
 import { throughAgent } from "../agents.ts";
 import { currentProject, keptVolumes, ownerOf, type Stack } from "../stack/state.ts";
 import { type DriftRow, engineRows, keyRows, membershipRows, stateRow, swarmRows } from "./rows.ts";
 
 /** What was found of a cluster. */
-export interface Sight {
+export interface DriftObservation {
   /** As the last `up` declared them. */
   readonly expected: readonly ExpectedMember[];
   /** As the first agent that answers sees them; undefined if none does. */
@@ -51,16 +51,16 @@ export interface Sight {
 /** Whether an `up` has completed. */
 export function isComplete({ resources }: Stack): boolean {
   return (
-    recordedIn(resources).formation !== undefined || lastUpIn(resources).expected !== undefined
+    readRecordedState(resources).formation !== undefined || readLastUp(resources).expected !== undefined
   );
 }
 
 /** @param asksForKeys whether the gossip keys of members in containers are compared as well. */
-export async function lookAtCluster(place: Stack, asksForKeys = false): Promise<Sight> {
+export async function inspectForDrift(place: Stack, asksForKeys = false): Promise<DriftObservation> {
   const { stack, settings, resources } = place;
-  const { formation, appServices } = recordedIn(resources);
+  const { formation, appServices } = readRecordedState(resources);
   if (formation !== undefined) return await lookAtServices(formation, appServices);
-  const lastUp = lastUpIn(resources);
+  const lastUp = readLastUp(resources);
   const host = hostView(namesOf(currentProject(), stack), lastUp.host?.rpcPort ?? 0);
   const inventory = await readInventories(settings.engines, ownerOf(place));
   const snapshot = await observeCluster(inventory, {
@@ -90,8 +90,8 @@ export async function lookAtCluster(place: Stack, asksForKeys = false): Promise<
 async function lookAtServices(
   declared: SwarmFormationInput,
   apps: readonly DeclaredService[],
-): Promise<Sight> {
-  const situation = await lookAtSwarm(declared);
+): Promise<DriftObservation> {
+  const situation = await observeSwarm(declared);
   const { expected, swarm, views, error } = situation;
   const ofBalancer = { ...declared.labels, [groupLabel]: balancerGroup };
   return {
@@ -129,9 +129,9 @@ async function keysOf(stack: string, members: number) {
  */
 export async function unrecorded(place: Stack) {
   const { labels: own, recorded } = ownerOf(place);
-  const isLost = !recordedIn(place.resources).hasThings;
+  const isLost = !readRecordedState(place.resources).hasResources;
   const labels = isLost ? labelsOf(currentProject(), place.stack) : own;
-  const things = await readThings(labels, place.settings.engines);
+  const things = await readObjects(labels, place.settings.engines);
   // A job's last run may be that of an earlier release.
   const isFormer = ({ labels }: Labelled) => !isLost && labels[roleLabel] === jobRole;
   const unknown = select(things, (found) => !recorded.has(found.id) && !isFormer(found));

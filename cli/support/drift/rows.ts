@@ -3,12 +3,12 @@ import { basename } from "node:path";
 import { configFile, groupConfig, keyringPath, tokenPath } from "../../../lib/serf/config.ts";
 import { keyringFile, sealedGeneration } from "../../../lib/serf/keyring.ts";
 import { jobRole, roleLabel } from "../../../lib/naming/labels.ts";
-import type { Situation } from "../../../lib/cluster/swarm/convergence.ts";
-import type { Snapshot } from "../../../lib/cluster/observe/observedCluster.ts";
+import type { SwarmObservation } from "../../../lib/cluster/swarm/convergence.ts";
+import type { ObservedCluster } from "../../../lib/cluster/observe/observedCluster.ts";
 import { compareMembers, unexpectedAmong } from "../../../lib/cluster/membership/compare.ts";
 import type { LastUp } from "../../../lib/cluster/state/lastUp.ts";
 import type { KeyList } from "../../../lib/serf/messages.ts";
-import { compareSwarm, type Comparison, type DeclaredService } from "../../../lib/cluster/swarm/members.ts";
+import { compareSwarm, type SwarmComparison, type DeclaredService } from "../../../lib/cluster/swarm/members.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { CommandError } from "../../../lib/host/run.ts";
@@ -45,7 +45,7 @@ export const engineRow = rowOf("engine");
 const membershipRow = rowOf("membership");
 
 /** @param isHere whether the engine's host is this machine. */
-export function engineRows(lastUp: LastUp, snapshot: Snapshot, isHere = true): DriftRow[] {
+export function engineRows(lastUp: LastUp, snapshot: ObservedCluster, isHere = true): DriftRow[] {
   const { inventory, drifted, host: agent, members = [] } = snapshot;
   const rows: DriftRow[] = [];
   const add = (...row: Parameters<typeof engineRow>) => rows.push(engineRow(...row));
@@ -83,14 +83,14 @@ export function engineRows(lastUp: LastUp, snapshot: Snapshot, isHere = true): D
     else if (agent && agent.generation !== generation) add(what, "running", "another process");
     else for (const one of agent?.faults ?? []) add(`${what}: ${one.what}`, one.made, one.found);
   }
-  for (const file of fileFaults(lastUp, snapshot)) {
+  for (const file of fileErrors(lastUp, snapshot)) {
     add(`file ${file} in ${lastUp.storage!.volumes.config}`, "as written", "changed");
   }
   return rows;
 }
 
 /** The agents' files that were changed since they were written. */
-function fileFaults({ storage }: LastUp, { files }: Snapshot): string[] {
+function fileErrors({ storage }: LastUp, { files }: ObservedCluster): string[] {
   if (storage === undefined || files === undefined) return [];
   const { generation, fleets, rpcToken, gossipKey } = storage;
   if (sealedGeneration(files) === generation) return [];
@@ -107,7 +107,7 @@ function fileFaults({ storage }: LastUp, { files }: Snapshot): string[] {
 }
 
 /** Differences between the members now and those after the last `up`. */
-export function membershipRows(lastUp: LastUp, { members, inventory }: Snapshot): DriftRow[] {
+export function membershipRows(lastUp: LastUp, { members, inventory }: ObservedCluster): DriftRow[] {
   const { expected, host } = lastUp;
   if (expected === undefined) return [];
   if (members === undefined) {
@@ -133,7 +133,7 @@ export function membershipRows(lastUp: LastUp, { members, inventory }: Snapshot)
 }
 
 /** Differences between the members' gossip keys and the one that the last `up` gave them. */
-export function keyRows({ expected, storage }: LastUp, { members }: Snapshot, keys?: KeyList) {
+export function keyRows({ expected, storage }: LastUp, { members }: ObservedCluster, keys?: KeyList) {
   if (expected === undefined || members === undefined) return [];
   const { gossipKey = "" } = storage ?? {};
   const count = keys?.keys.get(gossipKey) ?? 0;
@@ -147,7 +147,7 @@ export function keyRows({ expected, storage }: LastUp, { members }: Snapshot, ke
 }
 
 /** Differences between a Swarm's services and their tasks, and between the tasks and the members. */
-export function swarmRows(situation: Situation, apps: readonly DeclaredService[]): DriftRow[] {
+export function swarmRows(situation: SwarmObservation, apps: readonly DeclaredService[]): DriftRow[] {
   const { expected, undeclared, swarm, views, error } = situation;
   if (error !== undefined) return [engineRow("Swarm", "answering", error)];
   const rows = serviceRows(situation);
@@ -168,7 +168,7 @@ export function swarmRows(situation: Situation, apps: readonly DeclaredService[]
   return [...rows, ...serviceRows(compareSwarm(apps, swarm))];
 }
 
-function serviceRows({ refused, pending }: Comparison): DriftRow[] {
+function serviceRows({ refused, pending }: SwarmComparison): DriftRow[] {
   return [...refused, ...pending].map(({ service, fault }) =>
     engineRow(`service ${service}`, "as declared", fault),
   );

@@ -13,7 +13,7 @@ import { findCluster } from "./clusters.ts";
 import { noState, readProgramState, readStack, refuseUnusable, type Stack } from "./state.ts";
 import { StackSettings } from "./settings.ts";
 import { print } from "../../../lib/host/printable.ts";
-import { recordedIn } from "../../../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 
 interface Option {
   readonly help: string;
@@ -111,7 +111,7 @@ export function command<const Own extends Options>(
 /** In the folder of another program there are no settings: only the state tells the commands that read it of several engines. */
 async function programPlace(stack: string, line: CommandLine): Promise<CommandStack> {
   const state = line.state === undefined ? noState : await readProgramState(stack);
-  const engines = recordedIn(state.resources).engineHosts;
+  const engines = readRecordedState(state.resources).engineHosts;
   const settings = new StackSettings({
     [`${project}:engines`]: { value: JSON.stringify(engines) },
   });

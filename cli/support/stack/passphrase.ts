@@ -13,7 +13,7 @@ export function passphraseSource(env: NodeJS.ProcessEnv): string {
 }
 
 /** Recognizes a passphrase problem in Pulumi's error on a state: what it is, as the rest of a sentence, and the way out. */
-export function passphraseFault(said: string, source: string) {
+export function passphraseError(said: string, source: string) {
   const encrypted = "cannot be read: it is encrypted with";
   const [, reason] = /unable to read PULUMI_CONFIG_PASSPHRASE_FILE: (.*)/.exec(said) ?? [];
   if (reason !== undefined) {

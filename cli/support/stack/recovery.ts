@@ -58,7 +58,7 @@ export async function deadLocks(stack: string): Promise<string[]> {
   const folder = join(ownFolder, "state", ".pulumi", "locks", "organization", project, stack);
   const files = (await readdir(folder).catch(() => [])).map((name) => join(folder, name));
   for (const file of files) {
-    const { pid } = await holderOf(file);
+    const { pid } = await portProxyName(file);
     if (pid !== undefined && isPulumi(pid)) {
       throw new UserError(
         `Another run (process ${pid}) is working on stack ${stack}. Wait until it ends and try again.`,
@@ -69,7 +69,7 @@ export async function deadLocks(stack: string): Promise<string[]> {
 }
 
 /** What Pulumi has written into a lock. It is empty for a moment, and for good if the host lost its power then. */
-async function holderOf(lock: string): Promise<{ readonly pid?: number }> {
+async function portProxyName(lock: string): Promise<{ readonly pid?: number }> {
   const read = () => readFile(lock, "utf8").catch(() => "{}");
   const text = (await read()) || (await pause(100).then(read)) || "{}";
   return JSON.parse(text) as { readonly pid?: number };

@@ -7,7 +7,7 @@ import type { NamedEngine } from "../../../lib/docker/scope.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { ownFolder, configFile } from "../../../lib/host/projectFiles.ts";
 import { configuredEngines, SettingsError } from "../../../lib/settings/settings.ts";
-import { stackFileFaults } from "../../../lib/settings/stackFile.ts";
+import { stackFileErrors } from "../../../lib/settings/stackFile.ts";
 import { hasSalt, replaceFile } from "./salt.ts";
 import { hasSaid, isNoStack, reasonIn, runPulumi } from "./stack.ts";
 
@@ -59,7 +59,7 @@ const wanted = ["dockerHost", "dockerCertPath", "protect", "retainData", "keyRot
 
 /** Asks Pulumi for the configuration of a stack, which need not exist. */
 export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promise<StackSettings> {
-  const faults = stackFileFaults(configFile(stack));
+  const faults = stackFileErrors(configFile(stack));
   if (faults.length > 0) throw new SettingsError(faults);
   try {
     return await settingsIn(stack, env).catch(async (error: unknown) => {

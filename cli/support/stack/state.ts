@@ -7,8 +7,8 @@ import { UserError } from "../../../lib/host/errors.ts";
 import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { projectName } from "../../../lib/host/projectFiles.ts";
 import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
-import { recordedIn, recordedOwner } from "../../../lib/cluster/state/recorded.ts";
-import { passphraseFault, passphraseSource } from "./passphrase.ts";
+import { readRecordedState, recordedOwner } from "../../../lib/cluster/state/recorded.ts";
+import { passphraseError, passphraseSource } from "./passphrase.ts";
 import { readSettings, type StackSettings } from "./settings.ts";
 import { isNoStack, reasonIn, runPulumi } from "./stack.ts";
 import { hasEmbeddedBackend, newestBackup, stateFile } from "./stateFiles.ts";
@@ -81,7 +81,7 @@ async function exportState(env: NodeJS.ProcessEnv, ...selection: readonly string
 
 async function faultOf(stack: string, said: string, env: NodeJS.ProcessEnv): Promise<string> {
   const isEmbedded = hasEmbeddedBackend(env);
-  const fault = passphraseFault(said, passphraseSource(env));
+  const fault = passphraseError(said, passphraseSource(env));
   if (fault === undefined && (!isEmbedded || said.includes("permission denied"))) {
     return `The state of stack ${stack} cannot be read: ${said}`;
   }
@@ -102,7 +102,7 @@ async function faultOf(stack: string, said: string, env: NodeJS.ProcessEnv): Pro
   ].join("\n");
 }
 
-/** As of {@link passphraseFault}, of a state that Pulumi cannot use. */
+/** As of {@link passphraseError}, of a state that Pulumi cannot use. */
 async function damageOf(stack: string, said: string) {
   const file = stateFile(stack);
   const backup = await newestBackup(stack);
@@ -143,7 +143,7 @@ export async function editDeployment(
  */
 export function refuseUnusable({ stack, resources, fault }: Stack): void {
   if (fault !== undefined) throw new UserError(fault);
-  const { stack: former = stack } = recordedIn(resources);
+  const { stack: former = stack } = readRecordedState(resources);
   if (former === stack) return;
   throw new UserError(
     `Stack ${stack} was called ${former} when it was brought up, and its resources still have that name. ` +
@@ -158,7 +158,7 @@ export function notUp(stack: string): UserError {
 
 /** What belongs to a state, under the name that the stack had when it was brought up. */
 export function ownerOf({ stack, resources }: Stack): Owner {
-  return recordedOwner({ project: currentProject(), stack }, recordedIn(resources));
+  return recordedOwner({ project: currentProject(), stack }, readRecordedState(resources));
 }
 
 /**

@@ -12,7 +12,7 @@ import type { Member } from "../../../lib/serf/members.ts";
 import { ask, membersSeenBy, type View } from "../../../lib/cluster/membership/views.ts";
 import { roundTrip } from "../../../lib/serf/messages.ts";
 import { appTag } from "../../../lib/settings/groups.ts";
-import type { Sight } from "../drift/inspect.ts";
+import type { DriftObservation } from "../drift/inspect.ts";
 
 export type MemberStatus = ReturnType<typeof membersOf>[number];
 
@@ -69,8 +69,8 @@ function isOf({ member }: BalancedServer, name: string): boolean {
 
 export type GroupStatus = ReturnType<typeof groupsOf>[number];
 
-/** What was found of a cluster; see `lookAtCluster`. */
-interface Found extends Pick<Sight, "expected" | "members" | "containers"> {
+/** What was found of a cluster; see `inspectForDrift`. */
+interface Found extends Pick<DriftObservation, "expected" | "members" | "containers"> {
   /** What the balancer sees; undefined if there is none, or if it does not answer. */
   readonly servers: readonly BalancedServer[] | undefined;
 }

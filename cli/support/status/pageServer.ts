@@ -9,7 +9,7 @@ import type { AddressInfo } from "node:net";
 import { ownPath } from "../../../lib/host/packageFolder.ts";
 import { onOneLine } from "../../../lib/host/printable.ts";
 import { forReader } from "../../../lib/host/wording.ts";
-import { headlineOf, isWell, noStatus, type Note, notesOn, type Status } from "./screen.ts";
+import { headlineOf, isHealthy, noStatus, type Note, notesOn, type Status } from "./screen.ts";
 
 /** Always the same if it is free, so that an open page finds the next command. */
 const usualPort = 7380;
@@ -106,7 +106,7 @@ export interface PageState {
   readonly title: string;
   /** What the names of the stack's members begin with. */
   readonly prefix: string;
-  readonly isWell: boolean;
+  readonly isHealthy: boolean;
   readonly notes: readonly Note[];
   readonly status: Status;
   /** The newest first. */
@@ -129,12 +129,12 @@ export function pageState(
 ): Omit<PageState, "events"> {
   if (found instanceof Error) {
     const title = forReader(found.message);
-    return { title, prefix, isWell: false, notes: [], status: noStatus };
+    return { title, prefix, isHealthy: false, notes: [], status: noStatus };
   }
   return {
     title: forReader(headlineOf(stack, found)),
     prefix,
-    isWell: isWell(found),
+    isHealthy: isHealthy(found),
     notes: notesOn(found, isUnderMaintenance).map((one) => ({ ...one, text: forReader(one.text) })),
     status: found,
   };

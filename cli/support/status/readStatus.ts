@@ -8,13 +8,13 @@ import {
   serversOfAll,
 } from "../../../lib/apps/servers.ts";
 import { unfinishedGroups } from "../../../lib/apps/releaseMarks.ts";
-import { clockRole, roleLabel } from "../../../lib/naming/labels.ts";
+import { schedulerRole, roleLabel } from "../../../lib/naming/labels.ts";
 import { whose } from "../../../lib/cluster/observe/leftovers.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { unknownIfRefused } from "../../../lib/docker/images/pull.ts";
-import { recordedIn } from "../../../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { answersOf, restartedInstances } from "../drift/health.ts";
-import { isComplete, lookAtCluster, type Sight, unrecorded } from "../drift/inspect.ts";
+import { isComplete, inspectForDrift, type DriftObservation, unrecorded } from "../drift/inspect.ts";
 import { notUp, type Stack } from "../stack/state.ts";
 import { jobsOf } from "./jobs.ts";
 import { groupsOf, membersOf, sightsOf } from "./members.ts";
@@ -24,8 +24,8 @@ import type { Status } from "./screen.ts";
 export async function look(place: Stack): Promise<Status> {
   const { stack, fault } = place;
   if (fault !== undefined) throw new UserError(fault);
-  const { hasServices } = recordedIn(place.resources);
-  if (isComplete(place)) return await statusOf(await lookAtCluster(place), hasServices);
+  const { hasServices } = readRecordedState(place.resources);
+  if (isComplete(place)) return await statusOf(await inspectForDrift(place), hasServices);
   const [other] = (await unrecorded(place)).others;
   if (other === undefined) throw notUp(stack);
   throw new UserError(
@@ -33,11 +33,11 @@ export async function look(place: Stack): Promise<Status> {
   );
 }
 
-async function statusOf(sight: Sight, hasServices: boolean): Promise<Status> {
+async function statusOf(sight: DriftObservation, hasServices: boolean): Promise<Status> {
   const { members = [], containers, views, balancers, faults } = sight;
   const ask = <T>(question: (balancer: string) => Promise<T>) =>
     answersOf(balancers, ({ name }) => question(name));
-  const clocks = containers.filter((one) => one.labels[roleLabel] === clockRole && one.isRunning);
+  const clocks = containers.filter((one) => one.labels[roleLabel] === schedulerRole && one.isRunning);
   const [answers, connections, certificates, sights, jobs, restarted, unfinished] =
     await Promise.all([
       ask(async (name) => ({ name, servers: await balancedServers(name) })),

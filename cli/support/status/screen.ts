@@ -37,7 +37,7 @@ export interface Status {
 export const noStatus: Status = { groups: [], members: [], waiting: [], faults: [] };
 
 /** Whether every app has all of its instances, and there is nothing to say but that hosts have their certificates. */
-export function isWell(status: Status): boolean {
+export function isHealthy(status: Status): boolean {
   const isWhole = ({ expected, app }: GroupStatus) => (app?.running ?? expected) >= expected;
   const certificates = status.certificates?.filter((one) => isRefused(one) || isOverdue(one));
   return status.groups.every(isWhole) && notesOn({ ...status, certificates }, false).length === 0;
@@ -132,7 +132,7 @@ export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
 }
 
 export function headlineOf(stack: string, status: Status): string {
-  return `Stack ${stack} is ${isWell(status) ? "well" : "not well"}.`;
+  return `Stack ${stack} is ${isHealthy(status) ? "well" : "not well"}.`;
 }
 
 /** The status as text for people. {@link notesOn} describes the last argument, which is false by default. */

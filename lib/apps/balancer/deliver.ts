@@ -12,7 +12,7 @@ import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import type { Balancer } from "../../settings/apps/balancer.ts";
 
 /** A balancer's container, and how to write its configuration. */
-export interface BalancerPlace extends Pick<WriterArgs, "image" | "volumes"> {
+export interface BalancerTarget extends Pick<WriterArgs, "image" | "volumes"> {
   readonly container: string;
   /** Default: the stack has one engine. */
   readonly engine?: NamedEngine | undefined;
@@ -21,7 +21,7 @@ export interface BalancerPlace extends Pick<WriterArgs, "image" | "volumes"> {
 }
 
 /** The configuration, and who reads it. */
-interface BalancerConfigInput extends WriterArgs, Pick<BalancerPlace, "generation"> {
+interface BalancerConfigInput extends WriterArgs, Pick<BalancerTarget, "generation"> {
   /** The content of {@link balancerConfigFile}. */
   readonly config: string;
   /** The certificates and the private key in PEM, a secret. Default: the balancer has no HTTPS. */
@@ -116,7 +116,7 @@ export async function isUnconfigured(container: string): Promise<boolean> {
 }
 
 /** Whether a balancer can listen for containers that hold its ports. One of the first versions cannot. */
-export async function hasDoor(container: string): Promise<boolean> {
+export async function hasReadinessMarker(container: string): Promise<boolean> {
   const look = execute(container, ["sh", "-c", 'test -d "$SERF_DATA/sockets"']);
   return await look.then(
     () => true,
@@ -125,7 +125,7 @@ export async function hasDoor(container: string): Promise<boolean> {
 }
 
 /** Why one of several balancers does not take the connections of the host's ports; undefined if it does. See `components/apps/images/balancer/door.go`. */
-export async function closedReason(container: string): Promise<string | undefined> {
+export async function whyNotReady(container: string): Promise<string | undefined> {
   const script = 'test -e "$SERF_DATA/ports" && echo open || cat /run/serf/reload';
   const said = await execute(container, ["sh", "-c", script]).catch(() => "");
   return said.trim() === "open" ? undefined : said.trim() || "it does not know its servers yet";
@@ -140,7 +140,7 @@ const checking = ["sh", "-c", `printf %s "$@" | haproxy -c -f /dev/stdin`, "sh"]
  * @param container a balancer. One that does not run checks nothing.
  * @returns a sentence for each line that HAProxy refuses.
  */
-export async function lineFaults(
+export async function lineErrors(
   container: string,
   balancer: Balancer,
   apps: readonly BalancedApp[],
@@ -163,7 +163,7 @@ export async function lineFaults(
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     if ([404, 409].includes(error.status ?? 0)) return [];
-    const faults = faultsOfLines(config, error.reason);
+    const faults = errorsOfLines(config, error.reason);
     if (faults.length > 0) return faults;
     // The first of its messages is the cause.
     const alert = /^\[ALERT\] +\(\d+\) : (?:config : )?(.*)$/m.exec(error.reason)?.[1];
@@ -175,7 +175,7 @@ export async function lineFaults(
  * @param config what HAProxy has read.
  * @param said what it says against it.
  */
-export function faultsOfLines(config: string, said: string): string[] {
+export function errorsOfLines(config: string, said: string): string[] {
   const lines = config.split("\n");
   // An open `.if` is at the end of the file for it.
   const alerts = /^\[ALERT\].*? parsing \[[^\]]*:(\d+)\] ?:(?! ?non-terminated) ?(.*)$/gm;

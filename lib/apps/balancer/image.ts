@@ -1,6 +1,6 @@
 /** The image of the balancer, which is made from the stack's own and HAProxy's. */
 import { isDeepStrictEqual } from "node:util";
-import { hashBuild, type StandIns } from "../../serf/image.ts";
+import { hashBuild, type FallbackImages } from "../../serf/image.ts";
 import { imageName } from "../../naming/names.ts";
 import {
   balancerImageType,
@@ -35,8 +35,8 @@ interface BalancerBuildArgs {
   /** The name of the stack's image on the engine that builds. */
   readonly serfImage: string;
   /** The base images that the settings name. */
-  readonly configured: Pick<StandIns, "builderImage" | "haproxyImage">;
-  readonly standIns: StandIns;
+  readonly configured: Pick<FallbackImages, "builderImage" | "haproxyImage">;
+  readonly fallbacks: FallbackImages;
 }
 
 /**
@@ -44,12 +44,12 @@ interface BalancerBuildArgs {
  * @param needed the oldest of the {@link programVersions} that does what the settings ask for.
  */
 export function balancerBuild(
-  { prefix, serfImage, configured, standIns }: BalancerBuildArgs,
+  { prefix, serfImage, configured, fallbacks }: BalancerBuildArgs,
   former: BalancerBuild | undefined,
   needed: number,
 ): BalancerBuild {
-  const builderImage = configured.builderImage ?? standIns.builderImage;
-  const haproxyImage = configured.haproxyImage ?? standIns.haproxyImage;
+  const builderImage = configured.builderImage ?? fallbacks.builderImage;
+  const haproxyImage = configured.haproxyImage ?? fallbacks.haproxyImage;
   const buildArgs = {
     SERF_IMAGE: serfImage,
     ...(builderImage !== undefined && { BUILDER_IMAGE: builderImage }),

@@ -104,7 +104,7 @@ export function addressesOf(address: string): string[] {
 }
 
 /** The ports that containers of their own hold for several balancers; `components/apps/images/balancer/port.cfg` says how. */
-export function heldPorts(balancer: Balancer, apps: readonly BalancedApp[]): number[] {
+export function proxiedPorts(balancer: Balancer, apps: readonly BalancedApp[]): number[] {
   if (balancer.count === undefined) return [];
   return wantedPorts(balancer, apps).flatMap(({ port, internal }) =>
     internal === statsPort ? [] : [port],
@@ -116,7 +116,7 @@ export function heldPorts(balancer: Balancer, apps: readonly BalancedApp[]): num
  *
  * @param balancers with what the names of the balancers begin.
  */
-export function holderOf(balancers: string, port: number): string {
+export function portProxyName(balancers: string, port: number): string {
   return `${balancers}-port-${port}`;
 }
 

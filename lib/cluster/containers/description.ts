@@ -61,7 +61,7 @@ export function engineMounts(volumes: VolumeNames) {
  * The number of processors that a Go program uses. Its own minimum is two, with which an idle agent takes a fifth more
  * processor time for waking threads. Source: https://pkg.go.dev/runtime#GOMAXPROCS
  */
-const processorsVariable = "GOMAXPROCS";
+const cpuCountVariable = "GOMAXPROCS";
 
 /** Where Serf's command line finds the RPC in a container on its host's network, without the port. */
 const rpcVariable = "SERF_RPC_ADDR=127.0.0.1:";
@@ -74,7 +74,7 @@ export function rpcPortIn(environment: readonly string[]): number | undefined {
 
 /** Whether a variable of a container, as `NAME=value`, comes from {@link describeContainer}. */
 export function isAgentVariable(variable: string): boolean {
-  return variable.startsWith("SERF_") || variable.startsWith(`${processorsVariable}=`);
+  return variable.startsWith("SERF_") || variable.startsWith(`${cpuCountVariable}=`);
 }
 
 export interface AgentContainer extends AgentStart {
@@ -114,7 +114,7 @@ export function describeContainer(container: AgentContainer) {
     command: [configFile(container.group), ...startArguments(container)],
     // Of every program in the container, including handlers and programs that users run.
     environment: [
-      `${processorsVariable}=${Math.ceil(limits.cpus)}`,
+      `${cpuCountVariable}=${Math.ceil(limits.cpus)}`,
       `SERF_DATA=${dataFolder}/${name}`,
       ...(rpcPort === undefined ? [] : [`${rpcVariable}${rpcPort}`]),
     ],

@@ -5,7 +5,7 @@ import { onEngine } from "../../docker/scope.ts";
 import { forEachParallel } from "../../host/run.ts";
 import type { ContainerInputs } from "./args.ts";
 import { isAgentVariable, processLimit } from "./description.ts";
-import { engineIfThere } from "./lifecycle.ts";
+import { requestIfExists } from "./lifecycle.ts";
 
 export interface Edit {
   readonly what: string;
@@ -146,7 +146,7 @@ async function editedHere(
   const inspected = new Map<string, InspectedContainer>();
   await forEachParallel(known, atOnce, async ({ id }) => {
     // One that is just being removed is left out.
-    const found = await engineIfThere({ method: "GET", path: `/containers/${id}/json` });
+    const found = await requestIfExists({ method: "GET", path: `/containers/${id}/json` });
     if (found !== undefined) inspected.set(id, found as InspectedContainer);
   });
   const edited = known.flatMap(({ id, name, made }) => {

@@ -2,7 +2,7 @@
 import { carries, type Labels, roleLabel } from "../../naming/labels.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { findContainers } from "../../docker/inventory.ts";
-import { type NamedEngine, onEach, takenOut } from "../../docker/scope.ts";
+import { type NamedEngine, onEach, removedFrom } from "../../docker/scope.ts";
 import { agentContainers } from "./lifecycle.ts";
 
 /** The containers of others on a network. One that has ended has no place there. */
@@ -18,7 +18,7 @@ function guestsAmong(containers: readonly FoundContainer[], labels: Labels): Fou
 }
 
 /** A stack's network and volumes that a change removes from the engine, which refuses that while somebody uses them. */
-export interface RemovedThings {
+export interface RemovedObjects {
   readonly networks: readonly string[];
   readonly volumes: readonly string[];
 }
@@ -36,7 +36,7 @@ export interface BlockingGuest {
  * @param fate what happens to the networks and volumes, for example `is removed`.
  */
 export async function blockingGuests(
-  { networks, volumes }: RemovedThings,
+  { networks, volumes }: RemovedObjects,
   labels: Labels,
   fate: string,
 ): Promise<BlockingGuest[]> {
@@ -60,7 +60,7 @@ export async function blockingGuests(
 }
 
 /** The advice on each of the {@link blockingGuests}. */
-export async function guestsInTheWay(
+export async function guestConflicts(
   ...removal: Parameters<typeof blockingGuests>
 ): Promise<string[]> {
   return (await blockingGuests(...removal)).map(({ advice }) => advice);
@@ -78,11 +78,11 @@ export interface EngineRosterResult {
 }
 
 /** @param earlier the result of the last time; in the states of the first version the engines alone. */
-export async function callRoster(
+export async function checkRoster(
   { engines, labels }: EngineRosterInput,
   earlier: EngineRosterResult | readonly NamedEngine[],
 ): Promise<EngineRosterResult> {
-  const former = takenOut("engines" in earlier ? earlier.engines : earlier, engines);
+  const former = removedFrom("engines" in earlier ? earlier.engines : earlier, engines);
   const found = former.length === 0 ? [] : await onEach(former, () => agentContainers(labels));
   return { engines, leaving: found.flat().map(({ name }) => name) };
 }

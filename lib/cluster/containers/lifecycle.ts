@@ -42,21 +42,21 @@ export async function removeContainers(containers: readonly FoundContainer[]): P
     }));
   if (areMany) {
     await forEachParallel(running, fewContainers, ({ id }) =>
-      unlessGone({ method: "POST", path: `/containers/${id}/kill?signal=${leaveSignal}` }),
+      requestIgnoringGone({ method: "POST", path: `/containers/${id}/kill?signal=${leaveSignal}` }),
     );
     await pause(leaveTime);
   }
   await forEachParallel(containers, fewContainers, async (container) => {
     if (areMany && !hasFix && container.isRunning) await disconnectNext(container);
     const path = `/containers/${container.id}`;
-    await unlessGone({ method: "POST", path: `${path}/stop?t=${stopGrace}` });
-    await unlessGone({ method: "DELETE", path: `${path}?force=1&v=1` });
+    await requestIgnoringGone({ method: "POST", path: `${path}/stop?t=${stopGrace}` });
+    await requestIgnoringGone({ method: "DELETE", path: `${path}?force=1&v=1` });
   });
 }
 
 export async function disconnect(container: string, network: string): Promise<void> {
   const body = { Container: container, Force: true };
-  await unlessGone({ method: "POST", path: `/networks/${network}/disconnect`, body });
+  await requestIgnoringGone({ method: "POST", path: `/networks/${network}/disconnect`, body });
 }
 
 /**
@@ -74,7 +74,7 @@ export async function withContainer<T>(
   try {
     return await work(id);
   } finally {
-    await unlessGone({ method: "DELETE", path: `/containers/${id}?force=1&v=1` });
+    await requestIgnoringGone({ method: "DELETE", path: `/containers/${id}?force=1&v=1` });
   }
 }
 
@@ -86,20 +86,20 @@ export async function stateOf(container: string) {
 
 /** Makes the agent in a container reload its configuration; docker/agent defines the signal. */
 export async function reloadAgent(container: string): Promise<void> {
-  await unlessGone({ method: "POST", path: `/containers/${container}/kill?signal=SIGUSR2` });
+  await requestIgnoringGone({ method: "POST", path: `/containers/${container}/kill?signal=SIGUSR2` });
 }
 
-export async function removeIfThere(path: string): Promise<void> {
-  await engineIfThere({ method: "DELETE", path, timeout: 60_000 });
+export async function removeIfExists(path: string): Promise<void> {
+  await requestIfExists({ method: "DELETE", path, timeout: 60_000 });
 }
 
 /** Sends a request for an object that may have been removed, or is just being removed; that is no error. */
-export async function unlessGone(request: EngineRequest): Promise<void> {
-  await engineIfThere({ ...request, timeout: (stopGrace + 30) * 1000 }, [404, 409]);
+export async function requestIgnoringGone(request: EngineRequest): Promise<void> {
+  await requestIfExists({ ...request, timeout: (stopGrace + 30) * 1000 }, [404, 409]);
 }
 
 /** As `engine`, for an object that may not exist: undefined if the engine answers with one of these status codes. */
-export async function engineIfThere(request: EngineRequest, missing = [404]): Promise<unknown> {
+export async function requestIfExists(request: EngineRequest, missing = [404]): Promise<unknown> {
   try {
     return await engine(request);
   } catch (error) {
@@ -117,7 +117,7 @@ const most = 3;
  * @param containers names or IDs. Those that do not exist, or run normally, are skipped.
  * @returns text to append to an error, each container on a new line; empty if there is none.
  */
-export async function logsOfEnded(containers: readonly string[]): Promise<string> {
+export async function logsOfExited(containers: readonly string[]): Promise<string> {
   const texts: string[] = [];
   for (const container of containers) {
     if (texts.length === most) break;
@@ -191,7 +191,7 @@ export async function limitProcesses({ containers, limit }: ProcessLimitsInput):
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
       if (await hasNoProcessLimits()) return;
-      throw new Error(error.message + (await logsOfEnded([container])), { cause: error });
+      throw new Error(error.message + (await logsOfExited([container])), { cause: error });
     }
   });
 }

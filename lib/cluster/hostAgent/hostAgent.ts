@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { readFile, writeFile, mkdir, readlink, rename, rm, symlink } from "node:fs/promises";
 import { basename, resolve } from "node:path";
 import {
-  differInConductOnly,
+  differsOnlyInReloadable,
   groupConfig,
   type AgentStart,
   startArguments,
@@ -23,7 +23,7 @@ import {
 import { isForeignHere, stopStackAgent, agentIn, removeFiles } from "../../serf/stackAgent.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import type { Member } from "../../serf/members.ts";
-import { logsOfEnded, removeContainers } from "../containers/lifecycle.ts";
+import { logsOfExited, removeContainers } from "../containers/lifecycle.ts";
 import { listContainers, listOwnContainers } from "../../docker/inventory.ts";
 import { tell } from "../../host/printable.ts";
 import { pause, docker } from "../../host/run.ts";
@@ -60,7 +60,7 @@ export async function startHostAgent(input: HostAgentInput): Promise<void> {
   const config = groupConfig({ tags: input.tags, join: [input.join] }, input.rpcToken, place);
   const startup = { ...input, args: startArguments(input) };
   const former = await readFile(files.config, "utf8").catch(() => "{}");
-  if (runningHostAgent(files.dir)?.isAsStarted(startup) && differInConductOnly(former, config)) {
+  if (runningHostAgent(files.dir)?.isAsStarted(startup) && differsOnlyInReloadable(former, config)) {
     await writeFile(files.config, config, { mode: 0o600 });
     rereadConfig(files.dir);
   } else {
@@ -135,7 +135,7 @@ async function awaitJoin(input: HostAgentInput, dir: string): Promise<void> {
       const seeds = await listContainers({ ...input.labels, [roleLabel]: "seed" });
       throw new Error(
         `The host's agent did not join through ${input.join} within ${input.timeout} s. Its log ends:\n${log}` +
-          (await logsOfEnded(seeds.map(({ name }) => name))),
+          (await logsOfExited(seeds.map(({ name }) => name))),
       );
     }
     await pause(50);

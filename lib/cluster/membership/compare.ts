@@ -72,7 +72,7 @@ export interface ViewState {
 }
 
 /** @param guests the names of agents that are let in; see `lib/serf/config.ts`. Default: none. */
-export async function lookThrough(
+export async function viewStateOf(
   view: View,
   expected: readonly ExpectedMember[],
   timeout: number,

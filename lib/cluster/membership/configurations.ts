@@ -6,7 +6,7 @@ import {
   groupConfig,
   keyringPath,
   tokenPath,
-  type Fleet,
+  type GroupConfig,
   ownKeyringPath,
 } from "../../serf/config.ts";
 import { keyringFile, keysIn, type SealedPart, sealFile, sealOf } from "../../serf/keyring.ts";
@@ -26,7 +26,7 @@ export interface ConfigurationsInput extends WriterArgs {
   /** Which configurations these are. `members` is written first, and includes the keys. */
   readonly part: SealedPart;
   readonly labels: Labels;
-  readonly fleets: readonly Fleet[];
+  readonly fleets: readonly GroupConfig[];
   /** A new generation has all files and keys checked again; see `lib/cluster/observe/generations.ts`. */
   readonly generation: string;
 }

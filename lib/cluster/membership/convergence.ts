@@ -6,7 +6,7 @@ import type { Labels } from "../../naming/labels.ts";
 import { lockPath } from "../../naming/locks.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
 import {
-  logsOfEnded,
+  logsOfExited,
   agentContainers,
   reloadAgent,
   removeContainers,
@@ -23,7 +23,7 @@ import {
   forgetFailedMembers,
   adviceOnUnexpected,
   joinMissing,
-  lookThrough,
+  viewStateOf,
 } from "./compare.ts";
 import { healInterval, synchronize, ask, type View, viewThrough } from "./views.ts";
 
@@ -96,7 +96,7 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   let isSynchronized = await exchange("all");
   for (;;) {
     const states = await Promise.all(
-      views.map((view) => lookThrough(view, expected, viewTimeout, guests)),
+      views.map((view) => viewStateOf(view, expected, viewTimeout, guests)),
     );
     const isFormed = hasFormed(states);
     if (isFormed && isSynchronized) {
@@ -106,7 +106,7 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
     }
     const now = Date.now();
     if (now > deadline) {
-      const logs = await onEach(engines, () => logsOfEnded(membersAtFault(states)));
+      const logs = await onEach(engines, () => logsOfExited(failingMembers(states)));
       throw new Error(describeStates(input, states) + logs.join(""));
     }
     if (states.some(({ error }) => error !== undefined)) {
@@ -187,7 +187,7 @@ export function describeStates(
 }
 
 /** The members that do not answer, and those that other members do not see as expected. */
-export function membersAtFault(states: readonly ViewState[]): string[] {
+export function failingMembers(states: readonly ViewState[]): string[] {
   const names = states.flatMap(({ view, differences, error }) =>
     error === undefined
       ? differences.filter(({ fault }) => fault !== "unexpected").map(({ name }) => name)
@@ -214,7 +214,7 @@ export function adviceOnLargeCluster(members: number, profile: Profile): string 
   );
 }
 
-export interface DepartureInput {
+export interface GracefulLeaveInput {
   readonly name: string;
   /** Members with the same turn leave one after the other. */
   readonly turn: number;
@@ -222,7 +222,7 @@ export interface DepartureInput {
 }
 
 /** Lets a member leave when it is its turn, and removes its container. */
-export async function leaveInTurn({ name, turn, labels }: DepartureInput): Promise<void> {
+export async function leaveInOrder({ name, turn, labels }: GracefulLeaveInput): Promise<void> {
   // Pulumi runs these programs at the same moment, on this machine and as one user.
   const lock = lockPath(labels, `leaving-${turn}`);
   const leave = async () => {

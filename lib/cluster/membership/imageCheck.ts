@@ -24,7 +24,7 @@ import { pause } from "../../host/run.ts";
 import { membersSeenBy } from "./views.ts";
 import { quoted } from "../../host/printable.ts";
 
-export interface ImageTrialInput {
+export interface ImageCheckInput {
   readonly image: string;
   readonly limits: ContainerLimits;
   readonly labels: Labels;
@@ -36,7 +36,7 @@ export interface ImageTrialInput {
 const trial = { name: "trial", address: "127.0.0.1", group: "trial" };
 
 /** Starts an agent in a container without a network, with the same restrictions and limits as the members' containers. */
-export async function tryImage(input: ImageTrialInput): Promise<void> {
+export async function tryImage(input: ImageCheckInput): Promise<void> {
   await withContainer(trialContainer(input), async (container) => {
     const token = randomBytes(16).toString("hex");
     await writeConfigFiles(container, [
@@ -55,7 +55,7 @@ export async function tryImage(input: ImageTrialInput): Promise<void> {
   });
 }
 
-function trialContainer({ image, limits, labels }: ImageTrialInput): object {
+function trialContainer({ image, limits, labels }: ImageCheckInput): object {
   const description = describeContainer({
     ...trial,
     image,

@@ -36,7 +36,7 @@ export interface MembersView {
   readonly seen: ReadonlyMap<string, Pick<Member, "status">> | undefined;
 }
 
-export interface Scene {
+export interface RolloutView {
   readonly present: readonly PresentMember[];
   readonly looks: readonly MembersView[];
 }
@@ -47,7 +47,7 @@ export function misses({ seen }: MembersView, name: string): boolean {
 }
 
 /** The members that are not running, do not answer, or are not alive in at least one view. */
-export function downMembers({ present, looks }: Scene): string[] {
+export function downMembers({ present, looks }: RolloutView): string[] {
   const isDown = ({ name, isRunning }: PresentMember) =>
     !isRunning || looks.some((one) => misses(one, name) || (!one.seen && one.viewer === name));
   return present.filter(isDown).map(({ name }) => name);
@@ -57,7 +57,7 @@ export function downMembers({ present, looks }: Scene): string[] {
  * Whether taking a member down makes no difference: it does not exist, is not running, or is not alive in the view of
  * any other agent that knows it. A new agent has never heard of a member that died before it joined.
  */
-export function isDownAnyway(name: string, { present, looks }: Scene): boolean {
+export function isDownAnyway(name: string, { present, looks }: RolloutView): boolean {
   const member = present.find((other) => other.name === name);
   if (member?.isRunning !== true) return true;
   const statuses = looks
@@ -74,7 +74,7 @@ export function isDownAnyway(name: string, { present, looks }: Scene): boolean {
  */
 export function nextBatch(
   waiting: readonly string[],
-  scene: Scene,
+  scene: RolloutView,
   { maxUnavailable, balancers }: Pick<Rolling, "maxUnavailable" | "balancers">,
 ): string[] {
   const free = waiting.filter((name) => isDownAnyway(name, scene));
@@ -104,7 +104,7 @@ export type StepState = Readonly<ReturnType<typeof judgeStep>>;
  */
 export function judgeStep(
   batch: readonly string[],
-  { present, looks }: Scene,
+  { present, looks }: RolloutView,
   excused: readonly string[],
 ) {
   const isOther = (name: string) => !batch.includes(name) && !excused.includes(name);

@@ -7,7 +7,7 @@ import { onEach } from "../../docker/scope.ts";
 import { pause } from "../../host/run.ts";
 import { byName } from "./compare.ts";
 import { healInterval, joinFew, closeViews, membersSeenBy, viewThrough } from "./views.ts";
-import { misses, type MembersView, type Rolling, type Scene } from "./rollout.ts";
+import { misses, type MembersView, type Rolling, type RolloutView } from "./rollout.ts";
 
 /** Milliseconds between two checks. */
 const pollInterval = 200;
@@ -31,7 +31,7 @@ const mostNew = 8;
 export async function watch<T>(
   rolling: Rolling,
   also: readonly string[],
-  decide: (scene: Scene) => T | undefined | Promise<T | undefined>,
+  decide: (scene: RolloutView) => T | undefined | Promise<T | undefined>,
 ): Promise<T | undefined> {
   const deadline = Date.now() + rolling.timeout * 1000;
   let heal = Date.now() + healInterval;

@@ -18,7 +18,7 @@ import {
 import { canSetLimits, readLedger, readLimits } from "./limits.ts";
 
 /**
- * @returns faults in the form of {@link findObstacles}, warnings, and the generation of the stack's claim; that is undefined
+ * @returns faults in the form of {@link findSingleEngineErrors}, warnings, and the generation of the stack's claim; that is undefined
  *   if there is none, or the table is too small for it.
  */
 export async function checkNeighbourTable(settings: Settings, labels: Labels) {

@@ -1,7 +1,7 @@
 import { AppVolumes } from "../../apps/appVolumes.ts";
 import type { Mount } from "../../apps/dataGuard.ts";
 import { newerRecord } from "../../apps/releaseRecord.ts";
-import { type AppImage, formerVersion, rollbackVariable } from "../../apps/versions.ts";
+import { type AppImage, previousVersion, rollbackVariable } from "../../apps/versions.ts";
 import { sealedGeneration } from "../../serf/keyring.ts";
 import {
   engineLabel,
@@ -17,7 +17,7 @@ import { agentsThatRun, type FoundContainer, type FoundLabels } from "../../dock
 import type { Secrets } from "../membership/configurations.ts";
 import { compareMembers, unexpectedAmong } from "../membership/compare.ts";
 import type { RecordedState } from "../state/recorded.ts";
-import { hasSecrets, type Snapshot } from "./observedCluster.ts";
+import { hasSecrets, type ObservedCluster } from "./observedCluster.ts";
 
 /**
  * Decides what has to be recreated, by means of generations.
@@ -31,13 +31,13 @@ import { hasSecrets, type Snapshot } from "./observedCluster.ts";
  * One inspection of the engine replaces a refresh by Pulumi, which reads each resource separately and takes two
  * seconds for a network alone.
  */
-export class EngineState {
+export class Generations {
   readonly recorded: RecordedState;
   readonly appVolumes: AppVolumes;
-  readonly #found: Partial<Snapshot>;
+  readonly #found: Partial<ObservedCluster>;
 
   /** @param found default: the engine was not inspected, and only the state counts. */
-  constructor(recorded: RecordedState, found?: Snapshot) {
+  constructor(recorded: RecordedState, found?: ObservedCluster) {
     this.recorded = recorded;
     this.#found = found ?? {};
     this.appVolumes = new AppVolumes(recorded.appVolumes.values(), found?.inventory);
@@ -101,7 +101,7 @@ export class EngineState {
   rollbackImage(group: string): AppImage | undefined {
     const isRollback = Boolean(process.env[rollbackVariable]);
     const { versions } = newerRecord(this.recorded.releaseRecord, this.#found.files);
-    return isRollback ? formerVersion(versions)?.[group] : undefined;
+    return isRollback ? previousVersion(versions)?.[group] : undefined;
   }
 
   /** The serial number of the last release that has changed the site without Pulumi's knowledge, as after a Ctrl-C. */

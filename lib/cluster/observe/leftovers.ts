@@ -11,32 +11,32 @@ import {
   stateLabel,
 } from "../../naming/labels.ts";
 import { namesOf } from "../../naming/names.ts";
-import { removeContainers, removeIfThere } from "../containers/lifecycle.ts";
+import { removeContainers, removeIfExists } from "../containers/lifecycle.ts";
 import { chosenEngine } from "../../docker/context.ts";
 import type { FoundContainer, FoundImage, FoundNetwork, FoundVolume } from "../../docker/found.ts";
 import { clientArguments } from "../../docker/host.ts";
 import { isOfProgram, listAll, listNetworks, stackImage } from "../../docker/inventory.ts";
 import { type NamedEngine, onEach, currentEngine } from "../../docker/scope.ts";
 import { backendAddress } from "../../host/backend.ts";
-import type { SwarmThing } from "../../docker/swarm.ts";
-import { removeFromSwarm, thingsInSwarm } from "../swarm/inventory.ts";
+import type { SwarmObject } from "../../docker/swarm.ts";
+import { removeFromSwarm, objectsInSwarm } from "../swarm/inventory.ts";
 
-export interface Things {
+export interface DockerObjects {
   readonly containers: readonly FoundContainer[];
   readonly networks: readonly FoundNetwork[];
   readonly volumes: readonly FoundVolume[];
   readonly images: readonly FoundImage[];
-  readonly swarm: readonly SwarmThing[];
+  readonly swarm: readonly SwarmObject[];
   /** The engines on which they are; empty if the stack has only one. */
   readonly engines: readonly NamedEngine[];
 }
 
 /** @param labels without a state's identity: those of all states. */
-export async function readThings(labels: Labels, engines: readonly NamedEngine[]): Promise<Things> {
+export async function readObjects(labels: Labels, engines: readonly NamedEngine[]): Promise<DockerObjects> {
   const [{ containers, volumes, images }, networks, swarm] = await Promise.all([
     listAll(engines, labels),
     listNetworks(),
-    thingsInSwarm({ ...labels }),
+    objectsInSwarm({ ...labels }),
   ]);
   const isOurs = (found: Pick<FoundVolume, "labels">) => carries(found.labels, labels);
   return {
@@ -49,7 +49,7 @@ export async function readThings(labels: Labels, engines: readonly NamedEngine[]
   };
 }
 
-export function select(things: Things, isWanted: (found: Labelled) => boolean): Things {
+export function select(things: DockerObjects, isWanted: (found: Labelled) => boolean): DockerObjects {
   return {
     containers: things.containers.filter(isWanted),
     networks: things.networks.filter(isWanted),
@@ -60,16 +60,16 @@ export function select(things: Things, isWanted: (found: Labelled) => boolean): 
   };
 }
 
-export function withoutVolumes(things: Things, isLeftOut: (name: string) => boolean): Things {
+export function withoutVolumes(things: DockerObjects, isLeftOut: (name: string) => boolean): DockerObjects {
   return { ...things, volumes: things.volumes.filter(({ name }) => !isLeftOut(name)) };
 }
 
-export function statesWith({ containers, networks, volumes, images, swarm }: Things) {
+export function statesWith({ containers, networks, volumes, images, swarm }: DockerObjects) {
   return statesOf([...containers, ...networks, ...volumes, ...images, ...swarm]);
 }
 
 /** One line per thing, for messages. */
-export function describe({ containers, networks, volumes, images, swarm }: Things): string[] {
+export function describe({ containers, networks, volumes, images, swarm }: DockerObjects): string[] {
   return [
     ...swarm.map(({ kind, name }) => `${kind} ${name}`),
     ...containers.map(({ name, isRunning }) => `container ${name}${isRunning ? "" : ", stopped"}`),
@@ -80,7 +80,7 @@ export function describe({ containers, networks, volumes, images, swarm }: Thing
 }
 
 /** Removes things of a stack. Who calls it has proven that they belong to the state at hand, or has asked. */
-export async function remove(labels: Labels, things: Things): Promise<void> {
+export async function remove(labels: Labels, things: DockerObjects): Promise<void> {
   const { containers, networks, volumes, images, engines } = things;
   await onEach(engines, async () => {
     const here = currentEngine()?.name;
@@ -88,12 +88,12 @@ export async function remove(labels: Labels, things: Things): Promise<void> {
   });
   const { network } = namesOf(labels[projectLabel], labels[stackLabel]);
   await removeFromSwarm({ network, labels }, things.swarm);
-  for (const { id } of networks) await removeIfThere(`/networks/${id}`);
+  for (const { id } of networks) await removeIfExists(`/networks/${id}`);
   // By name: an image that somebody has given another name stays under that name.
   const names = images.flatMap(({ id, names }) => (names.length > 0 ? names : [id]));
   await onEach(engines, async () => {
-    for (const { name } of volumes) await removeIfThere(`/volumes/${name}`);
-    for (const name of names) await removeIfThere(`/images/${name}?force=1`);
+    for (const { name } of volumes) await removeIfExists(`/volumes/${name}`);
+    for (const name of names) await removeIfExists(`/images/${name}?force=1`);
   });
 }
 
@@ -150,7 +150,7 @@ export function isAppVolume(labels: Labels, name: string): boolean {
  * @param things of all states of the stack.
  * @param labels of the state at hand.
  */
-export function inheritedVolumes(things: Things, labels: Labels): FoundVolume[] {
+export function inheritedVolumes(things: DockerObjects, labels: Labels): FoundVolume[] {
   const others = select(things, (found) => found.labels[stateLabel] !== labels[stateLabel]);
   const { containers, networks, volumes, swarm } = others;
   const services = swarm.filter(({ kind }) => kind === "service");

@@ -14,7 +14,7 @@ import { firstAnswer, forEachParallel } from "../../host/run.ts";
 import { byName, unexpectedAmong, withDepartures } from "../membership/compare.ts";
 import { type HostView, membersSeenBy } from "../membership/views.ts";
 import { openWithFiles } from "../../serf/open.ts";
-import { agentFaults, type Snapshot } from "./observedCluster.ts";
+import { agentDrift, type ObservedCluster } from "./observedCluster.ts";
 
 /** What is known of a cluster that is looked at. */
 interface KnownCluster {
@@ -39,7 +39,7 @@ const atOnce = 16;
 export async function observeCluster(
   inventory: Inventory,
   { host, expectedFor, guests = [] }: KnownCluster,
-): Promise<Snapshot> {
+): Promise<ObservedCluster> {
   const { containers } = inventory;
   const agents = agentsThatRun(containers);
   const [drifted, first] = await Promise.all([
@@ -69,10 +69,10 @@ export async function observeCluster(
   const add = (name: string, fault: Edit) =>
     drifted.set(name, [...(drifted.get(name) ?? []), fault]);
   for (const [name, found] of keys) {
-    if (found === undefined) add(name, agentFaults.silent);
-    else if (common?.includes(found[0] ?? "") === false) add(name, agentFaults.otherKey);
+    if (found === undefined) add(name, agentDrift.silent);
+    else if (common?.includes(found[0] ?? "") === false) add(name, agentDrift.otherKey);
   }
-  for (const name of invaded(members ?? [], agents)) add(name, agentFaults.invaded);
+  for (const name of invaded(members ?? [], agents)) add(name, agentDrift.invaded);
   return {
     inventory,
     drifted,
@@ -153,7 +153,7 @@ function invaded(members: readonly Member[], agents: readonly FoundContainer[]):
 
 /** The keys of a cluster that has split: those in the written keyring if it is intact, else the most common one. */
 function commonKeys(
-  files: Snapshot["files"],
+  files: ObservedCluster["files"],
   found: readonly (readonly string[] | undefined)[],
 ): readonly string[] {
   if (files !== undefined && sealedGeneration(files) !== undefined) {
@@ -170,17 +170,17 @@ async function observeHost(
   view: HostView,
   isAlive: boolean,
   common: readonly string[] | undefined,
-): Promise<Snapshot["host"]> {
+): Promise<ObservedCluster["host"]> {
   const { name, dir } = view;
   const agent = livingAgent(dir);
   if (agent === undefined) return undefined;
   const keys = keysIn(await readFile(agentFiles(dir).keyring, "utf8").catch(() => undefined));
   const hasCommonKey = common === undefined || keys.some((key) => common.includes(key));
   const faults: Edit[] = [];
-  if (isOfAnotherFolder(dir)) faults.push(agentFaults.otherFolder);
-  else if (!hasCommonKey) faults.push(agentFaults.otherKey);
+  if (isOfAnotherFolder(dir)) faults.push(agentDrift.otherFolder);
+  else if (!hasCommonKey) faults.push(agentDrift.otherKey);
   else if (!isAlive) {
-    await membersSeenBy(view, answerTimeout).catch(() => faults.push(agentFaults.silent));
+    await membersSeenBy(view, answerTimeout).catch(() => faults.push(agentDrift.silent));
   }
   return { name, generation: agent.generation, faults };
 }

@@ -7,7 +7,7 @@ import type { Inventory } from "../../docker/found.ts";
 import type { Secrets } from "../membership/configurations.ts";
 
 /** What there is of a cluster: on its engines, and as its agents see it. */
-export interface Snapshot {
+export interface ObservedCluster {
   readonly inventory: Inventory;
   /** The faults of running containers, by name. Default: there are none. */
   readonly drifted?: ReadonlyMap<string, readonly Edit[]>;
@@ -28,7 +28,7 @@ export interface Snapshot {
 }
 
 /** The faults of an agent, as opposed to those of its container. */
-export const agentFaults = {
+export const agentDrift = {
   silent: { what: "agent", made: "answering", found: "not answering" },
   otherKey: { what: "gossip key", made: "the cluster's", found: "another" },
   otherFolder: { what: "folder", made: "this clone's", found: "another" },
@@ -53,7 +53,7 @@ export function driftIn(messages: readonly string[]): ReadonlyMap<string, string
 
 /** Whether a cluster has these secrets and no other key. */
 export function hasSecrets(
-  { keys = [], files }: Pick<Snapshot, "keys" | "files">,
+  { keys = [], files }: Pick<ObservedCluster, "keys" | "files">,
   { gossipKey, rpcToken }: Secrets,
 ): boolean {
   return (

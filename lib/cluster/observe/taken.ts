@@ -10,25 +10,25 @@ import { listContainers, listNetworks, listVolumes } from "../../docker/inventor
 import { parseJson } from "../../host/json.ts";
 import { withLock } from "../../host/lock.mjs";
 import { startTimeOf } from "../../host/startTime.mjs";
-import { nothingTaken, type Taken, subnetPool, type Allocation, together } from "../../settings/allocate.ts";
+import { noUsedAddresses, type UsedAddresses, subnetPool, type Allocation, together } from "../../settings/allocate.ts";
 import { readProcNet } from "../../host/procNet.ts";
 
 /** What others than the owner use, according to the engine and, if it is on this Linux host, to the kernel. */
-export async function readTaken(owner: Owner): Promise<Taken> {
+export async function readUsedAddresses(owner: Owner): Promise<UsedAddresses> {
   const [containers, networks, volumes, host] = await Promise.all([
     listContainers({}),
     listNetworks(),
     listVolumes(),
-    isEngineHere().then((isHere) => (isHere ? readProcNet() : nothingTaken)),
+    isEngineHere().then((isHere) => (isHere ? readProcNet() : noUsedAddresses)),
   ]);
-  return takenIn({ containers, networks, volumes, host }, owner);
+  return usedAddressesIn({ containers, networks, volumes, host }, owner);
 }
 
 /** @param found everything on the engine, and what its host's kernel says. */
-export function takenIn(
-  found: Pick<Inventory, "containers" | "networks" | "volumes"> & { readonly host: Taken },
+export function usedAddressesIn(
+  found: Pick<Inventory, "containers" | "networks" | "volumes"> & { readonly host: UsedAddresses },
   owner: Owner,
-): Taken {
+): UsedAddresses {
   const isOther = (one: Labelled) => !owns(owner, one);
   const published = found.containers.filter(isOther).flatMap((one) => one.published);
   // Ports of stacks that are stopped, and those on the loopback of another host, show in no other way.
@@ -66,7 +66,7 @@ interface Reservation {
 
 /** Reserves a choice, which is made knowing what others have reserved. Only one process at a time chooses. */
 export async function reserve<Choice extends Allocation>(
-  choose: (reserved: Taken) => Promise<Choice>,
+  choose: (reserved: UsedAddresses) => Promise<Choice>,
   folder = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), reservations),
 ): Promise<Choice> {
   try {
@@ -74,7 +74,7 @@ export async function reserve<Choice extends Allocation>(
     await access(folder, constants.W_OK);
   } catch {
     // A folder that cannot be written to is no reason to refuse the stack; the engine refuses what is taken.
-    return await choose(nothingTaken);
+    return await choose(noUsedAddresses);
   }
   return await withLock(
     join(folder, "lock"),
@@ -91,9 +91,9 @@ export async function reserve<Choice extends Allocation>(
 }
 
 /** The reservations of running processes. Those of others are removed. */
-async function reservedIn(folder: string): Promise<Taken> {
+async function reservedIn(folder: string): Promise<UsedAddresses> {
   const all = (await readdir(folder)).filter((name) => name.endsWith(".json"));
-  const taken = all.map(async (name): Promise<Taken> => {
+  const taken = all.map(async (name): Promise<UsedAddresses> => {
     const pid = Number.parseInt(name);
     const text = await readFile(join(folder, name), "utf8").catch(() => "");
     // A full disk or a crash may have left it incomplete.
@@ -102,7 +102,7 @@ async function reservedIn(folder: string): Promise<Taken> {
       return { subnets: [reservation.subnet], ports: new Set(reservation.ports) };
     }
     await rm(join(folder, name), { force: true });
-    return nothingTaken;
+    return noUsedAddresses;
   });
   return together(...(await Promise.all(taken)));
 }

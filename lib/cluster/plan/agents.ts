@@ -1,6 +1,6 @@
 /** Plans the members of a stack that run in containers, and the agent of the host. */
 import {
-  type Fleet,
+  type GroupConfig,
   gossipEndpoint,
   type GroupSettings,
   memberTags,
@@ -15,7 +15,7 @@ import {
   type ImageChoice,
   imageChoice,
   imageRef,
-  type StandIns,
+  type FallbackImages,
   inRegistry,
   registryOf,
 } from "../../serf/image.ts";
@@ -33,10 +33,10 @@ import { hostView, viewThrough } from "../membership/views.ts";
 import { appNetworks, balancedApps, balancerGroup, groupTags } from "../../settings/groups.ts";
 import { eventHandlers } from "../../settings/handlers.ts";
 import type { Settings } from "../../settings/types.ts";
-import { declareMembers, type DeclaredJoiner, planApps, type RecordedPlaces } from "./members.ts";
+import { placeMembers, type PlacedMember, planApps, type RecordedPlacement } from "./members.ts";
 
-export interface PlannedMember extends DeclaredJoiner {
-  readonly tags: Fleet["tags"];
+export interface PlannedMember extends PlacedMember {
+  readonly tags: GroupConfig["tags"];
   /** What its container is made from; of the host's agent as a process, what that is started with. */
   readonly container: AgentContainer;
 }
@@ -48,13 +48,13 @@ export function planAgents(
   settings: Settings,
   names: Names,
   nameOf: (resource: string) => string,
-  recorded: RecordedPlaces & {
+  recorded: RecordedPlacement & {
     readonly balancerImage: BalancerBuild | undefined;
     readonly balancerPorts?: ReadonlyMap<number, number>;
   },
-  standIns: StandIns,
+  fallbacks: FallbackImages,
 ) {
-  const declared = declareMembers(settings, names, recorded, nameOf);
+  const declared = placeMembers(settings, names, recorded, nameOf);
   const { balancer, tags } = settings;
   const engines = settings.engines.map(({ name, host, certPath }): NamedEngine => ({
     name,
@@ -64,13 +64,13 @@ export function planAgents(
   const isSpread = engines.length > 0;
   const isHostProcess = !isSpread && settings.hostAgentIn === "process";
   const groups = settings.groups.filter(({ count }) => count > 0);
-  const built = (choice: ImageChoice) => imageRef(names.prefix, imageChoice(choice, standIns));
+  const built = (choice: ImageChoice) => imageRef(names.prefix, imageChoice(choice, fallbacks));
   const run = (image: string) => (isSpread ? inRegistry(registryOf(settings), image) : image);
   const main = built(settings);
   const images = new Map(
     groups.map(({ name, image }) => [name, run(built({ ...settings, ...image }))]),
   );
-  const plan = (member: DeclaredJoiner, own: Partial<AgentContainer>): PlannedMember => {
+  const plan = (member: PlacedMember, own: Partial<AgentContainer>): PlannedMember => {
     const group = groups.find(({ name }) => name === member.group);
     return {
       ...member,
@@ -90,7 +90,7 @@ export function planAgents(
   };
 
   const configured = { builderImage: settings.builderImage, haproxyImage: balancer?.image };
-  const source = { prefix: names.prefix, serfImage: main, configured, standIns };
+  const source = { prefix: names.prefix, serfImage: main, configured, fallbacks };
   const build = balancer && balancerBuild(source, recorded.balancerImage, neededProgram(settings));
   const balancers = declared.joiners.filter(({ group }) => group === balancerGroup);
   const balancing = balancer && {

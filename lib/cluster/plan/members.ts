@@ -7,7 +7,7 @@ import { type JoinerGroup, joinerNames } from "../../settings/groups.ts";
 import type { Settings } from "../../settings/types.ts";
 import { type App, hasInstances } from "../../settings/apps/app.ts";
 
-export interface DeclaredJoiner {
+export interface PlacedMember {
   /** The name of both the container and the member. */
   readonly name: string;
   /** The name of its container's resource in the Pulumi stack, for example `web-2`. */
@@ -21,7 +21,7 @@ export interface DeclaredJoiner {
 }
 
 /** What the state says of the members' containers, by name. */
-export interface RecordedPlaces {
+export interface RecordedPlacement {
   readonly addresses: ReadonlyMap<string, string>;
   readonly engines: ReadonlyMap<string, Partial<NamedEngine>>;
   /** The joiners that leave in turn, by the names of their resources. */
@@ -29,7 +29,7 @@ export interface RecordedPlaces {
 }
 
 /** @param nameOf names a resource in the Pulumi stack. */
-export function declareMembers(
+export function placeMembers(
   {
     groups,
     subnet,
@@ -38,7 +38,7 @@ export function declareMembers(
     maxUnavailable,
   }: Pick<Settings, "groups" | "subnet" | "engines" | "hostAgent" | "maxUnavailable">,
   { prefix, seed, host }: Pick<Names, "prefix" | "seed" | "host">,
-  recorded: RecordedPlaces,
+  recorded: RecordedPlacement,
   nameOf: (resource: string) => string,
 ) {
   const grouped = groups.map((group) => ({ ...group, joiners: joinerNames([group], prefix) }));
@@ -60,7 +60,7 @@ export function declareMembers(
     address: addresses.get(member.name)!,
   });
   const departures = new Set([...recorded.departures].map(nameOf));
-  const onlyHost: DeclaredJoiner = {
+  const onlyHost: PlacedMember = {
     name: host,
     id: nameOf("host"),
     group: "host",
@@ -70,7 +70,7 @@ export function declareMembers(
   return {
     seed: { name: seed, id: nameOf("seed"), group: "seed", address: subnet.seed, engine },
     /** Group by group, each group in index order. */
-    joiners: joiners.map((joiner, index): DeclaredJoiner => {
+    joiners: joiners.map((joiner, index): PlacedMember => {
       // Who has a departure keeps it: Pulumi would let the member leave if it deleted that alone.
       const isInTurn = maxUnavailable !== undefined || departures.has(joiner.id);
       const turn = isInTurn ? index % (maxUnavailable ?? Infinity) : undefined;
@@ -93,7 +93,7 @@ export function assignAddresses(
   subnet: SubnetPlan,
   found: ReadonlyMap<string, string>,
 ): Map<string, string> {
-  const holders = holdersIn(subnet, found);
+  const holders = addressOwnersIn(subnet, found);
   const kept = new Map([...holders].map(([index, name]) => [name, index]));
   let last = 0;
   const nextFree = () => {
@@ -115,7 +115,7 @@ export function addressesFromTop(
   subnet: SubnetPlan,
   found: ReadonlyMap<string, string>,
 ): Map<string, string> {
-  const holders = holdersIn(subnet, found);
+  const holders = addressOwnersIn(subnet, found);
   let free = subnet.capacity;
   for (const name of names.filter((name) => ![...holders.values()].includes(name))) {
     while (holders.has(free)) free--;
@@ -126,12 +126,12 @@ export function addressesFromTop(
 }
 
 /** Says that the new members, apart from the seed, do not fit beside those that leave. */
-export function lackOfRoom(
+export function subnetFullError(
   members: readonly { readonly name: string }[],
   subnet: SubnetPlan,
   found: ReadonlyMap<string, string>,
 ): string | undefined {
-  const existing = new Set(holdersIn(subnet, found).values());
+  const existing = new Set(addressOwnersIn(subnet, found).values());
   const joining = members.filter(({ name }) => !existing.has(name)).length;
   const leaving = existing.size + joining - members.length;
   const free = subnet.capacity - existing.size;
@@ -144,7 +144,7 @@ export function lackOfRoom(
 }
 
 /** Who has which address, by its index. */
-function holdersIn(subnet: SubnetPlan, found: ReadonlyMap<string, string>): Map<number, string> {
+function addressOwnersIn(subnet: SubnetPlan, found: ReadonlyMap<string, string>): Map<number, string> {
   const holders = new Map<number, string>();
   for (const [name, address] of found) {
     const index = indexOfAddress(subnet, address);
@@ -195,7 +195,7 @@ export function spread(
  * @param prefix what the names of the stack's members and of their apps' volumes begin with.
  * @param resourcePrefix what follows in the names of these volumes, except for that with the certificates.
  */
-export function placesOfData(
+export function enginesWithData(
   volumes: readonly FoundVolume[],
   prefix: string,
   resourcePrefix = "",
@@ -225,7 +225,7 @@ function presentEngine(
  * Says that an engine has got another name. Pulumi would take it for another one, and fail when it removes the former
  * one's image, which members there use.
  */
-export function otherName(
+export function renamedEngineError(
   engines: readonly NamedEngine[],
   former: readonly NamedEngine[],
 ): string | undefined {
@@ -245,12 +245,12 @@ export interface GroupApp {
   readonly group: string;
   readonly app: App;
   /** The members beside which it runs, in index order; a roll-out puts a new container there before it ends the old one. */
-  readonly instances: readonly DeclaredJoiner[];
+  readonly instances: readonly PlacedMember[];
 }
 
 export function planApps(
   groups: readonly JoinerGroup[],
-  joiners: readonly DeclaredJoiner[],
+  joiners: readonly PlacedMember[],
 ): GroupApp[] {
   return groups.flatMap(({ name: group, app }) => {
     const all = joiners.filter((joiner) => joiner.group === group);

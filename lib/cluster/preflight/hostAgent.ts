@@ -1,12 +1,12 @@
 import { gossipEndpoint } from "../../serf/config.ts";
 import { agentIn, findAgents, type RunningAgent, tokenIn } from "../../serf/stackAgent.ts";
-import { faultAt } from "../../apps/instances.ts";
+import { probeApp } from "../../apps/instances.ts";
 import type { Names } from "../../naming/names.ts";
 import { agentsThatRun, type FoundContainer } from "../../docker/found.ts";
 import type { EngineFacts } from "../../docker/engineInfo.ts";
 import { membersSeenBy, viewThrough } from "../membership/views.ts";
 import type { Settings } from "../../settings/types.ts";
-import { portObstacle, takenPort, tryTcp, tryUdp, useOfSwarm } from "./ports.ts";
+import { portError, takenPort, tryTcp, tryUdp, useOfSwarm } from "./ports.ts";
 
 /** Where the agents will run. */
 export interface AgentEngine {
@@ -15,7 +15,7 @@ export interface AgentEngine {
   readonly engine: EngineFacts;
 }
 
-export async function hostAgentObstacles(
+export async function hostAgentErrors(
   settings: Settings,
   names: Names,
   own: readonly FoundContainer[],
@@ -42,7 +42,7 @@ export async function hostAgentObstacles(
       engine.remapsUsers &&
       "the engine remaps the users of containers (userns-remap), so it refuses containers on the host's own " +
         `network, which the host's agent needs; run ${other}\`pulumi config set hostAgent false\``,
-    isTaken && holder && portObstacle("hostAgentPort", hostAgentPort, holder),
+    isTaken && holder && portError("hostAgentPort", hostAgentPort, holder),
     code && takenPort("rpcPort", "127.0.0.1", rpcPort, code),
   ].filter((obstacle) => typeof obstacle === "string");
 }
@@ -60,7 +60,7 @@ async function isProcessThere(
   if (member === undefined) return false;
   const members = await membersSeenBy(viewThrough(member), 3000).catch(() => []);
   if (!members.some(({ name, status }) => name === names.host && status === "alive")) return false;
-  return (await faultAt(subnet.gateway, { port }, member.id)) === undefined;
+  return (await probeApp(subnet.gateway, { port }, member.id)) === undefined;
 }
 
 /** An unused loopback address: a port is taken there only if a process listens on all addresses. */

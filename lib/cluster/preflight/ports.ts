@@ -64,7 +64,7 @@ export function useOfSwarm(port: number, { isSwarmNode }: EngineFacts): string |
     : undefined;
 }
 
-export function portObstacle(setting: string, port: number, reason: string): string {
+export function portError(setting: string, port: number, reason: string): string {
   return `${setting} is ${port}, but ${reason}; ${chooseOther(setting, port)}`;
 }
 
@@ -82,5 +82,5 @@ export function takenPort(
   protocol = "TCP",
 ): string {
   const reason = reasons[code] ?? `cannot be used (${code})`;
-  return portObstacle(setting, port, `${protocol} port ${port} on ${address} ${reason}`);
+  return portError(setting, port, `${protocol} port ${port} on ${address} ${reason}`);
 }

@@ -13,12 +13,12 @@ import { containersOf } from "../plan/agents.ts";
 import type { RecordedState } from "../state/recorded.ts";
 import type { Settings } from "../../settings/types.ts";
 import { listInSwarm, listNodes, type SwarmMembership, swarmMembership } from "../../docker/swarm.ts";
-import { placementObstacles } from "../swarm/plan.ts";
-import { guestObstacles, subnetObstacles, type WantedStack } from "./singleEngine.ts";
-import { foreignNetworks, inTheWay, otherStates, takenData } from "./takenNames.ts";
+import { placementErrors } from "../swarm/plan.ts";
+import { guestErrors, subnetErrors, type WantedStack } from "./singleEngine.ts";
+import { foreignNetworks, nameConflicts, otherStates, takenData } from "./takenNames.ts";
 
-/** Lists the obstacles as `findObstacles` does. */
-export async function findEngineObstacles(
+/** Lists the obstacles as `findSingleEngineErrors` does. */
+export async function findSeveralEnginesErrors(
   wanted: WantedStack,
   inventory: Inventory,
 ): Promise<string[]> {
@@ -26,27 +26,27 @@ export async function findEngineObstacles(
   const { engines } = settings;
   const places = await onEach(engines, swarmMembership);
   const nodes = places[0]!.ControlAvailable ? (await listNodes()).map(({ id }) => id) : [];
-  const faults = swarmFaults(settings, places, nodes);
+  const faults = swarmErrors(settings, places, nodes);
   if (faults.length > 0) return faults;
   const { foreign, networks } = inventory;
   const containers = [...containersOf(agents).keys()];
   const volumes = engines.flatMap(({ name }) => Object.values(volumesOn(names.volumes, name)));
   const others = otherStates(owner.labels, inventory.namesakes, [...containers, names.network]);
   if (others.length > 0) return others;
-  const guests = await onEach(engines, () => guestObstacles(wanted, inventory));
+  const guests = await onEach(engines, () => guestErrors(wanted, inventory));
   const where = "one of the engines";
   return [
-    ...inTheWay(where, "container", containers, foreign.containers),
-    ...inTheWay(where, "volume", [...volumes, names.lease], foreign.volumes),
+    ...nameConflicts(where, "container", containers, foreign.containers),
+    ...nameConflicts(where, "volume", [...volumes, names.lease], foreign.volumes),
     ...takenData(settings, agents.joiners, names, foreign),
-    ...inTheWay(where, "network", [names.network], foreignNetworks(owner, networks)),
-    ...subnetObstacles(wanted, networks, await isEngineHere()),
+    ...nameConflicts(where, "network", [names.network], foreignNetworks(owner, networks)),
+    ...subnetErrors(wanted, networks, await isEngineHere()),
     ...guests.flat(),
   ];
 }
 
 /** @param nodes the nodes of the first engine's Swarm. */
-export function swarmFaults(
+export function swarmErrors(
   { engines }: Pick<Settings, "engines">,
   places: readonly SwarmMembership[],
   nodes: readonly string[],
@@ -67,7 +67,7 @@ export function swarmFaults(
     );
 }
 
-export async function findSwarmObstacles(
+export async function findSwarmErrors(
   wanted: WantedStack,
   inventory: Inventory,
 ): Promise<string[]> {
@@ -88,11 +88,11 @@ export async function findSwarmObstacles(
   const own = services.map(({ name }) => name);
   const { networks } = inventory;
   return [
-    ...placementObstacles(services, await listNodes()),
-    ...inTheWay("the Swarm", "service", own, foreign),
-    ...inTheWay("the engine", "network", [names.network], foreignNetworks(owner, networks)),
-    ...subnetObstacles(wanted, networks, await isEngineHere()),
-    ...(await guestObstacles(wanted, inventory)),
+    ...placementErrors(services, await listNodes()),
+    ...nameConflicts("the Swarm", "service", own, foreign),
+    ...nameConflicts("the engine", "network", [names.network], foreignNetworks(owner, networks)),
+    ...subnetErrors(wanted, networks, await isEngineHere()),
+    ...(await guestErrors(wanted, inventory)),
   ];
 }
 
@@ -107,21 +107,21 @@ export function mayBeElsewhere(host: string, env: NodeJS.ProcessEnv): boolean {
 /** Whether the engine has anything of what a state lists. */
 export function hasAnyOf(
   ids: ReadonlySet<string>,
-  { containers, networks, volumes }: OwnThings,
+  { containers, networks, volumes }: OwnObjects,
 ): boolean {
   const things = [...containers, ...networks].map(({ id }) => id);
   return [...things, ...volumes.map(({ name }) => name)].some((id) => ids.has(id));
 }
 
-type OwnThings = Pick<Inventory, "containers" | "networks" | "volumes">;
+type OwnObjects = Pick<Inventory, "containers" | "networks" | "volumes">;
 
 /**
  * Looks at the engine on which the stack was brought up, if this process uses another one. The same engine can have
  * several addresses, so what the present one has is compared first.
  */
-export async function checkFormerEngine(
+export async function checkPreviousEngine(
   { engineHost: former, ids }: Pick<RecordedState, "engineHost" | "ids">,
-  inventory: OwnThings,
+  inventory: OwnObjects,
 ): Promise<Findings> {
   if (former === undefined || ids.size === 0) return nothing;
   if (former.host === (chosenEngine()?.host ?? defaultHost)) {
@@ -142,7 +142,7 @@ export async function checkFormerEngine(
  * Looks for the containers of a state on the engines that have their names now. On another machine Pulumi would take them for
  * deleted, and make them anew without their data.
  */
-export async function checkFormerEngines(
+export async function checkPreviousEngines(
   { engines }: Pick<Settings, "engines">,
   recorded: Pick<RecordedState, "engineHost" | "engineHosts" | "engines" | "ids">,
   containers: readonly Pick<FoundContainer, "id" | "engine">[],

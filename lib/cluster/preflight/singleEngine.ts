@@ -1,12 +1,12 @@
 /** Finds obstacles to a stack on the engine and the host, before anything is created. */
 import { networkInterfaces } from "node:os";
-import { lineFaults } from "../../apps/balancer/deliver.ts";
+import { lineErrors } from "../../apps/balancer/deliver.ts";
 import { wantedPorts } from "../../apps/balancer/ports.ts";
 import { type Owner, owns, groupLabel } from "../../naming/labels.ts";
 import type { Names } from "../../naming/names.ts";
 import { overlaps } from "../../docker/subnet.ts";
-import { guestsInTheWay, type RemovedThings } from "../containers/guests.ts";
-import { EngineState } from "../observe/generations.ts";
+import { guestConflicts, type RemovedObjects } from "../containers/guests.ts";
+import { Generations } from "../observe/generations.ts";
 import { engine } from "../../docker/api.ts";
 import { engineFacts, isEngineHere } from "../../docker/engineInfo.ts";
 import type { FoundContainer, FoundNetwork, Inventory } from "../../docker/found.ts";
@@ -15,8 +15,8 @@ import type { RecordedState } from "../state/recorded.ts";
 import { balancedApps, balancerGroup } from "../../settings/groups.ts";
 import type { Settings } from "../../settings/types.ts";
 import type { PlannedService } from "../swarm/plan.ts";
-import { type AgentEngine, hostAgentObstacles } from "./hostAgent.ts";
-import { portObstacle, takenPort, tryPublishing, tryUdp, useOfSwarm } from "./ports.ts";
+import { type AgentEngine, hostAgentErrors } from "./hostAgent.ts";
+import { portError, takenPort, tryPublishing, tryUdp, useOfSwarm } from "./ports.ts";
 import { otherStates, containerNames, takenData, takenNames } from "./takenNames.ts";
 
 /** A stack that is about to be brought up, with what its state says. */
@@ -33,7 +33,7 @@ export interface WantedStack {
  * Lists the obstacles as sentences that name the setting; empty if there are none. What the stack itself already
  * uses is not an obstacle.
  */
-export async function findObstacles(wanted: WantedStack, inventory: Inventory): Promise<string[]> {
+export async function findSingleEngineErrors(wanted: WantedStack, inventory: Inventory): Promise<string[]> {
   const { settings, names, owner, agents } = wanted;
   const own = [...containerNames(settings, names), names.network];
   const others = otherStates(owner.labels, inventory.namesakes, own);
@@ -44,18 +44,18 @@ export async function findObstacles(wanted: WantedStack, inventory: Inventory): 
   return [
     ...takenNames(settings, names, owner, { ...inventory, wantedImages: images }),
     ...takenData(settings, agents.joiners, names, inventory.foreign),
-    ...subnetObstacles(wanted, inventory.networks, place.isHere),
-    ...rollingObstacles(settings, names, inventory),
-    ...(await guestObstacles(wanted, inventory)),
-    ...(await gossipPortObstacles(settings, containers, place)),
-    ...(await hostAgentObstacles(settings, names, containers, place)),
-    ...(place.isHere ? await balancerObstacles(settings, containers) : []),
-    ...(await lineObstacles(settings, containers, images)),
+    ...subnetErrors(wanted, inventory.networks, place.isHere),
+    ...rollingErrors(settings, names, inventory),
+    ...(await guestErrors(wanted, inventory)),
+    ...(await gossipPortErrors(settings, containers, place)),
+    ...(await hostAgentErrors(settings, names, containers, place)),
+    ...(place.isHere ? await balancerPortErrors(settings, containers) : []),
+    ...(await haproxyLineErrors(settings, containers, images)),
   ];
 }
 
 /** @param isHere whether the engine's host is this one. */
-export function subnetObstacles(
+export function subnetErrors(
   { settings, owner }: Pick<WantedStack, "settings" | "owner">,
   networks: readonly FoundNetwork[],
   isHere: boolean,
@@ -81,7 +81,7 @@ export function subnetObstacles(
   );
 }
 
-function rollingObstacles(
+function rollingErrors(
   { maxUnavailable, subnet }: Settings,
   names: Names,
   { networks, containers }: Inventory,
@@ -97,7 +97,7 @@ function rollingObstacles(
     );
 }
 
-async function gossipPortObstacles(
+async function gossipPortErrors(
   { publishAddress: address, gossipPort: port }: Settings,
   own: readonly FoundContainer[],
   { isHere, engine }: AgentEngine,
@@ -105,7 +105,7 @@ async function gossipPortObstacles(
   // While the engine keeps restarting the seed's container, it holds its ports only part of the time.
   if (own.some(({ state }) => state === "restarting")) return [];
   const use = useOfSwarm(port, engine);
-  const bySwarm = use && portObstacle("gossipPort", port, use);
+  const bySwarm = use && portError("gossipPort", port, use);
   if (!isHere) return bySwarm === undefined ? [] : [bySwarm];
   const [tcp, udp] = await Promise.all([
     tryPublishing(own, address, port),
@@ -121,7 +121,7 @@ async function gossipPortObstacles(
   return [bySwarm ?? takenPort("gossipPort", address, port, code, tcp ? "TCP" : "UDP")];
 }
 
-async function balancerObstacles(
+async function balancerPortErrors(
   { balancer, groups }: Settings,
   own: readonly FoundContainer[],
 ): Promise<string[]> {
@@ -138,7 +138,7 @@ async function balancerObstacles(
   return [...new Set((await Promise.all(faults)).flat())];
 }
 
-export function describeObstacles(obstacles: readonly string[]): string {
+export function describePreflightErrors(obstacles: readonly string[]): string {
   const [only = "", ...others] = obstacles;
   return others.length === 0
     ? `The stack cannot be brought up here: ${only}`
@@ -147,14 +147,14 @@ export function describeObstacles(obstacles: readonly string[]): string {
 }
 
 /** Lines of HAProxy's language that a running balancer refuses, unless another image is about to replace it. */
-export async function lineObstacles(
+export async function haproxyLineErrors(
   { balancer, groups, subnet }: Pick<Settings, "balancer" | "groups" | "subnet">,
   own: readonly Pick<FoundContainer, "id" | "isRunning" | "labels">[],
   images: readonly string[],
 ): Promise<string[]> {
   const running = own.find((one) => one.isRunning && one.labels[groupLabel] === balancerGroup);
   if (balancer === undefined || running === undefined) return [];
-  const faults = await lineFaults(running.id, balancer, balancedApps(groups), subnet);
+  const faults = await lineErrors(running.id, balancer, balancedApps(groups), subnet);
   if (faults.length === 0) return [];
   const path = `/containers/${running.id}/json`;
   const { Config } = (await engine({ method: "GET", path })) as { Config: { Image: string } };
@@ -165,24 +165,24 @@ export async function lineObstacles(
  * Finds containers of others on the network or a volume that this `up` replaces. It would remove all members first, and
  * then fail. Otherwise such containers are no obstacle.
  */
-export async function guestObstacles(wanted: WantedStack, inventory: Inventory): Promise<string[]> {
-  const { networks, volumes } = replacedThings(wanted, inventory);
+export async function guestErrors(wanted: WantedStack, inventory: Inventory): Promise<string[]> {
+  const { networks, volumes } = replacedObjects(wanted, inventory);
   const { labels } = wanted.owner;
   const successor = `by one with subnet ${wanted.settings.subnet.cidr}`;
   const fate = "has to be replaced";
   const guests = await Promise.all([
-    guestsInTheWay({ networks, volumes: [] }, labels, `${fate} ${successor}`),
-    guestsInTheWay({ networks: [], volumes }, labels, fate),
+    guestConflicts({ networks, volumes: [] }, labels, `${fate} ${successor}`),
+    guestConflicts({ networks: [], volumes }, labels, fate),
   ]);
   return guests.flat();
 }
 
 /** The network and the volumes that exist and get another subnet or another generation. */
-export function replacedThings(
+export function replacedObjects(
   { settings, names, recorded }: Pick<WantedStack, "settings" | "names" | "recorded">,
   inventory: Inventory,
-): RemovedThings {
-  const state = new EngineState(recorded, { inventory });
+): RemovedObjects {
+  const state = new Generations(recorded, { inventory });
   const isRenewed = (before: string | undefined, now: string | undefined) =>
     before !== undefined && before !== now;
   return {

@@ -1,10 +1,10 @@
-import { heldPorts, holderOf } from "../../apps/balancer/ports.ts";
+import { proxiedPorts, portProxyName } from "../../apps/balancer/ports.ts";
 import { type Owner, owns, type Labels, stackLabel, stateLabel } from "../../naming/labels.ts";
 import { type Names, proxyId, serviceName } from "../../naming/names.ts";
 import { statesOf, whose } from "../observe/leftovers.ts";
 import type { FoundNetwork, Inventory, Namesakes } from "../../docker/found.ts";
 import { wayToShare } from "../../host/backend.ts";
-import type { DeclaredJoiner } from "../plan/members.ts";
+import type { PlacedMember } from "../plan/members.ts";
 import { hasInstances } from "../../settings/apps/app.ts";
 import { balancedApps, balancerGroup, joinerNames } from "../../settings/groups.ts";
 import type { Settings } from "../../settings/types.ts";
@@ -22,16 +22,16 @@ export function takenNames(
   const { foreign, networks, wantedImages } = found;
   const { config, data } = names.volumes;
   return [
-    ...inTheWay(
+    ...nameConflicts(
       "the engine",
       "container",
       containerNames(settings, names),
       foreign.containers,
       (name) => `rename it with \`docker rename ${name} NAME\`, remove it`,
     ),
-    ...inTheWay("the engine", "network", [names.network], foreignNetworks(owner, networks)),
-    ...inTheWay("the engine", "volume", [config, names.lease], foreign.volumes),
-    ...inTheWay(
+    ...nameConflicts("the engine", "network", [names.network], foreignNetworks(owner, networks)),
+    ...nameConflicts("the engine", "volume", [config, names.lease], foreign.volumes),
+    ...nameConflicts(
       "the engine",
       "volume",
       settings.retainData ? [] : [data],
@@ -40,12 +40,12 @@ export function takenNames(
         "let the stack use and keep its data with `pulumi config set retainData true`, " +
         `remove it with \`docker volume rm ${name}\`, after \`npm stop\` if the stack runs on it`,
     ),
-    ...inTheWay("the engine", "image", [...new Set(wantedImages)], foreign.images),
+    ...nameConflicts("the engine", "image", [...new Set(wantedImages)], foreign.images),
   ];
 }
 
 /** Says of each wanted name that others have it, and what to do about that, other than renaming the stack. */
-export function inTheWay(
+export function nameConflicts(
   where: string,
   kind: string,
   wanted: readonly string[],
@@ -73,7 +73,7 @@ export function foreignNetworks(owner: Owner, networks: readonly FoundNetwork[])
  */
 export function takenData(
   { groups }: Pick<Settings, "groups">,
-  joiners: readonly Pick<DeclaredJoiner, "id" | "group">[],
+  joiners: readonly Pick<PlacedMember, "id" | "group">[],
   { prefix }: Pick<Names, "prefix">,
   { stackVolumes }: Pick<Inventory["foreign"], "stackVolumes">,
 ): string[] {
@@ -82,7 +82,7 @@ export function takenData(
     return Object.keys(app?.volumes ?? {}).map((volume) => `${prefix}-${id}-${volume}`);
   });
   const advice = "it has the data of another stack's app, so give the group another name";
-  return inTheWay("the engine", "volume", wanted, stackVolumes, () => advice);
+  return nameConflicts("the engine", "volume", wanted, stackVolumes, () => advice);
 }
 
 export function containerNames(
@@ -90,7 +90,7 @@ export function containerNames(
   { seed, host, clock, prefix }: Names,
 ): string[] {
   const balancers = serviceName(prefix, balancerGroup);
-  const ports = balancer === undefined ? [] : heldPorts(balancer, balancedApps(groups));
+  const ports = balancer === undefined ? [] : proxiedPorts(balancer, balancedApps(groups));
   return [
     seed,
     ...joinerNames(groups, prefix),
@@ -99,7 +99,7 @@ export function containerNames(
     ...groups
       .filter(({ count, app }) => count > 0 && app && hasInstances(app) && !app.schedule)
       .map(({ name, app }) => `${prefix}-${proxyId(name, app!.network)}`),
-    ...ports.map((port) => holderOf(balancers, port)),
+    ...ports.map((port) => portProxyName(balancers, port)),
   ];
 }
 

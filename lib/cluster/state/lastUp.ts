@@ -18,10 +18,10 @@ import type { ConvergenceInput } from "../membership/convergence.ts";
 import type { HostAgentInput } from "../hostAgent/hostAgent.ts";
 import type { ConfigurationsInput, Secrets } from "../membership/configurations.ts";
 
-export type LastUp = ReturnType<typeof lastUpIn>;
+export type LastUp = ReturnType<typeof readLastUp>;
 
 /** @param resources with their inputs, and their secrets in plain text. */
-export function lastUpIn(resources: readonly RecordedResource[]) {
+export function readLastUp(resources: readonly RecordedResource[]) {
   const all = (type: string) =>
     resources
       .filter((one) => one.type === type)

@@ -18,7 +18,7 @@ import {
   stateLabel,
 } from "../../naming/labels.ts";
 import type { Member } from "../../serf/members.ts";
-import { departingBy, nameOn } from "../../naming/names.ts";
+import { leavingJoinerOf, nameOn } from "../../naming/names.ts";
 import {
   appServiceType,
   balancerImageType,
@@ -61,9 +61,9 @@ export const engineProvider = "engine-";
 export const defaultProvider = "default-engine";
 
 /** What a stack's state says. An empty one belongs to a stack that has not been deployed yet. */
-export type RecordedState = ReturnType<typeof recordedIn>;
+export type RecordedState = ReturnType<typeof readRecordedState>;
 
-export function recordedIn(all: readonly RecordedResource[]) {
+export function readRecordedState(all: readonly RecordedResource[]) {
   // Pulumi tells a program only these.
   const resources = all.filter((one) => !one.delete).map(namedResource);
   const ofType = (type: string) =>
@@ -114,7 +114,7 @@ export function recordedIn(all: readonly RecordedResource[]) {
     /** Whether the state has the provider whose ID is its identity. */
     hasProvider: provider !== undefined,
     /** Whether it has more than what Pulumi keeps of an empty stack. */
-    hasThings: all.some(({ type }) => /^(docker|command):/.test(type)),
+    hasResources: all.some(({ type }) => /^(docker|command):/.test(type)),
     hasServices: isThere(swarmLeaseType),
     /** The IDs on the engine of everything that is deployed; see `idsIn`. */
     ids: new Set(all.flatMap(idsIn)),
@@ -145,7 +145,7 @@ export function recordedIn(all: readonly RecordedResource[]) {
       return engineHosts.find((one) => one.name === name) ?? { name };
     }),
     /** The joiners that leave in turn, by the names of their resources. */
-    departures: new Set(resources.flatMap(({ name }) => departingBy(name) ?? [])),
+    departures: new Set(resources.flatMap(({ name }) => leavingJoinerOf(name) ?? [])),
     /** The engine on which the stack was brought up; undefined if it was not. */
     engineHost,
     /** Those that have something of the stack, if it has several. */
@@ -177,7 +177,7 @@ export function recordedIn(all: readonly RecordedResource[]) {
     hostAgentIn,
     builder: component(serfImageType, "builder") as ImageBuilder | undefined,
     /** The stand-ins for the base images, if the image was built on a host that reaches no registry. */
-    standIns: {
+    fallbacks: {
       builderImage: component(serfImageType, "standInBuilder"),
       runtimeImage: component(serfImageType, "standInRuntime"),
       haproxyImage: component(balancerImageType, "standIn"),

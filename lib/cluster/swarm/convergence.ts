@@ -4,24 +4,24 @@ import type { Member } from "../../serf/members.ts";
 import { placeOf } from "../../naming/names.ts";
 import { EngineError } from "../../docker/api.ts";
 import { quoted } from "../../host/printable.ts";
-import { lookUntil, pause } from "../../host/run.ts";
+import { pollUntil, pause } from "../../host/run.ts";
 import { formatTable } from "../../host/table.ts";
 import {
   type Difference,
   hasFormed,
   joinMissing,
-  lookThrough,
+  viewStateOf,
   missingFrom,
   type ViewState,
 } from "../membership/compare.ts";
 import { healInterval, ask, membersSeenBy, type View } from "../membership/views.ts";
 import { readSwarm, type Swarm, type SwarmPart, taskLog } from "../../docker/swarm.ts";
 import {
-  type Comparison,
+  type SwarmComparison,
   compareSwarm,
   type DeclaredService,
   localViews,
-  type ServiceFault,
+  type ServiceFailure,
 } from "./members.ts";
 
 /** Milliseconds until an agent must answer. */
@@ -33,7 +33,7 @@ export interface SwarmTasksInput extends SwarmPart {
   readonly timeout: number;
 }
 
-export interface Situation extends Comparison {
+export interface SwarmObservation extends SwarmComparison {
   readonly swarm: Swarm;
   readonly views: readonly ViewState[];
   /** Why the manager did not answer; undefined if it did. */
@@ -46,11 +46,11 @@ export interface Situation extends Comparison {
  * @param findViews finds the agents that are asked. Default: those on this engine.
  * @param deletesOthers whether Pulumi is about to delete all other services, whose members may still be there. Default: no.
  */
-export async function lookAtSwarm(
+export async function observeSwarm(
   input: SwarmTasksInput,
   findViews = localViews,
   deletesOthers = false,
-): Promise<Situation> {
+): Promise<SwarmObservation> {
   try {
     const [swarm, views] = await Promise.all([readSwarm(input), findViews(input.labels)]);
     const compared = compareSwarm(input.services, swarm);
@@ -58,7 +58,7 @@ export async function lookAtSwarm(
     const leaving = new Set(deletesOthers ? undeclared : []);
     const isKept = ({ name, fault }: Difference) => fault === "wrong tags" && paused.includes(name);
     const look = async (view: View): Promise<ViewState> => {
-      const state = await lookThrough(view, expected, viewTimeout);
+      const state = await viewStateOf(view, expected, viewTimeout);
       const members = state.members.filter(({ name }) => !leaving.has(name));
       const differences = state.differences.filter((one) => !leaving.has(one.name) && !isKept(one));
       return { ...state, members, differences };
@@ -72,17 +72,17 @@ export async function lookAtSwarm(
 }
 
 /** Whether every service runs what was declared, and the agents see exactly its members. */
-function isDone(situation: Situation): boolean {
+function isDone(situation: SwarmObservation): boolean {
   return isSettled(situation) && situation.views.length > 0 && hasFormed(situation.views);
 }
 
 /** Whether every service runs what was declared. */
-function isSettled({ pending, refused, error }: Situation): boolean {
+function isSettled({ pending, refused, error }: SwarmObservation): boolean {
   return error === undefined && pending.length + refused.length === 0;
 }
 
 /** Whether Swarm has set a service back, and is done with all others. */
-function isRefused({ pending, refused }: Situation): boolean {
+function isRefused({ pending, refused }: SwarmObservation): boolean {
   return refused.length > 0 && pending.length === 0;
 }
 
@@ -116,10 +116,10 @@ const settingBack = 30_000;
 export async function waitForFormation(input: SwarmFormationInput) {
   const deadline = Date.now() + input.timeout * 1000;
   let heal = Date.now() + healInterval;
-  let givenUp: number | undefined;
+  let unusedNames: number | undefined;
   for (;;) {
     // Pulumi deletes what is no longer declared at the end.
-    const last = await lookAtSwarm(input, localViews, true);
+    const last = await observeSwarm(input, localViews, true);
     if (isDone(last)) {
       const [state] = last.views as readonly [ViewState];
       await prune(state, last);
@@ -127,10 +127,10 @@ export async function waitForFormation(input: SwarmFormationInput) {
       return { view: state.view, members };
     }
     if (isRefused(last)) {
-      givenUp ??= Date.now() + settingBack;
+      unusedNames ??= Date.now() + settingBack;
       const isBlind = (view: ViewState) => view.error !== undefined || missingFrom(view).length > 0;
       const isWhole = last.views.length > 0 && !last.views.some(isBlind);
-      if (isWhole || Date.now() > givenUp) return await giveUp(input, last);
+      if (isWhole || Date.now() > unusedNames) return await giveUp(input, last);
     }
     if (Date.now() > deadline) return await giveUp(input, last);
     if (Date.now() > heal) {
@@ -142,10 +142,10 @@ export async function waitForFormation(input: SwarmFormationInput) {
 }
 
 /** Waits until every service runs what was declared, whatever its agents see. Errors as of {@link waitForFormation}. */
-export async function waitForTasks(input: SwarmTasksInput): Promise<Situation> {
-  const isClear = (found: Situation) => isSettled(found) || isRefused(found);
-  const last = await lookUntil(isClear, input.timeout * 1000, () =>
-    lookAtSwarm(input, () => Promise.resolve([])),
+export async function waitForTasks(input: SwarmTasksInput): Promise<SwarmObservation> {
+  const isClear = (found: SwarmObservation) => isSettled(found) || isRefused(found);
+  const last = await pollUntil(isClear, input.timeout * 1000, () =>
+    observeSwarm(input, () => Promise.resolve([])),
   );
   return isSettled(last) ? last : await giveUp(input, last);
 }
@@ -155,14 +155,14 @@ const patience = 10_000;
 
 /** Whether the cluster is whole, now or shortly after. */
 export async function isFormed(input: SwarmTasksInput): Promise<boolean> {
-  return isDone(await lookUntil(isDone, patience, () => lookAtSwarm(input)));
+  return isDone(await pollUntil(isDone, patience, () => observeSwarm(input)));
 }
 
 /** Milliseconds in which members must have left, and be forgotten. */
 const pruning = 15_000;
 
 /** Waits for those that are leaving, and removes those that failed or whose place another has taken. */
-async function prune({ view, members }: ViewState, { expected }: Situation): Promise<void> {
+async function prune({ view, members }: ViewState, { expected }: SwarmObservation): Promise<void> {
   const names = new Set(expected.map(({ name }) => name));
   const places = new Set(expected.map(placeOf));
   const isLeaving = ({ name, status }: Member) => status === "leaving" && !names.has(name);
@@ -185,7 +185,7 @@ async function prune({ view, members }: ViewState, { expected }: Situation): Pro
 }
 
 /** Says why a Swarm has not done what was declared. */
-async function giveUp({ timeout }: SwarmTasksInput, last: Situation): Promise<never> {
+async function giveUp({ timeout }: SwarmTasksInput, last: SwarmObservation): Promise<never> {
   const logs = await logsOf([...last.refused, ...last.pending]);
   const { refused, pending, views, error } = last;
   if (refused.length > 0) {
@@ -210,7 +210,7 @@ async function giveUp({ timeout }: SwarmTasksInput, last: Situation): Promise<ne
 }
 
 /** The ends of failed tasks' logs, to be appended to an error. */
-async function logsOf(faults: readonly ServiceFault[]): Promise<string> {
+async function logsOf(faults: readonly ServiceFailure[]): Promise<string> {
   // If many fail, it is usually for the same reason.
   const failed = faults.filter(({ task }) => task !== undefined).slice(0, 2);
   const logs = failed.map(async ({ service, task }) => {

@@ -1,11 +1,11 @@
 /** What a stack has in its engine's Swarm, found by its labels. */
 import { type Labels, ownerLabel, projectLabel } from "../../naming/labels.ts";
 import { project } from "../../naming/names.ts";
-import { engineIfThere } from "../containers/lifecycle.ts";
+import { requestIfExists } from "../containers/lifecycle.ts";
 import type { FoundLabels } from "../../docker/found.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { currentEnvironment } from "../../docker/scope.ts";
-import { docker, lookUntil } from "../../host/run.ts";
+import { docker, pollUntil } from "../../host/run.ts";
 import { type RegistryLogin, withLogin } from "../../docker/images/logins.ts";
 import {
   listInSwarm,
@@ -13,15 +13,15 @@ import {
   removeEach,
   requireLeader,
   type SwarmPart,
-  type SwarmThing,
+  type SwarmObject,
   swarmMembership,
 } from "../../docker/swarm.ts";
 
 /** The things with all these labels; none if the engine is not a manager. */
-export async function thingsInSwarm(
+export async function objectsInSwarm(
   labels: FoundLabels,
-  kinds: readonly SwarmThing["kind"][] = ["service", "secret", "configuration"],
-): Promise<SwarmThing[]> {
+  kinds: readonly SwarmObject["kind"][] = ["service", "secret", "configuration"],
+): Promise<SwarmObject[]> {
   const { ControlAvailable: isManager } = await swarmMembership();
   if (!isManager) return [];
   await requireLeader();
@@ -30,7 +30,7 @@ export async function thingsInSwarm(
 
 /** The labels of the leases of all stacks of services; empty if the engine is not a manager. */
 export async function listSwarmLeases(): Promise<FoundLabels[]> {
-  const configurations = await thingsInSwarm({ [projectLabel]: project }, ["configuration"]);
+  const configurations = await objectsInSwarm({ [projectLabel]: project }, ["configuration"]);
   return configurations
     .map(({ labels }) => labels)
     .filter((labels) => labels[ownerLabel] !== undefined);
@@ -38,7 +38,7 @@ export async function listSwarmLeases(): Promise<FoundLabels[]> {
 
 export async function removeFromSwarm(
   part: SwarmPart,
-  things: readonly SwarmThing[],
+  things: readonly SwarmObject[],
 ): Promise<void> {
   const services = things.filter(({ kind }) => kind === "service");
   await removeEach(services);
@@ -73,7 +73,7 @@ const limit = 90_000;
 
 /** Waits until no node of the Swarm has anything of a stack's services, which have been deleted. */
 export async function waitForRemoval(input: SwarmPart): Promise<void> {
-  const left = await lookUntil(
+  const left = await pollUntil(
     ({ length }) => length === 0,
     limit,
     () => whatIsLeft(input),
@@ -94,7 +94,7 @@ async function whatIsLeft({ network, labels }: SwarmPart): Promise<string[]> {
   const [{ tasks }, containers, found] = await Promise.all([
     readSwarm({ network, labels }),
     listContainers({ ...labels }),
-    engineIfThere({ method: "GET", path }) as Promise<
+    requestIfExists({ method: "GET", path }) as Promise<
       { readonly Services?: Readonly<Record<string, unknown>> | null } | undefined
     >,
   ]);

@@ -15,14 +15,14 @@ export interface DeclaredService extends Pick<PlannedService, "name" | "group" |
 }
 
 /** A service whose tasks are not all running, or which Swarm has not updated. */
-export interface ServiceFault {
+export interface ServiceFailure {
   readonly service: string;
   readonly fault: string;
   /** The task whose log may say why. Default: no task has failed. */
   readonly task?: string;
 }
 
-export type Comparison = ReturnType<typeof compareSwarm>;
+export type SwarmComparison = ReturnType<typeof compareSwarm>;
 
 export function compareSwarm(
   declared: readonly DeclaredService[],
@@ -32,8 +32,8 @@ export function compareSwarm(
   const ready = nodes.filter((one) => one.availability === "active" && one.state === "ready");
   const expected: ExpectedMember[] = [];
   const paused: string[] = [];
-  const pending: ServiceFault[] = [];
-  const refused: ServiceFault[] = [];
+  const pending: ServiceFailure[] = [];
+  const refused: ServiceFailure[] = [];
   for (const one of declared) {
     const service = services.find(({ name }) => name === one.name);
     if (service === undefined) {
@@ -56,7 +56,7 @@ export function compareSwarm(
       .filter(({ fault }) => fault)
       .toSorted((a, b) => a.since.localeCompare(b.since))
       .at(-1);
-    const withReason = (text: string): ServiceFault =>
+    const withReason = (text: string): ServiceFailure =>
       failed === undefined
         ? { service: one.name, fault: text }
         : { service: one.name, fault: `${text}: ${failed.fault!}`, task: failed.id };

@@ -1,9 +1,9 @@
 /** Plans the services of a stack whose members are run by Swarm. */
-import { type AgentConduct, memberTags } from "../../serf/config.ts";
+import { type ReloadableConfig, memberTags } from "../../serf/config.ts";
 import { balancerConfig } from "../../apps/balancer/config.ts";
 import { balancerPorts } from "../../apps/balancer/ports.ts";
 import { balancerLimits } from "../../settings/apps/balancer.ts";
-import { type ImageChoice, imageChoice, type StandIns } from "../../serf/image.ts";
+import { type ImageChoice, imageChoice, type FallbackImages } from "../../serf/image.ts";
 import type { AgentRole } from "../../naming/labels.ts";
 import { serviceName } from "../../naming/names.ts";
 import { type App, hasInstances } from "../../settings/apps/app.ts";
@@ -28,7 +28,7 @@ export interface PlannedService {
   /** How many tasks it has; undefined for one on each node. */
   readonly replicas: number | undefined;
   readonly image: ImageChoice;
-  readonly conduct: AgentConduct;
+  readonly conduct: ReloadableConfig;
   /** The labels that a node must have to run its tasks. */
   readonly on: JoinerGroup["on"];
   /** What its tasks have as balancers. Default: they are none. */
@@ -49,11 +49,11 @@ const pruning: Handler = {
 export function planServices(
   settings: Settings,
   prefix: string,
-  standIns: StandIns,
+  fallbacks: FallbackImages,
 ): PlannedService[] {
   const { tags, handlers } = settings;
   const join = ["seed", "host"].map((group) => `tasks.${serviceName(prefix, group)}`);
-  const conduct = (tags: AgentConduct["tags"], more: readonly Handler[] = []): AgentConduct => ({
+  const conduct = (tags: ReloadableConfig["tags"], more: readonly Handler[] = []): ReloadableConfig => ({
     tags,
     eventHandlers: eventHandlers([...handlers, ...more]),
     join,
@@ -62,7 +62,7 @@ export function planServices(
     name: serviceName(prefix, role),
     group: role,
     role,
-    image: imageChoice(settings, standIns),
+    image: imageChoice(settings, fallbacks),
     on: {},
   });
   return [
@@ -75,7 +75,7 @@ export function planServices(
         group: group.name,
         role: "joiner",
         replicas: group.count,
-        image: imageChoice({ ...settings, ...group.image }, standIns),
+        image: imageChoice({ ...settings, ...group.image }, fallbacks),
         conduct: conduct(tagsOfTasks(tags, group)),
         on: group.on,
         ...(group.name === balancerGroup && {
@@ -96,7 +96,7 @@ export function sharedHost(group: string): string {
 }
 
 /** Nothing ties a member to one of the instances, so its tag names them all. */
-function tagsOfTasks(common: AgentConduct["tags"], group: JoinerGroup): AgentConduct["tags"] {
+function tagsOfTasks(common: ReloadableConfig["tags"], group: JoinerGroup): ReloadableConfig["tags"] {
   const { port, container } = group.app ?? {};
   return {
     ...groupTags(common, group),
@@ -143,7 +143,7 @@ export function constraintsOf({ on }: Pick<PlannedService, "on">): string[] {
 }
 
 /** The services that no node may run, as sentences; Swarm itself would wait for such a node without a word. */
-export function placementObstacles(
+export function placementErrors(
   services: readonly Pick<PlannedService, "group" | "on">[],
   nodes: readonly Pick<SwarmNode, "name" | "labels">[],
 ): string[] {

@@ -13,7 +13,7 @@ import {
 } from "../../naming/labels.ts";
 import { namesOf, volumesOn } from "../../naming/names.ts";
 import { blockingGuests } from "../containers/guests.ts";
-import { agentContainers, removeContainers, removeIfThere } from "../containers/lifecycle.ts";
+import { agentContainers, removeContainers, removeIfExists } from "../containers/lifecycle.ts";
 import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
 import {
   findContainers,
@@ -123,7 +123,7 @@ export async function removeUnrecorded({ labels, engines = [] }: TeardownInput):
   if (agents.flat().some(({ isRunning }) => isRunning)) return;
   await onEach(engines, () => removeDisposableContainers(labels));
   await onEngine(engines[0], async () => {
-    for (const { id } of own(await listNetworks(), labels)) await removeIfThere(`/networks/${id}`);
+    for (const { id } of own(await listNetworks(), labels)) await removeIfExists(`/networks/${id}`);
   });
 }
 

@@ -3,13 +3,13 @@ import type { ExecFileException } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type ImageSource, onThisMachine, sentFiles } from "../../serf/image.ts";
+import { type ImageSource, expandHome, sentFiles } from "../../serf/image.ts";
 import { proxyVariables } from "../../host/proxies.mjs";
 import { quoted } from "../../host/printable.ts";
 import { clientEnvironment, CommandError, run } from "../../host/run.ts";
 import { type Labels, projectLabel, roleLabel, stackLabel } from "../../naming/labels.ts";
 import { isAppImage, namesOf } from "../../naming/names.ts";
-import { engineIfThere, unlessGone } from "../../cluster/containers/lifecycle.ts";
+import { requestIfExists, requestIgnoringGone } from "../../cluster/containers/lifecycle.ts";
 import { query } from "../api.ts";
 import { listContainers, listImages } from "../inventory.ts";
 import { type Builder, chooseBuilder, dockerfileOf, sshSource } from "./builder.ts";
@@ -71,7 +71,7 @@ export function secretVariable(index: number): string {
 
 /** The context, or a copy of it with more handlers, since Docker takes a single folder. */
 function joinedContext({ context, handlerFolder }: ImageBuild, scratch: string): string {
-  if (handlerFolder === undefined) return onThisMachine(context);
+  if (handlerFolder === undefined) return expandHome(context);
   const folder = join(scratch, "context");
   cpSync(context, folder, { recursive: true });
   for (const file of sentFiles(handlerFolder)) {
@@ -129,7 +129,7 @@ export async function removeImage({ image, labels }: ImageRemovalInput): Promise
   // Containers inherit the image's labels; the role label distinguishes members from other containers.
   const label = [...Object.entries(labels).map(([key, value]) => `${key}=${value}`), roleLabel];
   const path = `/containers/json?${query({ all: "1", filters: { ancestor: [image], label } })}`;
-  const users = (await engineIfThere({ method: "GET", path }, [400, 404])) as unknown[] | undefined;
+  const users = (await requestIfExists({ method: "GET", path }, [400, 404])) as unknown[] | undefined;
   // Members still use the image: the change to another one stopped halfway and was reverted.
   if (users !== undefined && users.length > 0) return;
   // Of the stack's images: by now the name may belong to an image of somebody else.
@@ -141,7 +141,7 @@ export async function removeImage({ image, labels }: ImageRemovalInput): Promise
   if (!isOver && isAppImage(prefix, image)) return;
   if (isOver) await removeKeptTags(labels);
   // One from which somebody has made a container stays.
-  for (const name of givenUp(image, names, isOver)) await remove(name, labels);
+  for (const name of unusedNames(image, names, isOver)) await remove(name, labels);
   // An image that was pushed still has its digest when its last name is gone.
   const nameless = (await listImages(labels)).filter(({ names }) => names.length === 0);
   for (const { id } of nameless) await remove(id, labels);
@@ -150,7 +150,7 @@ export async function removeImage({ image, labels }: ImageRemovalInput): Promise
 /** @param reference a name, or the ID of an image without one. */
 async function remove(reference: string, labels: Labels): Promise<void> {
   try {
-    await unlessGone({ method: "DELETE", path: `/images/${reference}` });
+    await requestIgnoringGone({ method: "DELETE", path: `/images/${reference}` });
   } catch (error) {
     // Another removal of the same destroy may be ahead, which the engine reports in several ways.
     const left = (await listImages(labels)).flatMap(({ id, names }) =>
@@ -161,7 +161,7 @@ async function remove(reference: string, labels: Labels): Promise<void> {
 }
 
 /** The names of a stack's images that are removed; `isOver`: the stack has no container any more. */
-export function givenUp(image: string, names: readonly string[], isOver: boolean): string[] {
+export function unusedNames(image: string, names: readonly string[], isOver: boolean): string[] {
   const repository = image.slice(0, image.lastIndexOf(":") + 1);
   return names.filter((name) => name === image || (isOver && name.startsWith(repository)));
 }

@@ -1,7 +1,7 @@
 /** Chooses how the docker client builds a Dockerfile: with BuildKit wherever that is possible, as Docker Compose does. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type ImageSource, onThisMachine } from "../../serf/image.ts";
+import { type ImageSource, expandHome } from "../../serf/image.ts";
 import { apiVersion } from "../api.ts";
 import { buildKitClient } from "../client.ts";
 import { UserError } from "../../host/errors.ts";
@@ -32,7 +32,7 @@ const officialFrontend = "docker/dockerfile:1";
 const recentApi = 42;
 
 export function dockerfileOf({ context, dockerfile = "Dockerfile" }: Build): string {
-  return join(onThisMachine(context), dockerfile);
+  return join(expandHome(context), dockerfile);
 }
 
 /** What a build needs BuildKit for; undefined if the legacy builder is enough. */
@@ -87,7 +87,7 @@ async function chooseParser(
 /** An entry of `ssh` as its ID and the path of its key or socket, if it has one. */
 export function sshSource(entry: string): [id: string, path?: string] {
   const [id = "", path] = entry.split(/=(.*)/s);
-  return path === undefined ? [id] : [id, onThisMachine(path)];
+  return path === undefined ? [id] : [id, expandHome(path)];
 }
 
 function refuseMissingKeys({ ssh = [] }: Build, subject: string): void {

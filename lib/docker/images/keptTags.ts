@@ -4,7 +4,7 @@
  */
 import { type Labels, projectLabel, stackLabel, stateLabel } from "../../naming/labels.ts";
 import { imageName, namesOf } from "../../naming/names.ts";
-import { unlessGone } from "../../cluster/containers/lifecycle.ts";
+import { requestIgnoringGone } from "../../cluster/containers/lifecycle.ts";
 import { engine, query } from "../api.ts";
 import { imageNames } from "./fallbackImages.ts";
 import { findImage } from "./pull.ts";
@@ -38,7 +38,7 @@ export async function removeKeptTags(
   const kept = needed.map((id) => nameFor(labels, id));
   const own = (await imageNames()).filter((name) => name.startsWith(namePrefix(labels)));
   for (const name of own.filter((name) => !kept.includes(name))) {
-    await unlessGone({ method: "DELETE", path: `/images/${name}` }).catch(
+    await requestIgnoringGone({ method: "DELETE", path: `/images/${name}` }).catch(
       async (error: unknown) => {
         // Another removal of the same destroy may be ahead.
         if ((await imageNames()).includes(name)) throw error;

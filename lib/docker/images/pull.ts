@@ -1,4 +1,4 @@
-import { engineIfThere } from "../../cluster/containers/lifecycle.ts";
+import { requestIfExists } from "../../cluster/containers/lifecycle.ts";
 import { apiVersion, EngineError } from "../api.ts";
 import { currentEnvironment } from "../scope.ts";
 import { CommandError, docker } from "../../host/run.ts";
@@ -36,7 +36,7 @@ const identityApi = 53;
 /** Undefined if the engine does not have the image, which may be so although a container was made from it. */
 export async function findImage(reference: string): Promise<EngineImage | undefined> {
   const path = `/images/${reference}/json`;
-  const found = (await engineIfThere({ method: "GET", path })) as EngineImage | undefined;
+  const found = (await requestIfExists({ method: "GET", path })) as EngineImage | undefined;
   // The engine leaves an empty identity out, as for an image that was loaded or committed.
   const isEmpty = found && hasUnknownOrigin(found) && (await apiVersion()) >= identityApi;
   return isEmpty ? { ...found, Identity: {} } : found;

@@ -73,7 +73,7 @@ function candidates(apps: readonly BalancedApp[]) {
 }
 
 /** The faults of apps that want the same requests, and of ports that are wanted twice. */
-export function routeFaults(balancer: Balancer, apps: readonly BalancedApp[]): string[] {
+export function routeErrors(balancer: Balancer, apps: readonly BalancedApp[]): string[] {
   const { chosen, silent } = candidates(apps);
   const faults: string[] = [];
   if (silent.length > 1) {

@@ -6,7 +6,7 @@ import {
   certifiedHosts,
   hostsOf,
   isWildcard,
-  routeFaults,
+  routeErrors,
   internalApps,
 } from "./routes.ts";
 import type { BalancerTls } from "./balancer.ts";
@@ -14,23 +14,23 @@ import { unknownText } from "../../naming/resourceTypes.ts";
 import { dynamicCapacity, prefixFor } from "../../docker/subnet.ts";
 import { quote } from "../values/reader.ts";
 import { type App, filesLimit, hasInstances } from "./app.ts";
-import { appTag, balancedApps, type JoinerGroup, mostInstances } from "../groups.ts";
-import { appPlaceFaults, balancerPlaceFaults, isSpread } from "../topologyRules.ts";
+import { appTag, balancedApps, type JoinerGroup, maxInstances } from "../groups.ts";
+import { appTopologyErrors, balancerTopologyErrors, isSpread } from "../topologyRules.ts";
 import { isSecretName, setSecret } from "../strings.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
 
-export function appFaults(settings: Settings, place: DeploymentFacts): string[] {
+export function appErrors(settings: Settings, place: DeploymentFacts): string[] {
   const { groups, secrets, subnet } = settings;
   const names = Object.keys(secrets);
-  const most = mostInstances(groups);
+  const most = maxInstances(groups);
   return [
-    ...balancerFaults(settings),
-    ...afterFaults(groups),
+    ...balancerErrors(settings),
+    ...afterErrors(groups),
     names.length > 0 &&
       !place.isSecret?.("secrets") &&
       `secrets has ${names.join(", ")} in plain text, where anybody who can read the stack's configuration can see it; ` +
         `choose another text, and set it with ${setSecret(names[0]!)}`,
-    ...groups.flatMap((group) => groupFaults(group, settings, place)),
+    ...groups.flatMap((group) => groupErrors(group, settings, place)),
     most > dynamicCapacity(subnet) &&
       `groups have ${most / 2} instances of apps, and while one changes there are twice as many, but subnet ` +
         `${subnet.cidr} has ${dynamicCapacity(subnet)} addresses for them; choose a subnet of ` +
@@ -38,7 +38,7 @@ export function appFaults(settings: Settings, place: DeploymentFacts): string[] 
   ].filter((fault) => typeof fault === "string");
 }
 
-function groupFaults(
+function groupErrors(
   { name, app, tags }: JoinerGroup,
   settings: Settings,
   { sizeOf = () => 0, secretFileIn }: DeploymentFacts,
@@ -63,7 +63,7 @@ function groupFaults(
           : notAName(`${key}[${names.indexOf(secret)}]`),
       );
   return [
-    ...appPlaceFaults(app, settings).map((fault) => `${setting}.${fault}`),
+    ...appTopologyErrors(app, settings).map((fault) => `${setting}.${fault}`),
     // Nobody else could ask whether the app answers.
     network &&
       !isSpread(settings) &&
@@ -76,7 +76,7 @@ function groupFaults(
     secretFile &&
       `${setting}.build is ${build.context}, and the image could get ${secretFile} from there, which holds secrets of this ` +
         "deployment; name a folder with nothing but the app, for example ./web",
-    ...filesFaults(app, sizeOf).map((fault) => `${setting}.files ${fault}`),
+    ...filesErrors(app, sizeOf).map((fault) => `${setting}.files ${fault}`),
     appTag in tags &&
       port !== undefined &&
       `groups.${name}.tags.${appTag} is ${JSON.stringify(tags[appTag])}, but the group has an app, whose port is in ` +
@@ -90,7 +90,7 @@ function groupFaults(
 }
 
 /** Each as the rest of a sentence that begins with the setting. */
-function filesFaults({ files }: App, sizeOf: NonNullable<DeploymentFacts["sizeOf"]>): string[] {
+function filesErrors({ files }: App, sizeOf: NonNullable<DeploymentFacts["sizeOf"]>): string[] {
   const entries = Object.entries(files).map(([path, source]) => ({
     path,
     source,
@@ -111,7 +111,7 @@ function filesFaults({ files }: App, sizeOf: NonNullable<DeploymentFacts["sizeOf
   ];
 }
 
-function afterFaults(groups: readonly JoinerGroup[]): string[] {
+function afterErrors(groups: readonly JoinerGroup[]): string[] {
   const afterOf = ({ app }: JoinerGroup) => app?.after ?? [];
   const faults = groups
     .flatMap((group) =>
@@ -150,25 +150,25 @@ function afterFaults(groups: readonly JoinerGroup[]): string[] {
   return [`${links.join(", and ")}, so that each waits for itself; remove one`];
 }
 
-function balancerFaults(settings: Settings): string[] {
+function balancerErrors(settings: Settings): string[] {
   const { groups, balancer } = settings;
   if (balancer === undefined) return [];
   const apps = balancedApps(groups);
-  const misplaced = balancerPlaceFaults(balancer, settings);
+  const misplaced = balancerTopologyErrors(balancer, settings);
   return [
-    ...routeFaults(balancer, apps),
+    ...routeErrors(balancer, apps),
     apps.length === 0 &&
       "balancer is set, but no group has an app with a port, to which it could send requests; add one, or run " +
         "`pulumi config rm balancer`",
-    ...portFaults(settings, apps),
-    certificateFault(settings),
-    balancer.tls?.authority && misplaced.length === 0 && orderFault(balancer.tls, apps),
+    ...portErrors(settings, apps),
+    certificateError(settings),
+    balancer.tls?.authority && misplaced.length === 0 && orderError(balancer.tls, apps),
     ...misplaced,
   ].filter((fault) => typeof fault === "string");
 }
 
 /** The ports of the balancer that the cluster itself takes. */
-function portFaults(settings: Settings, apps: readonly BalancedApp[]): string[] {
+function portErrors(settings: Settings, apps: readonly BalancedApp[]): string[] {
   // Only on one engine they are ports of the host.
   if (isSpread(settings)) return [];
   const { balancer, gossipPort, rpcPort, hostAgent } = settings;
@@ -183,7 +183,7 @@ function portFaults(settings: Settings, apps: readonly BalancedApp[]): string[] 
 }
 
 /** What has no certificate although an authority is to issue them. */
-function orderFault({ certificate, authority }: BalancerTls, apps: readonly BalancedApp[]) {
+function orderError({ certificate, authority }: BalancerTls, apps: readonly BalancedApp[]) {
   const email = `balancer.tls.email is ${authority!.email}`;
   const wildcard = apps.flatMap(hostsOf).find((host = "") => isWildcard(host));
   if (wildcard !== undefined && certificate === undefined) {
@@ -199,7 +199,7 @@ function orderFault({ certificate, authority }: BalancerTls, apps: readonly Bala
   );
 }
 
-function certificateFault({ balancer, secrets }: Settings): string | undefined {
+function certificateError({ balancer, secrets }: Settings): string | undefined {
   const name = balancer?.tls?.certificate;
   const pem = name && secrets[name];
   if (name === undefined || pem === unknownText) return undefined;
@@ -207,7 +207,7 @@ function certificateFault({ balancer, secrets }: Settings): string | undefined {
   if (pem === undefined) {
     return `balancer.tls.certificate is ${name}, which is not in secrets; ${advice}`;
   }
-  const fault = pemFault(pem);
+  const fault = pemError(pem);
   return fault && `secrets.${name} ${fault}; ${advice}`;
 }
 
@@ -242,7 +242,7 @@ export function appNotes({ balancer, groups }: Settings): string[] {
 }
 
 /** @returns the rest of a sentence that begins with the secret; undefined if HAProxy can serve the certificate. */
-export function pemFault(pem: string): string | undefined {
+export function pemError(pem: string): string | undefined {
   if (/-----\\n/.test(pem)) {
     return "has \\n as two letters where its lines should end, as forms and variables pass it on";
   }

@@ -39,7 +39,7 @@ export const scheduleSettings = {
     meaning: "none; then it runs all the time",
     allowed:
       "the five fields of a crontab, minute, hour, day, month and weekday, for example 0 3 * * MON-FRI; or a shortcut such as @daily",
-    refusal: scheduleFault,
+    refusal: scheduleError,
     parse: parseSchedule,
     change: newRun,
   }),
@@ -63,7 +63,7 @@ export const scheduleSettings = {
  *   undefined if it is no schedule.
  */
 export function parseSchedule(text: string): string | undefined {
-  if (scheduleFault(text) !== undefined) return undefined;
+  if (scheduleError(text) !== undefined) return undefined;
   const words = wordsIn(text);
   const lists = words.map((word, at) => (word === "*" ? word : valuesOf(word, at).join()));
   const needsBoth = !isEitherDay(words) && lists[2] !== "*" && lists[4] !== "*";
@@ -71,7 +71,7 @@ export function parseSchedule(text: string): string | undefined {
 }
 
 /** What is wrong with a schedule, as the rest of a sentence. */
-export function scheduleFault(text: string): string | undefined {
+export function scheduleError(text: string): string | undefined {
   const words = wordsIn(text);
   if (words[0]!.startsWith("@")) return `the shortcuts are ${[...shortcuts.keys()].join(", ")}`;
   if (words.length !== fields.length) return `it has ${words.length} of the 5 fields`;

@@ -28,7 +28,7 @@ export function limit(atOnce: number): Contender {
         up: async () => {
           const before = process.cpuUsage();
           await makeNetwork(cluster);
-          await makeVolumes(cluster);
+          await createVolumes(cluster);
           // Create all before starting the first, which is faster: running agents take processor time.
           await forEachParallel(wanted, atOnce, (agent) => make(agent, cluster));
           await forEachParallel(wanted, atOnce, start);
@@ -61,7 +61,7 @@ async function makeNetwork({ prefix, subnet }: Cluster): Promise<void> {
   await engine({ method: "POST", path: "/networks/create", body });
 }
 
-async function makeVolumes(cluster: Cluster): Promise<void> {
+async function createVolumes(cluster: Cluster): Promise<void> {
   const volumes = volumesOf(cluster);
   for (const volume of Object.values(volumes)) {
     const body = { Name: volume, Labels: labels };

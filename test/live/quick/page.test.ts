@@ -81,11 +81,11 @@ test("the server sends the state of the cluster, without a secret", async () => 
 test("the page shows a member that is killed within two seconds, and what mends it", async (context) => {
   const page = await open(context, url);
   const member = page.getByRole("button", { name: "web-2" });
-  const isWell = async () => {
+  const isHealthy = async () => {
     await page.getByRole("heading", { name: `Stack ${stack} is well.` }).waitFor();
     await member.filter({ hasText: "requests/s" }).waitFor();
   };
-  await isWell();
+  await isHealthy();
   let waited = Infinity;
   // The first time, the engine may not have begun to tell of events.
   for (let tries = 3; tries > 0 && waited > 2000; tries--) {
@@ -97,7 +97,7 @@ test("the page shows a member that is killed within two seconds, and what mends 
     await page.getByText("The next npm start mends:").waitFor();
     await page.getByText("member-failed web-2").first().waitFor();
     await project.succeed("start", "--stack", stack);
-    await isWell();
+    await isHealthy();
   }
   expect(waited).toBeLessThan(2000);
 });

@@ -4,7 +4,7 @@ import { beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
 import type { Status } from "../../../cli/support/status/screen.ts";
 import { run } from "../../../lib/host/run.ts";
-import { FreshRoot, obstacleToRoots } from "../long/machine/freshRoot.ts";
+import { FreshRoot, whyRootsUnavailable } from "../long/machine/freshRoot.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import { projectWith, temporaryFolder } from "../support/stack.ts";
@@ -110,7 +110,7 @@ async function failuresDuring(work: () => Promise<unknown>): Promise<number> {
   return failed;
 }
 
-const obstacle = obstacleToHosts() ?? (await obstacleToRoots());
+const obstacle = obstacleToHosts() ?? (await whyRootsUnavailable());
 
 describeUnless(obstacle, "a shop", () => {
   beforeAll(async () => {

@@ -11,8 +11,8 @@ leaveOutPromiseStacks();
 // These mocks stand for a real deployment; test/unit/components/package/program.test.ts has those of a user.
 vi.mock("../../../components/stack/runMode.ts", () => ({
   isUnitTest: () => false,
-  startsNothing: () => false,
-  changesNothing: () => pulumi.runtime.isDryRun(),
+  isRefreshOrDestroy: () => false,
+  isReadOnlyRun: () => pulumi.runtime.isDryRun(),
 }));
 
 // The SDK's mocks claim to support hooks, but lack the call that registers one.

@@ -1,8 +1,8 @@
 /** The whole program, deployed on mocks of Pulumi, the engine and the cluster. */
 import type * as pulumi from "@pulumi/pulumi";
 import { afterEach, beforeEach, expect, vi } from "vitest";
-import { nothingTaken, type Taken } from "../../../lib/settings/allocate.ts";
-import type { Snapshot } from "../../../lib/cluster/observe/observedCluster.ts";
+import { noUsedAddresses, type UsedAddresses } from "../../../lib/settings/allocate.ts";
+import type { ObservedCluster } from "../../../lib/cluster/observe/observedCluster.ts";
 import { watch } from "../../../lib/cluster/membership/watch.ts";
 import { emptyInventory } from "./inventory.ts";
 import { declare, type Declared, labelsIn, type Mode, ofType, types } from "./mocks.ts";
@@ -10,10 +10,10 @@ import { declare, type Declared, labelsIn, type Mode, ofType, types } from "./mo
 /** What the tests set of an engine. */
 interface SimulatedEngine {
   isReached: boolean;
-  look?: Snapshot;
+  look?: ObservedCluster;
   imageNames?: readonly string[];
   /** The subnets and ports of others. */
-  taken?: Taken;
+  taken?: UsedAddresses;
   /** What the user would be told if it did not answer. */
   advice?: string | undefined;
   /** Why its socket leads to another host. Default: it does not. */
@@ -29,7 +29,7 @@ vi.mock("../../../components/stack/preflight.ts", () => ({
     return Promise.resolve(engine.isReached);
   },
   checkDocker: () => Promise.resolve(),
-  takeSnapshot: () =>
+  observeStack: () =>
     engine.isReached
       ? Promise.resolve(engine.look)
       : Promise.reject(new Error("looked at an engine that cannot be reached")),
@@ -46,7 +46,7 @@ vi.mock("../../../lib/docker/socket.ts", () => ({
 vi.mock("../../../lib/apps/dataFolders.ts", () => ({
   dataFolders: () => Promise.resolve({ mounts: [], losses: [], warnings: [] }),
   keptFolders: () => Promise.resolve([]),
-  makeVolumes: () => Promise.resolve(),
+  createVolumes: () => Promise.resolve(),
 }));
 vi.mock("../../../lib/apps/siteHealth.ts", () => ({ findUnhealthy: () => Promise.resolve([]) }));
 vi.mock("../../../lib/apps/serviceTraffic.ts", () => ({
@@ -70,17 +70,17 @@ vi.mock("../../../lib/apps/entrypoint.ts", async (original) => ({
 }));
 vi.mock("../../../lib/cluster/observe/taken.ts", async (original) => ({
   ...(await original<object>()),
-  readTaken: () => Promise.resolve(engine.taken),
+  readUsedAddresses: () => Promise.resolve(engine.taken),
 }));
 
-export const nothing: Snapshot = { inventory: emptyInventory };
+export const nothing: ObservedCluster = { inventory: emptyInventory };
 
 beforeEach(() => {
   Object.assign(engine, {
     isReached: true,
     look: nothing,
     imageNames: [],
-    taken: nothingTaken,
+    taken: noUsedAddresses,
     elsewhere: undefined,
   });
 });

@@ -1,14 +1,14 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { describe, expect, test } from "vitest";
-import { faultsIn, type RuleName, rules } from "../../workflows/rules.ts";
+import { errorsIn, type RuleName, rules } from "../../workflows/rules.ts";
 
 const folder = ".github/workflows";
 const files = readdirSync(folder);
 const read = (file: string) => readFileSync(`${folder}/${file}`, "utf8");
 
 test.each(files)("%s keeps the rules", (file) => {
-  expect(faultsIn(file, read(file))).toEqual([]);
+  expect(errorsIn(file, read(file))).toEqual([]);
 });
 
 // Its module for `import` does not load.
@@ -125,7 +125,7 @@ describe.each(Object.keys(rules) as RuleName[])("the rule that %s", (rule) => {
     const text = read(file);
     const broken = text.replace(before, after);
     expect(broken).not.toBe(text);
-    const faults = faultsIn(file, broken);
+    const faults = errorsIn(file, broken);
     expect(faults.length).toBeGreaterThan(0);
     expect(faults.filter((fault) => !fault.startsWith(rule))).toEqual([]);
   });

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { run } from "../../../../lib/host/run.ts";
-import { installPackages, obstacleToPackages } from "../../../../cli/setup/tools/debian.ts";
+import { installPackages, whyPackagesUnavailable } from "../../../../cli/setup/tools/debian.ts";
 import { makeCertificates, makeSshKeys } from "./credentials.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";
 import type { SimulatedHost } from "../../support/hosts/host.ts";
@@ -129,7 +129,7 @@ export function dockerBy(way: Way, args: readonly string[], timeout?: number): P
 /** Debian starts an SSH server when it installs it, on all addresses of this machine. */
 async function provideServer(): Promise<void> {
   if (existsSync(server)) return;
-  const obstacle = obstacleToPackages();
+  const obstacle = whyPackagesUnavailable();
   if (obstacle) throw new Error(`There is no ${server}, and installing it ${obstacle}.`);
   await installPackages("an SSH server", "openssh-server");
   const quietly = (file: string, ...args: string[]) =>

@@ -2,11 +2,11 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { run } from "../../../../lib/host/run.ts";
-import { obstacleToPackages, withLists } from "../../../../cli/setup/tools/debian.ts";
+import { whyPackagesUnavailable, withLists } from "../../../../cli/setup/tools/debian.ts";
 
 /** Why a fresh root cannot be created here; undefined when it can. */
-export async function obstacleToRoots(): Promise<string | undefined> {
-  const obstacle = obstacleToPackages();
+export async function whyRootsUnavailable(): Promise<string | undefined> {
+  const obstacle = whyPackagesUnavailable();
   if (obstacle !== undefined) return `debootstrap ${obstacle}`;
   try {
     await run("unshare", [...isolation, "true"]);

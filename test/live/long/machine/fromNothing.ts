@@ -16,7 +16,7 @@ import { toolSourcesHash } from "../../../../cli/setup/tools/goTools.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { BootedMachine } from "./bootedMachine.ts";
-import { FreshRoot, obstacleToRoots } from "./freshRoot.ts";
+import { FreshRoot, whyRootsUnavailable } from "./freshRoot.ts";
 
 const project = resolve(import.meta.dirname, "../../../..");
 const machine = new BootedMachine("serf-machine", "172.20.20.10");
@@ -24,7 +24,7 @@ const { name, address } = machine;
 const vagrantfile = readFileSync(join(project, "Vagrantfile"), "utf8");
 const provisioning = /inline: "(.*)"/.exec(vagrantfile)![1]!;
 
-const obstacle = await obstacleToRoots();
+const obstacle = await whyRootsUnavailable();
 if (obstacle !== undefined) throw new Error(obstacle);
 const root = await FreshRoot.make();
 try {

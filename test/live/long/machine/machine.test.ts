@@ -12,9 +12,9 @@ import {
   readVagrantfile,
 } from "./definitions.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
-import { FreshRoot, obstacleToRoots } from "./freshRoot.ts";
+import { FreshRoot, whyRootsUnavailable } from "./freshRoot.ts";
 
-const obstacle = await obstacleToRoots();
+const obstacle = await whyRootsUnavailable();
 
 describeUnless(obstacle && `It cannot be made: ${obstacle}.`, "a machine from nothing", () => {
   const roots: FreshRoot[] = [];

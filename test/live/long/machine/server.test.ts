@@ -8,11 +8,11 @@ import { type Pebble, startPebble } from "../../support/pebble/pebble.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { makeSshKeys } from "../engines/credentials.ts";
 import { BootedMachine } from "./bootedMachine.ts";
-import { FreshRoot, obstacleToRoots } from "./freshRoot.ts";
+import { FreshRoot, whyRootsUnavailable } from "./freshRoot.ts";
 
 // What docs/apps.md says of a server of one's own: a machine that has nothing but SSH gets a site with HTTPS.
 
-const obstacle = await obstacleToRoots();
+const obstacle = await whyRootsUnavailable();
 const stack = "e2e-server";
 const host = "shop.example";
 const pebble = "e2e-server-pebble";

@@ -1,7 +1,7 @@
 import { text } from "node:stream/consumers";
 import { beforeAll, expect, test } from "vitest";
 import { Load } from "../../../bench/apps/load.ts";
-import { faultAt } from "../../../../lib/apps/instances.ts";
+import { probeApp } from "../../../../lib/apps/instances.ts";
 import { balancedServers } from "../../../../lib/apps/servers.ts";
 import type { BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
 import { connectFrom } from "../../../../lib/docker/tunnel.ts";
@@ -36,7 +36,7 @@ const serve = (...instances: BalancedInstance[]) =>
 
 /** What `up` asks an app before HAProxy does, by the same request. */
 const asked = (host: number) =>
-  faultAt(bed.address(host), { port: 8080, path: "/up" }, bed.balancer);
+  probeApp(bed.address(host), { port: 8080, path: "/up" }, bed.balancer);
 
 beforeAll(async () => {
   await bed.build();
@@ -131,7 +131,7 @@ test("a check ends with the answer, and not with its time limit of 5 s", async (
 test.each([{ port: 9 }, { port: 9, path: "/" }])(
   "a refused connection is named: %j",
   async (check) => {
-    expect(await faultAt(bed.address(113), check, bed.balancer)).toBe(
+    expect(await probeApp(bed.address(113), check, bed.balancer)).toBe(
       "does not answer: connection refused",
     );
   },

@@ -3,13 +3,13 @@ import { connect } from "node:http2";
 import { beforeAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { checkLines } from "../../../../lib/apps/balancing.ts";
-import { lineFaults } from "../../../../lib/apps/balancer/deliver.ts";
+import { lineErrors } from "../../../../lib/apps/balancer/deliver.ts";
 import type { BalancedApp, BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
 import { groupLabel } from "../../../../lib/naming/labels.ts";
 import { containerLog } from "../../../../lib/docker/exec.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { balancedApps, balancerGroup } from "../../../../lib/settings/groups.ts";
-import { lineObstacles } from "../../../../lib/cluster/preflight/singleEngine.ts";
+import { haproxyLineErrors } from "../../../../lib/cluster/preflight/singleEngine.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 import { place } from "../../../unit/support/settings.ts";
 import { ask } from "../../support/ask.ts";
@@ -149,7 +149,7 @@ test("an app that speaks HTTP/2 alone gets it, also in a container of the user's
 describe("a line that HAProxy refuses", () => {
   const subnet = { cidr: "172.31.238.0/24", gateway: "172.31.238.1" };
   const faults = (app: string, all?: string) =>
-    lineFaults(
+    lineErrors(
       bed.balancer,
       read(all === undefined ? {} : { haproxy: all }),
       [{ group: "web", port: 80, haproxy: app }],
@@ -186,7 +186,7 @@ describe("a line that HAProxy refuses", () => {
       place,
     );
     const running = { id: bed.balancer, isRunning: true, labels: { [groupLabel]: balancerGroup } };
-    const seen = (image: string) => lineObstacles(settings, [running], [image]);
+    const seen = (image: string) => haproxyLineErrors(settings, [running], [image]);
     const fault = 'groups.web.app.haproxy has "foo" in line 1';
     expect(await seen(`${name}-haproxy`)).toEqual([expect.stringContaining(fault)]);
     expect(await seen("another")).toEqual([]);

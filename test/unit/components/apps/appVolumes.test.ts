@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { StackPlan } from "../../../../components/stack/plan.ts";
-import { EngineState } from "../../../../lib/cluster/observe/generations.ts";
-import { recordedIn } from "../../../../lib/cluster/state/recorded.ts";
+import { Generations } from "../../../../lib/cluster/observe/generations.ts";
+import { readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
 import { labels } from "../../support/cluster.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { declare, labelsIn, ofType, types } from "../../support/mocks.ts";
@@ -26,7 +26,7 @@ async function declareVolume(place: string | undefined, preview = false) {
   const plan = {
     lease: { owner: "ops", backend: "file:///state" },
     labels,
-    engineState: new EngineState(recordedIn([])),
+    generations: new Generations(readRecordedState([])),
   };
   const named = place === undefined ? undefined : { name: place, host };
   const program = async () => {

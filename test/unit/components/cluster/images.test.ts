@@ -10,9 +10,9 @@ const plan = {
   names: { prefix: "serf-test" },
   settings: {},
   labels,
-  standIns: { builderImage: undefined, runtimeImage: "own/base:1" },
+  fallbacks: { builderImage: undefined, runtimeImage: "own/base:1" },
   builder: "provider",
-  engineState: { ofImage: (name: string) => `of ${name}` },
+  generations: { ofImage: (name: string) => `of ${name}` },
 } as unknown as StackPlan;
 
 /** Declares the image, and returns its name. */

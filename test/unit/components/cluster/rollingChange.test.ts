@@ -5,7 +5,7 @@ import {
   RollingChange,
 } from "../../../../components/cluster/rollingChange.ts";
 import { stateOf } from "../../../../lib/cluster/containers/lifecycle.ts";
-import type { PresentMember, Scene } from "../../../../lib/cluster/membership/rollout.ts";
+import type { PresentMember, RolloutView } from "../../../../lib/cluster/membership/rollout.ts";
 import { watch } from "../../../../lib/cluster/membership/watch.ts";
 
 vi.mock("../../../../lib/cluster/membership/watch.ts", () => ({ watch: vi.fn() }));
@@ -64,7 +64,7 @@ class FakeCluster {
     );
   }
 
-  #scene(): Scene {
+  #scene(): RolloutView {
     const present = this.#names.map((name): PresentMember => ({
       name,
       address: `of ${name}`,

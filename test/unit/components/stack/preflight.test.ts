@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { stackCluster } from "../../../../components/stack/cluster.ts";
-import { isNamedOffline, linkEngine } from "../../../../components/stack/engineLink.ts";
+import { canNameEngineOffline, linkEngine } from "../../../../components/stack/engineLink.ts";
 import { reachesEngine } from "../../../../components/stack/preflight.ts";
 import { query } from "../../../../lib/docker/api.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
@@ -94,7 +94,7 @@ describe("the link to the engine", () => {
     ["tcp://edge.example:2376", false],
     [undefined, false],
   ])("offline it may name %s: %s", (dockerHost, isNamed) => {
-    expect(isNamedOffline({ dockerHost, engines: [] })).toBe(isNamed);
+    expect(canNameEngineOffline({ dockerHost, engines: [] })).toBe(isNamed);
   });
 
   /** A resource's inputs and options after the transformation. */

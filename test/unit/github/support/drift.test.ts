@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import {
   driftBody,
   isSameDrift,
-  mostCharacters,
+  maxCharacters,
   parseDrift,
 } from "../../../../github/support/drift.ts";
 
@@ -46,7 +46,7 @@ Found by [this run](https://github.com/acme/serf/actions/runs/1).`);
 
   test("fits, however many there are", () => {
     const body = driftBody("dev", Array<typeof row>(3000).fill(row), "https://example.com/1");
-    expect(body.length).toBeLessThanOrEqual(mostCharacters);
+    expect(body.length).toBeLessThanOrEqual(maxCharacters);
     expect(body).toContain("in 3000 places");
     expect(body).toMatch(/… and 2[0-9]{3} more\./);
     const huge = driftBody("dev", [{ ...row, found: "x".repeat(100_000) }]);

@@ -3,7 +3,7 @@ import {
   commentOf,
   type CommentParts,
   marker,
-  mostCharacters,
+  maxCharacters,
   type Review,
 } from "../../../../github/support/review.ts";
 
@@ -61,7 +61,7 @@ describe("a comment that is too long", () => {
       review("dev", { changes: "y".repeat(20_000) }),
       review("prod", { changes: long }),
     ]);
-    expect(text.length).toBeLessThanOrEqual(mostCharacters);
+    expect(text.length).toBeLessThanOrEqual(maxCharacters);
     expect(text).toContain("The table of prod.");
     expect(text).toContain("yyy");
     expect(text).not.toContain("xxx");
@@ -73,7 +73,7 @@ describe("a comment that is too long", () => {
       review(stack, { lead: long, changes: undefined }),
     );
     const text = comment(stacks, { runUrl: undefined });
-    expect(text.length).toBeLessThanOrEqual(mostCharacters);
+    expect(text.length).toBeLessThanOrEqual(maxCharacters);
     expect(text.match(/xxx<\/details>|x\n\n<\/details>/g)).toHaveLength(1);
     for (const { verdict } of stacks) expect(text).toContain(verdict);
     expect(text).toContain(`the job's summary ${whole}`);
@@ -83,7 +83,7 @@ describe("a comment that is too long", () => {
     const verdict = "v".repeat(300);
     const stacks = Array.from({ length: 230 }, (_, index) => review(`s${index}`, { verdict }));
     const text = comment(stacks);
-    expect(text.length).toBeLessThanOrEqual(mostCharacters);
+    expect(text.length).toBeLessThanOrEqual(maxCharacters);
     expect(text).toMatch(/- … and \d+ more stacks\n\n<sub>/);
     // As many as fit.
     expect(text.split(verdict).length).toBeGreaterThan(200);
@@ -93,7 +93,7 @@ describe("a comment that is too long", () => {
     "fits with a list of %i",
     (length) => {
       expect(comment([review("dev", { changes: "z".repeat(length) })]).length).toBeLessThanOrEqual(
-        mostCharacters,
+        maxCharacters,
       );
     },
   );

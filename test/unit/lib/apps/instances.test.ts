@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { peersIn, statusFault } from "../../../../lib/apps/instances.ts";
+import { peersIn, statusFailure } from "../../../../lib/apps/instances.ts";
 
 test.each([
   ["HTTP/1.1 200 OK\r\n", undefined],
@@ -10,7 +10,7 @@ test.each([
   ["220 mail.example ESMTP\r\n", "does not answer by HTTP"],
   ["", "does not answer by HTTP"],
 ])("%j", (line, expected) => {
-  expect(statusFault(line)).toBe(expected);
+  expect(statusFailure(line)).toBe(expected);
 });
 
 test("the addresses to which a container is connected are read from the kernel's list", () => {

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { newerRecord, readRecord } from "../../../../lib/apps/releaseRecord.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import {
-  formerEngines,
-  formerVersion,
+  removedEngines,
+  previousVersion,
   lastVersions,
   reconfiguredGroups,
 } from "../../../../lib/apps/versions.ts";
@@ -30,7 +30,7 @@ describe("the versions of a site", () => {
   test("change places when the site goes back, so that it can go forth again", () => {
     const back = lastVersions(one, [two, one]);
     expect(back).toEqual([one, two]);
-    expect(formerVersion(back)).toEqual(two);
+    expect(previousVersion(back)).toEqual(two);
   });
 
   test("remember that the cluster has pulled an image, which the engine had when the site went back", () => {
@@ -41,13 +41,13 @@ describe("the versions of a site", () => {
 
 test("a rollback leaves apps alone that there were not before", () => {
   const now = { web: image("2"), api: image("5") };
-  expect(formerVersion([now, one])).toEqual({ web: image("1"), api: image("5") });
-  expect(formerVersion([now])).toBeUndefined();
-  expect(formerVersion([])).toBeUndefined();
+  expect(previousVersion([now, one])).toEqual({ web: image("1"), api: image("5") });
+  expect(previousVersion([now])).toBeUndefined();
+  expect(previousVersion([])).toBeUndefined();
   // The release that has added or taken out an app has changed no image.
   const added = lastVersions(now, [{ web: image("2") }, one]);
   expect(added).toEqual([now, one]);
-  expect(formerVersion(lastVersions({ web: image("2") }, added))).toEqual(one);
+  expect(previousVersion(lastVersions({ web: image("2") }, added))).toEqual(one);
 });
 
 test("a release knows what one has printed that wrote down no versions", () => {
@@ -91,9 +91,9 @@ test("a release also knows the engines that have been taken out and answer", asy
     { name: "b", host },
     { name: "lost", host: `${host}.lost` },
   ];
-  expect(await formerEngines({ engines: [a] }, [a, b, lost])).toEqual([b]);
-  expect(await formerEngines({ engines: [a, { name: "renamed", host }] }, [a, b])).toEqual([]);
-  expect(await formerEngines({ engines: [a] })).toEqual([]);
-  expect(await formerEngines({ engines: [] }, [a, b])).toEqual([]);
+  expect(await removedEngines({ engines: [a] }, [a, b, lost])).toEqual([b]);
+  expect(await removedEngines({ engines: [a, { name: "renamed", host }] }, [a, b])).toEqual([]);
+  expect(await removedEngines({ engines: [a] })).toEqual([]);
+  expect(await removedEngines({ engines: [] }, [a, b])).toEqual([]);
   fake.stop();
 });

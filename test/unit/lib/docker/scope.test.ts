@@ -5,7 +5,7 @@ import {
   currentEnvironment,
   onEach,
   onEngine,
-  takenOut,
+  removedFrom,
   withMainEngine,
 } from "../../../../lib/docker/scope.ts";
 import { pause } from "../../../../lib/host/run.ts";
@@ -46,8 +46,8 @@ test("a cluster's engine takes precedence over the environment's, and leaves tha
 
 test("an engine is taken out when neither its name nor its address is listed", () => {
   const c = { name: "c", host: "tcp://c:2375" };
-  expect(takenOut([a, b, c], [a, b])).toEqual([c]);
-  expect(takenOut([a, b], [a, b, c])).toEqual([]);
-  expect(takenOut([a, b], [a, { ...b, name: "renamed" }])).toEqual([]);
-  expect(takenOut([a, b], [a, { ...b, host: "tcp://moved:2375" }])).toEqual([]);
+  expect(removedFrom([a, b, c], [a, b])).toEqual([c]);
+  expect(removedFrom([a, b], [a, b, c])).toEqual([]);
+  expect(removedFrom([a, b], [a, { ...b, name: "renamed" }])).toEqual([]);
+  expect(removedFrom([a, b], [a, { ...b, host: "tcp://moved:2375" }])).toEqual([]);
 });

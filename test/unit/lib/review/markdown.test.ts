@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import {
   failedReview,
   markdownReview,
-  mostCharacters,
+  maxCharacters,
   textReview,
 } from "../../../../lib/review/markdown.ts";
 import { parsePreview, type PreviewStep, reasonOf } from "../../../../lib/review/preview.ts";
@@ -52,7 +52,7 @@ describe("whatever the size", () => {
 
   test("a review has fewer characters than a comment may have", () => {
     const review = markdownReview({ steps }, { stack: "cap", maxUnavailable: 5 });
-    expect(review.length).toBeLessThanOrEqual(mostCharacters);
+    expect(review.length).toBeLessThanOrEqual(maxCharacters);
     expect(review.split("\n")[2]).toBe(
       "**2000 members are replaced; at most 5 of 2000 are down at a time.**",
     );

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { labelList } from "../../../../lib/naming/labels.ts";
-import { agentFaults, driftIn, recreationNote } from "../../../../lib/cluster/observe/observedCluster.ts";
+import { agentDrift, driftIn, recreationNote } from "../../../../lib/cluster/observe/observedCluster.ts";
 import { textReview } from "../../../../lib/review/markdown.ts";
 import type { PreviewStep } from "../../../../lib/review/preview.ts";
 
@@ -38,7 +38,7 @@ const host = (command: "same" | "update"): PreviewStep[] => [
 const memory = { what: "memory", made: "128 MiB", found: "64 MiB" };
 
 test("repairs say why, and what is down comes first", () => {
-  const notes = [recreationNote("b", [memory]), recreationNote("d", [agentFaults.silent])];
+  const notes = [recreationNote("b", [memory]), recreationNote("d", [agentDrift.silent])];
   const preview = {
     // The program has declared the next generation.
     steps: ["a", "b", "c", "d"].map((name) =>

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { markdownReview, mostCharacters, textReview } from "../../../../lib/review/markdown.ts";
+import { markdownReview, maxCharacters, textReview } from "../../../../lib/review/markdown.ts";
 import {
   isRefusedOnly,
   policySentences,
@@ -116,7 +116,7 @@ describe("a review", () => {
       mandatory("a", `ports is ${"x".repeat(100)}${index}.`, `joiner-${index}`),
     );
     const review = markdownReview(grow, { ...of, violations: many });
-    expect(review.length).toBeLessThanOrEqual(mostCharacters);
+    expect(review.length).toBeLessThanOrEqual(maxCharacters);
     expect(review).toContain("and 1980 more");
   });
 });

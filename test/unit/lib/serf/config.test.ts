@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import {
-  differInConductOnly,
+  differsOnlyInReloadable,
   groupConfig,
   isGuestName,
   memberTags,
@@ -47,10 +47,10 @@ describe("an agent's configuration", () => {
   test("only tags, handlers and join addresses are applied by a running agent", () => {
     const config = groupConfig(conduct, "token");
     const other = { tags: { role: "x" }, join: ["a"], eventHandlers: ["user=x"] };
-    expect(differInConductOnly(config, groupConfig(other, "token"))).toBe(true);
-    expect(differInConductOnly(config, groupConfig(conduct, "other"))).toBe(false);
+    expect(differsOnlyInReloadable(config, groupConfig(other, "token"))).toBe(true);
+    expect(differsOnlyInReloadable(config, groupConfig(conduct, "other"))).toBe(false);
     const place = { rpcPort: 7380 };
-    expect(differInConductOnly(config, groupConfig(conduct, "token", place))).toBe(false);
+    expect(differsOnlyInReloadable(config, groupConfig(conduct, "token", place))).toBe(false);
   });
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { eventFaults, queryFaults } from "../../../../lib/serf/eventLimits.ts";
+import { eventErrors, queryErrors } from "../../../../lib/serf/eventLimits.ts";
 
 /** The longest payload that is allowed. */
 function longest(faults: (payload: Uint8Array) => string[]): number {
@@ -16,25 +16,25 @@ describe("events", () => {
     ["x".repeat(32), 440],
     ["ä".repeat(16), 440],
   ])("named %s may carry %i bytes", (name, bytes) => {
-    expect(longest((payload) => eventFaults({ name, payload }))).toBe(bytes);
+    expect(longest((payload) => eventErrors({ name, payload }))).toBe(bytes);
   });
 
   test("events that are too long are refused with the numbers", () => {
-    expect(eventFaults({ name: "deploy", payload: new Uint8Array(500) })).toEqual([
+    expect(eventErrors({ name: "deploy", payload: new Uint8Array(500) })).toEqual([
       "The event takes 544 bytes, Serf allows 512: 6 for its name, 500 for its payload and up to 38 that Serf adds.",
     ]);
   });
 
   test("names must not be empty or reserved by Serf", () => {
     const payload = new Uint8Array();
-    expect(eventFaults({ name: "", payload })).toEqual([
+    expect(eventErrors({ name: "", payload })).toEqual([
       "The event's name is empty, allowed is at least one character.",
     ]);
-    expect(eventFaults({ name: "_serf_ping", payload })).toEqual([
+    expect(eventErrors({ name: "_serf_ping", payload })).toEqual([
       `The event's name is "_serf_ping", but names that begin with _serf are Serf's own.`,
     ]);
-    expect(eventFaults({ name: "serf", payload })).toEqual([]);
-    expect(eventFaults({ name: "", payload: new Uint8Array(600) })).toHaveLength(2);
+    expect(eventErrors({ name: "serf", payload })).toEqual([]);
+    expect(eventErrors({ name: "", payload: new Uint8Array(600) })).toHaveLength(2);
   });
 });
 
@@ -48,14 +48,14 @@ describe("queries", () => {
     ["for tags", { tags: { role: "a|b", rack: "q" } }, 838],
     ["for 20 members", { nodes: Array.from({ length: 20 }, (_, index) => `n${index}`) }, 801],
   ])("%s", (_, filters, bytes) => {
-    expect(longest((payload) => queryFaults({ name, from, payload, ...filters }))).toBe(bytes);
+    expect(longest((payload) => queryErrors({ name, from, payload, ...filters }))).toBe(bytes);
   });
 
   test("are refused as queries", () => {
-    expect(queryFaults({ name: "", from, payload: new Uint8Array() })).toEqual([
+    expect(queryErrors({ name: "", from, payload: new Uint8Array() })).toEqual([
       "The query's name is empty, allowed is at least one character.",
     ]);
-    expect(queryFaults({ name, from, payload: new Uint8Array(1000) })[0]).toMatch(
+    expect(queryErrors({ name, from, payload: new Uint8Array(1000) })[0]).toMatch(
       /^The query takes \d+ bytes, Serf allows 1024: 2 for its name, 1000 for its payload and up to \d+ that Serf adds\.$/,
     );
   });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import {
   allocate,
-  nothingTaken,
+  noUsedAddresses,
   together,
   type Wanted,
   portPools,
@@ -10,7 +10,7 @@ import {
 import { overlaps, planSubnet } from "../../../../lib/docker/subnet.ts";
 
 const automatic: Wanted = { subnet: "auto", gossipPort: "auto", rpcPort: "auto" };
-const place = { stack: "pr-12", joiners: 3, instances: 0, recorded: {}, taken: nothingTaken };
+const place = { stack: "pr-12", joiners: 3, instances: 0, recorded: {}, taken: noUsedAddresses };
 
 function choice(where: Partial<typeof place> | object = {}, wanted: Partial<Wanted> = {}) {
   const { subnet, gossipPort, rpcPort } = allocate(

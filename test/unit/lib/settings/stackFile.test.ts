@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import { faultsIn, stackFileFaults } from "../../../../lib/settings/stackFile.ts";
+import { errorsIn, stackFileErrors } from "../../../../lib/settings/stackFile.ts";
 import { place } from "../../support/settings.ts";
 
 const file = "Pulumi.dev.yaml";
@@ -14,7 +14,7 @@ test.each([
   ["without the project's name", "protect: true\njoiners: 2\n", ["protect", "joiners"]],
   ["below an empty section", "config:\nserf:protect: true\n", ["serf:protect"]],
 ])("a setting %s is refused", (_, text, keys) => {
-  expect(faultsIn(file, text)).toEqual(keys.map(fault));
+  expect(errorsIn(file, text)).toEqual(keys.map(fault));
 });
 
 test.each([
@@ -24,14 +24,14 @@ test.each([
   ["an empty file", ""],
   ["what Pulumi itself refuses", "config: [\n"],
 ])("%s is accepted", (_, text) => {
-  expect(faultsIn(file, text)).toEqual([]);
+  expect(errorsIn(file, text)).toEqual([]);
 });
 
 test.each(["0123456789", "007", "0x10", "1_000", "1e3", "+5", "0o17", "-0"])(
   "the text %s of an app would be changed",
   (text) => {
     const app = `{ environment: { ID: ${text} }, command: [serve, ${text}] }`;
-    expect(faultsIn(file, `config:\n  serf:groups: { web: { count: 1, app: ${app} } }\n`)).toEqual(
+    expect(errorsIn(file, `config:\n  serf:groups: { web: { count: 1, app: ${app} } }\n`)).toEqual(
       ["environment.ID", "command"].map(
         (entry) =>
           `groups.web.app.${entry} has ${text}, which YAML takes for a number and spells differently; quote it`,
@@ -43,16 +43,16 @@ test.each(["0123456789", "007", "0x10", "1_000", "1e3", "+5", "0o17", "-0"])(
 test("other texts and numbers are kept", () => {
   const app =
     '{ port: 010, environment: { A: 8080, B: -1, C: 0, D: "007", E: 12ab34, F: true, 007: x } }';
-  expect(faultsIn(file, `config:\n  serf:groups: { web: { count: 1, app: ${app} } }\n`)).toEqual(
+  expect(errorsIn(file, `config:\n  serf:groups: { web: { count: 1, app: ${app} } }\n`)).toEqual(
     [],
   );
 });
 
 test("a stack needs no file", () => {
-  expect(stackFileFaults("Pulumi.none.yaml")).toEqual([]);
+  expect(stackFileErrors("Pulumi.none.yaml")).toEqual([]);
 });
 
 test("the program reports the faults of the file with all others", () => {
-  const parse = () => parseSettings({ join: "x" }, { ...place, fileFaults: [fault("protect")] });
+  const parse = () => parseSettings({ join: "x" }, { ...place, fileErrors: [fault("protect")] });
   expect(parse).toThrow(/has 2 faults:\n {2}- Pulumi\.dev\.yaml has protect .*\n {2}- join is "x"/);
 });

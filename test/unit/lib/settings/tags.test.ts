@@ -3,7 +3,7 @@ import { parseSettings } from "../../../../lib/settings/settings.ts";
 import { faultsOf, place } from "../../support/settings.ts";
 
 describe("tags", () => {
-  const tagFaults = (tags: object, more: Record<string, string> = {}) =>
+  const tagErrors = (tags: object, more: Record<string, string> = {}) =>
     faultsOf({ tags: JSON.stringify(tags), ...more });
 
   test("are strings", () => {
@@ -27,7 +27,7 @@ describe("tags", () => {
     [["b"], 'tags.a is ["b"], allowed is a string'],
     ["b\nc", 'tags.a is "b\\nc", allowed is a string without control characters'],
   ])("with the value %j are refused", (value, expected) => {
-    const [fault, ...others] = tagFaults({ a: value });
+    const [fault, ...others] = tagErrors({ a: value });
     expect(fault).toContain(expected);
     expect(others).toEqual([]);
   });
@@ -35,7 +35,7 @@ describe("tags", () => {
   test.each(["role", "a b", "", "1.1", "7", "1e+59", "true", "NaN"])(
     "named %j are refused",
     (name) => {
-      expect(tagFaults({ [name]: "x" })).toEqual([
+      expect(tagErrors({ [name]: "x" })).toEqual([
         `tags has the name ${JSON.stringify(name)}, allowed are letters, digits, dots, dashes and underscores, ` +
           "but not a number; `role` is set by the project",
       ]);
@@ -48,11 +48,11 @@ describe("tags", () => {
   });
 
   test("may be named like versions and hashes", () => {
-    expect(tagFaults({ v1: "", "1.2.3": "", "12ab": "", "1-2": "" })).toEqual([]);
+    expect(tagErrors({ v1: "", "1.2.3": "", "12ab": "", "1-2": "" })).toEqual([]);
   });
 
   test("are refused with every fault at once", () => {
-    expect(tagFaults({ version: 1.1, sha: 1.234e59, zone: 7 })).toHaveLength(3);
+    expect(tagErrors({ version: 1.1, sha: 1.234e59, zone: 7 })).toHaveLength(3);
   });
 
   // The longest tags with which an agent of Serf 0.11.0 starts, as seed and in a group.
@@ -63,19 +63,19 @@ describe("tags", () => {
     ["a name of 33 bytes", (rest: number) => ({ ["n".repeat(33)]: "x".repeat(rest) }), 461],
   ])("with %s are counted as Serf counts them", (_, tagsOf, longest) => {
     const alone = { joiners: "0" };
-    expect(tagFaults(tagsOf(longest), alone)).toEqual([]);
-    expect(tagFaults(tagsOf(longest + 1), alone)).toEqual([
+    expect(tagErrors(tagsOf(longest), alone)).toEqual([]);
+    expect(tagErrors(tagsOf(longest + 1), alone)).toEqual([
       "tags take 513 bytes in Serf's encoding, with role=seed, allowed are 512; shorten them",
     ]);
   });
 
   test("are counted with the role of each kind of member", () => {
     const tags = { a: "x".repeat(495) };
-    expect(tagFaults(tags)).toEqual([
+    expect(tagErrors(tags)).toEqual([
       "tags take 514 bytes in Serf's encoding, with role=joiner, allowed are 512; shorten them",
     ]);
     const groups = JSON.stringify({ ab: 1, canary: { count: 1, tags: { b: "" } }, none: 0 });
-    expect(tagFaults(tags, { groups })).toEqual([
+    expect(tagErrors(tags, { groups })).toEqual([
       "groups.canary.tags and tags take together 517 bytes in Serf's encoding, with role=canary, " +
         "allowed are 512; shorten them",
     ]);

@@ -13,7 +13,7 @@ import { EngineError } from "../../../../lib/docker/api.ts";
 import { namesOf } from "../../../../lib/naming/names.ts";
 import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
 import { takenNames } from "../../../../lib/cluster/preflight/takenNames.ts";
-import { defaultProvider, recordedIn } from "../../../../lib/cluster/state/recorded.ts";
+import { defaultProvider, readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 import type { Settings } from "../../../../lib/settings/types.ts";
 import type { EngineModel, Kind, Thing } from "./engineModel.ts";
@@ -182,7 +182,7 @@ export class Clone {
   }
 
   #owner({ resources }: State): Owner {
-    const { stack: named, identity, ids } = recordedIn(resources);
+    const { stack: named, identity, ids } = readRecordedState(resources);
     const provider = resources.find(({ urn }) => urn.endsWith(defaultProvider))?.id;
     const isFormer = this.isFormer || (named !== undefined && identity === undefined);
     const state = isFormer ? undefined : (identity ?? provider);
@@ -206,7 +206,7 @@ export class Clone {
       labels: { ...labels, ...more },
     });
     const env = { PULUMI_BACKEND_URL: this.backend };
-    const backend = backendOf({ labels }, recordedIn(this.state!.resources), env);
+    const backend = backendOf({ labels }, readRecordedState(this.state!.resources), env);
     const lease = { "serf.owner": "anna", ...(backend && { "serf.backend": backend }) };
     const net = thing("network", names.network);
     const member = (name: string, role: string) => ({

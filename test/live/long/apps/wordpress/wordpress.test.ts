@@ -5,7 +5,7 @@ import { describeUnless } from "../../../support/describeUnless.ts";
 import { servedDuring } from "../../../support/load.ts";
 import { containersWith } from "../../../support/project.ts";
 import { projectWith } from "../../../support/stack.ts";
-import { obstacleToRoots } from "../../machine/freshRoot.ts";
+import { whyRootsUnavailable } from "../../machine/freshRoot.ts";
 import { files, image, provideImage } from "./image.ts";
 
 // Somebody else's app as a team deploys it: WordPress in php-fpm, behind its own nginx, with MariaDB. The tests run in order.
@@ -15,7 +15,7 @@ const port = 18_173;
 const url = `http://127.0.0.1:${port}/`;
 const title = "A blog that must not be lost";
 
-describeUnless(await obstacleToRoots(), "WordPress", () => {
+describeUnless(await whyRootsUnavailable(), "WordPress", () => {
   const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
   const start = () => project.succeed("start", "--stack", stack);
   const secretEnvironment = { PASSWORD: "password" };

@@ -8,14 +8,14 @@ import {
 import { groupConfig } from "../../../../../lib/serf/config.ts";
 import { sealFile, sealOf } from "../../../../../lib/serf/keyring.ts";
 import type { AgentContainer } from "../../../../../lib/cluster/containers/description.ts";
-import type { Snapshot } from "../../../../../lib/cluster/observe/observedCluster.ts";
+import type { ObservedCluster } from "../../../../../lib/cluster/observe/observedCluster.ts";
 import type { Inventory } from "../../../../../lib/docker/found.ts";
 import { viewThrough } from "../../../../../lib/cluster/membership/views.ts";
-import { lastUpIn } from "../../../../../lib/cluster/state/lastUp.ts";
+import { readLastUp } from "../../../../../lib/cluster/state/lastUp.ts";
 import { fleet, joiner, resources, seed, volumes } from "../../../support/deployed.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 
-const lastUp = lastUpIn(resources);
+const lastUp = readLastUp(resources);
 const files = new Map([
   ["seed.json", groupConfig(fleet("seed"), "token")],
   ["joiner.json", groupConfig(fleet("joiner"), "token")],
@@ -38,7 +38,7 @@ const found: Inventory = {
   images: [{ id: "sha", names: ["serf-test:1"], labels: {} }],
   volumes: [{ name: volumes.config, labels: {} }],
 };
-const whole: Snapshot = {
+const whole: ObservedCluster = {
   inventory: found,
   files,
   members: [{ name: "serf-test-seed", address: "10.9.0.2", status: "alive", tags: {} }],
@@ -52,7 +52,7 @@ test("there are no rows when everything is as recorded", () => {
   expect(keyRows(lastUp, whole, keys)).toEqual([]);
 });
 
-const only = (changes: Partial<Inventory>, observation: Partial<Snapshot> = {}) =>
+const only = (changes: Partial<Inventory>, observation: Partial<ObservedCluster> = {}) =>
   engineRows(lastUp, { ...whole, ...observation, inventory: { ...found, ...changes } }).map(
     ({ what, declared, found: now }) => `${what}: ${declared}, ${now}`,
   );

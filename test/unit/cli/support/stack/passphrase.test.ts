@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { passphraseFault } from "../../../../../cli/support/stack/passphrase.ts";
+import { passphraseError } from "../../../../../cli/support/stack/passphrase.ts";
 
 const variable = "PULUMI_CONFIG_PASSPHRASE";
 const wrong = "constructing secrets manager: incorrect passphrase";
@@ -25,12 +25,12 @@ test.each([
     `set ${variable} as it was when the stack was created, or unset it, if it was not set then`,
   ],
 ])("%s (%s)", (said, source, what, way) => {
-  expect(passphraseFault(said, source)).toEqual({
+  expect(passphraseError(said, source)).toEqual({
     what: `cannot be read: it is encrypted with ${what}`,
     way: `to go on: ${way}`,
   });
 });
 
 test("other errors of Pulumi are not passphrase errors", () => {
-  expect(passphraseFault("unexpected end of JSON input", "/p")).toBeUndefined();
+  expect(passphraseError("unexpected end of JSON input", "/p")).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JobStatus } from "../../../../../cli/support/status/jobs.ts";
-import { isWell, noStatus, screenOf } from "../../../../../cli/support/status/screen.ts";
+import { isHealthy, noStatus, screenOf } from "../../../../../cli/support/status/screen.ts";
 
 const good: JobStatus = {
   group: "nightly",
@@ -28,7 +28,7 @@ test("a job is shown with its last run and its next one", () => {
 test("a run that was missed or failed is named", () => {
   const job = { ...good, exitCode: 3, missed: "2026-12-31T03:00:00+01:00" };
   const status = { ...noStatus, jobs: [job] };
-  expect(isWell(status)).toBe(false);
+  expect(isHealthy(status)).toBe(false);
   const screen = screenOf("dev", status);
   expect(screen).toContain(
     "nightly did not run at 2026-12-31 03:00; `npm run shell -- clock run nightly` runs it now.",
@@ -55,5 +55,5 @@ test("a job that cannot start, and a scheduler that cannot list its jobs, are na
   const screen = screenOf("dev", { ...noStatus, jobs: [job] });
   expect(screen).toContain(`nightly cannot start: ${job.error}`);
   expect(screen).not.toContain("npm run logs");
-  expect(isWell({ ...noStatus, schedulerErrors: ["unknown time zone"] })).toBe(false);
+  expect(isHealthy({ ...noStatus, schedulerErrors: ["unknown time zone"] })).toBe(false);
 });

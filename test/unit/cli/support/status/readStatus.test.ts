@@ -6,7 +6,7 @@ const balancer = (name: string) => ({ name, engine: undefined });
 
 vi.mock("../../../../../cli/support/drift/inspect.ts", () => ({
   isComplete: () => true,
-  lookAtCluster: () =>
+  inspectForDrift: () =>
     Promise.resolve({
       expected: [],
       members: [],

@@ -1,13 +1,13 @@
 import { emptyInventory } from "../../../support/inventory.ts";
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { changedMembers, rollingOf } from "../../../../../components/cluster/rollingChange.ts";
+import { changedMembers, rolloutSettings } from "../../../../../components/cluster/rollingChange.ts";
 import { type AgentStartup, runningHostAgent } from "../../../../../lib/serf/process.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
-import { EngineState } from "../../../../../lib/cluster/observe/generations.ts";
+import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
 import type { NamedEngine } from "../../../../../lib/docker/scope.ts";
 import { containersOf, planAgents, specOf } from "../../../../../lib/cluster/plan/agents.ts";
-import { recordedIn } from "../../../../../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { place } from "../../../support/settings.ts";
 
@@ -37,7 +37,7 @@ function changed(
   found: Readonly<Record<string, { spec?: string; isRunning?: boolean } | undefined>> = {},
 ) {
   const settings = parseSettings({ joiners: "2", maxUnavailable: "1", ...config }, place);
-  const nothing = recordedIn([]);
+  const nothing = readRecordedState([]);
   const agents = planAgents(settings, names, (resource) => resource, nothing, {});
   const wanted = containersOf(agents);
   const containers = [...wanted].flatMap(([name, container]) => {
@@ -51,8 +51,8 @@ function changed(
     containers: new Map([...wanted.keys()].map((name) => [name, "1"])),
     hostProcess: "1",
   };
-  const engineState = new EngineState(recorded, { inventory: { ...emptyInventory, containers } });
-  return changedMembers(settings, names.hostAgentDir, agents, engineState);
+  const generations = new Generations(recorded, { inventory: { ...emptyInventory, containers } });
+  return changedMembers(settings, names.hostAgentDir, agents, generations);
 }
 
 const other = { spec: "former" };
@@ -145,8 +145,8 @@ describe("the host's agent that is a process", () => {
 
 function rolling(config: Record<string, string>, recorded: readonly NamedEngine[] = []) {
   const settings = parseSettings(config, place);
-  const agents = planAgents(settings, names, (resource) => resource, recordedIn([]), {});
-  return rollingOf(settings, names.hostAgentDir, labelsOf("serf", "test"), agents, recorded);
+  const agents = planAgents(settings, names, (resource) => resource, readRecordedState([]), {});
+  return rolloutSettings(settings, names.hostAgentDir, labelsOf("serf", "test"), agents, recorded);
 }
 
 test("a rolling change counts the members on an engine that has been taken out", () => {

@@ -5,7 +5,7 @@ const args = {
   prefix: "serf-dev",
   serfImage: "serf-dev:serf",
   configured: { builderImage: undefined, haproxyImage: "haproxy:own" },
-  standIns: { builderImage: "builder:1", runtimeImage: undefined, haproxyImage: "haproxy:1" },
+  fallbacks: { builderImage: "builder:1", runtimeImage: undefined, haproxyImage: "haproxy:1" },
 };
 const buildArgs = {
   SERF_IMAGE: "serf-dev:serf",

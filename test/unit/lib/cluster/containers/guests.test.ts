@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
-import { guestsInTheWay, guestsOnNetwork } from "../../../../../lib/cluster/containers/guests.ts";
+import { guestConflicts, guestsOnNetwork } from "../../../../../lib/cluster/containers/guests.ts";
 import { query } from "../../../../../lib/docker/api.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
@@ -40,7 +40,7 @@ test("guests are on the network without belonging to the stack", async () => {
 
 test("a removal names who is in its way, and what to do", async () => {
   const removed = { networks: ["serf-test"], volumes: ["serf-test-data"] };
-  expect(await guestsInTheWay(removed, labels, "is removed")).toEqual([
+  expect(await guestConflicts(removed, labels, "is removed")).toEqual([
     "the container guest is on the network serf-test, which is removed; disconnect it with " +
       "`docker network disconnect serf-test guest`",
     "the container copy mounts the volume serf-test-data, which is removed; remove it with " +
@@ -49,6 +49,6 @@ test("a removal names who is in its way, and what to do", async () => {
 });
 
 test("nobody is in the way of a removal of nothing, and the engine is not asked", async () => {
-  expect(await guestsInTheWay({ networks: [], volumes: [] }, labels, "is removed")).toEqual([]);
+  expect(await guestConflicts({ networks: [], volumes: [] }, labels, "is removed")).toEqual([]);
   expect(fake.asked).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test, vi } from "vitest";
 import {
-  logsOfEnded,
+  logsOfExited,
   removeContainers,
   startStranded,
   strandedAmong,
@@ -94,8 +94,8 @@ test("an error gets the logs of containers that ended or were restarted, of thre
     ...answersOf("c", false, 0),
     ...answersOf("d", false, 0, "one more"),
   };
-  expect(await logsOfEnded(["gone", "well"])).toBe("");
-  expect(await logsOfEnded(["gone", "well", "a", "b", "c", "d"])).toBe(
+  expect(await logsOfExited(["gone", "well"])).toBe("");
+  expect(await logsOfExited(["gone", "well", "a", "b", "c", "d"])).toBe(
     "\nThe container a has ended and was restarted 3 times, and its log ends:\n  no such tag" +
       "\nThe container b is not running, and its log ends:\n  one\n  two" +
       "\nThe container c is not running, and its log is empty.",

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import {
   adviceOnLargeCluster,
   describeStates,
-  membersAtFault,
+  failingMembers,
   mistaggedIn,
 } from "../../../../../lib/cluster/membership/convergence.ts";
 import type { Difference, ViewState } from "../../../../../lib/cluster/membership/compare.ts";
@@ -28,7 +28,7 @@ test("a cluster that has not formed is described by what each view is missing", 
 
 test("the logs are those of members that do not answer, or that others do not see as expected", () => {
   const states = [state("seed", [lost, unexpected]), state("b", [lost]), state("c", [], "silent")];
-  expect(membersAtFault(states)).toEqual(["b", "c"]);
+  expect(failingMembers(states)).toEqual(["b", "c"]);
 });
 
 test("members with other tags than configured are told to reload once, whoever sees them", () => {

@@ -10,8 +10,8 @@ import {
   wantedEntries,
 } from "../../../../../lib/cluster/neighbourTable/demand.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
-import { EngineState } from "../../../../../lib/cluster/observe/generations.ts";
-import { recordedIn } from "../../../../../lib/cluster/state/recorded.ts";
+import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
+import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { declare, ofType, types } from "../../../support/mocks.ts";
 import { place } from "../../../support/settings.ts";
 
@@ -111,9 +111,9 @@ describe.each([false, true])("in a preview: %s", (preview) => {
   const labels = { "serf.project": "serf", "serf.stack": "test" };
   const declareTable = (values: Readonly<Record<string, string>>, table?: string) => {
     const settings = parseSettings(values, place);
-    const recorded = { ...recordedIn([]), neighbourTable: "3" };
-    const engineState = new EngineState(recorded, { inventory: emptyInventory, table });
-    const plan = { nameOf: String, settings, labels, engineState };
+    const recorded = { ...readRecordedState([]), neighbourTable: "3" };
+    const generations = new Generations(recorded, { inventory: emptyInventory, table });
+    const plan = { nameOf: String, settings, labels, generations };
     return declare(() => declareNeighbourTable(plan, {}).length, { preview });
   };
 

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import type { SwarmFormationInput } from "../../../../../lib/cluster/swarm/convergence.ts";
-import { EngineState } from "../../../../../lib/cluster/observe/generations.ts";
+import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
-import type { Snapshot } from "../../../../../lib/cluster/observe/observedCluster.ts";
+import type { ObservedCluster } from "../../../../../lib/cluster/observe/observedCluster.ts";
 import { type Inventory } from "../../../../../lib/docker/found.ts";
-import { recordedIn, type RecordedState } from "../../../../../lib/cluster/state/recorded.ts";
+import { readRecordedState, type RecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 
 const recorded: RecordedState = {
-  ...recordedIn([]),
+  ...readRecordedState([]),
   containers: new Map([
     ["seed", "1"],
     ["joiner", "3"],
@@ -37,12 +37,12 @@ const whole: Inventory = {
   images: [{ id: "3", names: ["serf:1"], labels: labelled("9") }],
   volumes: [{ name: "data", labels: labelled("1") }],
 };
-const observation: Partial<Snapshot> = {
+const observation: Partial<ObservedCluster> = {
   host: { name: "host", generation: "4", faults: [] },
   table: "2",
 };
-const engineState = (inventory: Partial<Inventory> = {}, seen: Partial<Snapshot> = {}) =>
-  new EngineState(recorded, {
+const generations = (inventory: Partial<Inventory> = {}, seen: Partial<ObservedCluster> = {}) =>
+  new Generations(recorded, {
     ...observation,
     ...seen,
     inventory: { ...whole, ...inventory },
@@ -55,7 +55,7 @@ test("the container of a failed release is made again when somebody has removed 
     const apps = new Map([["web-1", { container: "new", generation: "1" } as never]]);
     const releases = new Map([["web", { container: "migration", generation: "1" } as never]]);
     const inventory = { ...whole, containers };
-    const state = new EngineState({ ...recorded, apps, releases }, { ...observation, inventory });
+    const state = new Generations({ ...recorded, apps, releases }, { ...observation, inventory });
     return [state.ofApp("web-1"), state.ofRelease("web", ["web-1"])];
   };
   const failed = container("new", "1", { labels, isRunning: false });
@@ -68,7 +68,7 @@ test("the container of a failed release is made again when somebody has removed 
 });
 
 /** All generations, including those of things that are not recorded. */
-const all = (of: EngineState) => ({
+const all = (of: Generations) => ({
   seed: of.ofContainer("seed"),
   joiner: of.ofContainer("joiner"),
   net: of.ofNetwork("net"),
@@ -92,10 +92,10 @@ const edit = { what: "memory", made: "1", found: "2" };
 
 describe("a generation", () => {
   test("is the recorded one for what exists, and the first for what is new", () => {
-    expect(all(engineState())).toEqual(kept);
+    expect(all(generations())).toEqual(kept);
   });
 
-  test.each<[string, Partial<Inventory>, Partial<Snapshot>, object]>([
+  test.each<[string, Partial<Inventory>, Partial<ObservedCluster>, object]>([
     ["a container is missing", { containers: [container("seed", "1")] }, {}, { joiner: "4" }],
     [
       "a container does not run",
@@ -134,12 +134,12 @@ describe("a generation", () => {
       { host: "5" },
     ],
   ])("is the next one only for the thing concerned when %s", (_, inventory, seen, changes) => {
-    expect(all(engineState(inventory, seen))).toEqual({ ...kept, ...changes });
+    expect(all(generations(inventory, seen))).toEqual({ ...kept, ...changes });
   });
 
   test("is the first for what is not recorded, whatever is found", () => {
     const found = { inventory: { ...whole, containers: [container("x", "7")] }, ...observation };
-    expect(new EngineState(recordedIn([]), found).ofContainer("x")).toBe("1");
+    expect(new Generations(readRecordedState([]), found).ofContainer("x")).toBe("1");
   });
 
   test("of a Swarm's cluster is the next one if its members do not see each other", () => {
@@ -152,38 +152,38 @@ describe("a generation", () => {
       incarnations: [],
       generation: "2",
     };
-    const of = (look: Partial<Snapshot>) =>
-      new EngineState({ ...recorded, formation }, { inventory: whole, ...look }).ofFormation;
+    const of = (look: Partial<ObservedCluster>) =>
+      new Generations({ ...recorded, formation }, { inventory: whole, ...look }).ofFormation;
     expect([of({ hasFormed: true }), of({ hasFormed: false }), of({})]).toEqual(["2", "3", "2"]);
-    expect(engineState().ofFormation).toBe("1");
+    expect(generations().ofFormation).toBe("1");
   });
 
   test("is the same next one when the deployment in between did not get that far", () => {
     const later: RecordedState = { ...recorded, containers: new Map([["joiner", "4"]]) };
     const look = { inventory: { ...whole, containers: [container("joiner", "3")] } };
-    expect(new EngineState(later, look).ofContainer("joiner")).toBe("5");
+    expect(new Generations(later, look).ofContainer("joiner")).toBe("5");
   });
 
   test("is the recorded one without an observation", () => {
-    const offline = new EngineState(recorded);
+    const offline = new Generations(recorded);
     expect(offline.isOffline).toBe(true);
     expect(all(offline)).toEqual(kept);
     expect(offline.ofCluster([], { gossipKey: "any", rpcToken: "any" })).toBe("6");
-    expect(engineState().isOffline).toBe(false);
+    expect(generations().isOffline).toBe(false);
   });
 });
 
 test("only a running container counts as running; without an observation, a recorded one", () => {
   const stopped = { containers: [container("seed", "1", { isRunning: false })] };
-  expect([engineState().runs("seed"), engineState().runs("x")]).toEqual([true, false]);
-  expect(engineState(stopped).runs("seed")).toBe(false);
-  const offline = new EngineState(recorded);
+  expect([generations().runs("seed"), generations().runs("x")]).toEqual([true, false]);
+  expect(generations(stopped).runs("seed")).toBe(false);
+  const offline = new Generations(recorded);
   expect([offline.runs("seed"), offline.runs("x")]).toEqual([true, false]);
 });
 
 test("a running member is replaced if its description changed or it has drifted, and no other", () => {
-  const isReplaced = (spec: string, ...seen: Parameters<typeof engineState>) =>
-    engineState(...seen).isReplaced("seed", spec);
+  const isReplaced = (spec: string, ...seen: Parameters<typeof generations>) =>
+    generations(...seen).isReplaced("seed", spec);
   expect(isReplaced("spec")).toBe(false);
   expect(isReplaced("other")).toBe(true);
   expect(isReplaced("spec", {}, { drifted: new Map([["seed", [edit]]]) })).toBe(true);

@@ -5,7 +5,7 @@ import {
   inheritedVolumes,
   isAppVolume,
   keptNotes,
-  type Things,
+  type DockerObjects,
 } from "../../../../../lib/cluster/observe/leftovers.ts";
 
 const labels = labelsOf("serf", "dev", "own");
@@ -29,7 +29,7 @@ const volume = (name: string, state: string): FoundVolume => ({
   labels: labelsOf("serf", "dev", state),
 });
 
-const things: Things = {
+const things: DockerObjects = {
   containers: [],
   networks: [],
   volumes: [volume("serf-dev-db-1-data", "earlier"), volume("serf-dev-data", "earlier")],
@@ -40,11 +40,11 @@ const things: Things = {
 
 test("a state gets the data of apps that earlier ones have left, unless another one runs", () => {
   const network = { id: "1", name: "serf-dev", subnets: [] };
-  const withNetworkOf = (state: string): Things => ({
+  const withNetworkOf = (state: string): DockerObjects => ({
     ...things,
     networks: [{ ...network, labels: labelsOf("serf", "dev", state) }],
   });
-  const names = (found: Things) => inheritedVolumes(found, labels).map(({ name }) => name);
+  const names = (found: DockerObjects) => inheritedVolumes(found, labels).map(({ name }) => name);
   expect(names(things)).toEqual(["serf-dev-db-1-data"]);
   expect(names(withNetworkOf("own"))).toEqual(["serf-dev-db-1-data"]);
   expect(names(withNetworkOf("another"))).toEqual([]);

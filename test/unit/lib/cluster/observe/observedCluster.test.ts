@@ -3,9 +3,9 @@ import { describe, expect, test } from "vitest";
 import { sealedGeneration, sealFile, sealOf } from "../../../../../lib/serf/keyring.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
 import { unexpectedAmong, withDepartures } from "../../../../../lib/cluster/membership/compare.ts";
-import { EngineState } from "../../../../../lib/cluster/observe/generations.ts";
-import { describeEdits, hasSecrets, type Snapshot } from "../../../../../lib/cluster/observe/observedCluster.ts";
-import { recordedIn, type RecordedState } from "../../../../../lib/cluster/state/recorded.ts";
+import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
+import { describeEdits, hasSecrets, type ObservedCluster } from "../../../../../lib/cluster/observe/observedCluster.ts";
+import { readRecordedState, type RecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 
 const member = (name: string, changes: Partial<Member> = {}): Member => ({
   name,
@@ -109,7 +109,7 @@ describe("what members share", () => {
   }));
   const inventory = { ...emptyInventory, containers };
   const recorded: RecordedState = {
-    ...recordedIn([]),
+    ...readRecordedState([]),
     containers: new Map(["seed", "joiner"].map((name) => [name, "3"])),
     hostProcess: "2",
     processLimits: "4",
@@ -118,13 +118,13 @@ describe("what members share", () => {
   const seen = (joiner: Partial<Member> = {}, ...others: readonly Member[]) => ({
     members: [member("seed"), member("joiner", joiner), member("host"), ...others],
   });
-  const whole: Partial<Snapshot> = {
+  const whole: Partial<ObservedCluster> = {
     ...seen(),
     files,
     host: { name: "host", generation: "2", faults: [] },
   };
-  const engineState = (changes: Partial<Snapshot>, stopped: string[] = []) =>
-    new EngineState(recorded, {
+  const generations = (changes: Partial<ObservedCluster>, stopped: string[] = []) =>
+    new Generations(recorded, {
       inventory: {
         ...inventory,
         containers: containers.map((one) => ({ ...one, isRunning: !stopped.includes(one.name) })),
@@ -139,7 +139,7 @@ describe("what members share", () => {
   test("a missing process limit is set again without a new container", () => {
     const limit = { what: "processes", made: "128", found: "any number" };
     const limited = (...edits: (typeof edit)[]) =>
-      engineState({ drifted: new Map([["seed", edits]]) });
+      generations({ drifted: new Map([["seed", edits]]) });
     expect(limited(limit).ofContainer("seed")).toBe("3");
     expect(limited(limit).ofProcessLimits).toBe("5");
     expect(limited(limit, edit).ofContainer("seed")).toBe("4");
@@ -147,13 +147,13 @@ describe("what members share", () => {
   });
 
   test("keeps its generation while nothing has drifted, but not for other secrets", () => {
-    expect(engineState({}).ofCluster(expected, secrets)).toBe("1");
+    expect(generations({}).ofCluster(expected, secrets)).toBe("1");
     for (const other of [{ gossipKey: "other" }, { rpcToken: "other" }]) {
-      expect(engineState({}).ofCluster(expected, { ...secrets, ...other })).toBe("2");
+      expect(generations({}).ofCluster(expected, { ...secrets, ...other })).toBe("2");
     }
   });
 
-  test.each<[string, Partial<Snapshot>]>([
+  test.each<[string, Partial<ObservedCluster>]>([
     ["there is an unexpected member", seen({}, member("x"))],
     ["there is an unexpected failed member", seen({}, member("x", { status: "failed" }))],
     ["a running member is seen as failed", seen({ status: "failed" })],
@@ -164,13 +164,13 @@ describe("what members share", () => {
     ["all files are of another generation", { files: sealed("2", "2") }],
     ["the files cannot be read", { files: undefined }],
   ])("gets the next one when %s", (_, changes) => {
-    expect(engineState(changes).ofCluster(expected, secrets)).toBe("2");
+    expect(generations(changes).ofCluster(expected, secrets)).toBe("2");
   });
 
   test("keeps it when a member is down that is recreated anyway", () => {
     const gone = seen({ status: "left" });
-    expect(engineState(gone, ["joiner"]).ofCluster(expected, secrets)).toBe("1");
+    expect(generations(gone, ["joiner"]).ofCluster(expected, secrets)).toBe("1");
     const drifted = new Map([["joiner", [edit]]]);
-    expect(engineState({ ...gone, drifted }).ofCluster(expected, secrets)).toBe("1");
+    expect(generations({ ...gone, drifted }).ofCluster(expected, secrets)).toBe("1");
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { nothingTaken } from "../../../../../lib/settings/allocate.ts";
-import { takenIn } from "../../../../../lib/cluster/observe/taken.ts";
+import { noUsedAddresses } from "../../../../../lib/settings/allocate.ts";
+import { usedAddressesIn } from "../../../../../lib/cluster/observe/taken.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 
 const own = labelsOf("serf", "pr-12", "own");
@@ -21,7 +21,7 @@ const network = (labels: Record<string, string>, ...subnets: readonly string[]) 
 });
 
 test("subnets and ports of others are taken, but not the stack's own", () => {
-  const taken = takenIn(
+  const taken = usedAddressesIn(
     {
       containers: [
         container(own, ["127.0.0.1:23001/tcp"]),
@@ -37,7 +37,7 @@ test("subnets and ports of others are taken, but not the stack's own", () => {
         { name: "b", labels: { ...other, "serf.ports": "23004,24004" } },
         { name: "c", labels: other },
       ],
-      host: nothingTaken,
+      host: noUsedAddresses,
     },
     owner,
   );
@@ -51,7 +51,7 @@ test("the host's routes and ports are taken, but not a route that contains the w
   const nothing = { containers: [], networks: [], volumes: [] };
   const subnets = ["0.0.0.0/0", "10.0.0.0/8", "10.83.0.0/16", "10.83.7.0/24"];
   const host = { subnets, ports: new Set([22]) };
-  expect(takenIn({ ...nothing, host }, owner)).toEqual({
+  expect(usedAddressesIn({ ...nothing, host }, owner)).toEqual({
     subnets: ["10.83.7.0/24"],
     ports: new Set([22]),
   });

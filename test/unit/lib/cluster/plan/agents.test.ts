@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import type { StandIns } from "../../../../../lib/serf/image.ts";
+import type { FallbackImages } from "../../../../../lib/serf/image.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { containersOf, planAgents } from "../../../../../lib/cluster/plan/agents.ts";
-import { recordedIn } from "../../../../../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { place } from "../../../support/settings.ts";
 
@@ -11,8 +11,8 @@ function configured(config: Record<string, string>) {
   return parseSettings({ joiners: "1", groups, tags: '{"rack":"a"}', ...config }, place);
 }
 
-const plan = (config: Record<string, string> = {}, standIns: StandIns = {}) =>
-  planAgents(configured(config), namesOf("serf", "test"), (name) => name, recordedIn([]), standIns);
+const plan = (config: Record<string, string> = {}, fallbacks: FallbackImages = {}) =>
+  planAgents(configured(config), namesOf("serf", "test"), (name) => name, readRecordedState([]), fallbacks);
 
 describe("the join addresses", () => {
   test.each([
@@ -72,9 +72,9 @@ describe("the containers", () => {
   });
 
   test("have another image with other substitute base images, unless all base images are configured", () => {
-    const standIns = { builderImage: "own/go:1", runtimeImage: "own/base:1" };
-    expect(plan({}, standIns).seed.container.image).not.toBe(plan().seed.container.image);
+    const fallbacks = { builderImage: "own/go:1", runtimeImage: "own/base:1" };
+    expect(plan({}, fallbacks).seed.container.image).not.toBe(plan().seed.container.image);
     const named = { builderImage: "a/go:1", runtimeImage: "a/base:1" };
-    expect(plan(named, standIns).seed.container.image).toBe(plan(named).seed.container.image);
+    expect(plan(named, fallbacks).seed.container.image).toBe(plan(named).seed.container.image);
   });
 });

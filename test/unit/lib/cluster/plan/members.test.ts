@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { declareMembers } from "../../../../../lib/cluster/plan/members.ts";
+import { placeMembers } from "../../../../../lib/cluster/plan/members.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { planSubnet } from "../../../../../lib/docker/subnet.ts";
 
@@ -12,7 +12,7 @@ const isAlone = (resource: string) => resource;
 const declare = (recorded: Readonly<Record<string, string>> = {}) => {
   const found = { ...nothing, addresses: new Map(Object.entries(recorded)) };
   const settings = { ...common, engines: [], hostAgent: true };
-  return declareMembers(settings, names, found, isAlone).joiners;
+  return placeMembers(settings, names, found, isAlone).joiners;
 };
 
 test("joiners have names and addresses group by group", () => {
@@ -31,7 +31,7 @@ test("joiners keep recorded addresses, and never get the seed's", () => {
 
 test("with a limit joiners leave in turn, and those that did keep their turn without it", () => {
   const turns = (maxUnavailable: number | undefined, departures: readonly string[] = []) =>
-    declareMembers(
+    placeMembers(
       { ...common, maxUnavailable, engines: [], hostAgent: false },
       names,
       { ...nothing, departures: new Set(departures) },
@@ -47,7 +47,7 @@ describe("on several engines", () => {
   const engines = ["a", "b"].map((name) => ({ name, host: `tcp://${name}:2375`, labels: {} }));
   const found = { ...nothing, engines: new Map([["serf-test-joiner-1", { name: "b" }]]) };
   const members = (hostAgent = true) =>
-    declareMembers({ ...common, engines, hostAgent }, names, found, isAlone);
+    placeMembers({ ...common, engines, hostAgent }, names, found, isAlone);
 
   test("each host has an agent, and each joiner an engine", () => {
     const { hosts, joiners } = members();

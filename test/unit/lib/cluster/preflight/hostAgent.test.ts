@@ -9,7 +9,7 @@ import { stopAgent } from "../../../../../lib/serf/process.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
 import type { EngineFacts } from "../../../../../lib/docker/engineInfo.ts";
-import { hostAgentObstacles } from "../../../../../lib/cluster/preflight/hostAgent.ts";
+import { hostAgentErrors } from "../../../../../lib/cluster/preflight/hostAgent.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { startProcess } from "../../../support/agentProcess.ts";
 import { facts } from "../../../support/inventory.ts";
@@ -25,7 +25,7 @@ vi.mock("../../../../../lib/cluster/membership/views.ts", async (original) => ({
 }));
 vi.mock("../../../../../lib/apps/instances.ts", async (original) => ({
   ...(await original<object>()),
-  faultAt: () => Promise.resolve(there.fault),
+  probeApp: () => Promise.resolve(there.fault),
 }));
 
 async function obstacles(
@@ -47,7 +47,7 @@ async function obstacles(
   );
   const engine = { ...facts, ...told };
   const names = namesOf("serf", "unit-obstacles");
-  return (await hostAgentObstacles(settings, names, own, { isHere, engine })).join("\n");
+  return (await hostAgentErrors(settings, names, own, { isHere, engine })).join("\n");
 }
 
 describe("the port of the host's agent", () => {

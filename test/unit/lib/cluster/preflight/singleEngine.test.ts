@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { planSubnet } from "../../../../../lib/docker/subnet.ts";
-import { replacedThings, subnetObstacles } from "../../../../../lib/cluster/preflight/singleEngine.ts";
-import { recordedIn } from "../../../../../lib/cluster/state/recorded.ts";
+import { replacedObjects, subnetErrors } from "../../../../../lib/cluster/preflight/singleEngine.ts";
+import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 import { place } from "../../../support/settings.ts";
@@ -19,7 +19,7 @@ const resource = (type: string, name: string) => ({
   type,
   outputs: { name, labels: [{ label: "serf.generation", value: "1" }] },
 });
-const recorded = recordedIn([
+const recorded = readRecordedState([
   resource("docker:index/network:Network", names.network),
   resource("docker:index/volume:Volume", data),
 ]);
@@ -35,7 +35,7 @@ function replaced(subnet: string, network = "1", volume = "1", state = recorded)
     volumes: [{ name: data, labels: generation(volume) }],
   };
   const settings = parseSettings({ subnet }, place);
-  return replacedThings({ settings, names, recorded: state }, inventory);
+  return replacedObjects({ settings, names, recorded: state }, inventory);
 }
 
 test("another subnet replaces the network, and another generation whatever has it", () => {
@@ -46,7 +46,7 @@ test("another subnet replaces the network, and another generation whatever has i
 });
 
 test("what is not in the state is not replaced", () => {
-  expect(replaced("10.7.0.0/24", "2", "2", recordedIn([]))).toEqual({ networks: [], volumes: [] });
+  expect(replaced("10.7.0.0/24", "2", "2", readRecordedState([]))).toEqual({ networks: [], volumes: [] });
 });
 
 describe("a subnet", () => {
@@ -58,7 +58,7 @@ describe("a subnet", () => {
   const obstacles = (gateway: string, isHere = true, networks = [] as typeof others) => {
     const subnet = { ...planSubnet("10.9.0.0/24")!, cidr: "127.0.0.0/24", gateway };
     const settings = { ...parseSettings({}, place), subnet };
-    return subnetObstacles({ settings, owner }, networks, isHere);
+    return subnetErrors({ settings, owner }, networks, isHere);
   };
   const sentence = (taken: string) =>
     `subnet is 127.0.0.0/24, which overlaps ${taken}; choose a free one, for example \`pulumi config set subnet 172.31.0.0/24\``;

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { lastUpIn } from "../../../../../lib/cluster/state/lastUp.ts";
+import { readLastUp } from "../../../../../lib/cluster/state/lastUp.ts";
 import { resources, volumes } from "../../../support/deployed.ts";
 
 test("the last `up` has made the containers, files and members of the state", () => {
-  const lastUp = lastUpIn(resources);
+  const lastUp = readLastUp(resources);
   expect(lastUp).toMatchObject({
     host: { name: "serf-test-host", generation: "3", rpcPort: 7373 },
     expected: [{ name: "serf-test-seed" }],
@@ -22,7 +22,7 @@ test("the last `up` has made the containers, files and members of the state", ()
 });
 
 test("of an empty state no `up` is known", () => {
-  expect(lastUpIn([])).toEqual({
+  expect(readLastUp([])).toEqual({
     containers: [],
     networks: [],
     volumes: [],

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { declare, stateOf, types } from "../../../support/mocks.ts";
 import { stackCluster } from "../../../../../components/stack/cluster.ts";
 import { readState } from "../../../../../components/stack/identity.ts";
-import { recordedIn } from "../../../../../lib/cluster/state/recorded.ts";
+import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { readRecorded, recordedStacks } from "../../../../live/quick/released/recorded.ts";
 
 const labels = (generation: string) => [
@@ -86,11 +86,11 @@ const state = stateOf([
 
 test("a state has the generations and addresses of everything in a stack", () => {
   const members = ["seed", "joiner-1", "host"].map((name) => `serf-test-${name}`);
-  expect(recordedIn(state)).toEqual({
+  expect(readRecordedState(state)).toEqual({
     project: "serf",
     identity: "own",
     hasProvider: true,
-    hasThings: true,
+    hasResources: true,
     hasServices: false,
     ids: new Set(["4f0c"]),
     backend: "s3://states",
@@ -151,7 +151,7 @@ test("a state has the generations and addresses of everything in a stack", () =>
     departures: new Set(["joiner-1"]),
     endpoint: "127.0.0.1:32768",
     builder: "client",
-    standIns: { builderImage: "own/go:1", runtimeImage: undefined, haproxyImage: undefined },
+    fallbacks: { builderImage: "own/go:1", runtimeImage: undefined, haproxyImage: undefined },
   });
 });
 
@@ -161,7 +161,7 @@ test("a member on one of several engines has its name and address", () => {
     ...([types.container, name] as const),
     { name, labels: on(engine) },
   ];
-  const { engines } = recordedIn([
+  const { engines } = readRecordedState([
     ...state,
     ...stateOf([container("web-1", "b"), container("web-2", "forgotten")]),
   ]);
@@ -175,19 +175,19 @@ test("what a service uses belongs to the stack, also if the state has lost it", 
     containerSpec: { secrets: [{ secretId: "s1" }], configs: [{ configId: "c1" }] },
   };
   const service = { urn: "web", type: types.service, id: "w1", outputs: { taskSpec } };
-  expect(recordedIn([service]).ids).toEqual(new Set(["w1", "n1", "s1", "c1"]));
+  expect(readRecordedState([service]).ids).toEqual(new Set(["w1", "n1", "s1", "c1"]));
 });
 
 test("a state has things as soon as one has been made, and as long as one is to be deleted", () => {
   const provider = { urn: "a::default-engine", type: types.provider, id: "own" };
-  expect(recordedIn([provider])).toMatchObject({ hasThings: false, identity: "own" });
-  expect(recordedIn([provider, { urn: "b", type: types.command }]).hasThings).toBe(true);
+  expect(readRecordedState([provider])).toMatchObject({ hasResources: false, identity: "own" });
+  expect(readRecordedState([provider, { urn: "b", type: types.command }]).hasResources).toBe(true);
   const former = { type: types.container, outputs: { name: "x", labels: labels("1") } };
-  const { hasThings, ids, containers } = recordedIn([
+  const { hasResources, ids, containers } = readRecordedState([
     { ...former, urn: "c", id: "1", delete: true },
   ]);
-  expect({ hasThings, ids, containers }).toEqual({
-    hasThings: true,
+  expect({ hasResources, ids, containers }).toEqual({
+    hasResources: true,
     ids: new Set(["1"]),
     containers: new Map(),
   });
@@ -198,7 +198,7 @@ test("of containers with the same address, the one that runs with it comes first
     ...([types.container, name] as const),
     { name, networksAdvanced: [{ name: "n", ipv4Address: "10.9.0.3" }], ...more },
   ];
-  const { addresses } = recordedIn(
+  const { addresses } = readRecordedState(
     stateOf([
       container("web-1", { networkDatas: [] }),
       container("web-2", {}),
@@ -210,7 +210,7 @@ test("of containers with the same address, the one that runs with it comes first
 
 test("the RPC port of a host's agent in a container is in its environment", () => {
   const envs = ["GOMAXPROCS=1", "SERF_RPC_ADDR=127.0.0.1:24007"];
-  const { allocation } = recordedIn(stateOf([[types.container, "host", { name: "x", envs }]]));
+  const { allocation } = readRecordedState(stateOf([[types.container, "host", { name: "x", envs }]]));
   expect(allocation).toEqual({ subnet: undefined, gossipPort: undefined, rpcPort: 24007 });
 });
 
@@ -221,7 +221,7 @@ test.each([
   ["a network without an address", { name: "x", networksAdvanced: [{ name: "n" }] }, [["x", ""]]],
   ["nothing", {}, []],
 ])("a container with %s has no generation, or is ignored", (_, outputs, expected) => {
-  const { containers, addresses } = recordedIn(stateOf([[types.container, "x", outputs]]));
+  const { containers, addresses } = readRecordedState(stateOf([[types.container, "x", outputs]]));
   expect([...containers, ...addresses]).toEqual(expected);
 });
 
@@ -232,7 +232,7 @@ test.each([false, true])(
     let read: unknown;
     const all = [...state, ...secret];
     await declare(async () => (read = await readState(stackCluster())), { preview, state: all });
-    expect(read).toEqual(recordedIn(state));
+    expect(read).toEqual(readRecordedState(state));
   },
 );
 
@@ -250,12 +250,12 @@ test("a volume that an earlier state has left does not say whose the stack is", 
       { name: "serf-test-lease", labels: of("own", [{ label: "serf.owner", value: "anna" }]) },
     ],
   ] as const;
-  const { identity, volumes: generations } = recordedIn(stateOf([...volumes]));
+  const { identity, volumes: generations } = readRecordedState(stateOf([...volumes]));
   expect(identity).toBe("own");
   // Its labels are not compared with what is declared: they cannot change.
   expect([...generations.values()]).toEqual(["", "1"]);
   // An interrupted first `up` has brought nothing up yet.
-  expect(recordedIn(stateOf([volumes[0]]))).toMatchObject({
+  expect(readRecordedState(stateOf([volumes[0]]))).toMatchObject({
     stack: undefined,
     identity: undefined,
   });
@@ -265,13 +265,13 @@ test("every output may be missing, as of an imported resource, and says the same
   const tried = new Set<string>();
   for (const stack of recordedStacks) {
     const { resources } = readRecorded(stack).deployment;
-    const expected = recordedIn(resources);
+    const expected = readRecordedState(resources);
     for (const [index, { type, outputs = {} }] of resources.entries()) {
       for (const [key, value] of Object.entries(outputs)) {
         if (tried.has(`${type} ${key}`)) continue;
         tried.add(`${type} ${key}`);
         const readWith = (other: unknown) =>
-          recordedIn(
+          readRecordedState(
             resources.with(index, { ...resources[index]!, outputs: { ...outputs, [key]: other } }),
           );
         expect(() => readWith(null), key).not.toThrow();

@@ -3,7 +3,7 @@ import {
   type ApiTask,
   type Swarm,
   type SwarmNode,
-  type SwarmThing,
+  type SwarmObject,
   taskFrom,
 } from "../../../../../lib/docker/swarm.ts";
 import { compareSwarm, type DeclaredService } from "../../../../../lib/cluster/swarm/members.ts";
@@ -50,7 +50,7 @@ function task(ID: string, more: Partial<ApiTask> = {}): ApiTask {
   };
 }
 
-interface Circumstances extends Pick<SwarmThing, "update"> {
+interface Circumstances extends Pick<SwarmObject, "update"> {
   readonly spec?: string;
   readonly on?: SwarmNode[];
 }
@@ -59,7 +59,7 @@ function swarm(
   tasks: readonly ApiTask[],
   { update, spec = "new", on = nodes }: Circumstances = {},
 ): Swarm {
-  const services = [web, host].map(({ name }): SwarmThing => ({
+  const services = [web, host].map(({ name }): SwarmObject => ({
     kind: "service",
     id: name.replace("serf-demo", "s"),
     name,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { describeTask } from "../../../../../lib/cluster/swarm/description.ts";
-import { constraintsOf, placementObstacles, planServices } from "../../../../../lib/cluster/swarm/plan.ts";
+import { constraintsOf, placementErrors, planServices } from "../../../../../lib/cluster/swarm/plan.ts";
 import { place } from "../../../support/settings.ts";
 
 const values = {
@@ -44,8 +44,8 @@ test("a group that no node may run is refused: Swarm would wait for one without 
     { name: "a", labels: { rack: "7" } },
     { name: "b", labels: { disk: "SSD" } },
   ];
-  expect(placementObstacles(planned, nodes)).toEqual([]);
-  expect(placementObstacles(planned, nodes.slice(0, 1))).toEqual([
+  expect(placementErrors(planned, nodes)).toEqual([]);
+  expect(placementErrors(planned, nodes.slice(0, 1))).toEqual([
     'groups.web.on is {"disk":"ssd"}, but no node of the Swarm has these labels; run `docker node update ' +
       "--label-add disk=ssd NODE` for the nodes that are meant, of a",
   ]);

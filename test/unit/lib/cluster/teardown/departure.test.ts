@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import * as lifecycle from "../../../../../lib/cluster/containers/lifecycle.ts";
-import { leaveInTurn } from "../../../../../lib/cluster/membership/convergence.ts";
+import { leaveInOrder } from "../../../../../lib/cluster/membership/convergence.ts";
 import {
   findContainers,
   listNetworks,
@@ -26,7 +26,7 @@ test("a member leaves alone when it is its turn, and with all others when the cl
   vi.mocked(lifecycle.agentContainers).mockResolvedValue([one!, two!]);
   for (const list of [listNetworks, listVolumes, listOwnContainers])
     vi.mocked(list).mockResolvedValue([]);
-  await leaveInTurn({ name: "joiner-2", turn: 0, labels });
+  await leaveInOrder({ name: "joiner-2", turn: 0, labels });
   await dissolveCluster({ labels });
   expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([[[two]], [[one, two]]]);
 });

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { clientObstacle } from "../../../../../lib/docker/client.ts";
+import { clientError } from "../../../../../lib/docker/client.ts";
 import { chooseBuilder } from "../../../../../lib/docker/images/builder.ts";
 import { fakeClients } from "../../../support/fakeClient.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
@@ -99,9 +99,9 @@ test.each([
 });
 
 test("a client that the engine refuses is named", async () => {
-  expect(await clientObstacle()).toBeUndefined();
+  expect(await clientError()).toBeUndefined();
   fakeClients({ version: "29.2.1", isTooNew: true });
-  expect(await clientObstacle()).toBe(
+  expect(await clientError()).toBe(
     "the docker client is 29.2.1, which cannot use this engine's API 1.41; install the client 29.3 or newer, or Docker Engine 25 or newer",
   );
 });

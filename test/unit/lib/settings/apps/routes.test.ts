@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { httpRoutes, internalApps, routeFaults } from "../../../../../lib/settings/apps/routes.ts";
+import { httpRoutes, internalApps, routeErrors } from "../../../../../lib/settings/apps/routes.ts";
 import { parseBalancer } from "../../../../../lib/settings/apps/balancer.ts";
 
 const balancer = parseBalancer({ port: 80, stats: 8404 }, () => undefined)!;
@@ -41,7 +41,7 @@ test.each([
   const apps = [db, ...others.map((other, index) => ({ group: `other-${index}`, ...other }))];
   expect(httpRoutes(apps).some(({ app }) => app === db)).toBe(isPublic);
   expect(internalApps(apps)).toEqual(isPublic ? [] : [db]);
-  expect(routeFaults(balancer, apps)).toEqual([]);
+  expect(routeErrors(balancer, apps)).toEqual([]);
 });
 
 test("an internal app is checked, and gets no requests", () => {
@@ -51,7 +51,7 @@ test("an internal app is checked, and gets no requests", () => {
   ];
   expect(httpRoutes(apps).map(({ name }) => name)).toEqual(["web"]);
   expect(internalApps(apps)).toEqual([]);
-  expect(routeFaults(balancer, apps)).toEqual([]);
+  expect(routeErrors(balancer, apps)).toEqual([]);
 });
 
 test.each([
@@ -75,7 +75,7 @@ test.each([
     ],
   ],
 ])("%j has the faults %j", (apps, faults) => {
-  expect(routeFaults(balancer, apps)).toEqual(faults);
+  expect(routeErrors(balancer, apps)).toEqual(faults);
 });
 
 test.each([
@@ -93,7 +93,7 @@ test.each([
   ],
 ])("two apps cannot have the requests %s", (wanted, apps) => {
   const both = apps.map((app, index) => ({ group: `app-${index}`, ...app }));
-  expect(routeFaults(balancer, both)).toEqual([
+  expect(routeErrors(balancer, both)).toEqual([
     `groups.app-0.app and groups.app-1.app both want the requests ${wanted}; give one of them another host or path, ` +
       "or make it internal",
   ]);

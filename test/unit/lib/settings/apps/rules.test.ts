@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { unknownText } from "../../../../../lib/naming/resourceTypes.ts";
-import { appNotes, appWarnings, pemFault } from "../../../../../lib/settings/apps/rules.ts";
+import { appNotes, appWarnings, pemError } from "../../../../../lib/settings/apps/rules.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { faultsOf, place } from "../../../support/settings.ts";
 
@@ -58,8 +58,8 @@ test("an app that the balancer leaves to other containers is named", () => {
 });
 
 test("a certificate and its key fit in any order", () => {
-  expect(pemFault(pem)).toBeUndefined();
-  expect(pemFault(`${key}${certificate}`)).toBeUndefined();
+  expect(pemError(pem)).toBeUndefined();
+  expect(pemError(`${key}${certificate}`)).toBeUndefined();
 });
 
 test("another key does not fit, nor one of them alone, nor what is none of both", () => {
@@ -69,20 +69,20 @@ test("another key does not fit, nor one of them alone, nor what is none of both"
     publicKeyEncoding: { type: "spki", format: "pem" },
   });
   for (const text of [`${certificate}${otherKey}`, key, certificate, "/etc/ssl/site.pem", ""]) {
-    expect(pemFault(text)).toMatch(/^is no certificate with its private key, .*\(.*\w{5}.*\)/);
+    expect(pemError(text)).toMatch(/^is no certificate with its private key, .*\(.*\w{5}.*\)/);
   }
 });
 
 test("lines that a form has joined are named as that", () => {
-  expect(pemFault(pem.replaceAll("\n", "\\n"))).toMatch(/^has \\n as two letters/);
+  expect(pemError(pem.replaceAll("\n", "\\n"))).toMatch(/^has \\n as two letters/);
 });
 
 test("a second certificate is refused, and those of authorities are not", () => {
-  expect(pemFault(`${pem}${read("second")}`)).toMatch(
+  expect(pemError(`${pem}${read("second")}`)).toMatch(
     /^has certificates for .+ and for second\.example, but the balancer serves only the first one/,
   );
   // The one for the test is its own authority.
-  expect(pemFault(`${pem}${certificate}`)).toBeUndefined();
+  expect(pemError(`${pem}${certificate}`)).toBeUndefined();
 });
 
 test("the settings refuse what no authority can issue", () => {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isTimeZone, parseSchedule, scheduleFault } from "../../../../../lib/settings/apps/schedule.ts";
+import { isTimeZone, parseSchedule, scheduleError } from "../../../../../lib/settings/apps/schedule.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 
 test.each([
@@ -36,7 +36,7 @@ test.each([
   ],
   ["0 0 31 4,6,9,11 *", "that day never comes"],
 ])("%s is no schedule: %s", (text, fault) => {
-  expect(scheduleFault(text)).toBe(fault);
+  expect(scheduleError(text)).toBe(fault);
   expect(parseSchedule(text)).toBeUndefined();
 });
 
@@ -100,7 +100,7 @@ test("any other text is refused by a sentence", () => {
   const letters = "0159*/,- aj";
   for (let round = 0; round < 5000; round++) {
     const text = Array.from({ length: 12 }, () => letters[Math.floor(next() * letters.length)]);
-    const fault = scheduleFault(text.join(""));
+    const fault = scheduleError(text.join(""));
     expect(fault === undefined).toBe(parseSchedule(text.join("")) !== undefined);
   }
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { groupsOf } from "../../../../../../cli/support/status/members.ts";
-import { isWell, noStatus, screenOf } from "../../../../../../cli/support/status/screen.ts";
+import { isHealthy, noStatus, screenOf } from "../../../../../../cli/support/status/screen.ts";
 import type { BalancedServer } from "../../../../../../lib/apps/servers.ts";
 import type { Member } from "../../../../../../lib/serf/members.ts";
 import type { FoundContainer } from "../../../../../../lib/docker/found.ts";
@@ -74,7 +74,7 @@ test.each([
   const containers = ["web-1", "web-2"].slice(0, count).map((name) => instance(name, "nginx:1"));
   const servers = [server("web-1", status)];
   const groups = groupsOf({ expected, members: expected, containers, servers });
-  expect(isWell({ ...noStatus, groups })).toBe(expectedly);
+  expect(isHealthy({ ...noStatus, groups })).toBe(expectedly);
 });
 
 test("the screen says first whether all is well, and last what is mended", () => {
@@ -100,7 +100,7 @@ test.each([
   ],
 ])("a cluster is not well when its balancer is not: %o", (found, sentence) => {
   const status = { ...noStatus, ...found };
-  expect(isWell(status)).toBe(false);
+  expect(isHealthy(status)).toBe(false);
   expect(screenOf("dev", status)).toContain(sentence);
 });
 
@@ -110,10 +110,10 @@ test("each host has its certificate, or the reason why it has none", () => {
     { host: "new.example", fault: "" },
   ];
   const connections = { open: 1999, most: 2000 };
-  expect(isWell({ ...noStatus, certificates, connections })).toBe(true);
+  expect(isHealthy({ ...noStatus, certificates, connections })).toBe(true);
   const away = { host: "away.example", fault: "connection refused" };
   const ill = { ...noStatus, certificates: [...certificates, away] };
-  expect(isWell(ill)).toBe(false);
+  expect(isHealthy(ill)).toBe(false);
   const screen = screenOf("dev", ill);
   expect(screen).toMatch(/^ +shop\.example +valid until 2027-03-01$/m);
   expect(screen).toMatch(/^ +new\.example +ordered$/m);

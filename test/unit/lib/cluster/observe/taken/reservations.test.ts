@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { nothingTaken, type Taken } from "../../../../../../lib/settings/allocate.ts";
+import { noUsedAddresses, type UsedAddresses } from "../../../../../../lib/settings/allocate.ts";
 import { reserve } from "../../../../../../lib/cluster/observe/taken.ts";
 import { planSubnet } from "../../../../../../lib/docker/subnet.ts";
 import { startTimeOf } from "../../../../../../lib/host/startTime.mjs";
@@ -19,15 +19,15 @@ afterEach(() => {
 });
 
 const choice = { subnet: planSubnet("10.83.1.0/24")!, gossipPort: 23001, rpcPort: 24001 };
-const taken: Taken = { subnets: ["10.83.1.0/24"], ports: new Set([23001, 24001]) };
+const taken: UsedAddresses = { subnets: ["10.83.1.0/24"], ports: new Set([23001, 24001]) };
 
 function file(pid: number): string {
   return join(folder, `${pid}.json`);
 }
 
 /** What the next one is told. */
-async function reserved(): Promise<Taken> {
-  let told = nothingTaken;
+async function reserved(): Promise<UsedAddresses> {
+  let told = noUsedAddresses;
   await reserve((others) => {
     told = others;
     return Promise.resolve(choice);
@@ -36,7 +36,7 @@ async function reserved(): Promise<Taken> {
 }
 
 test("a choice is reserved while its process runs", async () => {
-  expect(await reserved()).toEqual(nothingTaken);
+  expect(await reserved()).toEqual(noUsedAddresses);
   expect(await reserved()).toEqual(taken);
   expect(readdirSync(folder)).toHaveLength(2);
 });
@@ -57,7 +57,7 @@ test("the reservation of an ended process, or of an earlier one with its number,
   writeFileSync(file(2 ** 30), text);
   writeFileSync(file(process.ppid), text);
   writeFileSync(file(2 ** 30 + 1), '{"born":');
-  expect(await reserved()).toEqual(nothingTaken);
+  expect(await reserved()).toEqual(noUsedAddresses);
   const [own = "", ...others] = readdirSync(folder);
   expect([Number.parseInt(own), others]).toEqual([process.pid, []]);
 });
@@ -80,7 +80,7 @@ test("a choice that fails reserves nothing and frees the lock", async () => {
     "a fault",
   );
   expect(existsSync(file(process.pid))).toBe(false);
-  expect(await reserved()).toEqual(nothingTaken);
+  expect(await reserved()).toEqual(noUsedAddresses);
 });
 
 test("a folder that cannot be made is no reason to fail", async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { assignAddresses, lackOfRoom } from "../../../../../../lib/cluster/plan/members.ts";
+import { assignAddresses, subnetFullError } from "../../../../../../lib/cluster/plan/members.ts";
 import { addressOfIndex, planSubnet } from "../../../../../../lib/docker/subnet.ts";
 import { randomNumbers } from "../../../../../support/random.ts";
 
@@ -97,7 +97,7 @@ describe("a random walk over configurations", () => {
   function thatFit(names: readonly string[], deployed: Deployed): string[] {
     const existing = new Set(deployed.inUse.values());
     const members = names.map((name) => ({ name }));
-    const refusal = lackOfRoom(members, subnet, deployed.recorded);
+    const refusal = subnetFullError(members, subnet, deployed.recorded);
     const isFull = existing.union(new Set(names)).size > subnet.capacity;
     expect(refusal !== undefined, refusal).toBe(isFull);
     const most = /no more than (\d+) in this/.exec(refusal ?? "")?.[1] ?? Infinity;
@@ -131,8 +131,8 @@ test("a lack of room is one sentence with what fits", () => {
   const found = assignAddresses(running, subnet, new Map());
   const members = (count: number) =>
     Array.from({ length: count }, (_, index) => ({ name: `web-${index + 1}` }));
-  expect(lackOfRoom(members(3), subnet, found)).toBeUndefined();
-  expect(lackOfRoom(members(4), subnet, found)).toBe(
+  expect(subnetFullError(members(3), subnet, found)).toBeUndefined();
+  expect(subnetFullError(members(4), subnet, found)).toBe(
     "The configuration adds 4 members and takes out 8, which leave only after the new ones have joined, but subnet " +
       "10.9.0.0/28 has 3 free addresses. Add no more than 3 in this `up` and the others in the next one, or choose a " +
       "subnet of /27 or larger.",

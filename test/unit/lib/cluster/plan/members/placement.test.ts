@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { otherName, placesOfData, spread } from "../../../../../../lib/cluster/plan/members.ts";
+import { renamedEngineError, enginesWithData, spread } from "../../../../../../lib/cluster/plan/members.ts";
 
 const engine = (name: string, labels: Record<string, string> = {}) => ({
   name,
@@ -87,7 +87,7 @@ test("a joiner that comes back is where its data is, of several places the newes
     engine: on,
     created,
   });
-  const places = placesOfData(
+  const places = enginesWithData(
     [
       volume("db-1-data", b, 2),
       volume("db-1-data", a, 1),
@@ -109,7 +109,7 @@ test("the data of a cluster in another program has its name twice, except for th
   const [a, b] = [engine("a"), engine("b")];
   const names = ["app-db-1-data", "app-app-db-1-data", "balancer-1-certificates"];
   const volumes = names.map((name) => ({ name: `shop-dev-app-${name}`, labels: {}, engine: b }));
-  const places = placesOfData(volumes, "shop-dev-app", "app-");
+  const places = enginesWithData(volumes, "shop-dev-app", "app-");
   expect([...places.keys()]).toEqual([
     "shop-dev-app-db-1",
     "shop-dev-app-app-db-1",
@@ -121,11 +121,11 @@ test("the data of a cluster in another program has its name twice, except for th
 
 test("an engine keeps its name, but not its address", () => {
   const [a, b] = engines as [(typeof engines)[0], (typeof engines)[0]];
-  expect(otherName([a, { ...b, name: "z" }], [a, b])).toBe(
+  expect(renamedEngineError([a, { ...b, name: "z" }], [a, b])).toBe(
     "engines has the name z for tcp://b:2375, but what the stack has there is named after b; give that engine its name back.",
   );
-  expect(otherName([a, { ...b, host: "ssh://root@b.example" }], [a, b])).toBeUndefined();
-  expect(otherName(engines, [])).toBeUndefined();
+  expect(renamedEngineError([a, { ...b, host: "ssh://root@b.example" }], [a, b])).toBeUndefined();
+  expect(renamedEngineError(engines, [])).toBeUndefined();
 });
 
 test("a group that no engine may run is left out, and no engines place nobody", () => {

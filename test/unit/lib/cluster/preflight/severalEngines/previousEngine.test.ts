@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { query } from "../../../../../../lib/docker/api.ts";
 import {
-  checkFormerEngine,
-  checkFormerEngines,
+  checkPreviousEngine,
+  checkPreviousEngines,
 } from "../../../../../../lib/cluster/preflight/severalEngines.ts";
 import { FakeEngine } from "../../../../support/fakeEngine.ts";
 
@@ -38,7 +38,7 @@ function formerHas(...networks: readonly string[]): void {
 
 test("a stack is not brought up elsewhere while its cluster runs on the former engine", async () => {
   formerHas("own");
-  const { obstacles } = await checkFormerEngine({ engineHost: { host }, ids }, nothingThere);
+  const { obstacles } = await checkPreviousEngine({ engineHost: { host }, ids }, nothingThere);
   expect(obstacles).toEqual([
     `the cluster runs on the engine ${host}, and would run on there unnoticed; to move it, let dockerHost name that ` +
       "engine again, run `npm stop`, and only then name the new one",
@@ -49,10 +49,10 @@ test("it is, if nothing of it is left there, or if both addresses lead to the sa
   formerHas("another");
   const nothing = { obstacles: [], warnings: [] };
   const engineHost = { host };
-  expect(await checkFormerEngine({ engineHost, ids }, nothingThere)).toEqual(nothing);
+  expect(await checkPreviousEngine({ engineHost, ids }, nothingThere)).toEqual(nothing);
   formerHas("own");
   const networks = [found("own")];
-  expect(await checkFormerEngine({ engineHost, ids }, { ...nothingThere, networks })).toEqual(
+  expect(await checkPreviousEngine({ engineHost, ids }, { ...nothingThere, networks })).toEqual(
     nothing,
   );
   expect(former.asked.map(({ request }) => request)).toEqual([
@@ -63,7 +63,7 @@ test("it is, if nothing of it is left there, or if both addresses lead to the sa
 
 test("a former engine that does not answer is mentioned, since it may be lost", async () => {
   const engineHost = { host: "unix:///gone.sock" };
-  const { obstacles, warnings } = await checkFormerEngine({ engineHost, ids }, nothingThere);
+  const { obstacles, warnings } = await checkPreviousEngine({ engineHost, ids }, nothingThere);
   expect(obstacles).toEqual([]);
   expect(warnings).toEqual([
     expect.stringMatching(
@@ -75,7 +75,7 @@ test("a former engine that does not answer is mentioned, since it may be lost", 
 test("with a backend that other machines use, the same socket may be that of another one", async () => {
   const engineHost = { host: "unix:///present.sock" };
   const check = (networks: ReturnType<typeof found>[] = []) =>
-    checkFormerEngine({ engineHost, ids }, { ...nothingThere, networks });
+    checkPreviousEngine({ engineHost, ids }, { ...nothingThere, networks });
   vi.stubEnv("PULUMI_BACKEND_URL", "s3://states");
   expect((await check()).warnings).toEqual([
     "The state lists a cluster on the engine unix:///present.sock, but this machine's has nothing of it, so all is made anew " +
@@ -108,17 +108,17 @@ describe("one of several engines", () => {
       ids,
     };
     const on = (engine: typeof a) => [{ id: "own", engine: engine! }];
-    expect(await checkFormerEngines({ engines }, recorded, on(a))).toEqual(nothing);
-    expect(await checkFormerEngines({ engines }, recorded, on(b))).toEqual(
+    expect(await checkPreviousEngines({ engines }, recorded, on(a))).toEqual(nothing);
+    expect(await checkPreviousEngines({ engines }, recorded, on(b))).toEqual(
       refusal("the cluster runs on the engine b, so engines has to begin with that one"),
     );
     runs("own");
-    expect(await checkFormerEngines({ engines }, recorded, [])).toEqual(
+    expect(await checkPreviousEngines({ engines }, recorded, [])).toEqual(
       refusal(`the cluster runs on the engine ${host}, so engines has to begin with that one`),
     );
     // All that it had was removed by hand.
     runs("another");
-    expect(await checkFormerEngines({ engines }, recorded, [])).toEqual(nothing);
+    expect(await checkPreviousEngines({ engines }, recorded, [])).toEqual(nothing);
   });
 
   test("has to have another name if it is another machine", async () => {
@@ -130,20 +130,20 @@ describe("one of several engines", () => {
       ids,
     };
     runs("own");
-    expect(await checkFormerEngines({ engines }, recorded, [{ id: "own", engine: b! }])).toEqual(
+    expect(await checkPreviousEngines({ engines }, recorded, [{ id: "own", engine: b! }])).toEqual(
       nothing,
     );
-    expect(await checkFormerEngines({ engines }, recorded, [])).toEqual(
+    expect(await checkPreviousEngines({ engines }, recorded, [])).toEqual(
       refusal(
         `engines has unix:///b.sock for b, but what the stack has on b is on ${host}; give the new engine another name`,
       ),
     );
     runs("another");
-    expect(await checkFormerEngines({ engines }, recorded, [])).toEqual(nothing);
+    expect(await checkPreviousEngines({ engines }, recorded, [])).toEqual(nothing);
     const lost = { ...recorded, engineHosts: [{ name: "b", host: "unix:///gone.sock" }] };
-    const { obstacles, warnings } = await checkFormerEngines({ engines }, lost, []);
+    const { obstacles, warnings } = await checkPreviousEngines({ engines }, lost, []);
     expect([obstacles.length, warnings.length]).toEqual([0, 1]);
     const empty = { ...lost, engines: new Map([["seed", a!]]) };
-    expect(await checkFormerEngines({ engines }, empty, [])).toEqual(nothing);
+    expect(await checkPreviousEngines({ engines }, empty, [])).toEqual(nothing);
   });
 });

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { labelsOf } from "../../../../../../lib/naming/labels.ts";
 import { query } from "../../../../../../lib/docker/api.ts";
 import { listContainers, listImages } from "../../../../../../lib/docker/inventory.ts";
-import { givenUp, removeImage } from "../../../../../../lib/docker/images/build.ts";
+import { unusedNames, removeImage } from "../../../../../../lib/docker/images/build.ts";
 import { FakeEngine } from "../../../../support/fakeEngine.ts";
 
 vi.mock(import("../../../../../../lib/docker/inventory.ts"));
@@ -10,11 +10,11 @@ vi.mock(import("../../../../../../lib/docker/inventory.ts"));
 const names = ["serf-test:1", "serf-test:2", "own/name:1"];
 
 test("only the image goes while members run, whose image may have another of its names", () => {
-  expect(givenUp("serf-test:1", names, false)).toEqual(["serf-test:1"]);
+  expect(unusedNames("serf-test:1", names, false)).toEqual(["serf-test:1"]);
 });
 
 test("with the last member the images of earlier changes go, but never a name that somebody else gave", () => {
-  expect(givenUp("serf-test:1", names, true)).toEqual(["serf-test:1", "serf-test:2"]);
+  expect(unusedNames("serf-test:1", names, true)).toEqual(["serf-test:1", "serf-test:2"]);
 });
 
 describe("an image", () => {
