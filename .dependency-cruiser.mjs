@@ -1,22 +1,29 @@
 /**
- * Which folder may import which: `package → index → components → lib`, `programs → lib`, `cli → setup, lib`,
- * `github → lib`, `policy → lib`.
- * Import cycles between files or folders are forbidden. docs/contributing.md has an overview.
+ * Which folder may import which: `index.ts → components → lib`, `programs → lib`, `cli → lib`, `github → lib`, `policy → lib`.
+ * The cluster does not import the apps. Import cycles between files or folders are forbidden.
  */
-const folders = "^(components|package|programs|lib|cli|setup|bench|github|policy)/";
+const folders = "^(components|programs|lib|cli|test/bench|github|policy)/";
+
+/** The apps, the balancer and the jobs, with their settings. */
+const layer = "^(components|lib|lib/settings)/apps/";
+
+/** Where the cluster and the layer are wired together, beside `index.ts`, the commands and the helper scripts. */
+const wiring =
+  "^(components/package/|lib/review/|lib/settings/(table|types|settings|rules|topologyRules|readGroups|arguments)\\.ts$)";
 
 /**
  * A rule that files in one folder may import only files in the allowed folders.
  *
  * @param {string} from
  * @param {readonly string[]} allowed
+ * @param {string} [except] a subfolder with a rule of its own.
  */
-const only = (from, allowed) => ({
+const only = (from, allowed, except) => ({
   name: `${from} imports ${allowed.join(", ")} only`,
   severity: "error",
-  from: { path: `^${from}/` },
+  from: { path: `^${from}/`, ...(except && { pathNot: `^${from}/${except}/` }) },
   to: {
-    path: "^[^/]+\\.ts$|^(components|package|programs|lib|cli|setup|bench|github|policy|test)/",
+    path: "^[^/]+\\.ts$|^(components|programs|lib|cli|github|policy|test)/",
     pathNot: `^(${allowed.join("|")})(/|$)`,
   },
 });
@@ -36,27 +43,33 @@ export default {
       from: {},
       to: { circular: true },
     },
-    only("components", ["components", "lib"]),
-    only("package", ["package", "index\\.ts", "components", "lib"]),
+    {
+      name: "the cluster does not import the apps",
+      severity: "error",
+      from: { path: "^(components|lib)/", pathNot: [layer, wiring] },
+      to: { path: layer },
+    },
+    only("components", ["components", "lib"], "package"),
+    only("components/package", ["index\\.ts", "components", "lib"]),
     only("programs", ["lib"]),
     only("lib", ["lib"]),
-    only("cli", ["cli", "lib", "setup"]),
-    only("setup", ["setup", "lib/docker", "lib/host"]),
-    only("bench", ["bench", "lib", "setup"]),
+    only("cli", ["cli", "lib"]),
+    only("cli/setup", ["cli/setup", "lib/docker", "lib/host"]),
+    only("test/bench", ["test/bench", "lib", "cli/setup"]),
     only("github", ["github", "lib"]),
     // Policies state what must hold by themselves, so they do not know how the program describes it.
-    only("policy", ["policy", "lib/cluster", "lib/host", "lib/cluster/neighbourTable"]),
+    only("policy", ["policy", "lib/naming", "lib/host", "lib/cluster/neighbourTable"]),
     {
       name: "index.ts imports components, lib only",
       severity: "error",
       from: { path: "^index\\.ts$" },
-      to: { path: "^(package|programs|cli|setup|bench|github|policy|test)/" },
+      to: { path: "^(components/package|programs|cli|github|policy|test)/" },
     },
   ],
   options: {
     tsPreCompilationDeps: true,
     tsConfig: { fileName: "tsconfig.json" },
-    doNotFollow: { path: "^(node_modules|test)/" },
+    doNotFollow: { path: "^(node_modules|test/(live|unit))/" },
     exclude: { path: "^(node_modules|\\.serf)/" },
   },
 };

@@ -96,7 +96,7 @@ config:
     description: "The user at the registry: a name. Default: no login."
     default: ""
   registryPassword:
-    description: "The user's password at the registry, a secret: a text. Default: no login."
+    description: "The user's password at the registry, a secret: a string. Default: no login."
     default: ""
   registryInsecure:
     description: "Whether the registry has no TLS: true or false."
@@ -105,7 +105,7 @@ config:
     description: "Whether a container on each of several engines, which has the engine's socket, starts what Docker leaves stopped after a power loss: true or false."
     default: "false"
   secrets:
-    description: "Encrypted texts by name, which apps get as files: a map from names to texts, each set with --secret."
+    description: "Encrypted strings by name, which apps get as files: a map from names to strings, each set with --secret."
     default: {}
   requireGossipKey:
     description: "Whether gossipKey must be set, instead of being generated: true or false."

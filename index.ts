@@ -1,11 +1,11 @@
-import { refuseDataLoss } from "./components/apps/instanceData.ts";
-import { declareApps } from "./components/apps/release.ts";
+import { declareApps } from "./components/apps/declareApps.ts";
+import { declareAppServices } from "./components/apps/declareAppServices.ts";
+import { createAppsLayer } from "./components/apps/layer.ts";
 import { ClusterNetwork } from "./components/cluster/clusterNetwork.ts";
-import { ClusterSecrets } from "./components/cluster/clusterSecrets.ts";
-import { declareImages } from "./components/cluster/images.ts";
-import { declareEngines, declareLease } from "./components/cluster/engines.ts";
-import { declareConvergence } from "./components/cluster/convergence.ts";
+import { declareConvergence } from "./components/cluster/declareConvergence.ts";
+import { declareEngines } from "./components/cluster/engines.ts";
 import { declareHostAgent } from "./components/cluster/hostAgentArgs.ts";
+import { declareImages } from "./components/cluster/images.ts";
 import { Joiners } from "./components/cluster/joiners.ts";
 import {
   joinerArgs,
@@ -14,9 +14,15 @@ import {
   seedOptions,
 } from "./components/cluster/memberArgs.ts";
 import { Seed } from "./components/cluster/seed.ts";
+import {
+  declareCleanup,
+  declareOwnership,
+  declareProtection,
+  declareSecrets,
+  networkArgs,
+} from "./components/cluster/wiring.ts";
 import { memberOutput, type StackOutputs } from "./components/stack/outputs.ts";
-import { after } from "./components/stack/plan.ts";
-import { declareCleanup, declareProtection } from "./components/cluster/protection.ts";
+import { after } from "./components/stack/stackPlan.ts";
 import { stackProgram } from "./components/stack/stackProgram.ts";
 import { declareServices } from "./components/swarm/declareServices.ts";
 
@@ -25,17 +31,22 @@ import { declareServices } from "./components/swarm/declareServices.ts";
  * published port, and the wait until all are alive. Pulumi runs it as the stack; `SerfCluster` has it declared in other
  * programs.
  */
-export default stackProgram((plan) => {
+export default stackProgram(createAppsLayer, (plan, appsPlan) => {
   const { agents, change, nameOf, settings } = plan;
-  refuseDataLoss(plan);
   const images = declareImages(plan);
-  const secrets = new ClusterSecrets(plan);
-  if (settings.swarm === "services") return declareServices(plan, images, secrets);
+  const secrets = declareSecrets(plan);
+  if (settings.swarm === "services") {
+    return declareServices(plan, images, secrets, (base) => declareAppServices(appsPlan, base));
+  }
 
   // Both come before the network, so that a destroy deletes them last.
-  const lease = declareLease(plan);
+  const ownership = declareOwnership(plan);
   const cleanup = declareCleanup(plan);
-  const network = new ClusterNetwork(plan, after(plan, lease, cleanup));
+  const network = new ClusterNetwork(
+    nameOf("network"),
+    networkArgs(plan),
+    after(plan, ownership, cleanup),
+  );
   const engines = declareEngines(plan, images, secrets, network);
 
   // With `join: gateway` the roles are swapped: the host's agent comes first, and the containers join it.
@@ -60,11 +71,13 @@ export default stackProgram((plan) => {
   );
   const host =
     firstHost ?? declareHostAgent(plan, engines, { joinAddress: seed.endpoint, secrets, joiners });
-  const gate = declareConvergence(plan, engines, seed, joiners, host);
+  const formed = declareConvergence(plan, engines, seed, joiners, host);
 
-  const apps = declareApps(plan, images, engines, gate.formed);
+  // The layer on top. It declares nothing for a stack without apps and without a balancer.
+  const apps = declareApps(appsPlan, images, engines, formed.convergence);
+
   const storages = engines.map(({ storage }) => storage);
-  const others = [secrets, lease, network, ...storages, ...gate.resources];
+  const others = [secrets, ownership, network, ...storages, ...formed.resources];
   declareProtection(plan, [...images.all, ...others, ...apps.resources]);
 
   const [hostAgent] = agents.hosts;
@@ -73,8 +86,8 @@ export default stackProgram((plan) => {
     seed: { name: seed.memberName, ip: seed.ip, endpoint: seed.endpoint },
     joiners: agents.joiners.map(memberOutput),
     host: hostAgent ? { name: hostAgent.name, address: hostAgent.address } : null,
-    members: gate.members,
+    members: formed.convergence.members,
   };
-  const isDone = Promise.all([change?.run(), apps.isReleased]);
+  const isDone = Promise.all([change?.run(), apps.isDone]);
   return { outputs, network: network.networkName, isDone };
 });

@@ -1,12 +1,12 @@
 /** `npm run drift`: lists differences between the configuration, the state, the engine and the members. */
-import { forReader } from "../lib/host/wording.ts";
-import { formatTable, wrapCells } from "../lib/host/table.ts";
 import { keptNotes, whose } from "../lib/cluster/observe/leftovers.ts";
-import { print, tell } from "../lib/host/printable.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
+import { stackTitle } from "../lib/host/advice.ts";
+import { print, tell } from "../lib/host/printable.ts";
+import { formatTable, wrapCells } from "../lib/host/table.ts";
 import { healthRows } from "./support/drift/health.ts";
-import { plannedChanges } from "./support/drift/rows.ts";
 import { inspectForDrift, unrecorded } from "./support/drift/inspect.ts";
+import { plannedChanges } from "./support/drift/rows.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { requireEngine } from "./support/stack/engineOfStack.ts";
 import { notUp } from "./support/stack/state.ts";
@@ -27,8 +27,7 @@ await command(line, async ({ options: { json }, ...place }) => {
   // At most 40 characters in each column, so that a row fits on a wide terminal.
   const cells = rows.map(({ what, declared, found, side }) => [what, declared, found, side]);
   if (json) print(JSON.stringify(rows, null, 2));
-  else if (rows.length === 0)
-    print(forReader(`Stack ${place.stack} is as declared, nothing differs.`));
+  else if (rows.length === 0) print(`${stackTitle(place.stack)} is as declared, nothing differs.`);
   else print(formatTable([["WHAT", "DECLARED", "FOUND", "SIDE"], ...wrapCells(cells, 40)]));
   return rows.length === 0 ? 0 : 1;
 });
@@ -41,7 +40,7 @@ async function findDrift(given: CommandStack) {
   const { rows, others, kept } = await unrecorded(place);
   // On standard error, since another program may read the differences.
   for (const state of others) {
-    tell(`The engine has ${whose(stack, state)}, which is not the state at hand.`);
+    tell(`The engine has ${whose(stack, state)}, which is not the current state.`);
   }
   for (const note of keptNotes(kept)) tell(note);
   if (!readRecordedState(resources).hasResources) {

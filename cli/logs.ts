@@ -4,14 +4,15 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { stripVTControlCharacters } from "node:util";
-import { agentFiles } from "../lib/serf/process.ts";
-import { namesOf } from "../lib/naming/names.ts";
 import { currentEnvironment, onEngine } from "../lib/docker/scope.ts";
+import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
 import { pause } from "../lib/host/run.ts";
+import { namesOf } from "../lib/naming/names.ts";
+import { agentFiles } from "../lib/serf/process.ts";
 import { command } from "./support/stack/arguments.ts";
-import { stackContainers, type StackContainer } from "./support/stack/clusters.ts";
+import { type StackContainer, stackContainers } from "./support/stack/clusters.ts";
 import { tellOther } from "./support/stack/engineOfStack.ts";
 import { currentProject } from "./support/stack/state.ts";
 
@@ -26,7 +27,7 @@ await command(
       "or a member, such as web-1.",
     positionals: ["[WHOSE]"],
     options: {
-      follow: { help: "goes on with new lines, also of new containers, until it is interrupted" },
+      follow: { help: "follows new lines, also of new containers, until it is interrupted" },
       tail: { value: "LINES", help: "only the last lines of each; default: 100, with --follow 10" },
       since: { value: "TIME", help: "only what is newer, for example 10m or 2026-12-31T12:00" },
       apps: { help: "only the apps" },
@@ -51,7 +52,7 @@ await command(
       const { log } = agentFiles(namesOf(currentProject(), place.stack).hostAgentDir);
       const ofHost = existsSync(log) ? `, and the host's agent logs into ${log}` : "";
       throw new UserError(
-        `Stack ${place.stack} has nothing${whose} that logs; \`npm run members\` lists its members${ofHost}.`,
+        `Stack ${place.stack} has nothing${whose} that logs; ${ownCommand("members")} lists its members${ofHost}.`,
       );
     }
     await tellOther(place);

@@ -1,4 +1,5 @@
 /** `npm run rollback`: gives the apps the images of their former version. */
+import { recordedApps } from "../lib/apps/recorded.ts";
 import { awaitRunningRelease } from "../lib/apps/releaseLock.ts";
 import { latestRecord } from "../lib/apps/releaseRecord.ts";
 import {
@@ -7,17 +8,17 @@ import {
   rollbackVariable,
   type Version,
 } from "../lib/apps/versions.ts";
-import { groupLabel } from "../lib/naming/labels.ts";
+import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 import type { FoundContainer } from "../lib/docker/found.ts";
+import { findImage } from "../lib/docker/images/pull.ts";
 import { listOwnContainers } from "../lib/docker/inventory.ts";
 import { onEach, onEngine } from "../lib/docker/scope.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
 import { formatTable } from "../lib/host/table.ts";
-import { findImage } from "../lib/docker/images/pull.ts";
-import { readRecordedState } from "../lib/cluster/state/recorded.ts";
-import { isDefaultMeant } from "./support/stack/question.ts";
+import { groupLabel } from "../lib/naming/labels.ts";
 import { command } from "./support/stack/arguments.ts";
+import { isDefaultMeant } from "./support/stack/question.ts";
 import { recover } from "./support/stack/recovery.ts";
 import { ownerOf } from "./support/stack/state.ts";
 import { bringUp } from "./support/up.ts";
@@ -34,11 +35,12 @@ const line = {
 
 await command(line, async ({ isNamed, options, ...given }) => {
   const { stack } = given;
-  const { hasServices, releaseRecord } = readRecordedState(given.resources);
+  const { hasServices, resources } = readRecordedState(given.resources);
+  const { releaseRecord } = recordedApps(resources);
   if (hasServices) {
     throw new UserError(
-      `Stack ${stack} has swarm: services, where each app is released by itself, so there is no former version of all. Set ` +
-        "the former image, or restore the folder, and run `npm start`.",
+      `Stack ${stack} has swarm: services, where each app is released by itself, so there is no previous version of all. Set ` +
+        "the previous image, or restore the folder, and run `npm start`.",
     );
   }
   const place = await given.withTools();
@@ -49,7 +51,7 @@ await command(line, async ({ isNamed, options, ...given }) => {
   const former = previousVersion(versions);
   if (former === undefined) {
     throw new UserError(
-      `Stack ${stack} has no former version: no release has changed an image of its apps yet.`,
+      `Stack ${stack} has no previous version: no release has changed an image of its apps yet.`,
     );
   }
   const now = versions[0]!;
@@ -62,7 +64,7 @@ await command(line, async ({ isNamed, options, ...given }) => {
     );
   }
   await refuseMissingImages(now, former, containers);
-  print(`Stack ${stack} goes back to the former version of its apps:\n`);
+  print(`Stack ${stack} rolls back to the previous version of its apps:\n`);
   print(formatTable([["APP", "NOW", "FORMER"], ...changes(now, former)]));
   print("\nAll other settings stay as they are configured now.\n");
   const isMeant =
@@ -73,7 +75,7 @@ await command(line, async ({ isNamed, options, ...given }) => {
   if (code !== 0) return code;
   print(
     "\nThe configuration still names the newer version, and the next `npm start` brings it back. To stay with this one, set " +
-      "the former image, or restore the folder from which it was built.",
+      "the previous image, or restore the folder from which it was built.",
   );
   return 0;
 });
@@ -90,7 +92,7 @@ async function refuseMissingImages(
     const instance = containers.find(({ labels }) => labels[groupLabel] === group);
     if ((await onEngine(instance?.engine, () => findImage(reference))) !== undefined) continue;
     throw new UserError(
-      `The former image of ${group}, ${name}, has been removed from the engine, for example by \`docker image prune\`. Restore ` +
+      `The previous image of ${group}, ${name}, has been removed from the engine, for example by \`docker image prune\`. Restore ` +
         "the folder from which it was built, and run `npm start`.",
     );
   }

@@ -1,24 +1,23 @@
 /** `npm run status`: answers on one screen, or on a page, whether a cluster and its apps are well. */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
+import { currentEnvironment, onEach } from "../lib/docker/scope.ts";
 import { UserError } from "../lib/host/errors.ts";
+import { print, printable, tell } from "../lib/host/printable.ts";
 import { pause } from "../lib/host/run.ts";
-import { forReader } from "../lib/host/wording.ts";
-import { print, tell, printable } from "../lib/host/printable.ts";
 import { labelFilters, labelsOf } from "../lib/naming/labels.ts";
 import { namesOf } from "../lib/naming/names.ts";
-import { currentEnvironment, onEach } from "../lib/docker/scope.ts";
-import { command, type CommandStack } from "./support/stack/arguments.ts";
-import { look } from "./support/status/readStatus.ts";
-import { PageServer, after, type PageEvent, pageState } from "./support/status/pageServer.ts";
-import { isHealthy, screenOf, type Status } from "./support/status/screen.ts";
 import { clusterEvents } from "./support/events.ts";
+import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { currentProject } from "./support/stack/state.ts";
+import { after, type PageEvent, PageServer, pageState } from "./support/status/pageServer.ts";
+import { look } from "./support/status/readStatus.ts";
+import { isHealthy, screenOf, type Status } from "./support/status/screen.ts";
 
 /** Milliseconds between two looks: with `--watch`, and on the page without an event, for the requests. */
 const pollPause = 2000;
 
-/** Milliseconds until the page reads the stack's state again, which is slow: if all is well, and while an `up` may mend it. */
+/** Milliseconds until the page reads the stack's state again, which is slow: if all is healthy, and while an `up` may mend it. */
 const [readPause, urgentReadPause] = [30_000, 5000];
 
 const mostEvents = 50;
@@ -27,8 +26,8 @@ await command(
   {
     command: "npm run status",
     purpose:
-      "Shows the members by group, their apps, and what the next `up` would mend.\n" +
-      "Exit codes: 0 when all is well, 1 when something is not.",
+      "Shows the members by group, their apps, and what the next `up` would repair.\n" +
+      "Exit codes: 0 if the stack is healthy, 1 if it is not.",
     options: {
       json: { help: "prints JSON" },
       watch: { help: "shows it live until it is interrupted; needs a terminal" },
@@ -43,7 +42,7 @@ await command(
       throw new UserError(`--serve and --${json ? "json" : "watch"} exclude each other.`);
     }
     const show = (status: Status, { stack, settings }: CommandStack) =>
-      forReader(screenOf(stack, status, settings.isUnderMaintenance));
+      printable(screenOf(stack, status, settings.isUnderMaintenance));
     if (watch) {
       return await showLive(async () => {
         const now = await place.readAgain();

@@ -57,7 +57,7 @@ await command(line, async ({ options, isNamed, ...given }) => {
     const code = await destroy(hasMoved ? await nameEngine(place) : place, removesAppData, states);
     if (code !== 0) return code;
   } else {
-    // What the state at hand has made, but not recorded, needs no other proof.
+    // What the current state has made, but not recorded, needs no other proof.
     const { [stateLabel]: own = [] } = owner.labels;
     const consent = { yes, removesAppData, states: [...states, own].flat() };
     const lost = await removeLost(place, consent);

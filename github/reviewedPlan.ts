@@ -48,5 +48,5 @@ function planError(file: string, merged: ProposedChange | undefined): string | u
   if (pullRequest === merged.pullRequest && commit === merged.commit) return undefined;
   const found =
     pullRequest === undefined ? "no pull request" : `pull request ${pullRequest} at ${commit}`;
-  return `is of ${found}, and pull request ${merged.pullRequest} was merged at ${merged.commit}`;
+  return `belongs to ${found}, and pull request ${merged.pullRequest} was merged at ${merged.commit}`;
 }

@@ -6,18 +6,19 @@
  * With the argument `dissolve` all agents that read them leave at once, and their containers are removed.
  */
 import { text } from "node:stream/consumers";
-import { inputFrom, printResult } from "../lib/host/program.ts";
+import { prepareDestroy } from "../lib/apps/teardown.ts";
 import {
   type ConfigurationsInput,
   type Secrets,
   updateConfigurations,
 } from "../lib/cluster/membership/configurations.ts";
 import { dissolveReaders } from "../lib/cluster/teardown/teardown.ts";
+import { inputFrom, printResult } from "../lib/host/program.ts";
 
 await printResult(async () => {
   const input = inputFrom("SERF_CONFIGURATIONS") as ConfigurationsInput;
   if (process.argv[2] === "dissolve") {
-    await dissolveReaders(input.labels, input.volumes.config);
+    await dissolveReaders(input.labels, input.volumes.config, prepareDestroy);
     return;
   }
   const secrets = JSON.parse(await text(process.stdin)) as Secrets;

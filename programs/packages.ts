@@ -10,6 +10,6 @@ await printResult(async () => {
   const input = process.stdin.isTTY ? "" : await text(process.stdin);
   if (input === "") return;
   // Only now, since it needs those packages.
-  const { prepareDestroy } = await import("../lib/cluster/teardown/teardown.ts");
+  const { prepareDestroy } = await import("../lib/apps/teardown.ts");
   await prepareDestroy(JSON.parse(input) as TeardownInput);
 });

@@ -47,7 +47,7 @@ await main(async () => {
     await page.getByRole("button", { name: "web-2" }).click();
     await page.mouse.move(0, 0);
     await pause(40_000);
-    await page.getByRole("heading", { name: "is well" }).waitFor();
+    await page.getByRole("heading", { name: "is healthy" }).waitFor();
     await page.screenshot({ path: picture });
     stop.abort();
     await requests;

@@ -111,7 +111,7 @@ const topics: readonly Topic[] = [
     title: "Balancer",
     note:
       "While the balancer's container is replaced, nobody gets an answer for a second or two. It is also replaced when " +
-      "`tls` or its `email` is added or taken out, and when the agents get another image. " +
+      "`tls` or its `email` is added or removed, and when the agents get another image. " +
       "[On a Swarm](apps.md#on-a-swarm) each change replaces the balancers, node by node.",
     settings: [
       ...named("balancer"),

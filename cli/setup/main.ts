@@ -1,4 +1,4 @@
-import { forReader } from "../../lib/host/wording.ts";
+import { printable } from "../../lib/host/printable.ts";
 
 /** Errors that only a bug in the code throws. The messages of all other errors are meant for the user. */
 const bugs = [TypeError, ReferenceError, RangeError];
@@ -13,7 +13,7 @@ export async function main(command: () => Promise<number>, failure = 1): Promise
     process.exitCode = await command();
   } catch (error) {
     const isBug = bugs.some((kind) => error instanceof kind) || !(error instanceof Error);
-    console.error(isBug ? error : `error: ${forReader(messageOf(error))}`);
+    console.error(isBug ? error : `error: ${printable(messageOf(error))}`);
     process.exitCode = failure;
   }
 }

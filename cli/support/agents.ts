@@ -1,11 +1,12 @@
 /** Finds an agent of a stack that answers the commands. */
-import { labelsOf } from "../../lib/naming/labels.ts";
-import { compareNames } from "../../lib/serf/members.ts";
-import { namesOf } from "../../lib/naming/names.ts";
 import { agentsThatRun } from "../../lib/docker/found.ts";
 import { listContainers } from "../../lib/docker/inventory.ts";
+import { upCommand } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
+import { labelsOf } from "../../lib/naming/labels.ts";
+import { namesOf } from "../../lib/naming/names.ts";
 import { RpcError } from "../../lib/serf/connection.ts";
+import { compareNames } from "../../lib/serf/members.ts";
 import { openInContainer } from "../../lib/serf/open.ts";
 import { currentProject } from "./stack/state.ts";
 
@@ -20,7 +21,7 @@ export async function openAgent(stack: string, signal?: AbortSignal, avoid?: str
   const containers = agentOrder(await runningContainers(stack), avoid);
   if (containers.length === 0) {
     throw new UserError(
-      `No container of stack ${stack} is running here. Start the cluster with \`npm start -- --stack ${stack}\`.`,
+      `No container of stack ${stack} is running here. Start the cluster with ${upCommand(stack)}.`,
     );
   }
   const failures: string[] = [];

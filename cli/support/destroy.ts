@@ -1,43 +1,43 @@
 /** Removes what a stack has on its engines: by its state, or by its labels if that was lost. */
-import { endAgent, livingAgent, type ProcessIdentity } from "../../lib/serf/process.ts";
-import { abandonedAgents } from "../../lib/serf/stackAgent.ts";
 import { keepUnnamedData } from "../../lib/apps/dataFolders.ts";
 import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
+import { preparedVariable } from "../../lib/apps/teardown.ts";
 import {
-  labelsOf,
-  projectLabel,
-  stackLabel,
-  stateLabel,
-  type Owner,
-  owns,
-  type Labels,
-} from "../../lib/naming/labels.ts";
-import { namesOf, project } from "../../lib/naming/names.ts";
-import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
-import {
-  describe,
+  describeObjects,
+  type DockerObjects,
   inheritedVolumes,
   keptNotes,
   mountedBy,
-  statesOf,
-  remove,
   readObjects,
-  select,
+  removeObjects,
+  selectObjects,
+  statesOf,
   statesWith,
-  type DockerObjects,
   whose,
   withoutVolumes,
 } from "../../lib/cluster/observe/leftovers.ts";
+import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
+import { removeKeptTags } from "../../lib/docker/images/keptTags.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
 import { type NamedEngine, onEach } from "../../lib/docker/scope.ts";
 import { backendName, isLostIn } from "../../lib/host/backend.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { print } from "../../lib/host/printable.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
-import { removeKeptTags } from "../../lib/docker/images/keptTags.ts";
-import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
-import { preparedVariable } from "../../lib/cluster/teardown/teardown.ts";
+import {
+  type Labels,
+  labelsOf,
+  type Owner,
+  owns,
+  projectLabel,
+  stackLabel,
+  stateLabel,
+} from "../../lib/naming/labels.ts";
+import { namesOf, project } from "../../lib/naming/names.ts";
+import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
+import { endAgent, livingAgent, type ProcessIdentity } from "../../lib/serf/process.ts";
+import { abandonedAgents } from "../../lib/serf/stackAgent.ts";
 import { refuseGuests } from "./destroyChecks.ts";
 import { askAtTerminal } from "./stack/question.ts";
 import { deploy } from "./stack/stack.ts";
@@ -90,7 +90,7 @@ export async function destroy(
   if (code !== 0) return code;
   // The state has nothing any more, and a later one has another identity: nobody can be using this.
   const left = await ownObjects(owner, engines);
-  await remove(owner.labels, withoutVolumes(left, isKept));
+  await removeObjects(owner.labels, withoutVolumes(left, isKept));
   tellKept(left, isKeptByChoice);
   const spared = ofOthers.filter(({ name }) => !isKeptByChoice(name));
   for (const state of statesOf(spared)) {
@@ -150,7 +150,7 @@ async function checkVolumes(place: Stack, owner: Owner): Promise<void> {
 async function ownObjects(owner: Owner, engines: readonly NamedEngine[]): Promise<DockerObjects> {
   const { [projectLabel]: project, [stackLabel]: stack } = owner.labels;
   const all = await readObjects(labelsOf(project, stack), engines);
-  const own = select(all, (found) => owns(owner, found));
+  const own = selectObjects(all, (found) => owns(owner, found));
   return { ...own, volumes: [...own.volumes, ...inheritedVolumes(all, owner.labels)] };
 }
 
@@ -203,9 +203,9 @@ export async function removeLost(
     fault ?? `Stack ${stack} is not in the state.`,
     ...states.flatMap((state) => [
       `The engine has ${whose(stack, state)} (state ${state.identity ?? unidentified}):`,
-      ...describe(select(things, (one) => one.labels[stateLabel] === state.identity)).map(
-        (line) => `  - ${line}`,
-      ),
+      ...describeObjects(
+        selectObjects(things, (one) => one.labels[stateLabel] === state.identity),
+      ).map((line) => `  - ${line}`),
     ]),
     ...agents.map(({ pid }) => `The host's agent runs as process ${pid}.`),
   ].join("\n");
@@ -232,7 +232,7 @@ export async function removeLost(
   await refuseGuests(stack, labels, things);
   const removed = states.map(({ identity }) => labelsOf(project, stack, identity));
   for (const one of removed) await keepAppData(one, settings.engines, isKept);
-  await remove(labels, things);
+  await removeObjects(labels, things);
   for (const one of removed) await onEach(settings.engines, () => removeKeptTags(one));
   for (const agent of agents) await endAgent(agent);
   tellKept(await readObjects(labels, settings.engines), isKept);

@@ -5,12 +5,12 @@ import { existsSync, readFileSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { hashBuild } from "../../lib/serf/image.ts";
+import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
+import { hashBuild } from "../../lib/docker/images/buildContext.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { parseJson } from "../../lib/host/json.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
 import { planVariable } from "../../lib/host/pulumiCommand.ts";
-import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
 import { proposedChange } from "../../lib/review/preview.ts";
 import { parallelism, pulumi } from "./stack/stack.ts";
 import type { Stack } from "./stack/state.ts";
@@ -156,7 +156,7 @@ export class PlanOutput {
     if (!this.#isViolated) return undefined;
     const what = this.#resource === undefined ? "the engine" : `the resource ${this.#resource}`;
     const extent = this.#isUpdating ? "the `up` stopped there" : "nothing was changed";
-    return `With ${what} as it is now, \`up\` would do something else than the plan, so ${extent}`;
+    return `With ${what} as it is now, \`up\` would deviate from the plan, so ${extent}`;
   }
 }
 

@@ -10,7 +10,7 @@ import {
 } from "../../lib/naming/labels.ts";
 import { namesOf, project } from "../../lib/naming/names.ts";
 import {
-  describe,
+  describeObjects,
   isAppVolume,
   readObjects,
   type DockerObjects,
@@ -247,5 +247,5 @@ async function thingsOf(stack: string, env: NodeJS.ProcessEnv, removesAppData: b
   const place = await readStack(stack, env);
   const things = await readObjects(ownerOf(place).labels, place.settings.engines);
   const removed = withoutVolumes(things, keptVolumes(place, removesAppData));
-  return describe(removed).map((line) => `  - ${line}`);
+  return describeObjects(removed).map((line) => `  - ${line}`);
 }

@@ -1,29 +1,29 @@
 /** Brings stacks up, whose services are read from their Swarm first. */
-import { retryOrders } from "../../lib/apps/servers.ts";
 import { balancerAddress } from "../../lib/apps/balancer/address.ts";
-import { parseBalancer } from "../../lib/settings/apps/balancer.ts";
-import { groupLabel, labelsOf } from "../../lib/naming/labels.ts";
-import { formatMembers } from "../../lib/serf/members.ts";
-import { project } from "../../lib/naming/names.ts";
-import {
-  commandType,
-  dockerProviderType,
-  networkType,
-  secretType,
-  serviceConfigType,
-  type Outputs,
-  type RecordedResource,
-} from "../../lib/naming/resourceTypes.ts";
+import { retryOrders } from "../../lib/apps/servers.ts";
+import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
 import { agentsThatRun } from "../../lib/docker/found.ts";
 import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/docker/host.ts";
 import { listContainers, listNetworks } from "../../lib/docker/inventory.ts";
 import { onEach } from "../../lib/docker/scope.ts";
+import { listInSwarm, requireLeader } from "../../lib/docker/swarm.ts";
 import { isMap, parseJson } from "../../lib/host/json.ts";
 import { print } from "../../lib/host/printable.ts";
-import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
-import { balancerGroup } from "../../lib/settings/groups.ts";
-import { listInSwarm, requireLeader } from "../../lib/docker/swarm.ts";
+import { groupLabel, labelsOf } from "../../lib/naming/labels.ts";
+import { project } from "../../lib/naming/names.ts";
+import {
+  commandType,
+  dockerProviderType,
+  networkType,
+  type Outputs,
+  type RecordedResource,
+  secretType,
+  serviceConfigType,
+} from "../../lib/naming/resourceTypes.ts";
+import { formatMembers } from "../../lib/serf/members.ts";
+import { parseBalancer } from "../../lib/settings/apps/balancer.ts";
+import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { throughAgent } from "./agents.ts";
 import { answersOf } from "./drift/health.ts";
 import { applyPlan } from "./plan.ts";

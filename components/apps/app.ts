@@ -1,93 +1,91 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { checkOf } from "../../lib/apps/instances.ts";
+import type { JobRemovalInput } from "../../lib/apps/jobs.ts";
+import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import type { AppRelease } from "../../lib/apps/releaseInput.ts";
-import { appType } from "../../lib/naming/resourceTypes.ts";
-import type { JobRemovalInput } from "../../lib/cluster/containers/lifecycle.ts";
 import { engineEnvironment } from "../../lib/docker/host.ts";
-import { balancerGroup } from "../../lib/settings/groups.ts";
-import { engineOf, type StackEngines } from "../cluster/engines.ts";
-import { runProgram } from "../stack/runProgram.ts";
+import { appType } from "../../lib/naming/resourceTypes.ts";
+import { engineOf, type StackEngine, type StackEngines } from "../cluster/engines.ts";
 import { isUnitTest } from "../stack/runMode.ts";
-import { declareAppImages } from "./appImages.ts";
-import { declareAppVolumes } from "./appVolumes.ts";
+import { runProgram } from "../stack/runProgram.ts";
+import { declareAppImage, type DeclaredImage } from "./appImages.ts";
+import { type AppVolume, declareAppVolume } from "./appVolumes.ts";
 import type { GroupProxies } from "./groupProxies.ts";
-import { type ContainerPlace, instanceArgs, releaseArgs } from "./instanceArgs.ts";
-import { ownMounts, sharedMounts } from "./instanceData.ts";
-import { announceRelease } from "./releaseNotes.ts";
+import { type ContainerContext, imageFactsOf, instanceArgs, releaseArgs } from "./instanceArgs.ts";
+import { declarePreparation } from "./preparation.ts";
 
-interface AppArgs extends Pick<ContainerPlace, "plan" | "groupApp"> {
+export interface AppArgs {
+  /** The app's settings, image, instances and volumes. */
+  readonly plan: AppPlan;
   /** The name of its network. */
   readonly network: pulumi.Input<string>;
+  /** The stack's Docker engines. */
   readonly engines: StackEngines;
-  /** Those of all groups; undefined if no group has one. */
+  /** The proxies of all groups; undefined if no group has one. */
   readonly proxies: GroupProxies | undefined;
+  /** How many instances a release may replace at once; undefined for all. */
+  readonly maxUnavailable: number | undefined;
+  /** The container from which health checks are sent. Default: each instance's member. */
+  readonly checkedFrom?: string | undefined;
 }
 
-/** The containers of an app beside its members. The release starts new ones and lets them take over. */
+/** The containers of an app, one beside each member of its group. The release starts them and switches traffic to them. */
 export class App extends pulumi.ComponentResource {
+  /** What the release needs to know of the app. */
   readonly released: pulumi.Output<AppRelease>;
+  /** The IDs of the instances' containers. */
   readonly containers: readonly pulumi.Output<string>[];
 
   constructor(name: string, args: AppArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { plan, groupApp } = args;
-    const { group, app, instances } = groupApp;
+    const { plan, network } = args;
+    const { group, app, instances, releaseCommand } = plan;
     super(appType, name, { group }, opts);
 
     const engines = args.engines.filter(({ named }) =>
       instances.some(({ engine }) => engine === named?.name),
     );
-    const images = declareAppImages(name, plan, groupApp, engines, this);
+    const image = declareAppImage(name, plan.image, engines, this);
     const proxies = args.proxies?.byGroup.get(group);
-    const hasProxy = proxies !== undefined;
-    const places = instances.map((instance) => {
-      const { named, link } = engineOf(engines, instance);
-      // The provider would delete the old one first.
-      const opts = { parent: this, provider: link.providers.docker, deleteBeforeReplace: false };
-      // In a unit test only the name is known.
-      const image = isUnitTest() ? pulumi.output(images.ref) : images.idOn(instance.engine);
-      return { ...args, hasProxy, image, version: images.ref, instance, named, opts };
-    });
-    const first = places[0]!;
     // Only a stack on one engine has them.
-    const shared = declareAppVolumes(plan, sharedMounts(plan, groupApp), undefined, first.opts);
-    const containers = places.map((place) => {
-      const { instance, named, opts } = place;
-      const { id, name: member } = instance;
-      const own = declareAppVolumes(plan, ownMounts(plan, groupApp, instance), named, opts);
-      const volumes = [...shared, ...own];
-      const { id: container } = new docker.Container(`${id}-app`, instanceArgs(place, volumes), {
-        ...opts,
-        ...(app.schedule === undefined
-          ? // The release sets `restart`. After a refresh the provider would let Docker restart a rejected container.
-            // A destroy stops the proxies last, so that apps can close their connections.
-            { ignoreChanges: ["restart"], dependsOn: args.proxies ?? [] }
-          : { retainOnDelete: true, dependsOn: this.#declareRemoval(place, images.built) }),
+    const shared = plan.sharedVolumes.map((volume) =>
+      declareAppVolume(volume, this.#optionsOn(engines[0]!)),
+    );
+    const containers = new Map<PlannedContainer, pulumi.Output<string>>();
+    for (const engine of engines) {
+      const { named } = engine;
+      // In a unit test only the name is known.
+      const id = isUnitTest() ? pulumi.output(plan.image.ref) : image.idOn(named?.name);
+      const context = { plan, network, image: id, named, hasProxy: proxies !== undefined };
+      const declared = this.#declareContainers(name, context, {
+        engine,
+        shared,
+        image,
+        proxies: args.proxies,
       });
-      return { id, member, container, engine: named };
+      for (const [planned, container] of declared) containers.set(planned, container.id);
+    }
+
+    this.containers = instances.map((instance) => containers.get(instance)!);
+    const locate = (planned: PlannedContainer) => ({
+      container: containers.get(planned)!,
+      engine: engineOf(engines, planned).named,
     });
-    if (app.schedule === undefined) announceRelease(first);
-    this.containers = containers.map(({ container }) => container);
-    const command =
-      app.release.length > 0
-        ? new docker.Container(plan.nameOf(`${group}-release`), releaseArgs(first), first.opts)
-        : undefined;
-    const balancer = plan.agents.joiners.find((joiner) => joiner.group === balancerGroup);
     // What is undefined is not in the state.
     this.released = pulumi.output({
       group,
-      instances: containers,
+      instances: instances.map((instance) => ({
+        id: instance.hostname,
+        member: instance.member,
+        ...locate(instance),
+      })),
       check: checkOf(app),
-      atOnce: plan.settings.maxUnavailable,
+      atOnce: args.maxUnavailable,
       after: app.after.length > 0 ? app.after : undefined,
       stopFirst: app.stopFirst || undefined,
-      release: command && {
-        container: command.id,
-        engine: first.named,
-        timeout: app.releaseTimeout,
-      },
-      askedBy: app.network === undefined ? undefined : balancer?.name,
-      isPulled: images.isPulled?.apply((isPulled) => isPulled || undefined),
+      release: releaseCommand && { ...locate(releaseCommand), timeout: app.releaseTimeout },
+      askedBy: args.checkedFrom,
+      isPulled: image.isPulled?.apply((isPulled) => isPulled || undefined),
       assets: app.assets,
       sharedVolumes: shared.length > 0 ? shared.map(({ name }) => name) : undefined,
       startTimeout: app.startTimeout,
@@ -95,22 +93,84 @@ export class App extends pulumi.ComponentResource {
       minUptime: app.minUptime,
       proxies: proxies && [...proxies],
     });
+    this.registerOutputs();
   }
 
-  /** Removes the containers of a job when it is taken out: Pulumi leaves the former one to the clock. */
-  #declareRemoval(
-    { plan, groupApp, network, instance, named }: ContainerPlace,
-    image: pulumi.Resource | undefined,
-  ) {
+  /** Declares the instances on one engine, and the container of the `release` command if it runs there. */
+  #declareContainers(
+    name: string,
+    base: ContainerContext,
+    { engine, shared, image, proxies }: OnEngine,
+  ): [PlannedContainer, docker.Container][] {
+    const { app, instances, releaseCommand } = base.plan;
+    const options = this.#optionsOn(engine);
+    const isHere = (container: PlannedContainer) => container.engine === engine.named?.name;
+    const prepared = instances.filter(isHere).map((instance) => ({
+      instance,
+      facts: imageFactsOf(base, instance),
+      volumes: [...shared, ...instance.volumes.map((volume) => declareAppVolume(volume, options))],
+    }));
+    const { commands, hasShell } = declarePreparation(name, base, prepared, this);
+    const context = { ...base, hasShell };
+    const declared = prepared.map(
+      ({ instance, facts, volumes }): [PlannedContainer, docker.Container] => {
+        // The release sets `restart`. After a refresh the provider would let Docker restart a rejected container.
+        // A destroy stops the proxies last, so that apps can close their connections.
+        const lifecycle =
+          app.schedule === undefined
+            ? {
+                ignoreChanges: ["restart"],
+                dependsOn: [...commands, ...(proxies ? [proxies] : [])],
+              }
+            : {
+                retainOnDelete: true,
+                dependsOn: [...commands, this.#declareJobRemoval(base, instance, image)],
+              };
+        const args = instanceArgs(context, instance, facts, volumes);
+        return [
+          instance,
+          new docker.Container(instance.resource, args, { ...options, ...lifecycle }),
+        ];
+      },
+    );
+    if (releaseCommand === undefined || !isHere(releaseCommand)) return declared;
+    const args = releaseArgs(context, releaseCommand);
+    const container = new docker.Container(releaseCommand.resource, args, {
+      ...options,
+      dependsOn: [...commands],
+    });
+    return [...declared, [releaseCommand, container]];
+  }
+
+  #optionsOn({ link }: StackEngine): pulumi.CustomResourceOptions {
+    // The provider would delete the old container first.
+    return { parent: this, provider: link.providers.docker, deleteBeforeReplace: false };
+  }
+
+  /** Removes the containers of a job when the job is removed: Pulumi leaves the previous one to the scheduler. */
+  #declareJobRemoval(
+    { plan: { labels, group }, network, named }: ContainerContext,
+    instance: PlannedInstance,
+    image: DeclaredImage,
+  ): pulumi.Resource {
+    const job: JobRemovalInput = { labels, group };
     // The containers are removed before the network and the image that they use.
-    const job: JobRemovalInput = { labels: plan.labels, group: groupApp.group };
     const run = {
       delete: "jobRemoval",
       input: pulumi.output(network).apply(() => job),
       triggers: [instance.engine ?? ""],
       environment: named && engineEnvironment(named),
     };
-    const options = { parent: this, dependsOn: image ?? [] };
-    return runProgram(`${instance.id}-removal`, run, options);
+    return runProgram(`${instance.hostname}-removal`, run, {
+      parent: this,
+      dependsOn: image.built ?? [],
+    });
   }
+}
+
+interface OnEngine {
+  readonly engine: StackEngine;
+  readonly shared: readonly AppVolume[];
+  readonly image: DeclaredImage;
+  readonly proxies: GroupProxies | undefined;
 }

@@ -1,130 +1,72 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { builtImage } from "../../lib/apps/builtImage.ts";
-import type { AppImage } from "../../lib/apps/versions.ts";
-import type { ImageSource } from "../../lib/serf/image.ts";
+import type { AppImagePlan, BuiltImagePlan } from "../../lib/apps/plan/images.ts";
 import { nameOn } from "../../lib/naming/names.ts";
-import { pluginPath } from "../../lib/host/packageFolder.ts";
-import type { App } from "../../lib/settings/apps/app.ts";
-import { declareImageBuild, PushedImage } from "../cluster/images.ts";
-import type { StackPlan } from "../stack/plan.ts";
+import { declareImageBuild } from "../cluster/imageBuild.ts";
+import { PushedImage } from "../cluster/pushedImage.ts";
+import type { EngineLink } from "../stack/engineLink.ts";
 import { declarePulledImage, type ImageEngine } from "./pulledImage.ts";
 
-interface AppSource {
-  readonly group: string;
-  readonly app: Pick<App, "image" | "build">;
-  /** Default: the folder is the user's, and may use the image that Serf runs in. */
-  readonly buildArgs?: Readonly<Record<string, string>>;
+export interface DeclaredImage {
+  /** Returns the image's ID on an engine, by the engine's name. */
+  readonly idOn: (engine: string | undefined) => pulumi.Output<string>;
+  /** Whether the cluster has pulled it on all of the engines. Default: no. */
+  readonly isPulled?: pulumi.Output<boolean>;
+  /** The resource of an image that was built on the only engine. Default: there is none. */
+  readonly built?: pulumi.Resource;
 }
 
-/** The image of an app on the engines that run it; several pull from the registry what the first one has built. */
-export function declareAppImages(
+/** Declares an image on the engines that run it. Several engines pull from the registry what the first one has built. */
+export function declareAppImage(
   name: string,
-  plan: StackPlan,
-  source: AppSource,
+  plan: AppImagePlan,
   engines: readonly ImageEngine[],
   parent: pulumi.Resource,
-) {
-  const { group, app } = source;
+): DeclaredImage {
   const onEach = <T>(declare: (engine: ImageEngine) => T) =>
     new Map(engines.map((engine) => [engine.named?.name, declare(engine)]));
-  // What the cluster builds for itself has no former version; a group may have the same name.
-  const hasVersions = source.buildArgs === undefined;
-  const rollback = hasVersions ? plan.generations.rollbackImage(group) : undefined;
-  const former = rollback && restoredImage(plan, source);
-  if (former !== undefined || app.build === undefined) {
-    const image = former?.reference ?? app.image!;
-    const wanted = { group, image, followsTag: rollback === undefined };
-    const pulled = onEach((engine) => declarePulledImage(name, plan, wanted, engine, parent));
+  if (plan.kind === "pulled") {
+    const pulled = onEach((engine) => declarePulledImage(name, plan, engine, parent));
     return {
-      ref: former?.name ?? image,
-      idOn: (engine: string | undefined) => pulled.get(engine)!.id,
-      /** Whether the cluster has pulled it, on all these engines. Default: no. */
+      idOn: (engine) => pulled.get(engine)!.id,
       isPulled: pulumi
         .all([...pulled.values()].map(({ isPulled }) => isPulled))
         .apply((all) => all.every(Boolean)),
     };
   }
-  const { ref, image, reference } = build(name, plan, source, app.build, parent);
-  if (reference === undefined) return { ref, idOn: () => image.imageId, built: image };
+  const { image, reference } = buildAndPush(name, plan, parent);
+  if (reference === undefined) return { idOn: () => image.imageId, built: image };
   const ids = onEach(({ named, link }) => {
     const options = { parent, provider: link.providers.docker };
-    const args = { name: reference, keepLocally: hasVersions };
+    const args = { name: reference, keepLocally: plan.isVersioned };
     return new docker.RemoteImage(nameOn(named, `${name}-pulled`), args, options).imageId;
   });
-  return { ref, idOn: (engine: string | undefined) => ids.get(engine)! };
+  return { idOn: (engine) => ids.get(engine)! };
 }
 
-/** The name with the tag of an app's image. */
-export function imageRefOf(plan: StackPlan, source: AppSource): string {
-  const { image, build } = source.app;
-  return (
-    restoredImage(plan, source)?.name ?? (build ? builtImage(plan, source, build).ref : image!)
-  );
-}
-
-/** The image that a rollback gives an app in place of the one that its settings name. */
-function restoredImage(plan: StackPlan, source: AppSource): AppImage | undefined {
-  const rollback = plan.generations.rollbackImage(source.group);
-  // Under another name the same image would look like a new version to the next preview.
-  return rollback && !isDeployedAs(rollback, plan, source) ? rollback : undefined;
-}
-
-/** @returns the name with the tag, and what the nodes pull: by its digest if it has one, so that all run the same. */
-export function declareSharedImage(
+/** @returns what a Swarm's nodes pull: the image by its digest if it has one, so that all of them run the same. */
+export function declareServiceImage(
   name: string,
-  plan: StackPlan,
-  source: AppSource,
+  plan: AppImagePlan,
+  link: EngineLink,
   parent: pulumi.Resource,
-): { readonly ref: string; readonly reference: pulumi.Output<string> } {
-  const { group, app } = source;
-  if (app.build !== undefined) {
-    const { ref, reference } = build(name, plan, source, app.build, parent);
-    return { ref, reference: reference! };
-  }
-  const ref = app.image!;
-  const wanted = { group, image: ref, followsTag: true };
-  const engine = { link: plan.engine, named: undefined };
-  const { repoDigest } = declarePulledImage(name, plan, wanted, engine, parent);
-  return { ref, reference: repoDigest.apply((digest) => digest || ref) };
+): pulumi.Output<string> {
+  if (plan.kind === "built") return buildAndPush(name, plan, parent).reference!;
+  const { repoDigest } = declarePulledImage(name, plan, { link, named: undefined }, parent);
+  return repoDigest.apply((digest) => digest || plan.ref);
 }
 
-/** Whether the settings name this image of a version, and the state still has it under that name. */
-function isDeployedAs({ name, reference }: AppImage, plan: StackPlan, source: AppSource): boolean {
-  const { image, build } = source.app;
-  const { appImages } = plan.generations.recorded;
-  const recorded = [...appImages.values()].filter((one) => one.name === name);
-  if (recorded.length === 0) return false;
-  // The name of a built image has a hash of its content.
-  if (build !== undefined) return name === builtImage(plan, source, build).ref;
-  const wanted = reference.split("@").at(-1);
-  return name === image && recorded.every(({ digest, id }) => [digest, id].includes(wanted));
-}
-
-function build(
+function buildAndPush(
   name: string,
-  plan: StackPlan,
-  app: AppSource,
-  from: ImageSource,
+  { ref, build, registry }: BuiltImagePlan,
   parent: pulumi.Resource,
 ) {
-  const { group, buildArgs: own } = app;
-  const { context, dockerfile, target, secrets, ssh } = from;
-  const { ref, buildArgs } = builtImage(plan, app, from);
-  const source = {
-    image: ref,
-    context: pluginPath(context),
-    dockerfile,
-    target,
-    secrets,
-    ssh,
-    buildArgs,
-    ...(own === undefined && { setting: `groups.${group}.app.build` }),
-    isForApp: true,
+  const image = declareImageBuild(name, build, { parent });
+  if (registry === undefined) return { image, reference: undefined };
+  const args = {
+    image: { ref, name: image.name, id: image.imageId },
+    registry,
+    labels: build.labels,
   };
-  const image = declareImageBuild(name, plan, source, { parent });
-  const built = { ref, name: image.name, id: image.imageId };
-  const isShared = plan.settings.registry !== undefined;
-  const pushed = isShared && new PushedImage(`${name}-pushed`, plan, built, { parent });
-  return { ref, image, reference: pushed ? pushed.reference : undefined };
+  return { image, reference: new PushedImage(`${name}-pushed`, args, { parent }).reference };
 }

@@ -1,39 +1,49 @@
 import type { local } from "@pulumi/command";
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { logging } from "../../lib/serf/config.ts";
 import { keptFolders } from "../../lib/apps/dataFolders.ts";
+import { programBehind, readingEntry, secretsFolder } from "../../lib/apps/entrypoint.ts";
 import { readFiles } from "../../lib/apps/files.ts";
 import { checkOf } from "../../lib/apps/instances.ts";
-import { programBehind, readingEntry, secretsFolder } from "../../lib/apps/entrypoint.ts";
+import type { AppImagePlan } from "../../lib/apps/plan/images.ts";
+import type { PlannedAppService } from "../../lib/apps/plan/services.ts";
+import { describeAppTask } from "../../lib/apps/plan/task.ts";
 import type { ServiceTraffic } from "../../lib/apps/serviceTraffic.ts";
-import {
-  appLabel,
-  appRole,
-  groupLabel,
-  labelList,
-  type Labels,
-  roleLabel,
-  specLabel,
-} from "../../lib/naming/labels.ts";
-import { appServiceType } from "../../lib/naming/resourceTypes.ts";
 import { hashOf } from "../../lib/cluster/containers/description.ts";
+import { labelList, type Labels, specLabel } from "../../lib/naming/labels.ts";
+import { appServiceType } from "../../lib/naming/resourceTypes.ts";
 import { secretsOf } from "../../lib/settings/apps/app.ts";
-import { constraintsOf, type PlannedApp, sharedHost } from "../../lib/cluster/swarm/plan.ts";
-import { declareSharedImage } from "./appImages.ts";
-import type { StackPlan } from "../stack/plan.ts";
-import { runProgram } from "../stack/runProgram.ts";
+import type { EngineLink } from "../stack/engineLink.ts";
 import { isUnitTest } from "../stack/runMode.ts";
-import { declareConfig, type SwarmSecret } from "../swarm/agentService.ts";
-import { loginOf } from "../swarm/registryLogin.ts";
+import { runProgram } from "../stack/runProgram.ts";
+import { declareConfig, type SwarmSecret } from "../swarm/files.ts";
+import { declareServiceImage } from "./appImages.ts";
 
-interface AppServiceArgs {
-  /** Its ID. */
-  readonly network: pulumi.Input<string>;
-  /** By the names of the entries of `secrets`. */
+export interface AppServiceArgs {
+  /** The app's settings, and how many instances it has. */
+  readonly service: PlannedAppService;
+  /** Its image. */
+  readonly image: AppImagePlan;
+  /** How the manager's engine is reached, which gets the image as well. */
+  readonly link: EngineLink;
+  /** The name of the service's resource, from which Pulumi makes the service's name. */
+  readonly resource: string;
+  /** The cluster's network. */
+  readonly network: { readonly id: pulumi.Input<string>; readonly name: string };
+  /** The entries of the setting `secrets`, by name. */
   readonly secrets: ReadonlyMap<string, SwarmSecret>;
-  /** The first agents, which ask whether its instances answer. */
+  /** The login to the image's registry. Default: the provider's. */
+  readonly auth?: docker.types.input.ServiceAuth | undefined;
+  /** The service's arguments after the last `up`, for a preview without an engine. */
+  readonly recordedArguments: readonly string[] | undefined;
+  /** Exists when the first agents run, which send the health checks. */
   readonly running: pulumi.Resource;
+  /** Whether the stack has a balancer. */
+  readonly hasBalancer: boolean;
+  /** Seconds to wait for the service's tasks. */
+  readonly timeout: number;
+  /** The stack's labels. */
+  readonly labels: Labels;
 }
 
 /**
@@ -45,23 +55,20 @@ interface AppServiceArgs {
  */
 export class AppService extends pulumi.ComponentResource {
   /** Exists once its instances answer. Until then balancers keep the configuration that they have. */
-  readonly answers: pulumi.Resource;
+  readonly healthy: pulumi.Resource;
   /** Waits until the balancers of a whole cluster send it requests, and its former service none. Returns the last step. */
   readonly serve: (formation: pulumi.Resource) => local.Command;
 
-  constructor(
-    plan: StackPlan,
-    planned: PlannedApp,
-    { network, secrets: allSecrets, running }: AppServiceArgs,
-    opts: pulumi.ComponentResourceOptions,
-  ) {
-    const { group, app, replicas } = planned;
-    const { labels, settings, names } = plan;
-    const name = plan.nameOf(`${group}-app`);
+  constructor(name: string, args: AppServiceArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { resource, network, auth, running, labels } = args;
+    const { group, app, replicas } = args.service;
     super(appServiceType, name, { group }, opts);
 
-    const image = declareSharedImage(name, plan, planned, this);
-    const task = describeAppTask(planned, labels, image.ref);
+    const image = {
+      ref: args.image.ref,
+      reference: declareServiceImage(name, args.image, args.link, this),
+    };
+    const task = describeAppTask(args.service, labels, image.ref);
     const owner = { fileUid: "0", fileGid: "0" };
     const configs = readFiles(app).map(({ content, path, isExecutable }, index) => ({
       ...declareConfig(`${name}-file-${index + 1}`, content, labels, this),
@@ -70,7 +77,7 @@ export class AppService extends pulumi.ComponentResource {
       fileMode: isExecutable ? 0o555 : 0o444,
     }));
     const secrets = secretsOf(app).map((name) => ({
-      ...allSecrets.get(name)!,
+      ...args.secrets.get(name)!,
       ...owner,
       fileName: `${secretsFolder}/${name}`,
       fileMode: 0o444,
@@ -82,13 +89,10 @@ export class AppService extends pulumi.ComponentResource {
         ...configs.map(({ configId }) => configId),
       ])
       .apply((read) => hashOf({ read, task }));
-    const resource = `${names.prefix}-${group}-app`;
-    const auth = loginOf(plan, resource, app.image);
     const entry = task.secretEnvironment && readingEntry(task.secretEnvironment);
     const behindEntry = async () => {
       if (isUnitTest()) return [...task.arguments];
-      const { appArguments } = plan.generations.recorded;
-      const known = pulumi.runtime.isDryRun() ? appArguments.get(resource) : undefined;
+      const known = pulumi.runtime.isDryRun() ? args.recordedArguments : undefined;
       // The engine of this process has the image as well, under its own name.
       const variables = Object.entries(app.environment).map((variable) => variable.join("="));
       return [...(await programBehind(image.ref, task.arguments, variables, known))];
@@ -126,7 +130,7 @@ export class AppService extends pulumi.ComponentResource {
           // The provider ends when it gets limits that are empty.
           ...(Object.keys(task.limits).length > 0 && { resources: { limits: task.limits } }),
           restartPolicy: { condition: "any", delay: "1s", window: "0s" },
-          networksAdvanceds: [{ id: network, aliases: task.aliases }],
+          networksAdvanceds: [{ id: network.id, aliases: task.aliases }],
           logDriver: task.logDriver,
           placement: { constraints: task.constraints },
         },
@@ -140,15 +144,15 @@ export class AppService extends pulumi.ComponentResource {
     );
 
     const check = checkOf(app);
-    const hasBalancer = check !== undefined && settings.balancer !== undefined;
+    const hasBalancer = check !== undefined && args.hasBalancer;
     /** @param isBalanced whether the balancers are asked instead of its instances. */
     const wait = (step: string, create: string, isBalanced: boolean, first: pulumi.Resource) => {
       const input = pulumi.all([service.name, spec]).apply(([name, spec]): ServiceTraffic => ({
         group,
         services: [{ name, group, replicas, tags: {}, spec }],
-        network: names.network,
+        network: network.name,
         labels,
-        timeout: settings.convergenceTimeout,
+        timeout: args.timeout,
         isBalanced,
         check: isBalanced ? undefined : check,
         startTimeout: app.startTimeout,
@@ -157,39 +161,12 @@ export class AppService extends pulumi.ComponentResource {
       const options = { parent: this, dependsOn: [service, first] };
       return runProgram(`${name}-${step}`, { create, input }, options);
     };
-    const answers = hasBalancer
+    const healthy = hasBalancer
       ? wait("trial", "apps try", false, running)
       : wait("start", "apps serve", false, running);
-    this.answers = answers;
+    this.healthy = healthy;
     this.serve = (formation) =>
-      hasBalancer ? wait("start", "apps serve", true, formation) : answers;
+      hasBalancer ? wait("start", "apps serve", true, formation) : healthy;
+    this.registerOutputs();
   }
-}
-/** Seconds that Swarm has to remove a container. */
-const removalTime = 30;
-
-/** What the settings leave open is the engine's default, as for the containers of apps on one engine. */
-function describeAppTask({ group, app, on }: PlannedApp, labels: Labels, version: string) {
-  const { memory, cpus } = app.limits;
-  return {
-    arguments: app.command,
-    environment: app.environment,
-    ...(Object.keys(app.secretEnvironment).length > 0 && {
-      secretEnvironment: app.secretEnvironment,
-    }),
-    user: app.user,
-    init: app.init,
-    hostname: `${group}-{{.Task.Slot}}`,
-    aliases: [group, sharedHost(group)],
-    labels: { ...labels, [roleLabel]: appRole, [groupLabel]: group, [appLabel]: version },
-    // When the provider deletes a service, it fails if a container is still there then. Swarm removes one some seconds after
-    // its end. An app has no requests any more by that time.
-    stopGrace: `${app.stopTimeout + removalTime}s`,
-    limits: {
-      ...(memory !== undefined && { memoryBytes: memory * 2 ** 20 }),
-      ...(cpus !== undefined && { nanoCpus: Math.round(cpus * 1e9) }),
-    },
-    logDriver: { name: logging.driver, options: logging.options },
-    constraints: constraintsOf({ on }),
-  };
 }

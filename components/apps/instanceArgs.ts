@@ -1,12 +1,14 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { logging } from "../../lib/serf/config.ts";
-import { dataFolders, createVolumes } from "../../lib/apps/dataFolders.ts";
+import { dataFolders } from "../../lib/apps/dataFolders.ts";
 import type { Mount } from "../../lib/apps/dataGuard.ts";
 import { readFiles } from "../../lib/apps/files.ts";
-import { goesOn, type RecordedInstance } from "../../lib/apps/recorded.ts";
+import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
+import { isUnchangedLegacy } from "../../lib/apps/recorded.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
-import type { GroupApp, PlacedMember } from "../../lib/cluster/plan/members.ts";
+import { cpuPeriod, cpuQuota } from "../../lib/docker/limits.ts";
+import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
+import { printable } from "../../lib/host/printable.ts";
 import {
   appLabel,
   appRole,
@@ -16,7 +18,6 @@ import {
   jobRole,
   labelList,
   memberLabel,
-  originLabels,
   releaseRole,
   roleLabel,
   scheduleLabel,
@@ -25,28 +26,53 @@ import {
   timeoutLabel,
 } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
-import { cpuPeriod, cpuQuota } from "../../lib/cluster/containers/description.ts";
-import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
-import { forReader } from "../../lib/host/wording.ts";
+import { logging } from "../../lib/serf/config.ts";
 import { runError } from "../stack/inputError.ts";
-import type { StackPlan } from "../stack/plan.ts";
-import { isReadOnlyRun, isUnitTest, isRefreshOrDestroy } from "../stack/runMode.ts";
+import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";
 import type { AppVolume } from "./appVolumes.ts";
-import { instanceData } from "./instanceData.ts";
-import { othersBefore, secretFiles, specOf, withSameSettings } from "./instanceSpec.ts";
-import { programArgs } from "./programArgs.ts";
+import { programArgs, type ShellCheck } from "./programArgs.ts";
 
-export interface ContainerPlace {
-  readonly plan: StackPlan;
-  readonly groupApp: GroupApp;
+/** What the containers of an app on one engine have in common. */
+export interface ContainerContext {
+  readonly plan: AppPlan;
+  /** The name of the app's network. */
   readonly network: pulumi.Input<string>;
+  /** The image's ID. */
   readonly image: pulumi.Output<string>;
-  /** Its name with the tag. */
-  readonly version: string;
-  readonly instance: PlacedMember;
   readonly named: NamedEngine | undefined;
-  /** Whether a proxy has the group's name. Otherwise the instance has it. */
+  /** Whether a proxy has the group's name. Otherwise the instances have it. */
   readonly hasProxy: boolean;
+}
+
+/** What depends on an instance's image. */
+export interface ImageFacts {
+  /** Whether a container from before releases keeps running, and so keeps its declaration. */
+  readonly isLegacy: pulumi.Output<boolean>;
+  /** The volumes for the folders in which the image keeps data, and which the settings do not name. */
+  readonly folders: pulumi.Output<readonly Mount[]>;
+}
+
+export function imageFactsOf(context: ContainerContext, instance: PlannedInstance): ImageFacts {
+  const { plan, image } = context;
+  const { recorded } = instance;
+  const wanted = {
+    labels: new Map(Object.entries(instanceLabels(plan, instance))),
+    aliases: legacyAliases(plan, instance),
+    files: plan.secretFiles,
+  };
+  const keepsRunningWith = (image: string) =>
+    plan.app.network === undefined && isUnchangedLegacy(recorded, { image, ...wanted });
+  // Known in a preview unless it really depends on the image.
+  const isLegacy =
+    recorded && keepsRunningWith(recorded.image)
+      ? image.apply(keepsRunningWith)
+      : pulumi.output(false);
+  const folders = pulumi
+    .all([image, isLegacy])
+    .apply(async ([image, isLegacy]) =>
+      isLegacy ? [] : await foldersOf(context, instance, image),
+    );
+  return { isLegacy, folders };
 }
 
 /**
@@ -57,92 +83,72 @@ export interface ContainerPlace {
  * does not start it either: that is a part of the release, see `lib/apps/release.ts`, or of the clock.
  */
 export function instanceArgs(
-  place: ContainerPlace,
+  context: ContainerContext & ShellCheck,
+  instance: PlannedInstance,
+  { isLegacy, folders }: ImageFacts,
   volumes: readonly AppVolume[],
 ): docker.ContainerArgs {
-  const { plan, groupApp, image, instance } = place;
-  const { group, app } = groupApp;
-  const { schedule, timeZone, runTimeout } = app;
-  const former = plan.generations.recorded.apps.get(instance.name);
-  const others = othersBefore(plan, groupApp, instance);
-  const spec = specOf(app, instance.id, others);
-  const role = schedule === undefined ? appRole : jobRole;
-  const labels = {
-    ...labelsOf(place, role, spec, plan.generations.ofApp(instance.name), instance.name),
-    ...(app.stopFirst && { [stopFirstLabel]: "true" }),
-    ...(schedule !== undefined && { [scheduleLabel]: `${timeZone} ${schedule}` }),
-    ...(runTimeout !== undefined && { [timeoutLabel]: String(runTimeout) }),
-  };
-  const own = `${instance.name}.internal`;
-  // Before all apps of an `up` were one release, the balancer's program found an instance by a name with its port.
-  const withPort = app.port === undefined ? [] : [`${app.port}.${own}`];
-  const legacyAliases = [own, ...withPort, group];
-  const files = secretFiles(plan, app);
-  const wanted = { labels: new Map(Object.entries(labels)), aliases: legacyAliases, files };
-  const goesOnWith = (image: string) =>
-    app.network === undefined && goesOn(former, { image, ...wanted });
-  // Known in a preview unless it really depends on the image.
-  const isFormer =
-    former && goesOnWith(former.image) ? image.apply(goesOnWith) : pulumi.output(false);
-  const folders = pulumi
-    .all([image, isFormer])
-    .apply(async ([image, isFormer]) => (isFormer ? [] : await foldersOf(place, image, former)));
-  const aliases = [own, place.hasProxy ? `instances.${group}` : group];
+  const { plan, hasProxy } = context;
+  const { group, app } = plan;
+  const { schedule } = app;
+  const aliases = [ownAlias(instance), hasProxy ? `instances.${group}` : group];
   // Nothing releases a job. A container whose settings are unchanged is not replaced for the sake of staging.
   const isDirect = (path: string) =>
-    schedule !== undefined || !!withSameSettings(plan, groupApp, instance)?.files.has(path);
+    schedule !== undefined || (instance.hasSameSettings && instance.recorded!.files.has(path));
   // Not inside the `apply`, which a preview skips for a new image: a saved plan would lack the dependencies on the volumes.
-  const mounts = pulumi.all([pulumi.output([...volumes]), folders]).apply((all) => all.flat());
+  const mounts = pulumi
+    .all([pulumi.output(volumes.map(({ path, name }) => ({ path, name }))), folders])
+    .apply((all) => all.flat());
   const uploadPath = (mounts: readonly Mount[]) => (file: string) =>
     mounts.some(({ path }) => isInFolder(file, path)) && !isDirect(file) ? stagedPath(file) : file;
   return {
-    ...commonArgs(place),
+    ...commonArgs(context),
     ...(hasAny(app.files) && {
-      uploads: mounts.apply((mounts) => uploadsOf(place, uploadPath(mounts))),
+      uploads: mounts.apply((mounts) => uploadsOf(plan, uploadPath(mounts))),
     }),
-    ...programArgs(place, app.command, spec, former, others),
-    hostname: instance.id,
+    ...programArgs(context, instance, app.command),
+    hostname: instance.hostname,
     volumes: mounts.apply((mounts) =>
       mounts.length > 0
         ? mounts.map(({ path, name }) => ({ containerPath: path, volumeName: name }))
         : undefined,
     ),
-    labels: labelList(labels),
+    labels: labelList(instanceLabels(plan, instance)),
     restart: schedule === undefined ? "always" : "no",
-    start: isFormer,
-    mustRun: isFormer,
+    start: isLegacy,
+    mustRun: isLegacy,
     // As a whole: the provider crashes in a preview if only the aliases are unknown.
     networksAdvanced: pulumi
-      .all([place.network, isFormer])
-      .apply(([name, isFormer]) => [{ name, aliases: isFormer ? legacyAliases : aliases }]),
+      .all([context.network, isLegacy])
+      .apply(([name, isLegacy]) => [
+        { name, aliases: isLegacy ? legacyAliases(plan, instance) : aliases },
+      ]),
   };
 }
 
 /** The container of the command `release` of an app, which the release starts as well. It has no data and no name on the network. */
-export function releaseArgs(place: ContainerPlace): docker.ContainerArgs {
-  const { group, app, instances } = place.groupApp;
-  const { generations } = place.plan;
-  const id = `${group}-release`;
-  const spec = specOf(app, id);
-  const members = instances.map(({ name }) => name);
-  const generation = generations.ofRelease(group, members);
+export function releaseArgs(
+  context: ContainerContext & ShellCheck,
+  container: PlannedContainer,
+): docker.ContainerArgs {
+  const { plan, network } = context;
   return {
-    ...commonArgs(place),
-    ...programArgs(place, app.release, spec, generations.recorded.releases.get(group)),
-    hostname: id,
-    labels: labelList(labelsOf(place, releaseRole, spec, generation)),
+    ...commonArgs(context),
+    ...programArgs(context, container, plan.app.release),
+    hostname: container.hostname,
+    labels: labelList(containerLabelsOf(plan, container, releaseRole)),
     restart: "no",
     start: false,
     mustRun: false,
-    networksAdvanced: [{ name: place.network }],
+    networksAdvanced: [{ name: network }],
   };
 }
 
 /** @param pathOf where an entry of the setting `files` is put. */
-function uploadsOf({ plan, groupApp: { app } }: ContainerPlace, pathOf = (path: string) => path) {
+function uploadsOf({ app, secretFiles }: AppPlan, pathOf = (path: string) => path) {
   return [
     // Files, not variables, which everybody sees who may inspect the container.
-    ...[...secretFiles(plan, app)].map(([file, text]) => ({ file, content: pulumi.secret(text) })),
+    ...[...secretFiles].map(([file, text]) => ({ file, content: pulumi.secret(text) })),
     ...readFiles(app).map(({ path, content: contentBase64, isExecutable: executable }) => ({
       file: pathOf(path),
       contentBase64,
@@ -151,12 +157,12 @@ function uploadsOf({ plan, groupApp: { app } }: ContainerPlace, pathOf = (path: 
   ];
 }
 
-function commonArgs(place: ContainerPlace) {
-  const { app } = place.groupApp;
+function commonArgs({ plan, image }: ContainerContext) {
+  const { app } = plan;
   const { memory, cpus } = app.limits;
-  const uploads = uploadsOf(place);
+  const uploads = uploadsOf(plan);
   return {
-    image: place.image,
+    image,
     ...(hasAny(app.environment) && {
       envs: Object.entries(app.environment).map(([name, value]) => orUnknown(`${name}=${value}`)),
     }),
@@ -175,38 +181,57 @@ function commonArgs(place: ContainerPlace) {
   };
 }
 
-/** The volumes of the folders in which an image keeps data. */
 async function foldersOf(
-  { plan, groupApp, instance, named }: ContainerPlace,
+  { named }: ContainerContext,
+  { data, volumePrefix, recorded }: PlannedInstance,
   image: string,
-  former: RecordedInstance | undefined,
 ): Promise<readonly Mount[]> {
   if (isUnitTest()) return [];
-  const data = instanceData(plan, groupApp, instance);
-  const prefix = `${plan.names.prefix}-${instance.id}`;
-  return await onEngine(named, async () => {
-    const { mounts, losses, warnings } = await dataFolders(image, data, prefix, former);
-    if (losses.length > 0 && !isRefreshOrDestroy()) throw runError([...new Set(losses)].join("\n"));
-    for (const warning of warnings) void pulumi.log.warn(forReader(warning));
-    if (!isReadOnlyRun())
-      await createVolumes(mounts, { ...plan.labels, ...originLabels(plan.lease) });
-    return mounts;
-  });
+  const { mounts, losses, warnings } = await onEngine(named, () =>
+    dataFolders(image, data, volumePrefix, recorded),
+  );
+  if (losses.length > 0 && !isRefreshOrDestroy()) throw runError([...new Set(losses)].join("\n"));
+  for (const warning of warnings) void pulumi.log.warn(printable(warning));
+  return mounts;
 }
 
-function labelsOf(
-  { plan, groupApp: { group }, version, instance: { engine } }: ContainerPlace,
-  role: string,
-  spec: string,
-  generation: string,
-  member?: string,
-) {
+function ownAlias({ member }: PlannedInstance): string {
+  return `${member}.internal`;
+}
+
+/** Before there were releases, the balancer found an instance by a name with its port. */
+function legacyAliases({ app, group }: AppPlan, instance: PlannedInstance): string[] {
+  const own = ownAlias(instance);
+  return [own, ...(app.port === undefined ? [] : [`${app.port}.${own}`]), group];
+}
+
+function instanceLabels(plan: AppPlan, instance: PlannedInstance): Record<string, string> {
+  const { stopFirst, schedule, timeZone, runTimeout } = plan.app;
   return {
-    ...plan.labels,
+    ...containerLabelsOf(
+      plan,
+      instance,
+      schedule === undefined ? appRole : jobRole,
+      instance.member,
+    ),
+    ...(stopFirst && { [stopFirstLabel]: "true" }),
+    ...(schedule !== undefined && { [scheduleLabel]: `${timeZone} ${schedule}` }),
+    ...(runTimeout !== undefined && { [timeoutLabel]: String(runTimeout) }),
+  };
+}
+
+function containerLabelsOf(
+  { labels, group, image }: AppPlan,
+  { spec, generation, engine }: PlannedContainer,
+  role: string,
+  member?: string,
+): Record<string, string> {
+  return {
+    ...labels,
     [roleLabel]: role,
     [groupLabel]: group,
     ...(member !== undefined && { [memberLabel]: member }),
-    [appLabel]: version,
+    [appLabel]: image.ref,
     [specLabel]: spec,
     [generationLabel]: generation,
     ...(engine !== undefined && { [engineLabel]: engine }),

@@ -1,52 +1,45 @@
 import * as pulumi from "@pulumi/pulumi";
 import {
   isWaitingEntry,
-  type OtherApp,
   programBehind,
   readingEntry,
   shell,
   waitingEntry,
 } from "../../lib/apps/entrypoint.ts";
-import { filesIn } from "../../lib/apps/files.ts";
-import type { RecordedInstance } from "../../lib/apps/recorded.ts";
+import type { AppPlan, PlannedContainer } from "../../lib/apps/plan/app.ts";
+import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
-import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
-import type { GroupApp } from "../../lib/cluster/plan/members.ts";
 import { runError } from "../stack/inputError.ts";
-import type { StackPlan } from "../stack/plan.ts";
-import { isReadOnlyRun, isUnitTest } from "../stack/runMode.ts";
+import { isUnitTest } from "../stack/runMode.ts";
 
-export interface ProgramPlace {
-  readonly plan: StackPlan;
-  readonly groupApp: GroupApp;
-  /** Its ID. */
+export interface ShellCheck {
+  /** Whether the image of new containers has a shell. A preview cannot know, and assumes so. */
+  readonly hasShell: () => Promise<boolean>;
+}
+
+interface ProgramContext extends ShellCheck {
+  readonly plan: Pick<AppPlan, "group" | "app">;
+  /** The image's ID. */
   readonly image: pulumi.Output<string>;
   readonly named: NamedEngine | undefined;
 }
 
-/**
- * The program of a container, behind the shells that it needs; see `lib/apps/entrypoint.ts`.
- *
- * @param former the container of this kind after the last `up`.
- * @param others the apps for which it waits, if its image has a shell.
- */
+/** The command of a container, behind the shell scripts that it needs; see `lib/apps/entrypoint.ts`. */
 export function programArgs(
-  { plan, groupApp: { group, app }, image, named }: ProgramPlace,
+  context: ProgramContext,
+  { spec, recorded, others }: PlannedContainer,
   command: readonly string[],
-  spec: string,
-  former: RecordedInstance | undefined,
-  others: readonly OtherApp[] = [],
 ) {
+  const { image, named } = context;
+  const { group, app } = context.plan;
   const own = command.length > 0 ? [...command] : undefined;
   const hasSecrets = Object.keys(app.secretEnvironment).length > 0;
   if (others.length === 0 && !hasSecrets) return own && { command: own };
   const hasShell = async (image: string) => {
-    const isSame = former?.image === image && former.labels.get(specLabel) === spec;
-    if (isSame) return hasSecrets || isWaitingEntry(former.entry);
-    // To look, a container is made, which is not for a preview.
-    if (isReadOnlyRun()) return true;
-    return (await onEngine(named, () => filesIn(image, shell, plan.labels))) !== undefined;
+    const isSame = recorded?.image === image && recorded.labels.get(specLabel) === spec;
+    if (isSame) return hasSecrets || isWaitingEntry(recorded.entry);
+    return await context.hasShell();
   };
   const entry = image.apply(async (image) => {
     if (await hasShell(image)) {
@@ -62,7 +55,7 @@ export function programArgs(
     );
   });
   // Without an engine a preview cannot say more of a new one.
-  const known = pulumi.runtime.isDryRun() ? (former?.command ?? command) : undefined;
+  const known = pulumi.runtime.isDryRun() ? (recorded?.command ?? command) : undefined;
   const variables = Object.entries(app.environment).map(([name, value]) => `${name}=${value}`);
   return {
     entrypoints: entry.apply((entry) => (entry.length > 0 ? entry : undefined)),

@@ -1,52 +1,53 @@
 /** What the program says about the release of an app that no difference of a resource shows. */
 import * as pulumi from "@pulumi/pulumi";
+import type { AppPlan } from "../../lib/apps/plan/app.ts";
+import type { AppContext } from "../../lib/apps/plan/context.ts";
+import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
+import type { AppImagePlan } from "../../lib/apps/plan/images.ts";
+import { holdsOwnName, unchangedContainer } from "../../lib/apps/plan/instanceSpec.ts";
 import { irreversibleNote } from "../../lib/apps/releaseOutcome.ts";
 import { unreleasedNote } from "../../lib/apps/unreleased.ts";
-import type { ContainerPlace } from "./instanceArgs.ts";
-import { unchangedContainer } from "./instanceSpec.ts";
 
-/** @param place that of the app's first instance. */
-export function announceRelease(place: ContainerPlace): void {
+export function announceRelease(context: AppContext, groupApp: GroupApp, { image }: AppPlan): void {
   if (pulumi.runtime.isDryRun()) {
-    noteUnreleased(place);
-    noteIrreversible(place);
+    noteUnreleased(context, groupApp);
+    noteIrreversible(context, groupApp);
   }
-  warnOfNewAddresses(place);
+  warnOfNewAddresses(context, groupApp, image);
 }
 
 /** A preview shows no change of a container that a failed `up` has created, although the next `up` releases it. */
-function noteUnreleased({ plan: { generations }, groupApp: { instances } }: ContainerPlace): void {
-  for (const { id, name } of instances.filter(({ name }) => generations.awaitsRelease(name))) {
-    void pulumi.log.info(unreleasedNote(id, generations.recorded.releasedContainers.get(name)));
+function noteUnreleased({ appState, recordedApps }: AppContext, { instances }: GroupApp): void {
+  for (const { id, name } of instances.filter(({ name }) => appState.awaitsRelease(name))) {
+    void pulumi.log.info(unreleasedNote(id, recordedApps.releasedContainers.get(name)));
   }
 }
 
-function noteIrreversible({ plan, groupApp, instance }: ContainerPlace): void {
-  const folders = plan.generations.recorded.apps.get(instance.name)?.volumes.keys() ?? [];
+function noteIrreversible(context: AppContext, groupApp: GroupApp): void {
+  const instance = groupApp.instances[0]!;
+  const folders = context.recordedApps.apps.get(instance.name)?.volumes.keys() ?? [];
   const shared = Object.values(groupApp.app.sharedVolumes);
   const hasData = [...folders].some((path) => !shared.includes(path));
-  if (hasData && unchangedContainer(plan, groupApp, instance) === undefined) {
+  if (hasData && unchangedContainer(context, groupApp, instance) === undefined) {
     void pulumi.log.info(irreversibleNote(groupApp.group));
   }
 }
 
 /** Instances from before there were proxies have the group's name themselves, and take its addresses with them. */
-function warnOfNewAddresses({ plan, groupApp, instance, hasProxy, image }: ContainerPlace): void {
+function warnOfNewAddresses(context: AppContext, groupApp: GroupApp, image: AppImagePlan): void {
   const { group, app } = groupApp;
-  const recorded = plan.generations.recorded.apps.get(instance.name);
-  const hasClients = plan.agents.apps.some(
+  const instance = groupApp.instances[0]!;
+  const recorded = context.recordedApps.apps.get(instance.name);
+  const hasClients = context.apps.some(
     (other) => other !== groupApp && other.app.network === app.network && !other.app.schedule,
   );
   if (!hasClients || !recorded?.aliases.includes(group)) return;
   const advice = "Restart clients that resolve its name only once, such as nginx, after this `up`.";
-  if (hasProxy) {
+  if (!holdsOwnName(context, groupApp)) {
     void pulumi.log.warn(`${group} gets a stable address with this release. ${advice}`);
-    return;
-  }
-  image.apply((id) => {
-    if (id === recorded.image) return;
+  } else if (image.kind === "pulled" && image.tagOn(instance.engine).hasMoved) {
     void pulumi.log.warn(
       `The tag of ${group}'s image has moved, so its address changes. ${advice} Any change of its settings gives it a stable address.`,
     );
-  });
+  }
 }

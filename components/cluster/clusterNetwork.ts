@@ -1,22 +1,39 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { appRole, generationLabel, labelList, roleLabel } from "../../lib/naming/labels.ts";
-import { appNetworks } from "../../lib/settings/groups.ts";
-import type { StackPlan } from "../stack/plan.ts";
+import type { SubnetPlan } from "../../lib/docker/subnet.ts";
+import {
+  appRole,
+  generationLabel,
+  labelList,
+  type Labels,
+  roleLabel,
+} from "../../lib/naming/labels.ts";
 
-/** The network that the members share, with its complete address plan, and those that some apps have for themselves. */
+export interface ClusterNetworkArgs {
+  /** The network's name on the engine. */
+  readonly networkName: string;
+  /** Its complete address plan. */
+  readonly subnet: SubnetPlan;
+  /** Whether it spans the engines of a Swarm. Otherwise it is a bridge. */
+  readonly isOverlay: boolean;
+  /** The names of further bridge networks, whose subnets Docker chooses. */
+  readonly otherNetworks: readonly string[];
+  /** The stack's labels. */
+  readonly labels: Labels;
+  /** Returns a network's generation; a new one recreates the network. */
+  readonly generationOf: (network: string) => string;
+}
+
+/** The network that the members share, and the further ones that a layer asks for. */
 export class ClusterNetwork extends pulumi.ComponentResource {
-  /** Whoever uses it depends on the networks of apps as well. */
+  /** Whoever uses the name depends on the further networks as well. */
   readonly networkName: pulumi.Output<string>;
 
-  constructor(
-    { nameOf, names, labels, settings, generations }: StackPlan,
-    { dependsOn = [], ...opts }: pulumi.ComponentResourceOptions,
-  ) {
-    const { subnet, engines, groups } = settings;
-    const [resource, networkName] = [nameOf("network"), names.network];
-    // Registered at once, since all members wait for the network.
-    super("serf:cluster:Network", resource, { networkName, labels, subnet }, opts);
+  constructor(name: string, args: ClusterNetworkArgs, opts: pulumi.ComponentResourceOptions = {}) {
+    const { networkName, subnet, isOverlay, otherNetworks, labels, generationOf } = args;
+    // Only the networks wait for the dependencies, so that the component is registered in the meantime.
+    const { dependsOn = [], ...ownOpts } = opts;
+    super("serf:cluster:Network", name, { networkName, labels, subnet }, ownOpts);
 
     const declare = (resource: string, name: string, role: object, args: docker.NetworkArgs) =>
       new docker.Network(
@@ -24,18 +41,17 @@ export class ClusterNetwork extends pulumi.ComponentResource {
         {
           ...args,
           name,
-          labels: labelList({ ...labels, ...role, [generationLabel]: generations.ofNetwork(name) }),
+          labels: labelList({ ...labels, ...role, [generationLabel]: generationOf(name) }),
         },
         // The subnets of the old and the new network would overlap.
         { parent: this, dependsOn, deleteBeforeReplace: true },
       );
     const { cidr, gateway, dynamicRange: ipRange } = subnet;
-    const driver =
-      engines.length > 0 ? { driver: "overlay", attachable: true } : { driver: "bridge" };
+    const driver = isOverlay ? { driver: "overlay", attachable: true } : { driver: "bridge" };
     const ipamConfigs = [{ subnet: cidr, gateway, ipRange }];
-    const network = declare(resource, networkName, {}, { ...driver, ipamConfigs });
-    const others = appNetworks(groups, networkName).map((name) =>
-      declare(name, name, { [roleLabel]: appRole }, { driver: "bridge" }),
+    const network = declare(name, networkName, {}, { ...driver, ipamConfigs });
+    const others = otherNetworks.map((other) =>
+      declare(other, other, { [roleLabel]: appRole }, { driver: "bridge" }),
     );
     this.networkName = pulumi
       .all([network.name, ...others.map(({ name }) => name)])

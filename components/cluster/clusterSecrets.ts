@@ -1,18 +1,22 @@
 import * as pulumi from "@pulumi/pulumi";
 import { clusterSecretsType } from "../../lib/naming/resourceTypes.ts";
-import type { StackPlan } from "../stack/plan.ts";
 import { runProgram } from "../stack/runProgram.ts";
 
-/** The secrets of the agents, and of Pulumi: the gossip key, in base64, and the RPC token. */
+export interface ClusterSecretsArgs {
+  /** A new number generates a new gossip key. */
+  readonly keyRotation: number;
+  /** The gossip key in base64. Default: one is generated. */
+  readonly gossipKey?: pulumi.Input<string> | undefined;
+}
+
+/** The gossip key and the RPC token of the agents, both as Pulumi secrets. */
 export class ClusterSecrets extends pulumi.ComponentResource {
   readonly gossipKey: pulumi.Output<string>;
   readonly rpcToken: pulumi.Output<string>;
 
-  constructor({ cluster, settings, nameOf }: StackPlan) {
-    const { keyRotation } = settings;
-    const name = nameOf("secrets");
-    // Without engine options: another engine address would change the commands' environment and generate new secrets.
-    super(clusterSecretsType, name, { keyRotation }, cluster.options);
+  constructor(name: string, args: ClusterSecretsArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { keyRotation, gossipKey } = args;
+    super(clusterSecretsType, name, { keyRotation }, opts);
 
     const generate = (what: string, triggers: unknown[]) => {
       const run = { create: "secrets", triggers, logging: "none" } as const;
@@ -25,10 +29,8 @@ export class ClusterSecrets extends pulumi.ComponentResource {
       // In a unit test of a program nothing is printed.
       return pulumi.secret(stdout.apply((text?: string) => text ?? ""));
     };
-    // A new number generates a new key.
-    const given = cluster.gossipKey ?? settings.gossipKey;
     this.gossipKey =
-      given === undefined ? generate("gossip-key", [keyRotation]) : pulumi.secret(given);
+      gossipKey === undefined ? generate("gossip-key", [keyRotation]) : pulumi.secret(gossipKey);
     this.rpcToken = generate("rpc-token", []);
   }
 }

@@ -1,24 +1,22 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
+import { wantedEntries } from "../../lib/cluster/neighbourTable/demand.ts";
+import { engineProvider } from "../../lib/cluster/state/recorded.ts";
+import { engineEnvironment } from "../../lib/docker/host.ts";
+import { registryOf } from "../../lib/docker/images/registry.ts";
+import type { NamedEngine } from "../../lib/docker/scope.ts";
+import { nameOn, volumesOn } from "../../lib/naming/names.ts";
 import { type GroupSettings, withJoinAddress } from "../../lib/serf/config.ts";
 import type { SealedPart } from "../../lib/serf/keyring.ts";
-import { registryOf } from "../../lib/serf/image.ts";
-import { generationLabel, labelList, leaseLabels } from "../../lib/naming/labels.ts";
-import { nameOn } from "../../lib/naming/names.ts";
-import { neighbourTableType } from "../../lib/naming/resourceTypes.ts";
-import { engineEnvironment } from "../../lib/docker/host.ts";
-import type { NamedEngine } from "../../lib/docker/scope.ts";
-import { wantedEntries } from "../../lib/cluster/neighbourTable/demand.ts";
-import type { NeighbourTableInput } from "../../lib/cluster/neighbourTable/limits.ts";
-import { engineProvider } from "../../lib/cluster/state/recorded.ts";
 import { agentsOnHost } from "../../lib/settings/groups.ts";
+import { type EngineLink, linkEngine } from "../stack/engineLink.ts";
+import { runProgram, toJson } from "../stack/runProgram.ts";
+import type { StackPlan } from "../stack/stackPlan.ts";
 import type { ClusterNetwork } from "./clusterNetwork.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
-import { Storage } from "./storage.ts";
 import type { Images } from "./images.ts";
-import { type EngineLink, linkEngine } from "../stack/engineLink.ts";
-import type { StackPlan } from "../stack/plan.ts";
-import { ProgramRun, runProgram, toJson } from "../stack/runProgram.ts";
+import { NeighbourTable } from "./neighbourTable.ts";
+import { Storage } from "./storage.ts";
 
 export interface StackEngine {
   /** Its name and address in the setting `engines`; undefined for the only engine of a stack without that setting. */
@@ -84,7 +82,21 @@ export function declareEngines(
     more: readonly pulumi.Resource[] = [],
   ): StackEngine => {
     const needed = [...images.ready, ...more];
-    const storage = new Storage(plan, { named, link, image: images.refs[0]!, secrets, needed });
+    const storage = new Storage(
+      nameOn(named, plan.nameOf("storage")),
+      {
+        names: volumesOn(plan.names.volumes, named?.name),
+        retainData: settings.retainData,
+        image: images.refs[0]!,
+        secrets,
+        seedConfig: agents.seedConfig,
+        needed,
+        labels: plan.labels,
+        volumeGeneration: (volume) => generations.ofVolume(volume),
+        filesGeneration: (known) => generations.ofCluster(agents.expected, known),
+      },
+      link,
+    );
     const input = toJson({ labels: plan.labels, volumes: storage.files.volumes });
     const transforms = link.transforms && { transforms: link.transforms };
     // Not a part of the storage, whose files are written while Docker makes the network.
@@ -126,37 +138,13 @@ function pullImages(
   );
 }
 
-/**
- * Makes the kernel's neighbour table large enough for all stacks on this host, if `tuneKernel` allows it, before any
- * agent is created until all of them are gone. If the table is too small, for example after a reboot, a new generation
- * makes the next `up` enlarge it, and a preview shows that.
- */
 export function declareNeighbourTable(
   plan: Pick<StackPlan, "nameOf" | "settings" | "labels" | "generations">,
   opts: pulumi.ComponentResourceOptions,
-): pulumi.Resource[] {
+): NeighbourTable[] {
   const { nameOf, settings, labels, generations } = plan;
   if (!settings.tuneKernel) return [];
   const entries = wantedEntries(agentsOnHost(settings.groups));
-  const generation = generations.ofNeighbourTable;
-  const input: NeighbourTableInput = { labels, entries, generation };
-  const programs = { create: "neighbourTable claim", delete: "neighbourTable release" };
-  const run = { inputs: { ...input }, outputs: () => ({ generation }), ...programs, input };
-  return [new ProgramRun(neighbourTableType, nameOf("neighbour-table"), run, opts)];
-}
-
-/** Says who has the stack, and for how long, on an empty volume: labels can only be changed by replacing the object. */
-export function declareLease(plan: StackPlan): pulumi.Resource {
-  const { nameOf, names, labels, generations, lease: terms, engine } = plan;
-  const name = nameOf("lease");
-  const parent = new pulumi.ComponentResource("serf:cluster:Lease", name, terms, engine);
-  const generation = generations.ofVolume(names.lease);
-  const all = {
-    ...leaseLabels(labels, terms),
-    ...(generation !== undefined && { [generationLabel]: generation }),
-  };
-  // The new volume has the same name as the old one.
-  const options = { parent, deleteBeforeReplace: true };
-  new docker.Volume(name, { name: names.lease, labels: labelList(all) }, options);
-  return parent;
+  const args = { labels, entries, generation: generations.ofNeighbourTable };
+  return [new NeighbourTable(nameOf("neighbour-table"), args, opts)];
 }

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { hostAgentType } from "../../lib/naming/resourceTypes.ts";
 import type { HostAgentIdentity, HostAgentInput } from "../../lib/cluster/hostAgent/hostAgent.ts";
-import type { RolloutSlot } from "./rollingChange.ts";
+import type { RolloutSlot } from "../stack/rollingChange.ts";
 import { hasRunWith, runProgram } from "../stack/runProgram.ts";
 import type { Members } from "./member.ts";
 

@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
+import { awaited, type StackPlan } from "../stack/stackPlan.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
-import { awaited, type StackPlan } from "../stack/plan.ts";
 import { EngineHosts } from "./engineHosts.ts";
 import type { StackEngines } from "./engines.ts";
 import { HostAgent } from "./hostAgent.ts";

@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { GroupSettings } from "../../lib/serf/config.ts";
-import { leaveResourceName } from "../../lib/naming/names.ts";
+import type { MemberPreparationInput } from "../../lib/cluster/containers/preparation.ts";
 import type { GracefulLeaveInput } from "../../lib/cluster/membership/convergence.ts";
-import { knownValue } from "../stack/outputValues.ts";
+import { leaveResourceName, preparationName } from "../../lib/naming/names.ts";
+import type { GroupSettings } from "../../lib/serf/config.ts";
 import { runProgram } from "../stack/runProgram.ts";
 import { environmentOf, type StackEngines, writeJoinConfig } from "./engines.ts";
 import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
@@ -23,8 +23,8 @@ export interface JoinersArgs {
 export interface JoinerArgs extends MemberArgs {
   /** Removed joiners with the same number leave one after the other. Default: it leaves at once. */
   readonly leaveQueue?: number | undefined;
-  /** Runs right before the container is created. Default: nothing. */
-  readonly prepare?: (() => Promise<void>) | undefined;
+  /** What a command does right before the container is created. Default: nothing. */
+  readonly preparation?: MemberPreparationInput | undefined;
 }
 
 /**
@@ -50,34 +50,31 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     );
     this.containers = joiners.map((joiner) => {
       const writtenConfig = writtenConfigs.get(joiner.engine)!;
-      const departure = this.#declareDeparture(joiner);
+      const needed = [writtenConfig, ...this.#declarePreparation(joiner, writtenConfig)];
+      const gracefulLeave = this.#declareGracefulLeave(joiner);
       return declareMember(joiner, {
         parent: this,
         // Through the output, so that the state records the dependency on the address's source as well.
-        dependsOn: pulumi.output(joinAddress).apply(() => whenPrepared(writtenConfig, joiner)),
-        ...(departure && { deletedWith: departure }),
+        dependsOn: pulumi.output(joinAddress).apply(() => needed),
+        ...(gracefulLeave && { deletedWith: gracefulLeave }),
       });
     });
     this.registerOutputs({ joiners: addresses });
   }
 
+  #declarePreparation(joiner: JoinerArgs, writtenConfig: pulumi.Resource): pulumi.Resource[] {
+    const { id, engine, preparation: input } = joiner;
+    if (input === undefined) return [];
+    const run = { create: "memberPreparation", input, environment: environmentOf(engine) };
+    return [runProgram(preparationName(id), run, { parent: this, dependsOn: writtenConfig })];
+  }
+
   /** Pulumi deletes all removed joiners at the same moment, so a command makes each one wait in its queue. */
-  #declareDeparture(joiner: JoinerArgs): pulumi.Resource | undefined {
+  #declareGracefulLeave(joiner: JoinerArgs): pulumi.Resource | undefined {
     const { id, container, engine, labels, leaveQueue } = joiner;
     if (leaveQueue === undefined) return undefined;
     const input: GracefulLeaveInput = { name: container.name, turn: leaveQueue, labels };
     const run = { delete: "converge leave", input, environment: environmentOf(engine) };
     return runProgram(leaveResourceName(id), run, { parent: this, deletedWith: engine.departure });
   }
-}
-
-async function whenPrepared(
-  writtenConfig: pulumi.Resource,
-  { prepare }: JoinerArgs,
-): Promise<pulumi.Resource[]> {
-  if (prepare !== undefined) {
-    await knownValue(writtenConfig.urn);
-    await prepare();
-  }
-  return [writtenConfig];
 }

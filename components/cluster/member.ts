@@ -2,8 +2,11 @@ import * as docker from "@pulumi/docker";
 import type * as pulumi from "@pulumi/pulumi";
 import { agentRoles, type Labels } from "../../lib/naming/labels.ts";
 import { containerArgs, containerLabels } from "../../lib/cluster/containers/args.ts";
-import { type AgentContainer, describeContainer } from "../../lib/cluster/containers/description.ts";
-import type { RolloutSlot } from "./rollingChange.ts";
+import {
+  type AgentContainer,
+  describeContainer,
+} from "../../lib/cluster/containers/description.ts";
+import type { RolloutSlot } from "../stack/rollingChange.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import type { StackEngine } from "./engines.ts";
 

@@ -1,15 +1,11 @@
 /** Takes from the plan what the components with members need, so that they do not have to know the plan. */
 import type * as pulumi from "@pulumi/pulumi";
-import { createVolumes } from "../../lib/apps/dataFolders.ts";
-import { stopContainer } from "../../lib/apps/instances.ts";
-import { portProxyName } from "../../lib/apps/balancer/ports.ts";
-import { originLabels } from "../../lib/naming/labels.ts";
-import { serviceName } from "../../lib/naming/names.ts";
-import { onEngine } from "../../lib/docker/scope.ts";
+import type { MemberPreparationInput } from "../../lib/cluster/containers/preparation.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
-import { awaited, type StackPlan } from "../stack/plan.ts";
-import { isReadOnlyRun } from "../stack/runMode.ts";
-import { engineOf, type StackEngine, type StackEngines } from "./engines.ts";
+import { originLabels } from "../../lib/naming/labels.ts";
+import { preparationName } from "../../lib/naming/names.ts";
+import { awaited, type StackPlan } from "../stack/stackPlan.ts";
+import { engineOf, type StackEngines } from "./engines.ts";
 import type { JoinerArgs } from "./joiners.ts";
 import type { MemberArgs, Members } from "./member.ts";
 import type { SeedArgs } from "./seed.ts";
@@ -43,11 +39,10 @@ export function seedArgs(plan: StackPlan, engines: StackEngines): SeedArgs {
 
 export function joinerArgs(plan: StackPlan, engines: StackEngines, index: number): JoinerArgs {
   const joiner = plan.agents.joiners[index]!;
-  const member = memberArgs(plan, engines, joiner);
   return {
-    ...member,
+    ...memberArgs(plan, engines, joiner),
     leaveQueue: joiner.turn,
-    prepare: isReadOnlyRun() ? undefined : preparationOf(plan, member.engine, joiner),
+    preparation: preparationOf(plan, joiner),
   };
 }
 
@@ -70,21 +65,18 @@ export function joinersOptions(
   return hasSeveralEngines ? plan.cluster.options : seedOptions(plan, engines, firstHost);
 }
 
-/** What a balancer needs before its container is created; undefined for other joiners. */
 function preparationOf(
-  { generations, labels, lease, names }: StackPlan,
-  { named }: StackEngine,
-  { group, container: { ownMounts = [], ports = [] } }: PlannedMember,
-): JoinerArgs["prepare"] {
-  const volumes = ownMounts.map(({ volume, path }) => ({ name: volume, path }));
-  const portProxies = ports
-    .map(({ port }) => portProxyName(serviceName(names.prefix, group), port))
-    .filter((proxy) => generations.runs(proxy));
-  if (volumes.length + portProxies.length === 0) return undefined;
-  return async () => {
-    // Docker would create the volumes without the labels by which they are found.
-    await onEngine(named, () => createVolumes(volumes, { ...labels, ...originLabels(lease) }));
-    // A single balancer takes its ports back from the port proxies, which Pulumi deletes only at the end.
-    await Promise.all(portProxies.map((proxy) => stopContainer(proxy, 1)));
+  { generations, labels, ownership, recordedCommands }: StackPlan,
+  { id, name, displaces = [], container: { ownMounts = [] } }: PlannedMember,
+): MemberPreparationInput | undefined {
+  const isNeeded = ownMounts.length > 0 || displaces.some((other) => generations.runs(other));
+  // A recorded command stays, or the next preview would show its deletion.
+  if (!isNeeded && !recordedCommands.has(preparationName(id))) return undefined;
+  return {
+    labels,
+    volumes: ownMounts.map(({ volume }) => volume),
+    volumeLabels: { ...labels, ...originLabels(ownership) },
+    displaces,
+    generation: generations.ofContainer(name),
   };
 }

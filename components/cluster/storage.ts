@@ -1,22 +1,33 @@
 import type { local } from "@pulumi/command";
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { generationLabel, labelList } from "../../lib/naming/labels.ts";
-import { nameOn, type VolumeNames, volumesOn } from "../../lib/naming/names.ts";
+import type { ConfigurationsInput, Secrets } from "../../lib/cluster/membership/configurations.ts";
+import { generationLabel, labelList, type Labels } from "../../lib/naming/labels.ts";
+import type { VolumeNames } from "../../lib/naming/names.ts";
 import { storageType } from "../../lib/naming/resourceTypes.ts";
-import type { NamedEngine } from "../../lib/docker/scope.ts";
-import type { ConfigurationsInput } from "../../lib/cluster/membership/configurations.ts";
-import type { EngineLink } from "../stack/engineLink.ts";
-import type { StackPlan } from "../stack/plan.ts";
+import type { GroupConfig } from "../../lib/serf/config.ts";
 import { type ProgramArgs, runProgram, toJson } from "../stack/runProgram.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
 
-interface StorageArgs extends Pick<Storage["files"], "image"> {
-  readonly named: NamedEngine | undefined;
-  readonly link: EngineLink;
-  readonly secrets: ClusterSecrets;
+export interface StorageArgs {
+  /** The names of the volumes on the engine. */
+  readonly names: VolumeNames;
+  /** Whether the volume with the agents' data outlives the stack. */
+  readonly retainData: boolean;
+  /** The image of the temporary container through which files are written. */
+  readonly image: string;
+  /** The keys that are written beside the configurations. */
+  readonly secrets: Pick<ClusterSecrets, "gossipKey" | "rpcToken">;
+  /** The seed's configuration, which needs no output of another member. */
+  readonly seedConfig: GroupConfig;
   /** What must exist before files can be written, but not before the volumes: the image. */
   readonly needed: readonly pulumi.Resource[];
+  /** The stack's labels. */
+  readonly labels: Labels;
+  /** Returns a volume's generation; undefined for one that the stack did not create. */
+  readonly volumeGeneration: (volume: string) => string | undefined;
+  /** Returns the generation of the files; a new one writes them again. */
+  readonly filesGeneration: (secrets: Secrets) => string;
 }
 
 /** An engine's two volumes for agents: their configurations with the keys, and their data, a folder for each. */
@@ -36,14 +47,12 @@ export class Storage extends pulumi.ComponentResource {
    */
   readonly write: (name: string, files: WrittenFiles, parent: pulumi.Resource) => local.Command;
 
-  constructor(plan: StackPlan, { named, link, image, secrets, needed }: StorageArgs) {
-    const { labels, generations, agents, settings } = plan;
-    const name = nameOn(named, plan.nameOf("storage"));
-    const names = volumesOn(plan.names.volumes, named?.name);
-    super(storageType, name, { names }, link);
+  constructor(name: string, args: StorageArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { names, retainData, image, secrets, seedConfig, needed, labels } = args;
+    super(storageType, name, { names }, opts);
 
     const volume = (kind: keyof VolumeNames) => {
-      const generation = generations.ofVolume(names[kind]);
+      const generation = args.volumeGeneration(names[kind]);
       return new docker.Volume(
         `${name}-${kind}`,
         {
@@ -56,7 +65,7 @@ export class Storage extends pulumi.ComponentResource {
           parent: this,
           // The new volume has the same name as the old one.
           deleteBeforeReplace: true,
-          retainOnDelete: kind === "data" && settings.retainData,
+          retainOnDelete: kind === "data" && retainData,
           // The engine never changes the labels and driver of an existing volume.
           ignoreChanges: generation === undefined ? ["labels", "driver", "driverOpts"] : [],
         },
@@ -65,9 +74,7 @@ export class Storage extends pulumi.ComponentResource {
     const volumes = pulumi.output({ config: volume("config").name, data: volume("data").name });
     const { gossipKey, rpcToken } = secrets;
     const input = pulumi.secret({ gossipKey, rpcToken });
-    const generation = pulumi.unsecret(
-      input.apply((known) => generations.ofCluster(agents.expected, known)),
-    );
+    const generation = pulumi.unsecret(input.apply(args.filesGeneration));
     this.files = { image, volumes, generation };
     this.write = (name, { part, fleets, environment: engine }, parent) => {
       const configurations = toJson({ part, image, labels, fleets, volumes, generation });
@@ -76,7 +83,7 @@ export class Storage extends pulumi.ComponentResource {
       const run = { create: "configurations", environment, input };
       return runProgram(name, run, { parent, dependsOn: [...needed] });
     };
-    this.write(name, { part: "members", fleets: [agents.seedConfig] }, this);
+    this.write(name, { part: "members", fleets: [seedConfig] }, this);
     this.registerOutputs({ generation });
   }
 }

@@ -1,20 +1,19 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { providerArgs } from "../stack/engineLink.ts";
-import { seedOutput } from "../stack/outputs.ts";
-import { planStack } from "../stack/plan.ts";
-import { programCluster, refuseOldNode } from "../stack/programCluster.ts";
-import { withInherited } from "../stack/programOptions.ts";
 import cluster from "../../index.ts";
 import { balancerAddress } from "../../lib/apps/balancer/address.ts";
-import { containerType } from "../../lib/naming/resourceTypes.ts";
+import { balancerEngine } from "../../lib/apps/plan/balancer.ts";
+import { clusterType } from "../../lib/cluster/state/ownResources.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
 import type { EngineHost } from "../../lib/docker/host.ts";
 import { withMainEngine } from "../../lib/docker/scope.ts";
-import { forReader } from "../../lib/host/wording.ts";
-import { balancerEngine } from "../../lib/cluster/plan/agents.ts";
-import { clusterType } from "../../lib/cluster/state/ownResources.ts";
+import { printable } from "../../lib/host/printable.ts";
+import { containerType } from "../../lib/naming/resourceTypes.ts";
+import { providerArgs } from "../stack/engineLink.ts";
+import { seedOutput } from "../stack/outputs.ts";
 import { appAddresses, byGroup } from "./addresses.ts";
+import { programCluster, refuseOldNode } from "./programCluster.ts";
+import { withInherited } from "./programOptions.ts";
 import type { SerfClusterArgs } from "./serfClusterArgs.ts";
 
 export * from "./serfClusterArgs.ts";
@@ -139,9 +138,9 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
     try {
       const planned = await programCluster(this, name, options, { ...args });
       return await withMainEngine(planned.engine, async () => {
-        const plan = await planStack(planned);
+        const { outputs, network, isDone, plans } = await cluster.declare(planned);
+        const plan = plans.layer;
         this.#engine = plan.providerEngine;
-        const { outputs, network, isDone } = cluster.declare(plan);
         this.#declared.resolve({ network });
         await isDone;
         const { members } = outputs;
@@ -165,7 +164,7 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
     } catch (error) {
       if (!pulumi.RunError.isInstance(error)) throw error;
       // Pulumi shows it for the whole program, which may have several clusters.
-      const fault = new pulumi.RunError(`SerfCluster ${name}: ${forReader(error.message)}`);
+      const fault = new pulumi.RunError(`SerfCluster ${name}: ${printable(error.message)}`);
       // If the program itself has ended by now, Pulumi shows the stack trace of any error that has one.
       fault.stack = fault.message;
       throw fault;

@@ -103,7 +103,7 @@ export interface SerfClusterArgs {
   readonly registry?: string;
   /** The user at the registry: a name. Default: no login. */
   readonly registryUser?: string;
-  /** The user's password at the registry, a secret: a text. Default: no login. */
+  /** The user's password at the registry, a secret: a string. Default: no login. */
   readonly registryPassword?: pulumi.Input<string>;
   /** Whether the registry has no TLS. Default: false. */
   readonly registryInsecure?: boolean;
@@ -113,7 +113,7 @@ export interface SerfClusterArgs {
    */
   readonly startAfterPowerLoss?: boolean;
   /**
-   * Encrypted texts by name, which apps get as files: a map from names to texts, each set with --secret. Default:
+   * Encrypted strings by name, which apps get as files: a map from names to strings, each set with --secret. Default:
    * none.
    */
   readonly secrets?: Readonly<Record<string, pulumi.Input<string>>>;
@@ -227,16 +227,16 @@ export interface SerfAppArgs {
   readonly internal?: boolean;
   /** The groups whose apps must answer before it starts: a list of names. Default: none. */
   readonly after?: readonly string[];
-  /** The arguments of the image's entry point, instead of the image's own: a list of texts. Default: none. */
+  /** The arguments of the image's entry point, instead of the image's own: a list of strings. Default: none. */
   readonly command?: readonly pulumi.Input<string>[];
   /**
    * A command that runs once in the cluster before the new instances start, such as a database's migration; the
-   * arguments of the image's entry point: a list of texts. Default: none.
+   * arguments of the image's entry point: a list of strings. Default: none.
    */
   readonly release?: readonly string[];
-  /** Seconds until that command must have ended: a whole number from 1 to 86400. Default: 600. */
+  /** Seconds until that command must have finished: a whole number from 1 to 86400. Default: 600. */
   readonly releaseTimeout?: number;
-  /** Environment variables, in plain text: a map from names to texts. Default: none. */
+  /** Environment variables, in plain text: a map from names to strings. Default: none. */
   readonly environment?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
   /**
    * Environment variables, and the entries of the setting secrets that they have: a map from names to names. Default:
@@ -261,12 +261,12 @@ export interface SerfAppArgs {
    */
   readonly sharedVolumes?: Readonly<Record<string, string>>;
   /**
-   * Former entries of volumes or sharedVolumes without whose data the app may start; the volumes stay on the engine:
-   * a map from names to absolute paths in the container. Default: none.
+   * Previous entries of volumes or sharedVolumes without whose data the app may start; the volumes stay on the
+   * engine: a map from names to absolute paths in the container. Default: none.
    */
   readonly detachedVolumes?: Readonly<Record<string, string>>;
   /**
-   * A folder with files whose names change with their content; those of the former version are served as well: an
+   * A folder with files whose names change with their content; those of the previous version are served as well: an
    * absolute path below /. Default: none.
    */
   readonly assets?: string;
@@ -277,8 +277,8 @@ export interface SerfAppArgs {
    */
   readonly network?: string;
   /**
-   * The most memory and processors of an instance: a map with memory, a whole number from 32 to 65536 MiB, and cpus,
-   * a number from 0.1 to 64. Default: no limits.
+   * The most memory and CPUs of an instance: a map with memory, a whole number from 32 to 65536 MiB, and cpus, a
+   * number from 0.1 to 64. Default: no limits.
    */
   readonly limits?: SerfLimitsArgs;
   /**
@@ -288,7 +288,7 @@ export interface SerfAppArgs {
   readonly user?: string;
   /** Whether a small init process passes signals on and removes zombies. Default: false. */
   readonly init?: boolean;
-  /** Whether an instance ends before its successor starts, so that it never runs twice. Default: false. */
+  /** Whether an instance stops before its successor starts, so that it never runs twice. Default: false. */
   readonly stopFirst?: boolean;
   /**
    * When the app runs, once in the whole cluster, instead of all the time: the five fields of a crontab, minute,
@@ -324,7 +324,7 @@ export interface SerfBuildArgs {
   readonly dockerfile?: string;
   /** The stage of the Dockerfile that becomes the image: the name of a stage. Default: the last one. */
   readonly target?: string;
-  /** Arguments of the Dockerfile, in plain text: a map from names to texts. Default: none. */
+  /** Arguments of the Dockerfile, in plain text: a map from names to strings. Default: none. */
   readonly args?: Readonly<Record<string, string>>;
   /** Entries of the setting secrets, for RUN --mount=type=secret,id=NAME: a list of names. Default: none. */
   readonly secrets?: readonly string[];
@@ -374,8 +374,8 @@ export interface SerfBalancerArgs {
    */
   readonly stats?: number;
   /**
-   * The image with HAProxy, instead of the one pinned in components/apps/images/balancer/Dockerfile: an image reference, for example
-   * registry.example/busybox:1.37. Default: pinned.
+   * The image with HAProxy, instead of the one pinned in components/apps/images/balancer/Dockerfile: an image
+   * reference, for example registry.example/busybox:1.37. Default: pinned.
    */
   readonly image?: string;
   /** Whether every request is answered by a page that says so, with status 503. Default: false. */
@@ -415,7 +415,7 @@ export interface SerfTlsArgs {
 export interface SerfLimitsArgs {
   /** Memory in MiB: a whole number from 32 to 65536. */
   readonly memory?: number;
-  /** Number of processors: a number from 0.1 to 64. */
+  /** Number of CPUs: a number from 0.1 to 64. */
   readonly cpus?: number;
 }
 

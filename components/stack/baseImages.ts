@@ -8,19 +8,27 @@ import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
  * since other base images would replace every member, and a new stack takes the fallback images if the engine has them.
  */
 export async function chooseBaseImages(recorded: RecordedState): Promise<FallbackImages> {
-  let names: Promise<string[]> | undefined;
-  const choose = async (image: keyof typeof fallbackImages, variable: string, isBuilt: boolean) => {
-    const chosen = process.env[variable];
-    if (chosen || process.env[`${variable}_PINNED`]) return chosen || undefined;
-    if (isBuilt) return recorded.fallbacks[image];
-    names ??= imageNames();
-    return (await names).find((name) => name === fallbackImages[image]);
-  };
-  const hasSerfImage = recorded.builder !== undefined;
-  const hasBalancerImage = recorded.balancerImage !== undefined;
-  return {
-    builderImage: await choose("builderImage", "SERF_BUILDER_IMAGE", hasSerfImage),
-    runtimeImage: await choose("runtimeImage", "SERF_RUNTIME_IMAGE", hasSerfImage),
-    haproxyImage: await choose("haproxyImage", "SERF_HAPROXY_IMAGE", hasBalancerImage),
-  };
+  const previous = recorded.builder === undefined ? undefined : recorded.fallbacks;
+  const [builderImage, runtimeImage] = await Promise.all([
+    chooseBaseImage("builderImage", "SERF_BUILDER_IMAGE", previous),
+    chooseBaseImage("runtimeImage", "SERF_RUNTIME_IMAGE", previous),
+  ]);
+  return { builderImage, runtimeImage };
+}
+
+type BaseImage = keyof typeof fallbackImages;
+
+/**
+ * @param previous the fallback images of the last build; undefined if the stack has not built from this base image yet.
+ * @returns the fallback image, or undefined for the pinned one.
+ */
+export async function chooseBaseImage(
+  image: BaseImage,
+  variable: string,
+  previous: { readonly [Image in BaseImage]?: string | undefined } | undefined,
+): Promise<string | undefined> {
+  const chosen = process.env[variable];
+  if (chosen || process.env[`${variable}_PINNED`]) return chosen || undefined;
+  if (previous !== undefined) return previous[image];
+  return (await imageNames()).find((name) => name === fallbackImages[image]);
 }

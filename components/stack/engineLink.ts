@@ -1,15 +1,17 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
-import type { ImageBuilder, Registry } from "../../lib/serf/image.ts";
-import { commandType } from "../../lib/naming/resourceTypes.ts";
+import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
+import { defaultProvider, type RecordedState } from "../../lib/cluster/state/recorded.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
 import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/docker/host.ts";
+import { type Registry, registryOf } from "../../lib/docker/images/registry.ts";
 import { hasProxy } from "../../lib/host/proxies.mjs";
-import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
-import { defaultProvider } from "../../lib/cluster/state/recorded.ts";
-import type { Settings } from "../../lib/settings/types.ts";
+import { commandType } from "../../lib/naming/resourceTypes.ts";
+import type { ImageBuilder } from "../../lib/serf/image.ts";
+import type { ClusterSettings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
+import { isUnitTest } from "./runMode.ts";
 
 export interface EngineLink {
   readonly parent?: pulumi.Resource;
@@ -54,7 +56,7 @@ export function imageBuilder(
 export function canNameEngineOffline({
   dockerHost,
   engines,
-}: Pick<Settings, "dockerHost" | "engines">): boolean {
+}: Pick<ClusterSettings, "dockerHost" | "engines">): boolean {
   const hosts = engines.length > 0 ? engines.map(({ host }) => host) : [dockerHost];
   return hosts.every((host) => host !== offlineEngine && (host?.startsWith("ssh:") ?? false));
 }
@@ -70,7 +72,7 @@ export function linkEngine(
   { resourcePrefix, options }: Cluster,
   chosen: EngineHost | undefined,
   isOffline: boolean,
-  engines: Settings["engines"] = [],
+  engines: ClusterSettings["engines"] = [],
   registry?: Registry,
   // The prefix comes second: the name has to begin as that of a default provider.
   provider = defaultProvider.replace("-", `-${resourcePrefix}`),
@@ -109,4 +111,37 @@ export function providerArgs({ host, certPath = "" }: EngineHost): docker.Provid
 function loginArgs({ user: username, password, address }: Registry): docker.ProviderArgs {
   if (username === undefined) return {};
   return { registryAuth: [{ address, username, password: pulumi.secret(password!) }] };
+}
+
+/** How the cluster's resources reach its Docker engine; of several, the first. */
+export interface EngineChoice {
+  /** The options of all components with resources on the engine. */
+  readonly engine: EngineLink;
+  /** Whether this is a preview that must name no engine. */
+  readonly isHidden: boolean;
+  /** The engine that the provider is configured with; undefined if the provider finds it by itself. */
+  readonly providerEngine: EngineHost | undefined;
+  readonly builder: ImageBuilder;
+}
+
+/** @returns also the cluster's own provider, whose ID is the state's identity, even if the program has given it another one. */
+export function chooseEngine(
+  cluster: Cluster,
+  settings: ClusterSettings,
+  recorded: RecordedState,
+  isReached: boolean,
+): { readonly choice: EngineChoice; readonly provider: docker.Provider } {
+  const named = cluster.engine ?? engineToName();
+  const isHidden = !isReached && !canNameEngineOffline(settings) && !isUnitTest();
+  const registry = settings.swarm === "services" ? registryOf(settings) : undefined;
+  const link = linkEngine(cluster, named, isHidden, settings.engines, registry);
+  // The program's provider may know more than the address, for example logins to registries.
+  const given = isReached || isUnitTest() ? cluster.provider : undefined;
+  const choice = {
+    engine: given === undefined ? link : { ...link, providers: { docker: given } },
+    isHidden,
+    providerEngine: isHidden ? { host: offlineEngine } : named,
+    builder: imageBuilder(recorded.builder, isReached, named),
+  };
+  return { choice, provider: link.providers.docker };
 }

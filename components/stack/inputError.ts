@@ -1,13 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import { UserError } from "../../lib/host/errors.ts";
-import { forReader } from "../../lib/host/wording.ts";
+import { printable } from "../../lib/host/printable.ts";
 
 /** Pulumi reports each error object once, so all that fails for the same reason shares one. */
 const errors = new Map<string, pulumi.RunError>();
 
 /** An error that Pulumi prints once, in the reader's terms, and without a stack trace or a prefix. */
 export function runError(text: string): pulumi.RunError {
-  const message = forReader(text);
+  const message = printable(text);
   if (!errors.has(message)) {
     // The SDK would put `error serializing property` before the message.
     const fixed = { get: () => message, set: () => undefined };

@@ -8,7 +8,10 @@ export async function valueOf(input: unknown): Promise<unknown> {
   const output: pulumi.Output<unknown> = pulumi.output(input);
   // Missing in the SDK's types; its own `apply` asks for it.
   const { isKnown } = output as unknown as { readonly isKnown: Promise<boolean> };
-  return (await isKnown) ? await new Promise((resolve) => output.apply(resolve)) : unknown;
+  if (!(await isKnown)) return unknown;
+  const { promise, resolve } = Promise.withResolvers();
+  output.apply(resolve);
+  return await promise;
 }
 
 /** The value of an output; undefined if a preview does not know it yet, or if Pulumi has skipped its resource. */

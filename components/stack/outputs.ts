@@ -1,15 +1,20 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Member } from "../../lib/serf/members.ts";
 
-type Place = Pick<Member, "name" | "address">;
+type MemberAddress = Pick<Member, "name" | "address">;
 
-/** A member, with its address on the cluster's network. */
-export function memberOutput({ name, address }: Place) {
+export interface MemberOutput {
+  readonly name: string;
+  /** Its address on the cluster's network. */
+  readonly ip: string;
+}
+
+export function memberOutput({ name, address }: MemberAddress): MemberOutput {
   return { name, ip: address };
 }
 
 /** @param endpoint the `host:port` at which the host reaches its gossip port. */
-export function seedOutput(seed: Place, endpoint: string) {
+export function seedOutput(seed: MemberAddress, endpoint: string) {
   return { ...memberOutput(seed), endpoint };
 }
 
@@ -19,9 +24,9 @@ export interface StackOutputs {
   readonly image: pulumi.Output<string>;
   readonly seed: pulumi.Input<Readonly<Record<"name" | "ip" | "endpoint", pulumi.Input<string>>>>;
   /** In index order. */
-  readonly joiners: pulumi.Input<readonly ReturnType<typeof memberOutput>[]>;
+  readonly joiners: pulumi.Input<readonly MemberOutput[]>;
   /** The agent of the engine's host; of several, that of the first. Null if the hosts do not join. */
-  readonly host: pulumi.Input<Place> | null;
+  readonly host: pulumi.Input<MemberAddress> | null;
   /** The members as the cluster saw them at the end of the last `up`. */
   readonly members: pulumi.Output<readonly Member[]>;
 }
@@ -33,4 +38,12 @@ export interface DeclaredCluster {
   readonly network: pulumi.Output<string>;
   /** Resolves when nothing of it waits for its turn any more. */
   readonly isDone?: Promise<unknown>;
+}
+
+/** What a layer has declared on top of the cluster. */
+export interface DeclaredLayer {
+  /** A destroy checks its guards before it deletes any of them. */
+  readonly resources: readonly (pulumi.Resource | undefined)[];
+  /** Rejects if the layer is not healthy at the end of the `up`. */
+  readonly isDone: Promise<void>;
 }

@@ -1,12 +1,12 @@
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { programLine } from "../../lib/host/packageFolder.ts";
+import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { knownValue } from "./outputValues.ts";
 
 export interface ProgramArgs {
   /** What runs on creation and update, and on deletion: a file in `programs`, without the extension, and arguments. */
-  readonly create?: pulumi.Input<string>;
+  readonly create?: pulumi.Input<string | undefined>;
   readonly delete?: string;
   readonly input?: pulumi.Input<unknown>;
   readonly environment?: Readonly<Record<string, pulumi.Input<string>>> | undefined;
@@ -33,13 +33,18 @@ export function runProgram(
       logging: "stderr",
       ...more,
       ...(environment && { environment }),
-      ...(create !== undefined && { create: pulumi.output(create).apply(programLine) }),
+      ...(create !== undefined && { create: pulumi.output(create).apply(commandLine) }),
       ...(remove !== undefined && { delete: programLine(remove) }),
       ...(input !== undefined && { stdin: toJson(input) }),
       addPreviousOutputInEnv: remembers,
     },
     opts,
   );
+}
+
+/** The provider runs nothing for a line that turns out to be undefined, which its types do not say. */
+function commandLine(program: string | undefined): string {
+  return (program && programLine(program))!;
 }
 
 /** Whether a command's last run had this input. It had not if Pulumi has left the command out, for example with `--target`. */
@@ -62,14 +67,15 @@ interface ProgramRunArgs extends ProgramArgs {
   readonly ignoreChanges?: string[];
 }
 
-export class ProgramRun extends pulumi.ComponentResource {
+/** The base of components whose only child is a command. */
+export abstract class ProgramRun extends pulumi.ComponentResource {
   readonly printed: Printed;
 
   constructor(
     type: string,
     name: string,
     { inputs, outputs, first: dependsOn = [], ignoreChanges = [], ...args }: ProgramRunArgs,
-    opts: pulumi.ComponentResourceOptions,
+    opts?: pulumi.ComponentResourceOptions,
   ) {
     super(type, name, inputs, opts);
     this.printed = runProgram(name, args, { parent: this, dependsOn, ignoreChanges }).stdout;

@@ -1,47 +1,68 @@
 import * as pulumi from "@pulumi/pulumi";
-import { withMainEngine, removedFrom } from "../../lib/docker/scope.ts";
 import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
-import { adaptSdk } from "./adaptSdk.ts";
-import { stackCluster, type Cluster } from "./cluster.ts";
+import { removedFrom, withMainEngine } from "../../lib/docker/scope.ts";
+import { patchLoadedSdk } from "../../lib/host/sdkPatches.mjs";
+import { type Cluster, stackCluster } from "./cluster.ts";
 import { engineToName, linkEngine } from "./engineLink.ts";
 import { ownerOf, readState } from "./identity.ts";
 import { runError } from "./inputError.ts";
+import type { LayerFactory } from "./layer.ts";
 import { loadSettings } from "./loadSettings.ts";
+import { readStackObjects } from "./observe.ts";
 import type { DeclaredCluster, StackOutputs } from "./outputs.ts";
-import { ownInventory } from "./ownInventory.ts";
-import { planStack, type StackPlan } from "./plan.ts";
+import { type Plans, planStack } from "./plan.ts";
+import { removeUnrecordedObjects } from "./reconcile.ts";
+import type { StackPlan } from "./stackPlan.ts";
 
-type Declare = (plan: StackPlan) => DeclaredCluster;
+/** Plans a cluster and declares it. */
+export type DeclareCluster<LayerPlan> = (
+  cluster: Cluster,
+) => Promise<DeclaredCluster & { readonly plans: Plans<LayerPlan> }>;
 
-/** The function that Pulumi calls for a stack that is one cluster. Its `declare` serves those who plan one themselves. */
-export function stackProgram(declare: Declare) {
+export interface StackProgram<LayerPlan> {
+  /** Pulumi calls this for a stack that is one cluster. A stack that is being destroyed has no outputs. */
+  (): Promise<Partial<StackOutputs>>;
+  /** For a cluster in another program. */
+  readonly declare: DeclareCluster<LayerPlan>;
+}
+
+export function stackProgram<LayerPlan>(
+  createLayer: LayerFactory<LayerPlan>,
+  declareResources: (plan: StackPlan, layerPlan: LayerPlan) => DeclaredCluster,
+): StackProgram<LayerPlan> {
+  const declare: DeclareCluster<LayerPlan> = async (cluster) => {
+    const plans = await planStack(cluster, createLayer);
+    return { ...declareResources(plans.cluster, plans.layer), plans };
+  };
   return Object.assign(() => runStack(declare), { declare });
 }
 
-/** Declares the cluster of the stack, or prepares the end of one that is being destroyed, which has no outputs. */
-async function runStack(declare: Declare): Promise<Partial<StackOutputs>> {
-  adaptSdk();
+async function runStack(declare: DeclareCluster<unknown>): Promise<Partial<StackOutputs>> {
+  patchLoadedSdk(pulumi);
   const cluster = stackCluster();
   try {
     return await withMainEngine(cluster.engine, async () => {
-      if (!process.env[destroyVariable]) {
-        const { outputs, isDone } = declare(await planStack(cluster));
-        await isDone;
-        return outputs;
+      if (process.env[destroyVariable]) {
+        await reconcileForDestroy(cluster);
+        return {};
       }
-      await clearUnrecorded(cluster);
-      return {};
+      const { outputs, isDone } = await declare(cluster);
+      await isDone;
+      return outputs;
     });
   } catch (error) {
     throw pulumi.RunError.isInstance(error) ? runError(error.message) : error;
   }
 }
 
-/** Removes what an interrupted `up` has made but not recorded, before the rest of the stack is destroyed. */
-async function clearUnrecorded(cluster: Cluster): Promise<void> {
+/** Removes what an interrupted `up` has created but not recorded, before the rest of the stack is destroyed. */
+async function reconcileForDestroy(cluster: Cluster): Promise<void> {
   const recorded = await readState(cluster);
-  const { settings } = await loadSettings(cluster, recorded);
+  const settings = (await loadSettings(cluster, recorded)).parse();
   const { providers } = linkEngine(cluster, cluster.engine ?? engineToName(), false);
   const owner = await ownerOf(cluster, providers.docker, recorded);
-  await ownInventory(owner, settings, removedFrom(recorded.engineHosts, settings.engines), true);
+  const removed = removedFrom(recorded.engineHosts, settings.engines);
+  const found = await readStackObjects({ settings, owner, recorded }, removed);
+  const mayChange = !pulumi.runtime.isDryRun();
+  await removeUnrecordedObjects(owner, found, { mayChange, isDestroy: true });
 }

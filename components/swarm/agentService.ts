@@ -1,30 +1,32 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { basename } from "node:path";
-import { groupConfig, keyringPath, rpcConfig, tokenPath } from "../../lib/serf/config.ts";
-import { keyringFile } from "../../lib/serf/keyring.ts";
-import { balancerConfigFile } from "../../lib/apps/balancer/config.ts";
-import { labelList, specLabel, type Labels } from "../../lib/naming/labels.ts";
 import { hashOf } from "../../lib/cluster/containers/description.ts";
 import {
   describeTask,
   groupFile,
   taskFile,
   taskKeyringPath,
-  rpcConfigFile,
+  type TaskSettings,
 } from "../../lib/cluster/swarm/description.ts";
 import type { DeclaredService } from "../../lib/cluster/swarm/members.ts";
 import type { PlannedService } from "../../lib/cluster/swarm/plan.ts";
-import type { ClusterSecrets } from "../cluster/clusterSecrets.ts";
-import type { StackPlan } from "../stack/plan.ts";
-import { loginOf } from "./registryLogin.ts";
+import { labelList, specLabel } from "../../lib/naming/labels.ts";
+import { groupConfig } from "../../lib/serf/config.ts";
+import { declareConfig, type SecretFile } from "./files.ts";
 
-interface AgentServiceArgs {
-  /** By its digest. */
+export interface AgentServiceArgs {
+  /** The group, its size and its agents' configuration. */
+  readonly service: PlannedService;
+  /** What the tasks of all services have in common. */
+  readonly tasks: TaskSettings;
+  /** The image, by its digest. */
   readonly image: pulumi.Input<string>;
-  /** Its ID. */
+  /** The ID of the cluster's network. */
   readonly network: pulumi.Input<string>;
+  /** The secrets that the tasks mount. */
   readonly secrets: readonly SecretFile[];
+  /** The login to the registry. Default: the provider's. */
+  readonly auth?: docker.types.input.ServiceAuth | undefined;
 }
 
 /** A service whose tasks are members of the cluster: the seed, the hosts' agents or a group of joiners. */
@@ -33,26 +35,26 @@ export class AgentService extends pulumi.ComponentResource {
   /** Changes whenever Swarm has to start or replace tasks. */
   readonly incarnation: pulumi.Output<string>;
 
-  constructor(
-    plan: StackPlan,
-    service: PlannedService,
-    { image, network, secrets }: AgentServiceArgs,
-    opts: pulumi.ComponentResourceOptions,
-  ) {
-    const { nameOf, labels, settings } = plan;
-    const { balancing, conduct, group, name, replicas } = service;
-    const resource = nameOf(group);
-    super("serf:swarm:AgentService", resource, { service }, opts);
+  constructor(resource: string, args: AgentServiceArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { tasks, image, network, secrets, auth } = args;
+    const { extension, ...service } = args.service;
+    const { conduct, group, name, replicas } = service;
+    const { labels } = tasks;
+    super(
+      "serf:swarm:AgentService",
+      resource,
+      { service: { ...service, ...extension?.inputs } },
+      opts,
+    );
 
     const declare = (config: string, content: string) =>
       declareConfig(config, Buffer.from(content).toString("base64"), labels, this);
     const configuration = groupConfig(conduct, undefined, { keyringPath: taskKeyringPath });
     const configs = [{ ...declare(resource, configuration), ...groupFile(service) }];
-    if (balancing) {
-      const config = declare(`${resource}-haproxy`, balancing.config);
-      configs.push({ ...config, ...taskFile(balancerConfigFile) });
+    for (const { id, file, content } of extension?.configs ?? []) {
+      configs.push({ ...declare(`${resource}-${id}`, content), ...taskFile(file) });
     }
-    const task = describeTask(service, { ...settings, labels, subnet: settings.subnet.cidr });
+    const task = describeTask(args.service, tasks);
     const spec = pulumi
       .all([
         image,
@@ -62,7 +64,6 @@ export class AgentService extends pulumi.ComponentResource {
       .apply((read) => hashOf({ read, task }));
     const { path: target, mode, bytes: sizeBytes } = task.folder;
     const tmpfsOptions = { mode, sizeBytes };
-    const auth = loginOf(plan, group);
     const { id } = new docker.Service(
       resource,
       {
@@ -96,8 +97,8 @@ export class AgentService extends pulumi.ComponentResource {
         // Names resolve to the tasks' own addresses, which is what agents join.
         endpointSpec: {
           mode: "dnsrr",
-          ...(balancing && {
-            ports: balancing.ports.map(({ protocol, internal, port }) => ({
+          ...(extension && {
+            ports: extension.ports.map(({ protocol, internal, port }) => ({
               protocol,
               targetPort: internal,
               publishedPort: port,
@@ -115,56 +116,4 @@ export class AgentService extends pulumi.ComponentResource {
     this.declared = spec.apply((spec) => ({ name, group, replicas, tags: conduct.tags, spec }));
     this.incarnation = pulumi.jsonStringify([id, spec, replicas ?? "global"]);
   }
-}
-
-/** The gossip key and the RPC token as secrets of the Swarm, which only the agents' tasks can read. */
-export function declareAgentSecrets(
-  { nameOf, labels }: StackPlan,
-  { gossipKey, rpcToken }: ClusterSecrets,
-  opts: pulumi.ComponentResourceOptions,
-) {
-  const name = nameOf("swarm-secrets");
-  const resource = new pulumi.ComponentResource("serf:swarm:Secrets", name, {}, opts);
-  const file = (what: string, path: string, content: pulumi.Output<string>): SecretFile => ({
-    ...declareSecret(`${name}-${what}`, content, labels, resource),
-    ...taskFile(basename(path)),
-  });
-  const keyring = gossipKey.apply((key) => keyringFile([key]));
-  const files = [
-    file("keyring", keyringPath, keyring),
-    file("rpc-config", rpcConfigFile, rpcToken.apply(rpcConfig)),
-    file("rpc-token", tokenPath, rpcToken),
-  ];
-  return { resource, files };
-}
-
-// Nothing of what Swarm makes the files of containers from has a name of its own, so that the new one is created before
-// the services give up the old one.
-
-export type SecretFile = docker.types.input.ServiceTaskSpecContainerSpecSecret;
-
-export type SwarmSecret = Pick<SecretFile, "secretId" | "secretName">;
-
-export function declareSecret(
-  name: string,
-  text: pulumi.Input<string>,
-  labels: Labels,
-  parent: pulumi.Resource,
-): SwarmSecret {
-  const data = pulumi.output(text).apply((known) => Buffer.from(known).toString("base64"));
-  const args = { data: pulumi.secret(data), labels: labelList(labels) };
-  const secret = new docker.Secret(name, args, { parent });
-  return { secretId: secret.id, secretName: secret.name };
-}
-
-/** @param data in base64. */
-export function declareConfig(
-  name: string,
-  data: string,
-  labels: Labels,
-  parent: pulumi.Resource,
-): Pick<docker.types.input.ServiceTaskSpecContainerSpecConfig, "configId" | "configName"> {
-  const args = { data, labels: labelList(labels) };
-  const config = new docker.ServiceConfig(name, args, { parent });
-  return { configId: config.id, configName: config.name };
 }

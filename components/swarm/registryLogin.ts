@@ -5,11 +5,10 @@
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
-import { registryOf } from "../../lib/serf/image.ts";
 import { loginFor } from "../../lib/docker/images/logins.ts";
-import type { SwarmLoginInput } from "../../lib/cluster/swarm/inventory.ts";
-import type { StackPlan } from "../stack/plan.ts";
-import { ProgramRun } from "../stack/runProgram.ts";
+import { registryOf } from "../../lib/docker/images/registry.ts";
+import type { StackPlan } from "../stack/stackPlan.ts";
+import { LoginUpdate } from "./loginUpdate.ts";
 
 /**
  * The input `auth` of a service: where the provider cannot know the login, and where an earlier version has set it,
@@ -33,10 +32,10 @@ export function loginOf(
   return { serverAddress: address, username, password: pulumi.secret(password) };
 }
 
-function isRecorded({ settings, generations }: StackPlan, resource: string): boolean {
+function isRecorded({ settings, recorded }: StackPlan, resource: string): boolean {
   const { user: username, password, address: serverAddress } = registryOf(settings);
   const login = { serverAddress, username, password };
-  return isDeepStrictEqual(generations.recorded.logins.get(resource), login);
+  return isDeepStrictEqual(recorded.logins.get(resource), login);
 }
 
 /**
@@ -47,7 +46,6 @@ export function declareLogin(plan: StackPlan): pulumi.Resource | undefined {
   const { cluster, engine, labels, nameOf, settings } = plan;
   const { user: username, password = "", address } = registryOf(settings);
   if (username === undefined || cluster.provider || isRecorded(plan, "seed")) return undefined;
-  const input: SwarmLoginInput = { labels, login: { address, username, password } };
-  const run = { create: "swarmLogin", input: pulumi.secret(input) };
-  return new ProgramRun("serf:swarm:RegistryLogin", nameOf("registry-login"), run, engine);
+  const args = { labels, login: { address, username, password } };
+  return new LoginUpdate(nameOf("registry-login"), args, engine);
 }

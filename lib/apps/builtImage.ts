@@ -1,5 +1,6 @@
-import { hashBuild, type ImageSource, expandHome, type FallbackImages } from "../serf/image.ts";
+import { expandHome, hashBuild, type ImageSource } from "../docker/images/buildContext.ts";
 import { imageName, type Names } from "../naming/names.ts";
+import type { FallbackImages } from "../serf/image.ts";
 
 /** A folder may be large, and is read once in each run. */
 const hashes = new WeakMap<ImageSource, string>();
@@ -9,7 +10,10 @@ const hashes = new WeakMap<ImageSource, string>();
  * image again, and a preview shows the new name.
  */
 export function builtImage(
-  { names, fallbacks: { runtimeImage } }: { readonly names: Names; readonly fallbacks: FallbackImages },
+  {
+    names,
+    fallbacks: { runtimeImage },
+  }: { readonly names: Names; readonly fallbacks: FallbackImages },
   { group, buildArgs: own }: { readonly group: string; readonly buildArgs?: ImageSource["args"] },
   build: ImageSource,
 ): { readonly ref: string; readonly buildArgs: ImageSource["args"] } {

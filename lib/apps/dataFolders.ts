@@ -2,16 +2,17 @@
  * The folders in which an image keeps data, by its instruction VOLUME. The engine makes a new volume for each container
  * there, which is empty. So each instance has one of its own instead, which its containers use one after the other.
  */
-import { appRole, type Labels, memberLabel, roleLabel } from "../naming/labels.ts";
-import { engine } from "../docker/api.ts";
 import { agentsAmong } from "../docker/found.ts";
+import { findImage, unknownIfRefused } from "../docker/images/pull.ts";
 import { findContainers, inspect, listOwnContainers } from "../docker/inventory.ts";
+import { createVolume, stopContainer } from "../docker/requests.ts";
+import { destroyCommand, upCommand } from "../host/advice.ts";
 import { UserError } from "../host/errors.ts";
 import { docker } from "../host/run.ts";
-import { findImage, unknownIfRefused } from "../docker/images/pull.ts";
+import { appRole, type Labels, memberLabel, roleLabel } from "../naming/labels.ts";
 import { dataLosses, entryOf, type InstanceData, type Mount } from "./dataGuard.ts";
+import { isAnonymous, isTemporary } from "./instances.ts";
 import type { RecordedInstance } from "./recorded.ts";
-import { isAnonymous, isTemporary, stopContainer } from "./instances.ts";
 
 interface DataFolders {
   readonly mounts: readonly Mount[];
@@ -75,7 +76,7 @@ function unlistedWarning({ path, name }: Mount, group: string): string {
   const { key, isShared } = entryOf(name, group);
   return (
     `groups.${group}.app.${isShared ? "sharedVolumes" : "volumes"} does not have ${path} any more, where the image keeps its data. ` +
-    `The app still uses the volume ${name}, but could not find it after an \`npm stop\`; set it again, under the name ${key}.`
+    `The app still uses the volume ${name}, but could not find it after ${destroyCommand()}; set it again, under the name ${key}.`
   );
 }
 
@@ -109,7 +110,7 @@ export async function keepUnnamedData(labels: Labels): Promise<void> {
     if (agent === undefined) {
       throw new UserError(
         `The data of ${one.name} is in a volume that the engine deletes with it, and nothing is there that could copy it; run ` +
-          "`npm start` first. If the stack's state is lost, save the data with " +
+          `${upCommand()} first. If the stack's state is lost, save the data with ` +
           `\`docker cp ${one.name}:${unnamed[0]![0]} FOLDER\`, and remove the container with \`docker rm --force ${one.name}\`.`,
       );
     }
@@ -119,7 +120,7 @@ export async function keepUnnamedData(labels: Labels): Promise<void> {
       const name = volumeOf(one.labels[memberLabel]!, path);
       // Where a newer container has that volume, it has the newer data.
       if ((await findContainers({ volume: [name] })).length > 0) continue;
-      await createVolumes([{ path, name }], labels);
+      await createVolume(name, labels);
       const mounts = [`--volume=${from}:/from:ro`, `--volume=${name}:/to`];
       const options = ["--rm", "--user=0", "--network=none", "--entrypoint=sh", ...mounts];
       const copy = "find /to -mindepth 1 -maxdepth 1 -exec rm -rf {} \\; && cp -a /from/. /to";
@@ -130,14 +131,6 @@ export async function keepUnnamedData(labels: Labels): Promise<void> {
 
 /** Seconds that an app may take for its end, and its data for the way. */
 const longest = 86_400;
-
-/** Makes the volumes that do not exist yet, with the labels by which they are found. */
-export async function createVolumes(folders: readonly Mount[], labels: Labels): Promise<void> {
-  for (const { name } of folders) {
-    const body = { Name: name, Labels: labels };
-    await engine({ method: "POST", path: "/volumes/create", body });
-  }
-}
 
 /** The folders of a container that are volumes, and the names of these. */
 async function volumesOf(container: string): Promise<[string, string][]> {

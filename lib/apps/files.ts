@@ -1,13 +1,13 @@
 /** The files that the containers of an app get in addition to their image. */
 import { constants, readFileSync, statSync } from "node:fs";
 import { dirname } from "node:path/posix";
-import { expandHome } from "../serf/image.ts";
-import { type Labels, roleLabel } from "../naming/labels.ts";
 import { getArchive, putArchive } from "../docker/archive.ts";
-import { withContainer } from "../cluster/containers/lifecycle.ts";
-import { inspect } from "../docker/inventory.ts";
-import { onEngine } from "../docker/scope.ts";
+import { expandHome } from "../docker/images/buildContext.ts";
 import { findImage } from "../docker/images/pull.ts";
+import { inspect } from "../docker/inventory.ts";
+import { withContainer } from "../docker/requests.ts";
+import { onEngine } from "../docker/scope.ts";
+import { type Labels, roleLabel } from "../naming/labels.ts";
 import type { App } from "../settings/apps/app.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 import type { Version } from "./versions.ts";

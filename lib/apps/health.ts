@@ -74,7 +74,7 @@ export function awaitHealthy(
       signal?.throwIfAborted();
       const { isRunning, isPaused, isRestarting, exitCode, restarts, address } = state;
       const isLate = Date.now() > deadline;
-      if (!isRunning) return { what: `has ended with exit code ${exitCode}`, hasEnded: true };
+      if (!isRunning) return { what: `exited with code ${exitCode}`, hasEnded: true };
       if (isPaused) return { what: "is paused", hasEnded: false };
       // One more exit is allowed: the app may just have lost its connection to a database that was replaced.
       if (restarts > first.restarts + 1 || (isRestarting && isLate)) {

@@ -1,12 +1,11 @@
-import { anyHost } from "./balancer/backends.ts";
-import { mainHost } from "../settings/apps/routes.ts";
-import { requestIfExists } from "../cluster/containers/lifecycle.ts";
 import { engine, type EngineError } from "../docker/api.ts";
 import { execute } from "../docker/exec.ts";
 import { inspect } from "../docker/inventory.ts";
 import type { NamedEngine } from "../docker/scope.ts";
 import { askThrough, connectFrom, ConnectionError } from "../docker/tunnel.ts";
 import type { App } from "../settings/apps/app.ts";
+import { mainHost } from "../settings/apps/routes.ts";
+import { anyHost } from "./balancer/backends.ts";
 
 /** An instance of an app, and the container that was made for it. */
 export interface InstanceContainer {
@@ -103,16 +102,6 @@ export async function startContainer(container: string, setting: string): Promis
     if (program === undefined) throw error;
     throw new Error(`${setting}: the image cannot run ${program}: ${fault!}`, { cause: error });
   }
-}
-
-/**
- * Stops a container, unless it has ended or is gone, and gives it the time that it asks for.
- *
- * @param seconds the most that it may ask for.
- */
-export async function stopContainer(container: string, seconds: number): Promise<void> {
-  const timeout = (seconds + 30) * 1000;
-  await requestIfExists({ method: "POST", path: `/containers/${container}/stop`, timeout });
 }
 
 // Finds out whether an instance of an app can take requests, from inside the cluster's network.

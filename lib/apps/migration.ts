@@ -1,12 +1,13 @@
 /** Runs an app's command `release`, such as the migration of its database. */
-import { groupLabel, releaseRole, roleLabel } from "../naming/labels.ts";
 import { containerLog } from "../docker/exec.ts";
 import { listOwnContainers } from "../docker/inventory.ts";
+import { stopContainer } from "../docker/requests.ts";
 import { onEach, onEngine } from "../docker/scope.ts";
 import { quoted, tell } from "../host/printable.ts";
 import { pollUntil } from "../host/run.ts";
+import { groupLabel, releaseRole, roleLabel } from "../naming/labels.ts";
 import { logEnding } from "./health.ts";
-import { type InstanceState, instanceState, startContainer, stopContainer } from "./instances.ts";
+import { type InstanceState, instanceState, startContainer } from "./instances.ts";
 import type { AppRelease, ReleaseCommand, ReleaseInput } from "./releaseInput.ts";
 
 /** As many lines of the command's output are shown. */
@@ -54,5 +55,5 @@ async function finish(container: string, timeout: number, stopTimeout: number) {
 function describeEnding({ isRunning, exitCode }: InstanceState, timeout: number): string {
   return isRunning
     ? `has not ended after ${timeout} s, which releaseTimeout allows, and was stopped`
-    : `has ended with exit code ${exitCode}`;
+    : `exited with code ${exitCode}`;
 }

@@ -1,52 +1,78 @@
-/** Finds what this machine's docker client, or the kind of engine, cannot do for a stack. */
-import { builtImage } from "./builtImage.ts";
-import type { FallbackImages } from "../serf/image.ts";
-import { clientError } from "../docker/client.ts";
+/** Finds what would make the apps or the balancer fail halfway, before anything is created. */
+import type { PlacedMember } from "../cluster/plan/members.ts";
+import { takenPort, tryPublishing } from "../cluster/preflight/ports.ts";
+import type { WantedStack } from "../cluster/preflight/singleEngine.ts";
+import { nameConflicts } from "../cluster/preflight/takenNames.ts";
+import { engine } from "../docker/api.ts";
 import { chosenEngine } from "../docker/context.ts";
-import { onEach, onEngine } from "../docker/scope.ts";
+import { isEngineHere } from "../docker/engineInfo.ts";
+import type { FoundContainer, Inventory } from "../docker/found.ts";
+import { chooseBuilder, neededFeature } from "../docker/images/builder.ts";
+import { onEngine } from "../docker/scope.ts";
 import { engineSocket } from "../docker/socket.ts";
 import { UserError } from "../host/errors.ts";
-import { chooseBuilder, neededFeature } from "../docker/images/builder.ts";
-import type { WantedStack } from "../cluster/preflight/singleEngine.ts";
+import { groupLabel } from "../naming/labels.ts";
+import type { Names } from "../naming/names.ts";
+import { balancedApps, balancerGroup } from "../settings/apps/groups.ts";
+import { wantedPorts } from "../settings/apps/ports.ts";
+import type { Settings } from "../settings/types.ts";
+import { lineErrors } from "./balancer/deliver.ts";
+import { builtImage } from "./builtImage.ts";
+import type { GroupApp } from "./plan/groupApps.ts";
 
-type Wanted = WantedStack & { readonly fallbacks: FallbackImages };
+export interface WantedApps extends Pick<
+  WantedStack,
+  "names" | "fallbacks" | "agents" | "recorded"
+> {
+  readonly settings: Settings;
+  readonly apps: readonly GroupApp[];
+}
 
-/** @param buildsByClient whether the docker client builds the members' image, and not Pulumi's provider. */
-export async function dockerErrors(wanted: Wanted, buildsByClient: boolean): Promise<string[]> {
-  const { groups, engines, handlerFolder, hostAgent, hostAgentIn, startAfterPowerLoss } =
-    wanted.settings;
-  const usesClient =
-    buildsByClient ||
-    handlerFolder !== undefined ||
-    startAfterPowerLoss ||
-    (hostAgent && hostAgentIn === "process") ||
-    groups.some(({ app }) => app?.image ?? app?.build);
-  const ofClient = usesClient ? await onEach(engines, clientError) : [];
-  const obstacles = ofClient.some(Boolean)
-    ? ofClient
-    : [...(await buildErrors(wanted)), ...(await socketErrors(wanted))];
-  return [...new Set(obstacles)].filter((obstacle) => obstacle !== undefined);
+/** Whether the docker client builds or pulls an image for the apps. */
+export function needsDockerClient({ groups, startAfterPowerLoss }: Settings): boolean {
+  return startAfterPowerLoss || groups.some(({ app }) => app?.image ?? app?.build);
+}
+
+/** What this machine's docker client, or this kind of engine, cannot do for the apps. */
+export async function findCapabilityErrors(wanted: WantedApps): Promise<string[]> {
+  const errors = [...(await buildErrors(wanted)), ...(await socketErrors(wanted))];
+  return errors.filter((error) => error !== undefined);
+}
+
+/** What conflicts with the apps or the balancer on the engines. */
+export async function findConflicts(wanted: WantedApps, inventory: Inventory): Promise<string[]> {
+  const { settings, agents, names } = wanted;
+  if (settings.swarm === "services") return [];
+  const dataErrors = takenData(settings, agents.joiners, names, inventory.foreign);
+  if (settings.engines.length > 0) return dataErrors;
+  const { containers } = inventory;
+  const images = agents.joiners.map(({ container }) => container.image);
+  return [
+    ...dataErrors,
+    ...((await isEngineHere()) ? await balancerPortErrors(settings, containers) : []),
+    ...(await haproxyLineErrors(settings, containers, images)),
+  ];
 }
 
 /** Only of images that the stack does not have yet: whoever deploys other changes needs no BuildKit. */
-async function buildErrors(wanted: Wanted): Promise<string[]> {
-  const obstacles: string[] = [];
+async function buildErrors(wanted: WantedApps): Promise<string[]> {
+  const errors: string[] = [];
   for (const { name: group, app } of wanted.settings.groups) {
     const build = app?.build;
     if (build === undefined || neededFeature(build) === undefined) continue;
     if (wanted.recorded.images.has(builtImage(wanted, { group }, build).ref)) continue;
     await chooseBuilder(build, `groups.${group}.app.build`).catch((error: unknown) => {
       if (!(error instanceof UserError)) throw error;
-      obstacles.push(error.message);
+      errors.push(error.message);
     });
   }
-  return obstacles;
+  return errors;
 }
 
 /** The scheduler starts jobs through the engine's socket. */
-async function socketErrors({ settings, agents }: Wanted): Promise<(string | undefined)[]> {
-  const jobs = agents.apps.filter(({ app }) => app.schedule !== undefined);
-  const obstacles = jobs.map(({ group, instances: [job] }) => {
+async function socketErrors({ settings, apps }: WantedApps): Promise<(string | undefined)[]> {
+  const jobs = apps.filter(({ app }) => app.schedule !== undefined);
+  const errors = jobs.map(({ group, instances: [job] }) => {
     const engine = settings.engines.find(({ name }) => name === job?.engine);
     return onEngine(engine, async () => {
       if ((await engineSocket()) !== undefined) return undefined;
@@ -56,5 +82,57 @@ async function socketErrors({ settings, agents }: Wanted): Promise<(string | und
       );
     });
   });
-  return await Promise.all(obstacles);
+  return await Promise.all(errors);
+}
+
+/**
+ * Finds the data of apps of another stack, whose name and group together give the same name: the group `a-db` of `dev` and
+ * the group `db` of `dev-a`. The app would work on it.
+ *
+ * @param joiners the volumes have the names of their resources, which in another program begin with the cluster's.
+ */
+export function takenData(
+  { groups }: Pick<Settings, "groups">,
+  joiners: readonly Pick<PlacedMember, "id" | "group">[],
+  { prefix }: Pick<Names, "prefix">,
+  { stackVolumes }: Pick<Inventory["foreign"], "stackVolumes">,
+): string[] {
+  const wanted = joiners.flatMap(({ id, group }) => {
+    const { app } = groups.find(({ name }) => name === group) ?? {};
+    return Object.keys(app?.volumes ?? {}).map((volume) => `${prefix}-${id}-${volume}`);
+  });
+  const advice = "it has the data of another stack's app, so give the group another name";
+  return nameConflicts("the engine", "volume", wanted, stackVolumes, () => advice);
+}
+
+async function balancerPortErrors(
+  { balancer, groups }: Settings,
+  own: readonly FoundContainer[],
+): Promise<string[]> {
+  if (balancer === undefined) return [];
+  const faults = wantedPorts(balancer, balancedApps(groups)).map(
+    async ({ setting, address, port }) => {
+      const code = await tryPublishing(own, address, port);
+      if (code === undefined) return [];
+      return code === "EADDRNOTAVAIL"
+        ? `balancer.address is ${address}, which is not an address of this host; choose one of them`
+        : takenPort(setting, address, port, code);
+    },
+  );
+  return [...new Set((await Promise.all(faults)).flat())];
+}
+
+/** Lines of HAProxy's language that a running balancer refuses, unless another image is about to replace it. */
+export async function haproxyLineErrors(
+  { balancer, groups, subnet }: Pick<Settings, "balancer" | "groups" | "subnet">,
+  own: readonly Pick<FoundContainer, "id" | "isRunning" | "labels">[],
+  images: readonly string[],
+): Promise<string[]> {
+  const running = own.find((one) => one.isRunning && one.labels[groupLabel] === balancerGroup);
+  if (balancer === undefined || running === undefined) return [];
+  const faults = await lineErrors(running.id, balancer, balancedApps(groups), subnet);
+  if (faults.length === 0) return [];
+  const path = `/containers/${running.id}/json`;
+  const { Config } = (await engine({ method: "GET", path })) as { Config: { Image: string } };
+  return images.includes(Config.Image) ? faults : [];
 }

@@ -1,5 +1,7 @@
 /** What apps had after the last `up`, as the state describes it. */
 import { isDeepStrictEqual } from "node:util";
+import { commandInputs } from "../cluster/state/recorded.ts";
+import type { CurrentImage } from "../docker/images/currentImage.ts";
 import {
   generationLabel,
   groupLabel,
@@ -14,23 +16,27 @@ import {
   commandType,
   containerType,
   imageType,
-  serviceType,
-  volumeType,
   nameIn,
   type Outputs,
   type RecordedResource,
+  serviceType,
+  volumeType,
 } from "../naming/resourceTypes.ts";
-import type { CurrentImage } from "../docker/images/currentImage.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 import { readRecord } from "./releaseRecord.ts";
+import type { ServiceTraffic } from "./serviceTraffic.ts";
 
 export const releaseName = "release";
+
+const serviceStart = new RegExp(`${appServiceType}\\$${commandType}::.*-start$`);
 
 export interface RecordedVolume {
   /** On the engine. */
   readonly name: string;
   readonly labels: ReadonlyMap<string, string>;
 }
+
+export type RecordedApps = ReturnType<typeof recordedApps>;
 
 export function recordedApps(resources: readonly RecordedResource[]) {
   /** What is in the component of an app, whose type is a part of the URN. */
@@ -75,6 +81,10 @@ export function recordedApps(resources: readonly RecordedResource[]) {
     releaseRecord: readRecord(release["stdout"]),
     /** The IDs of the containers that the last successful release had, by member. */
     releasedContainers: releasedContainers(release["stdin"]),
+    /** The Swarm services of the apps, as the last `up` declared them. */
+    appServices: (commandInputs(resources, serviceStart) as ServiceTraffic[]).flatMap(
+      ({ services }) => services,
+    ),
   };
 }
 
@@ -120,7 +130,7 @@ export function recordedInstance(outputs: Readonly<Record<string, unknown>>) {
 }
 
 /** Whether a container that Pulumi started goes on: its declaration has to stay as it was then, or Pulumi would replace it. */
-export function goesOn(
+export function isUnchangedLegacy(
   former: RecordedInstance | undefined,
   declared: Pick<RecordedInstance, "image" | "labels" | "aliases" | "files">,
 ): boolean {

@@ -1,4 +1,5 @@
 /** What a failed release says about the site. It claims only what it has checked. */
+import { ownCommand } from "../host/advice.ts";
 
 interface RolledBack {
   /** What is wrong with instances that should be serving now; a sentence each. */
@@ -40,7 +41,7 @@ export function rollbackError(cause: unknown, isInterrupted: boolean, outcome: O
     lines.push(
       `The release could not be rolled back: ${error.message}`,
       (atRisk.length > 0 ? `These apps may be down: ${atRisk.join(", ")}. ` : "") +
-        "`npm run status` shows what runs. Fix the error, and run `up` again.",
+        `${ownCommand("status")} shows what runs. Fix the error, and run \`up\` again.`,
     );
     return new Error(lines.join("\n"), { cause: error });
   }

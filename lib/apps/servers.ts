@@ -1,7 +1,7 @@
 /** What HAProxy says of the instances to which it sends requests. */
 import { execute } from "../docker/exec.ts";
 import { askThrough, connectFrom } from "../docker/tunnel.ts";
-import { statusPort } from "./balancer/ports.ts";
+import { statusPort } from "../settings/apps/ports.ts";
 
 /** @param balancer the name of the balancer's container. */
 export async function balancedServers(balancer: string): Promise<BalancedServer[]> {

@@ -1,16 +1,16 @@
 /** Waits until an app that is a service of a Swarm gets requests, and its former service none. */
 import { createHmac } from "node:crypto";
-import { tokenPath } from "../serf/config.ts";
-import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
+import { ask, membersSeenBy, type View } from "../cluster/membership/views.ts";
 import { type SwarmTasksInput, waitForTasks } from "../cluster/swarm/convergence.ts";
+import { localViews } from "../cluster/swarm/members.ts";
 import { engine, query } from "../docker/api.ts";
 import { execute } from "../docker/exec.ts";
+import { listInSwarm, readSwarm, type SwarmTask, taskLog } from "../docker/swarm.ts";
 import { quoted } from "../host/printable.ts";
 import { pause } from "../host/run.ts";
-import { type View, ask, membersSeenBy } from "../cluster/membership/views.ts";
-import { balancerGroup } from "../settings/groups.ts";
-import { listInSwarm, readSwarm, type SwarmTask, taskLog } from "../docker/swarm.ts";
-import { localViews } from "../cluster/swarm/members.ts";
+import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
+import { tokenPath } from "../serf/config.ts";
+import { balancerGroup } from "../settings/apps/groups.ts";
 import { type AppCheck, probeApp } from "./instances.ts";
 import type { AppRelease } from "./releaseInput.ts";
 

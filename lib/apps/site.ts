@@ -1,17 +1,18 @@
 /** The containers of a stack's apps on its engines, and what leads to them: the real thing that a release changes. */
 import { isDeepStrictEqual } from "node:util";
-import { groupLabel, memberLabel, stopFirstLabel } from "../naming/labels.ts";
 import { engine } from "../docker/api.ts";
 import { agentsAmong, type FoundContainer } from "../docker/found.ts";
 import { inspect } from "../docker/inventory.ts";
+import { stopContainer } from "../docker/requests.ts";
 import { onEngine } from "../docker/scope.ts";
 import { tell } from "../host/printable.ts";
 import { forEachParallel, inTurn } from "../host/run.ts";
+import { groupLabel, memberLabel, stopFirstLabel } from "../naming/labels.ts";
 import { switchTraffic } from "./balancing.ts";
 import { drain } from "./drain.ts";
 import { routeTo } from "./groupProxy.ts";
 import { awaitHealthy, type CheckedInstance, checkedInstances, describeFailure } from "./health.ts";
-import { type InstanceState, instanceState, startContainer, stopContainer } from "./instances.ts";
+import { type InstanceState, instanceState, startContainer } from "./instances.ts";
 import { runMigration } from "./migration.ts";
 import type { AppContainer, Refusal, Site } from "./release.ts";
 import type { AppRelease, ReleaseInput } from "./releaseInput.ts";

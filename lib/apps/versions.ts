@@ -2,6 +2,19 @@
  * The versions of a site: which images its apps had together. The release writes them down, so that `npm run rollback` can go
  * back to the former one, and so that the images of older ones are removed.
  */
+import { engine, pingEngine } from "../docker/api.ts";
+import type { FoundContainer } from "../docker/found.ts";
+import { addKeptTags, removeKeptTags } from "../docker/images/keptTags.ts";
+import {
+  type EngineImage,
+  findImage,
+  hasUnknownOrigin,
+  nameOnEngine,
+  registryDigests,
+} from "../docker/images/pull.ts";
+import { inspect, listImages, stackImage } from "../docker/inventory.ts";
+import { requestIgnoringGone } from "../docker/requests.ts";
+import { type NamedEngine, onEach, onEngine, removedFrom } from "../docker/scope.ts";
 import {
   appLabel,
   appRole,
@@ -14,19 +27,6 @@ import {
   stateLabel,
 } from "../naming/labels.ts";
 import { isAppImage, namesOf } from "../naming/names.ts";
-import { requestIgnoringGone } from "../cluster/containers/lifecycle.ts";
-import { engine, pingEngine } from "../docker/api.ts";
-import type { FoundContainer } from "../docker/found.ts";
-import { inspect, listImages, stackImage } from "../docker/inventory.ts";
-import { type NamedEngine, onEach, onEngine, removedFrom } from "../docker/scope.ts";
-import { addKeptTags, removeKeptTags } from "../docker/images/keptTags.ts";
-import {
-  type EngineImage,
-  findImage,
-  hasUnknownOrigin,
-  nameOnEngine,
-  registryDigests,
-} from "../docker/images/pull.ts";
 import type { InstanceContainer } from "./instances.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 
@@ -87,7 +87,7 @@ export type Version = Readonly<Record<string, AppImage>>;
 /** How many former versions keep their images. */
 const keptVersions = 2;
 
-/** Set for an `up` that goes back to the former version. */
+/** Set for an `up` that rolls back to the previous version. */
 export const rollbackVariable = "SERF_ROLLBACK";
 
 /** The images that a rollback gives to the apps; undefined if none has had another one. An app that is new keeps its own. */

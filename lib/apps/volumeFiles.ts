@@ -6,10 +6,10 @@
  * restores what was there. The backup is in the container too, so that it survives a release that is killed.
  */
 import { basename, dirname, normalize } from "node:path/posix";
-import { type Labels, roleLabel } from "../naming/labels.ts";
-import { filesOfArchive, getArchive, putArchive, putFiles } from "../docker/archive.ts";
-import { withContainer } from "../cluster/containers/lifecycle.ts";
 import { engine } from "../docker/api.ts";
+import { filesOfArchive, getArchive, putArchive, putFiles } from "../docker/archive.ts";
+import { withContainer } from "../docker/requests.ts";
+import { type Labels, roleLabel } from "../naming/labels.ts";
 
 const stagingFolder = "/.serf/files";
 

@@ -2,7 +2,7 @@
 import { buffer } from "node:stream/consumers";
 import { extract, pack } from "tar-stream";
 import { engine, query } from "./api.ts";
-import { requestIfExists } from "../cluster/containers/lifecycle.ts";
+import { requestIfExists } from "./requests.ts";
 
 export interface ArchivedFile {
   readonly path: string;

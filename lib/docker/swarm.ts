@@ -1,12 +1,12 @@
 /** What a manager of a Swarm says that the Swarm has. */
-import type { Labels } from "../naming/labels.ts";
-import { taskName } from "../naming/names.ts";
-import { removeIfExists } from "../cluster/containers/lifecycle.ts";
-import { engine, query, EngineError } from "./api.ts";
-import type { FoundLabels } from "./found.ts";
-import { demultiplex } from "./exec.ts";
 import { UserError } from "../host/errors.ts";
 import { pause } from "../host/run.ts";
+import type { Labels } from "../naming/labels.ts";
+import { taskName } from "../naming/names.ts";
+import { engine, EngineError, query } from "./api.ts";
+import { demultiplex } from "./exec.ts";
+import type { FoundLabels } from "./found.ts";
+import { removeIfExists } from "./requests.ts";
 
 const paths = { service: "/services", secret: "/secrets", configuration: "/configs" } as const;
 

@@ -1,12 +1,14 @@
 import { readFile } from "node:fs/promises";
-import type { UsedAddresses } from "../settings/allocate.ts";
 
 /**
  * What is in use in this network namespace, according to the Linux kernel.
  *
  * Sources: https://www.kernel.org/doc/html/latest/networking/proc_net_tcp.html, proc_net_route(5)
  */
-export async function readProcNet(): Promise<UsedAddresses> {
+export async function readProcNet(): Promise<{
+  readonly subnets: readonly string[];
+  readonly ports: ReadonlySet<number>;
+}> {
   const read = (name: string) => readFile(`/proc/self/net/${name}`, "utf8").catch(() => "");
   const [route, tcp, tcp6, udp, udp6] = await Promise.all(
     ["route", "tcp", "tcp6", "udp", "udp6"].map(read),

@@ -1,8 +1,7 @@
 /** What the programs of the folder `programs` share: their input, and how they end. */
 import { text } from "node:stream/consumers";
 import { parseJson } from "./json.ts";
-import { print } from "./printable.ts";
-import { forReader } from "./wording.ts";
+import { print, printable } from "./printable.ts";
 
 /**
  * Runs a program's main function. Prints its result as JSON, or the message of its error. That goes to standard output as
@@ -13,7 +12,7 @@ export async function printResult(main: () => unknown): Promise<void> {
     const result = await main();
     if (result !== undefined) print(JSON.stringify(result));
   } catch (error) {
-    print(error instanceof Error ? forReader(error.message) : String(error));
+    print(error instanceof Error ? printable(error.message) : String(error));
     process.exitCode = 1;
   }
 }

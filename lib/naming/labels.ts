@@ -40,6 +40,11 @@ export const schedulerRole = "clock";
 export const portRole = "port";
 export const proxyRole = "proxy";
 
+/** Whether a container with this role runs the user's code, and so may have the user's data. */
+export function isWorkloadRole(role: string | undefined): boolean {
+  return role === appRole || role === jobRole || role === releaseRole;
+}
+
 // On an app's container: the name of its image with the tag, the member beside which it runs, and that it ends before its
 // successor starts.
 export const appLabel = "serf.app";

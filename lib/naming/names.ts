@@ -58,6 +58,11 @@ export function proxyId(group: string, network: string | undefined): string {
   return `${group}${network === undefined ? "" : `.${network}`}-proxy`;
 }
 
+/** The name of the command that runs before the containers of a member or an app are created. */
+export function preparationName(resource: string): string {
+  return `${resource}-preparation`;
+}
+
 const departure = "-departure";
 
 /** The name of the resource that lets a joiner leave in turn, by that of the joiner's. */

@@ -2,6 +2,7 @@
 import { entryOf } from "../apps/dataGuard.ts";
 import { irreversibleNote } from "../apps/releaseOutcome.ts";
 import { unreleasedIn } from "../apps/unreleased.ts";
+import { isMap } from "../host/json.ts";
 import {
   appLabel,
   appRole,
@@ -15,8 +16,7 @@ import {
   stopFirstLabel,
 } from "../naming/labels.ts";
 import { containerType, serviceType } from "../naming/resourceTypes.ts";
-import { isMap } from "../host/json.ts";
-import { balancerGroup } from "../settings/groups.ts";
+import { balancerGroup } from "../settings/apps/groups.ts";
 import {
   type Action,
   actionOf,
@@ -45,7 +45,7 @@ interface InstanceChange {
 const fates = [
   ["create", "starts", "start"],
   ["replace", "is replaced by a new one that answers", "are replaced by new ones that answer"],
-  ["renew", "ends before a new one starts", "end before new ones start"],
+  ["renew", "stops before a new one starts", "end before new ones start"],
   ["delete", "ends", "end"],
 ] as const;
 
@@ -118,7 +118,7 @@ export function siteWarnings(steps: readonly PreviewStep[], isUnderMaintenance =
     .filter(({ count, role, group }) => count > 0 && group === balancerGroup && role !== portRole);
   const isTakenOut = balancers.length > 0 && balancers.every(({ action }) => action === "delete");
   return [
-    ...(isTakenOut ? ["The balancer is taken out: nobody reaches the site any more."] : []),
+    ...(isTakenOut ? ["The balancer is removed: the site goes down."] : []),
     ...(isUnderMaintenance && balancers.length > 0 && !isTakenOut
       ? ["Every request gets the maintenance page while `balancer.maintenance` is true."]
       : []),
@@ -168,7 +168,7 @@ function balancerNotes(changes: readonly InstanceChange[]): string[] {
   const areReplaced = (some: readonly InstanceChange[]) =>
     some.some(({ action }) => action === "replace" || action === "renew");
   const notes = areReplaced(ports)
-    ? ["The ports of the balancers are opened anew: for a second or two nobody reaches them."]
+    ? ["The ports of the balancers are reopened: requests fail for a second or two."]
     : [];
   if (!areReplaced(own.filter((one) => !ports.includes(one)))) return notes;
   if (ports.length === 0) {

@@ -74,7 +74,7 @@ export function failedReview(preview: Preview | undefined, said: string, stack: 
     `### Stack \`${stack}\``,
     "**The preview failed, so nothing is known of what an `up` would change.**",
     codeBlock(reason, "text"),
-    `Mend that, then run \`npm run preview -- --stack ${stack}\` to see the change.\n`,
+    `Fix that, then run \`npm run preview -- --stack ${stack}\` to see the change.\n`,
   ].join("\n\n");
 }
 

@@ -1,11 +1,11 @@
 /** What a preview does to the members of the cluster. */
-import { generationLabel, groupLabel, roleLabel, labelsIn } from "../naming/labels.ts";
-import { compareNames } from "../serf/members.ts";
-import { commandType, containerType, hostAgentType } from "../naming/resourceTypes.ts";
-import { parseJson } from "../host/json.ts";
-import { agentDrift, describeEdits } from "../cluster/observe/observedCluster.ts";
 import { inLeavingOrder } from "../cluster/membership/rollout.ts";
-import { balancerGroup } from "../settings/groups.ts";
+import { agentDrift, describeEdits } from "../cluster/observe/observedCluster.ts";
+import { parseJson } from "../host/json.ts";
+import { generationLabel, groupLabel, labelsIn, roleLabel } from "../naming/labels.ts";
+import { commandType, containerType, hostAgentType } from "../naming/resourceTypes.ts";
+import { compareNames } from "../serf/members.ts";
+import { balancerGroup } from "../settings/apps/groups.ts";
 import {
   actionOf,
   changedProperties,
@@ -129,7 +129,9 @@ function reloadedGroups(steps: readonly PreviewStep[]): ReadonlySet<string> {
 }
 
 /** What configurations a command writes, by the group of agents; none for any other resource. */
-function groupConfigsIn(inputs: Readonly<Record<string, unknown>> = {}): ReadonlyMap<string, string> {
+function groupConfigsIn(
+  inputs: Readonly<Record<string, unknown>> = {},
+): ReadonlyMap<string, string> {
   const environment = inputs["environment"] as Readonly<Record<string, unknown>> | undefined;
   // In a preview it may be a secret, or unknown.
   const written = parseJson(String(environment?.["SERF_CONFIGURATIONS"]));

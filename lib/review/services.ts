@@ -156,7 +156,7 @@ function serviceWarnings(changes: readonly ServiceChange[]): string[] {
     : "";
   return [
     ...(deleted.length === changes.length
-      ? ["All services are deleted: the cluster ends."]
+      ? ["All services are deleted: the cluster is removed."]
       : comings(deleted, "deleted").map(sentence)),
     ...(several.length > 0 ? [`All members${whose} are down at the same time.${advice}`] : []),
   ];

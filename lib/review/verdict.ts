@@ -91,7 +91,7 @@ function downtime(
 ): string[] {
   const running = changes.filter(({ fate }) => fate !== "joins");
   if (changes.length > 0 && changes.every(({ fate }) => fate === "leaves")) {
-    return ["All members leave: the cluster ends."];
+    return ["All members leave: the cluster is removed."];
   }
   const isAllDown =
     running.length > 1 &&

@@ -1,4 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
+import { byUsage, configCommand } from "../host/advice.ts";
 import { parseJson } from "../host/json.ts";
 
 /** The key lengths that Serf accepts, in bytes: AES-128, AES-192 and AES-256. */
@@ -9,17 +10,22 @@ export function newKey(): string {
   return randomBytes(32).toString("base64");
 }
 
-/** By standard input: other users see a program's arguments, and npm writes them into its log. */
-const setKey = "`openssl rand -base64 32 | pulumi config set --secret gossipKey`";
+/** By standard input: other users see a process's arguments, and npm writes them into its log. */
+function setKeyCommand(): string {
+  return `\`openssl rand -base64 32 | ${configCommand("set", "--secret gossipKey")}\``;
+}
 
-const allowedKeys = `base64 of 16, 24 or 32 bytes; run ${setKey}`;
+function setKeyAdvice(): string {
+  return byUsage(`; run ${setKeyCommand()}`, "");
+}
 
-export const missingGossipKey =
-  "gossipKey is not set, but requireGossipKey is true, so a key generated with the stack is not allowed; " +
-  `run ${setKey}`;
+export function missingGossipKeyError(): string {
+  return `gossipKey is not set, but requireGossipKey is true, so a key generated with the stack is not allowed${setKeyAdvice()}`;
+}
 
 /** What is wrong with a configured gossip key, as a sentence that never contains the key. */
 export function gossipKeyError(key: string, isSecret: boolean): string | undefined {
+  const allowedKeys = `base64 of 16, 24 or 32 bytes${setKeyAdvice()}`;
   const bytes = Buffer.from(key, "base64");
   if (bytes.toString("base64") !== key) return `gossipKey is not base64, allowed is ${allowedKeys}`;
   if (!keyLengths.includes(bytes.length)) {
@@ -28,7 +34,7 @@ export function gossipKeyError(key: string, isSecret: boolean): string | undefin
   if (!isSecret) {
     return (
       "gossipKey is in plain text in the stack's configuration, where anybody who can read the file can see it; " +
-      `choose a new key and store it encrypted with ${setKey}`
+      `choose a new key and store it encrypted with ${setKeyCommand()}`
     );
   }
   return undefined;

@@ -96,7 +96,7 @@ export function readNodeLabels(reader: SettingsReader, key: string): Record<stri
       allowed: `${characters}, beginning with a letter, for example disk`,
       parse: (name) => (isLabel(name) ? name : undefined),
     },
-    { allowed: `a text of ${characters}, for example ssd`, parse: matching(/^[\w.-]+$/) },
+    { allowed: `a string of ${characters}, for example ssd`, parse: matching(/^[\w.-]+$/) },
     exactText,
   );
 }

@@ -1,5 +1,6 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { byUsage, setAdvice } from "../host/advice.ts";
 import { isMap } from "../host/json.ts";
 import { wholeNumber } from "./values/kinds.ts";
 import { quote, type Report, SettingsReader } from "./values/reader.ts";
@@ -92,9 +93,9 @@ function fileError(
   if (file === undefined) {
     const there = files.map((one) => one.name).sort();
     return isConfigured
-      ? `${key} has no file ${folder}/${name}; there are ${there.join(", ") || "none"}`
+      ? `${key} ${missingScript(folder, name)} ${there.join(", ") || "none"}`
       : `${key} is on by default, but there is no file ${builtIn}/${name}; ` +
-          `restore it or run \`pulumi config set --path ${key} false\``;
+          `restore it or ${setAdvice(key, false)}`;
   }
   const path = `${file.folder ?? builtIn}/${name}`;
   return file.isExecutable ? undefined : `${key} is not executable; run \`chmod +x ${path}\``;
@@ -201,4 +202,16 @@ export function readHandlerFiles(
       name,
       isExecutable: platform === "win32" || (stats.mode & 0o100) !== 0,
     }));
+}
+
+/** The middle of the error for a handler without a script; the names of the existing ones follow. */
+function missingScript(folder: string, name: string): string {
+  const inFolder = `has no file ${folder}/${name}; there are`;
+  // The folder of the built-in handlers is inside the installed package, where users add nothing.
+  return folder === "docker/handlers"
+    ? byUsage(
+        inFolder,
+        "has no script; name the folder that has it in `handlerFolder`, since built in are only",
+      )
+    : inFolder;
 }

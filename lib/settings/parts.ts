@@ -1,4 +1,5 @@
-import { defaultSerfVersion, refusedSerf, serfChecksums, isRepository } from "../serf/image.ts";
+import { isRepository } from "../docker/images/registry.ts";
+import { defaultSerfVersion, refusedSerf, serfChecksums } from "../serf/image.ts";
 import {
   baseImage,
   flag,
@@ -11,7 +12,7 @@ import {
 } from "./values/kinds.ts";
 import { matching, type SettingsReader } from "./values/reader.ts";
 
-export const allContainers = "the containers of the agents are replaced; apps go on";
+export const allContainers = "the containers of the agents are replaced; apps keep running";
 
 /** The seconds of a ttl; undefined if the text is none. */
 export function ttlSeconds(text: string): number | undefined {
@@ -29,7 +30,7 @@ export const limitSettings = {
   }),
   cpus: text({
     argument: "number",
-    description: "Number of processors",
+    description: "Number of CPUs",
     default: "1",
     allowed: "a number from 0.1 to 64",
     parse: (received) => {
@@ -101,7 +102,7 @@ export const swarmSettings = {
     argument: "pulumi.Input<string>",
     description: "The user's password at the registry, a secret",
     meaning: "no login",
-    allowed: "a text",
+    allowed: "a string",
     parse: (received) => received,
   }),
   registryInsecure: flag(false, { description: "Whether the registry has no TLS" }),

@@ -1,4 +1,6 @@
-import { gossipKeyError, missingGossipKey } from "../serf/keyring.ts";
+import { defaultHost } from "../docker/host.ts";
+import { prefixFor } from "../docker/subnet.ts";
+import { assignment, byUsage, configCommand, setAdvice } from "../host/advice.ts";
 import { allowedStackNames, isStackName } from "../naming/names.ts";
 import {
   containerType,
@@ -6,13 +8,14 @@ import {
   serviceConfigType,
   serviceType,
 } from "../naming/resourceTypes.ts";
-import { prefixFor } from "../docker/subnet.ts";
-import { defaultHost } from "../docker/host.ts";
-import { quote } from "./values/reader.ts";
+import { gossipKeyError, missingGossipKeyError } from "../serf/keyring.ts";
 import { hasInstances } from "./apps/app.ts";
+import { balancerGroup } from "./apps/groups.ts";
 import { appErrors } from "./apps/rules.ts";
-import { balancerGroup, maxJoiners, plainGroup, tagErrors } from "./groups.ts";
+import { maxJoiners, plainGroup } from "./groups.ts";
+import { tagErrors } from "./readGroups.ts";
 import type { DeploymentFacts, Settings } from "./types.ts";
+import { quote } from "./values/reader.ts";
 
 /** @param isHere whether the engine is on this Linux host. */
 export function contradictions(
@@ -29,7 +32,7 @@ export function contradictions(
   const hosts = hostAgent ? settings.engines.length : 0;
   return [
     gossipKey === undefined
-      ? settings.requireGossipKey && missingGossipKey
+      ? settings.requireGossipKey && missingGossipKeyError()
       : gossipKeyError(gossipKey, isSecret("gossipKey")),
     gossipKey !== undefined &&
       settings.keyRotation !== 0 &&
@@ -45,8 +48,9 @@ export function contradictions(
     settings.tuneKernel &&
       !isHere &&
       "tuneKernel is true, but the kernel can be tuned from here only if the engine is on this Linux host; " +
-        "run `pulumi config set tuneKernel false`",
-    !isStackName(stack) && `the stack's name is ${quote(stack)}, allowed are ${allowedStackNames}`,
+        setAdvice("tuneKernel", false),
+    !isStackName(stack) &&
+      `${byUsage("the stack's name is", "the names of the stack and of the cluster together are")} ${quote(stack)}, allowed are ${allowedStackNames}`,
     ...Object.entries(reserved)
       .filter(([name]) => names.indexOf(name) !== names.lastIndexOf(name))
       .map(
@@ -64,12 +68,12 @@ export function contradictions(
     settings.join === "gateway" &&
       !hostAgent &&
       "join is gateway, but hostAgent is false, and with gateway all members join the host's agent; " +
-        "run `pulumi config set hostAgent true` or `pulumi config set join ip`",
+        `${setAdvice("hostAgent", true)} or ${assignment("join", "ip")}`,
     hostAgent &&
       hostAgentIn === "process" &&
       !isHere &&
-      `hostAgentIn is process, but ${whyNoProcess(settings, place)}; run \`pulumi config set hostAgentIn auto\` or ` +
-        "`pulumi config set hostAgent false`",
+      `hostAgentIn is process, but ${whyNoProcess(settings, place)}; ${setAdvice("hostAgentIn", "auto")} or ` +
+        assignment("hostAgent", false),
     dockerCertPath !== undefined &&
       !dockerHost?.startsWith("tcp://") &&
       `dockerCertPath is ${quote(dockerCertPath)}, but dockerHost is ${quote(dockerHost ?? "")}, and only ` +
@@ -81,7 +85,7 @@ export function contradictions(
       hostAgentIn === "container" &&
       rpcPort < 1024 &&
       `rpcPort is ${rpcPort}, but the host's agent in a container cannot use ports below 1024; choose ` +
-        "another, for example `pulumi config set rpcPort 7373`",
+        `another, for example ${assignment("rpcPort", 7373)}`,
     hostAgent &&
       ["0.0.0.0", subnet.gateway].includes(publishAddress) &&
       gossipPort === settings.hostAgentPort &&
@@ -102,9 +106,8 @@ function whyNoProcess({ dockerHost }: Settings, place: DeploymentFacts): string 
 
 /** The end of a message on a port that cannot be used. */
 export function chooseOther(setting: string, port: number): string {
-  const path = setting.includes(".") ? "--path " : "";
   const other = port < 65535 ? port + 1 : port - 1;
-  return `choose another, for example \`pulumi config set ${path}${setting} ${other}\``;
+  return `choose another, for example ${assignment(setting, other)}`;
 }
 
 /** Pulumi's own setting `pulumi:autonaming`; what is more specific precedes the rest. */
@@ -150,8 +153,8 @@ function namingError(type: string, naming: Naming): string | undefined {
       mode === undefined ? ["pattern", `'${value}-\${hex(7)}'`] : ["mode", "default"];
     return (
       `pulumi:autonaming${path}.${key} is ${value}, allowed are names with a random part, since Pulumi would otherwise ` +
-      "remove what runs before its successor does; run `pulumi config set --path " +
-      `'pulumi:autonaming${path || ofDocker}.${key}' ${better}\`, which renames nothing that exists`
+      "remove what runs before its successor does; run " +
+      `\`${configCommand("set", `--path 'pulumi:autonaming${path || ofDocker}.${key}' ${better}`)}\`, which renames nothing that exists`
     );
   }
   return undefined;

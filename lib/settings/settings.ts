@@ -1,15 +1,17 @@
-import { allocate, auto, noUsedAddresses, type UsedAddresses, together } from "./allocate.ts";
-import { wantedPorts } from "../apps/balancer/ports.ts";
 import { type EngineHost, isLocalEngine } from "../docker/host.ts";
-import { readAll } from "./values/kinds.ts";
-import { SettingsReader } from "./values/reader.ts";
-import { balancedApps, balancerGroup, maxInstances, plainGroup } from "./groups.ts";
+import { byUsage } from "../host/advice.ts";
+import { allocate, auto, noUsedAddresses, together, type UsedAddresses } from "./allocate.ts";
+import { balancedApps, balancerGroup, maxInstances } from "./apps/groups.ts";
+import { wantedPorts } from "./apps/ports.ts";
 import type { Engine } from "./engines.ts";
+import { plainGroup } from "./groups.ts";
 import { parseHandlers } from "./handlers.ts";
 import { contradictions } from "./rules.ts";
-import { topologyErrors } from "./topologyRules.ts";
 import { table } from "./table.ts";
+import { topologyErrors } from "./topologyRules.ts";
 import type { Configured, DeploymentFacts, Settings } from "./types.ts";
+import { readAll } from "./values/kinds.ts";
+import { SettingsReader } from "./values/reader.ts";
 
 /** The configuration is invalid. The message contains every fault. */
 export class SettingsError extends Error {
@@ -17,10 +19,11 @@ export class SettingsError extends Error {
   readonly faults: readonly string[];
 
   constructor(faults: readonly string[]) {
+    const subject = byUsage("The configuration has", "The arguments have");
     super(
       faults.length === 1
-        ? `The configuration has a fault: ${String(faults[0])}`
-        : `The configuration has ${faults.length} faults:\n${faults.map((fault) => `  - ${fault}`).join("\n")}`,
+        ? `${subject} an error: ${String(faults[0])}`
+        : `${subject} ${faults.length} errors:\n${faults.map((fault) => `  - ${fault}`).join("\n")}`,
     );
     this.faults = faults;
   }
@@ -104,7 +107,10 @@ function settle(
 }
 
 /** Adds the configured ports, so that no other port of the stack is chosen to be the same. */
-function withOwnPorts(configured: Configured, taken: UsedAddresses = noUsedAddresses): UsedAddresses {
+function withOwnPorts(
+  configured: Configured,
+  taken: UsedAddresses = noUsedAddresses,
+): UsedAddresses {
   const { gossipPort, rpcPort, hostAgentPort, balancer, groups } = configured;
   const balanced = balancer ? wantedPorts(balancer, balancedApps(groups)) : [];
   const ports = [gossipPort, rpcPort, hostAgentPort, ...balanced.map(({ port }) => port)];

@@ -1,4 +1,5 @@
 /** Texts as YAML and Pulumi pass them on, and settings that are lists and maps of them. */
+import { byUsage, configCommand } from "../host/advice.ts";
 import { isMap, parseJson } from "../host/json.ts";
 import { json, type Setting } from "./values/kinds.ts";
 import { type Form, quote, type SettingsReader } from "./values/reader.ts";
@@ -25,7 +26,7 @@ export function texts(described: Described) {
   });
 }
 
-/** A map from names to texts, as for {@link texts}. */
+/** A map from names to strings, as for {@link texts}. */
 export function textsByName(described: Described, names: Form<string>, values?: Form<string>) {
   return json<Readonly<Record<string, string>>>("object", {
     argument: "Readonly<Record<string, string>>",
@@ -35,12 +36,12 @@ export function textsByName(described: Described, names: Form<string>, values?: 
   });
 }
 
-/** Reads a map from names to texts, and refuses each entry by itself. */
+/** Reads a map from names to strings, and refuses each entry by itself. */
 export function readTexts(
   reader: SettingsReader,
   key: string,
   names: Form<string>,
-  values: Form<string> = { allowed: "a text", parse: (text) => text },
+  values: Form<string> = { allowed: "a string", parse: (text) => text },
   spelling = plainText,
 ): Record<string, string> {
   const entries = Object.entries(reader.readMap(key)).flatMap(([name, value]) => {
@@ -75,7 +76,7 @@ export function readText(
 export function readSecrets(reader: SettingsReader, key: string): Readonly<Record<string, string>> {
   const values = parseJson(reader.textOf(key) ?? "{}");
   if (!isMap(values)) {
-    reader.report(`${key} is not a map; set each text with ${setSecret("NAME")}`);
+    reader.report(`${key} is not a map; set each value with ${setSecret("NAME")}`);
     return {};
   }
   return Object.fromEntries(
@@ -85,7 +86,7 @@ export function readSecrets(reader: SettingsReader, key: string): Readonly<Recor
           `${key} has the name ${JSON.stringify(name)}, allowed are letters, digits, dots, dashes and underscores`,
         );
       } else if (plainText(value) === undefined) {
-        reader.report(`${key}.${name} is not a text; set it with ${setSecret(name)}`);
+        reader.report(`${key}.${name} is not a string; set it with ${setSecret(name)}`);
       } else {
         return [[name, plainText(value)!]];
       }
@@ -100,7 +101,10 @@ export function isSecretName(text: string): boolean {
 
 /** How a secret is set: by standard input, since other users see a program's arguments. */
 export function setSecret(name: string): string {
-  return `\`pulumi config set --secret --path secrets.${name}\``;
+  return byUsage(
+    `\`${configCommand("set", `--secret --path secrets.${name}`)}\``,
+    `\`secrets.${name}\``,
+  );
 }
 
 /**
@@ -121,7 +125,7 @@ function textError(key: string, value: unknown): string {
       : "which is not a string, and YAML may have changed its spelling";
   return (
     `${found}, ${reason}; quote it in the stack's file, or run ` +
-    `\`pulumi config set --path --type string ${key} TEXT\``
+    `${byUsage(`\`${configCommand("set", `--path --type string ${key} TEXT`)}\``, "a string")}`
   );
 }
 

@@ -1,9 +1,24 @@
 /** All settings. `npm run generate` writes from them what Pulumi.yaml and the documents say. */
-import { auto, portPools, rangeOf, subnetPool } from "./allocate.ts";
-import { gossipPort as agentPort, profiles, allowedGuests, isGuestName } from "../serf/config.ts";
-import { parseBalancer } from "./apps/balancer.ts";
-import { allowedSubnets, isAddress, planSubnet } from "../docker/subnet.ts";
 import { allowedEngineHosts } from "../docker/host.ts";
+import { allowedSubnets, isAddress, planSubnet } from "../docker/subnet.ts";
+import { allowedGuests, gossipPort as agentPort, isGuestName, profiles } from "../serf/config.ts";
+import { auto, portPools, rangeOf, subnetPool } from "./allocate.ts";
+import { parseBalancer } from "./apps/balancer.ts";
+import { engineKeys, engineSettings, readEngines } from "./engines.ts";
+import { readEvents } from "./events.ts";
+import { maxJoiners } from "./groups.ts";
+import { handlerForm, isInProject } from "./handlers.ts";
+import {
+  allContainers,
+  imageSettings,
+  leaseSettings,
+  limits,
+  limitSettings,
+  swarmSettings,
+} from "./parts.ts";
+import { readGroups } from "./readGroups.ts";
+import { readSecrets } from "./strings.ts";
+import { readTags } from "./tags.ts";
 import {
   flag,
   inputMap,
@@ -16,20 +31,6 @@ import {
   wholeNumber,
 } from "./values/kinds.ts";
 import type { Form } from "./values/reader.ts";
-import { engineKeys, engineSettings, readEngines } from "./engines.ts";
-import { readEvents } from "./events.ts";
-import { maxJoiners, readGroups } from "./groups.ts";
-import { handlerForm, isInProject } from "./handlers.ts";
-import {
-  allContainers,
-  imageSettings,
-  leaseSettings,
-  limits,
-  limitSettings,
-  swarmSettings,
-} from "./parts.ts";
-import { readTags } from "./tags.ts";
-import { readSecrets } from "./strings.ts";
 
 const reloaded = "running agents reload it; nothing is restarted";
 const rotates = "the key rotates; nothing is restarted";
@@ -122,7 +123,7 @@ export const table = {
       "Several engines of one Swarm on which the members run, each in a container; the first is a manager",
     allowed: `a list of maps with ${engineKeys}`,
     change:
-      "joiners of an engine that is taken out, or that has lost a label of their group, move to others",
+      "joiners of an engine that is removed, or that has lost a label of their group, move to others",
     read: readEngines,
   }),
   limits: limits(readAll, {
@@ -134,7 +135,7 @@ export const table = {
     description:
       "Serf's timing profile, which sets how often agents probe and how long they wait for each other",
     change:
-      "the containers of the agents are replaced, and the host's agent is restarted; apps go on",
+      "the containers of the agents are replaced, and the host's agent is restarted; apps keep running",
   }),
   convergenceTimeout: integer([1, 3600], {
     description: "Seconds until the cluster must have formed",
@@ -216,9 +217,10 @@ export const table = {
   ...swarmSettings,
   secrets: json("object", {
     argument: "Readonly<Record<string, pulumi.Input<string>>>",
-    description: "Encrypted texts by name, which apps get as files",
-    allowed: "a map from names to texts, each set with --secret",
-    change: "the apps that use them start anew; the old instances end when the new ones answer",
+    description: "Encrypted strings by name, which apps get as files",
+    allowed: "a map from names to strings, each set with --secret",
+    change:
+      "the apps that use them are replaced; the old instances stop when the new ones are healthy",
     read: readSecrets,
   }),
   requireGossipKey: flag(false, {

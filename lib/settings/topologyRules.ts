@@ -1,12 +1,13 @@
 /** What is wrong where members run: as services of a Swarm, in containers on several engines, or on one. */
 import { isDeepStrictEqual } from "node:util";
-import type { Balancer } from "./apps/balancer.ts";
-import { readAll } from "./values/kinds.ts";
-import { quote, SettingsReader } from "./values/reader.ts";
+import { configCommand, setAdvice, unsetAdvice } from "../host/advice.ts";
 import { type App, appSettings } from "./apps/app.ts";
+import type { Balancer } from "./apps/balancer.ts";
 import { enginesFor } from "./engines.ts";
 import { table } from "./table.ts";
 import type { DeploymentFacts, Settings } from "./types.ts";
+import { readAll } from "./values/kinds.ts";
+import { quote, SettingsReader } from "./values/reader.ts";
 
 /** Where members run: why settings have no meaning there, and why no gateway can be joined. */
 interface Place {
@@ -63,8 +64,6 @@ const oneEngine: Place = {
   },
 };
 
-const unset = (key: string) => `run \`pulumi config rm ${key}\``;
-
 export function topologyErrors(
   settings: Settings,
   values: Readonly<Record<string, string>>,
@@ -75,7 +74,7 @@ export function topologyErrors(
   if (isServices && engines.length > 0) {
     return [
       "engines are set, and swarm is services, but members are either containers on these engines or services of the " +
-        `Swarm; ${unset("engines")} or \`pulumi config rm swarm\``,
+        `Swarm; ${unsetAdvice("engines")} or ${unsetAdvice("swarm")}`,
     ];
   }
   const ofContainers = engines.length > 0 ? severalEngines : oneEngine;
@@ -85,12 +84,12 @@ export function topologyErrors(
       .filter(([key]) => values[key] && values[key] !== table[key as keyof typeof table].default)
       .map(([key, reason]) => {
         const value = /^registry(User|Password)$/.test(key) ? "set" : quote(values[key]);
-        return `${key} is ${value}, but ${place}, and ${reason}; ${unset(key)}`;
+        return `${key} is ${value}, but ${place}, and ${reason}; ${unsetAdvice(key)}`;
       }),
     isSpread(settings) &&
       settings.registry === undefined &&
-      `${place}, but registry is not set, from which the nodes pull the image; run ` +
-        "`pulumi config set registry registry.example:5000/serf` with your own",
+      `${place}, but registry is not set, from which the nodes pull the image; ` +
+        `${setAdvice("registry", "registry.example:5000/serf")} with your own`,
     registryUser !== undefined &&
       registryPassword === undefined &&
       "registryUser is set, but registryPassword is not; set both, or neither",
@@ -100,11 +99,11 @@ export function topologyErrors(
     registryPassword !== undefined &&
       !isSecret("registryPassword") &&
       "registryPassword is in plain text in the stack's configuration, where anybody who can read the file can see " +
-        "it; choose another and store it encrypted with `pulumi config set --secret registryPassword`",
+        `it; choose another and store it encrypted with \`${configCommand("set", "--secret registryPassword")}\``,
     isServices &&
       !settings.hostAgent &&
-      "hostAgent is false, but swarm is services, and commands ask the agents of the hosts; run " +
-        "`pulumi config set hostAgent true`",
+      "hostAgent is false, but swarm is services, and commands ask the agents of the hosts; " +
+        setAdvice("hostAgent", true),
     ...groups
       .filter(({ on }) => !isServices && Object.keys(on).length > 0)
       .filter((group) => enginesFor(group, engines).length === 0)
@@ -114,7 +113,7 @@ export function topologyErrors(
       ),
     settings.join === "gateway" &&
       joining !== undefined &&
-      `join is gateway, but ${place}, ${joining}; ${unset("join")}`,
+      `join is gateway, but ${place}, ${joining}; ${unsetAdvice("join")}`,
   ].filter((fault) => typeof fault === "string");
 }
 
@@ -140,9 +139,9 @@ const asServices = {
   volumes: ofServices("Swarm may start a task on a node that does not have its data"),
   assets: ofServices("Swarm starts the tasks before they can get files"),
   minUptime: ofServices("Swarm decides when a task is running"),
-  stopFirst: ofServices("the new service of an app answers before the old one ends"),
+  stopFirst: ofServices("the new service of an app is healthy before the old one stops"),
   release: ofServices("Swarm starts the instances by itself, so run the command before `up`"),
-  schedule: ofServices("Swarm starts a task again or never, but not by the clock"),
+  schedule: ofServices("Swarm starts a task again or never, but not on a schedule"),
   // A Swarm replaces the balancers, and one with a fault in its configuration answers nobody.
   haproxy: ofServices("HAProxy cannot check it before it replaces what runs"),
 };
@@ -176,7 +175,7 @@ export function balancerTopologyErrors(balancer: Balancer, settings: Settings): 
   const published = "but swarm is services, whose ports are open on all addresses of their nodes";
   return [
     count !== undefined &&
-      `balancer.count is ${count}, but ${place}; run \`pulumi config rm --path balancer.count\``,
+      `balancer.count is ${count}, but ${place}; ${unsetAdvice("balancer.count")}`,
     isServices &&
       tls?.authority &&
       `balancer.tls.email is ${tls.authority.email}, but swarm is services, where each node has a balancer of its own, ` +
@@ -184,12 +183,11 @@ export function balancerTopologyErrors(balancer: Balancer, settings: Settings): 
         "balancer.tls.certificate",
     isServices &&
       address !== "0.0.0.0" &&
-      `balancer.address is ${address}, ${published}; run ` +
-        "`pulumi config set --path balancer.address 0.0.0.0`",
+      `balancer.address is ${address}, ${published}; ` + setAdvice("balancer.address", "0.0.0.0"),
     isServices &&
       stats !== undefined &&
-      `balancer.stats is ${stats}, ${published}, and the statistics are not for everybody; run ` +
-        "`pulumi config rm --path balancer.stats`",
+      `balancer.stats is ${stats}, ${published}, and the statistics are not for everybody; ` +
+        unsetAdvice("balancer.stats"),
     isServices && haproxy !== undefined && `balancer.haproxy is set, but ${asServices.haproxy}`,
   ].filter((fault) => typeof fault === "string");
 }

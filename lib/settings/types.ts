@@ -1,9 +1,10 @@
-import type { Allocation, RecordedAllocation, UsedAddresses } from "./allocate.ts";
 import type { EngineHost } from "../docker/host.ts";
-import type { Values } from "./values/kinds.ts";
+import type { Allocation, RecordedAllocation, UsedAddresses } from "./allocate.ts";
+import type { AppGroup } from "./apps/groups.ts";
 import type { JoinerGroup } from "./groups.ts";
 import type { Handler, HandlerFile } from "./handlers.ts";
 import type { table } from "./table.ts";
+import type { Values } from "./values/kinds.ts";
 
 export type Configured = Values<typeof table>;
 
@@ -19,11 +20,19 @@ export interface Settings
     >,
     Allocation {
   /** All groups of joiners; the first one is that of the setting `joiners`, the last one the balancer's if there is one. */
-  readonly groups: readonly JoinerGroup[];
+  readonly groups: readonly AppGroup[];
   readonly handlers: readonly Handler[];
   readonly hostAgentIn: HostAgentKind;
   /** How many members a change may take down at once; undefined means all. */
   readonly maxUnavailable: number | undefined;
+}
+
+/** The settings without those of apps and the balancer, which the cluster itself never reads. */
+export interface ClusterSettings extends Omit<
+  Settings,
+  "groups" | "balancer" | "secrets" | "startAfterPowerLoss"
+> {
+  readonly groups: readonly JoinerGroup[];
 }
 
 /** The place of a deployment. */

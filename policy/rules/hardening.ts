@@ -80,7 +80,7 @@ export const hardening = [
   containerRule({
     name: "limits",
     description:
-      "A container has a limit of memory, without swap unless it is a service's, and of processors, except that of an app.",
+      "A container has a limit of memory, without swap unless it is a service's, and of CPUs, except that of an app.",
     ofApps: false,
     container: ({ memory, memorySwap, cpus, cpuQuota }) => {
       const hasProcessors = [cpus, cpuQuota].some(isPositive);
@@ -95,7 +95,7 @@ export const hardening = [
     service: (_, { taskSpec }) => {
       const { memoryBytes, nanoCpus } = mapIn(mapIn(mapIn(taskSpec)["resources"])["limits"]);
       const input = "taskSpec.resources.limits";
-      const processors = "a number, 1000000000 for one processor";
+      const processors = "a number, 1000000000 for one CPU";
       return [
         !isPositive(memoryBytes) && found(`${input}.memoryBytes`, memoryBytes, "a number of bytes"),
         !isPositive(nanoCpus) && found(`${input}.nanoCpus`, nanoCpus, processors),
@@ -106,13 +106,15 @@ export const hardening = [
   containerRule({
     name: "no-host-folders",
     description:
-      "No folder of the engine's host is mounted into a container, and its socket only into the clock without a network.",
+      "No folder of the engine's host is mounted into a container, and its socket only into the scheduler without a network.",
     container: (inputs) => {
       // The clock starts the jobs, and nobody can reach it.
       const isScheduler =
         labelsIn(inputs).get(roleLabel) === schedulerRole && inputs["networkMode"] === "none";
       const paths = listIn(inputs["volumes"]).map((volume) => mapIn(volume)["hostPath"]);
-      const mounts = listIn(inputs["mounts"]).filter((mount) => !isScheduler || !isEngineSocket(mount));
+      const mounts = listIn(inputs["mounts"]).filter(
+        (mount) => !isScheduler || !isEngineSocket(mount),
+      );
       return [
         ...paths.map(
           (path) => path !== undefined && found("volumes.hostPath", path, "volumes.volumeName"),
@@ -176,7 +178,12 @@ export const hardening = [
 ];
 
 /** What is wrong with the dropped and the added capabilities, in the inputs with these names. */
-function capabilityViolations(dropsInput: string, drops: unknown, addsInput: string, adds: unknown) {
+function capabilityViolations(
+  dropsInput: string,
+  drops: unknown,
+  addsInput: string,
+  adds: unknown,
+) {
   const dropsAll = listIn(drops).some((name) => /^(CAP_)?ALL$/i.test(String(name)));
   const addsNone = adds === undefined || (Array.isArray(adds) && adds.length === 0);
   return [

@@ -46,21 +46,21 @@ test("an import against the direction of the folders is refused", () => {
     ["index.ts", "programs/a.ts"],
     ["index.ts", "cli/a.ts"],
     ["components/a.ts", "programs/a.ts"],
-    ["components/b.ts", "setup/a.ts"],
+    ["components/b.ts", "cli/setup/a.ts"],
     ["programs/b.ts", "components/c.ts"],
     ["programs/c.ts", "programs/a.ts"],
     ["lib/a/a.ts", "components/c.ts"],
-    ["lib/a/b.ts", "setup/a.ts"],
+    ["lib/a/b.ts", "cli/setup/a.ts"],
     ["cli/b.ts", "components/c.ts"],
     ["cli/c.ts", "test/a.ts"],
-    ["cli/d.ts", "bench/a.ts"],
-    ["setup/b.ts", "lib/drift/a.ts"],
-    ["bench/b.ts", "cli/a.ts"],
-    ["github/b.ts", "setup/a.ts"],
+    ["cli/d.ts", "test/bench/a.ts"],
+    ["cli/setup/b.ts", "lib/cluster/a.ts"],
+    ["test/bench/b.ts", "cli/a.ts"],
+    ["github/b.ts", "cli/setup/a.ts"],
     ["cli/e.ts", "github/a.ts"],
     ["index.ts", "github/a.ts"],
     ["policy/b.ts", "components/c.ts"],
-    ["policy/c.ts", "lib/containers/a.ts"],
+    ["policy/c.ts", "lib/cluster/containers/a.ts"],
     ["cli/f.ts", "policy/a.ts"],
     ["lib/a/c.ts", "policy/a.ts"],
   ] as const;
@@ -76,16 +76,36 @@ test("an import in the direction of the folders is allowed", () => {
     ["index.ts", "lib/a/a.ts"],
     ["components/a.ts", "lib/a/a.ts"],
     ["programs/a.ts", "lib/a/a.ts"],
-    ["cli/a.ts", "setup/a.ts"],
+    ["cli/a.ts", "cli/setup/a.ts"],
     ["cli/a.ts", "lib/b/a.ts"],
-    ["setup/a.ts", "lib/host/a.ts"],
-    ["setup/a.ts", "lib/engine/a.ts"],
-    ["bench/a.ts", "setup/a.ts"],
+    ["cli/setup/a.ts", "lib/host/a.ts"],
+    ["cli/setup/a.ts", "lib/docker/a.ts"],
+    ["test/bench/a.ts", "cli/setup/a.ts"],
     ["github/a.ts", "github/support/a.ts"],
     ["github/a.ts", "lib/b/a.ts"],
-    ["policy/a.ts", "lib/cluster/a.ts"],
+    ["policy/a.ts", "lib/naming/a.ts"],
   ] as const;
   expect([...broken(allowed)]).toEqual([]);
+});
+
+test("only the places that wire both together import the apps", () => {
+  const forbidden = [
+    ["components/cluster/a.ts", "components/apps/a.ts"],
+    ["components/stack/a.ts", "lib/apps/a.ts"],
+    ["lib/cluster/plan/a.ts", "lib/settings/apps/a.ts"],
+    ["lib/settings/groups.ts", "lib/settings/apps/a.ts"],
+  ] as const;
+  const allowed = [
+    ["index.ts", "components/apps/a.ts"],
+    ["lib/settings/table.ts", "lib/settings/apps/a.ts"],
+    ["lib/review/a.ts", "lib/apps/a.ts"],
+    ["cli/a.ts", "lib/apps/a.ts"],
+    ["lib/apps/b.ts", "lib/cluster/b.ts"],
+  ] as const;
+  const rule = "the cluster does not import the apps";
+  expect(broken([...forbidden, ...allowed])).toEqual(
+    new Set(forbidden.map(([from]) => `${from}: ${rule}`)),
+  );
 });
 
 test("import cycles between files and between folders are refused", () => {

@@ -1,5 +1,23 @@
 /** Looks at a cluster, wherever its members run: the other commands need not know where that is. */
-import { balancerGroup } from "../../../lib/settings/groups.ts";
+import { recordedApps } from "../../../lib/apps/recorded.ts";
+import { hostView, type View, viewThrough } from "../../../lib/cluster/membership/views.ts";
+import {
+  describeObjects,
+  mountedBy,
+  readObjects,
+  selectObjects,
+  statesWith,
+  withoutVolumes,
+} from "../../../lib/cluster/observe/leftovers.ts";
+import { observeCluster } from "../../../lib/cluster/observe/observe.ts";
+import { readLastUp } from "../../../lib/cluster/state/lastUp.ts";
+import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
+import { observeSwarm, type SwarmFormationInput } from "../../../lib/cluster/swarm/convergence.ts";
+import type { DeclaredService } from "../../../lib/cluster/swarm/members.ts";
+import { isEngineHere } from "../../../lib/docker/engineInfo.ts";
+import { agentsThatRun, type FoundContainer } from "../../../lib/docker/found.ts";
+import { listContainers, readInventories } from "../../../lib/docker/inventory.ts";
+import { UserError } from "../../../lib/host/errors.ts";
 import {
   groupLabel,
   jobRole,
@@ -8,26 +26,9 @@ import {
   roleLabel,
   stateLabel,
 } from "../../../lib/naming/labels.ts";
-import type { ExpectedMember, Member } from "../../../lib/serf/members.ts";
 import { namesOf } from "../../../lib/naming/names.ts";
-import { observeSwarm, type SwarmFormationInput } from "../../../lib/cluster/swarm/convergence.ts";
-import {
-  describe,
-  mountedBy,
-  readObjects,
-  select,
-  statesWith,
-  withoutVolumes,
-} from "../../../lib/cluster/observe/leftovers.ts";
-import { observeCluster } from "../../../lib/cluster/observe/observe.ts";
-import { agentsThatRun, type FoundContainer } from "../../../lib/docker/found.ts";
-import { listContainers, readInventories } from "../../../lib/docker/inventory.ts";
-import { isEngineHere } from "../../../lib/docker/engineInfo.ts";
-import { UserError } from "../../../lib/host/errors.ts";
-import { hostView, type View, viewThrough } from "../../../lib/cluster/membership/views.ts";
-import { readLastUp } from "../../../lib/cluster/state/lastUp.ts";
-import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
-import type { DeclaredService } from "../../../lib/cluster/swarm/members.ts";
+import type { ExpectedMember, Member } from "../../../lib/serf/members.ts";
+import { balancerGroup } from "../../../lib/settings/apps/groups.ts";
 import { throughAgent } from "../agents.ts";
 import { currentProject, keptVolumes, ownerOf, type Stack } from "../stack/state.ts";
 import { type DriftRow, engineRows, keyRows, membershipRows, stateRow, swarmRows } from "./rows.ts";
@@ -51,14 +52,19 @@ export interface DriftObservation {
 /** Whether an `up` has completed. */
 export function isComplete({ resources }: Stack): boolean {
   return (
-    readRecordedState(resources).formation !== undefined || readLastUp(resources).expected !== undefined
+    readRecordedState(resources).formation !== undefined ||
+    readLastUp(resources).expected !== undefined
   );
 }
 
 /** @param asksForKeys whether the gossip keys of members in containers are compared as well. */
-export async function inspectForDrift(place: Stack, asksForKeys = false): Promise<DriftObservation> {
+export async function inspectForDrift(
+  place: Stack,
+  asksForKeys = false,
+): Promise<DriftObservation> {
   const { stack, settings, resources } = place;
-  const { formation, appServices } = readRecordedState(resources);
+  const { formation, resources: decoded } = readRecordedState(resources);
+  const { appServices } = recordedApps(decoded);
   if (formation !== undefined) return await lookAtServices(formation, appServices);
   const lastUp = readLastUp(resources);
   const host = hostView(namesOf(currentProject(), stack), lastUp.host?.rpcPort ?? 0);
@@ -134,12 +140,12 @@ export async function unrecorded(place: Stack) {
   const things = await readObjects(labels, place.settings.engines);
   // A job's last run may be that of an earlier release.
   const isFormer = ({ labels }: Labelled) => !isLost && labels[roleLabel] === jobRole;
-  const unknown = select(things, (found) => !recorded.has(found.id) && !isFormer(found));
+  const unknown = selectObjects(things, (found) => !recorded.has(found.id) && !isFormer(found));
   const isKept = keptVolumes(place);
   const inUse = mountedBy(things.containers);
   const left = withoutVolumes(unknown, isKept);
   // The state records an image by its name as well.
-  const lines = describe(isLost ? left : { ...left, images: [] });
+  const lines = describeObjects(isLost ? left : { ...left, images: [] });
   return {
     rows: lines.map((what) => stateRow(what, "not in the state", "present")),
     others: isLost ? statesWith(left).filter(({ identity }) => identity !== own[stateLabel]) : [],

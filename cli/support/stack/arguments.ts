@@ -1,19 +1,19 @@
 /** The command lines of the commands: their options, the parser and the help. */
 import { resolve } from "node:path";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
-import { allowedStackNames, isStackName, project } from "../../../lib/naming/names.ts";
+import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
+import { commandStack } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { isInstalled } from "../../../lib/host/packageFolder.ts";
-import { commandStack } from "../../../lib/host/wording.ts";
+import { print } from "../../../lib/host/printable.ts";
 import { formatTable } from "../../../lib/host/table.ts";
+import { allowedStackNames, isStackName, project } from "../../../lib/naming/names.ts";
 import { main } from "../../setup/main.ts";
 import { refuseTakenOptions } from "../../setup/npmOptions.ts";
-import { namesEngine, useEngineOf } from "./engineOfStack.ts";
 import { findCluster } from "./clusters.ts";
-import { noState, readProgramState, readStack, refuseUnusable, type Stack } from "./state.ts";
+import { namesEngine, useEngineOf } from "./engineOfStack.ts";
 import { StackSettings } from "./settings.ts";
-import { print } from "../../../lib/host/printable.ts";
-import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
+import { noState, readProgramState, readStack, refuseUnusable, type Stack } from "./state.ts";
 
 interface Option {
   readonly help: string;

@@ -83,7 +83,7 @@ export async function tellOther({ stack, env }: Stack): Promise<void> {
   const { lease } = namesOf(project, stack);
   const [state] = statesOf((await listVolumes()).filter(({ name }) => name === lease));
   if (state?.backend === undefined || isSameBackend(state.backend, backendName(env))) return;
-  tell(`This is ${whose(stack, state)}, which is not the state at hand.`);
+  tell(`This is ${whose(stack, state)}, which is not the current state.`);
 }
 
 /**
@@ -101,7 +101,7 @@ export async function requireOwnCluster(place: Stack): Promise<void> {
   );
   if (foreign === undefined) return;
   throw new UserError(
-    `Nothing was sent: the cluster here is ${whose(stack, foreign)}, which is not the state at hand. Name your own ` +
+    `Nothing was sent: the cluster here is ${whose(stack, foreign)}, which is not the current state. Name your own ` +
       "stack with `--stack NAME`, or run this where that state is.",
   );
 }

@@ -20,7 +20,7 @@ export function passphraseError(said: string, source: string) {
     const isMissing = reason.includes("no such file");
     return {
       what: `${encrypted} a passphrase, and ${source} ${isMissing ? "is missing" : `cannot be read: ${reason}`}`,
-      way: isMissing ? wayToPassphrase(source) : "to go on: let this user read that file",
+      way: isMissing ? wayToPassphrase(source) : "to continue: let this user read that file",
     };
   }
   if (/incorrect passphrase|message authentication failed/.test(said)) {
@@ -33,8 +33,8 @@ export function passphraseError(said: string, source: string) {
 /** A clone's own passphrase is used where the variable is not set, so it may have been set in another shell only. */
 function wayToPassphrase(source: string): string {
   return source === passphraseVariable
-    ? `to go on: set ${source} as it was when the stack was created, or unset it, if it was not set then`
-    : `to go on: set ${passphraseVariable}, if it was set when the stack was created, or to what that file has in the ` +
+    ? `to continue: set ${source} as it was when the stack was created, or unset it, if it was not set then`
+    : `to continue: set ${passphraseVariable}, if it was set when the stack was created, or to what that file has in the ` +
         `clone that created it; else put back ${source}, from a backup`;
 }
 

@@ -1,13 +1,14 @@
 /** Reads a stack's state through Pulumi. If that fails, says why and what the user can do. */
-import { type Owner, projectLabel, stackLabel } from "../../../lib/naming/labels.ts";
-import { namePart, namesOf, project, volumesOn } from "../../../lib/naming/names.ts";
-import { type RecordedResource, volumeType } from "../../../lib/naming/resourceTypes.ts";
 import { isAppVolume } from "../../../lib/cluster/observe/leftovers.ts";
+import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
+import { readRecordedState, recordedOwner } from "../../../lib/cluster/state/recorded.ts";
+import { stackTitle, upCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { projectName } from "../../../lib/host/projectFiles.ts";
-import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
-import { readRecordedState, recordedOwner } from "../../../lib/cluster/state/recorded.ts";
+import { type Owner, projectLabel, stackLabel } from "../../../lib/naming/labels.ts";
+import { namePart, namesOf, project, volumesOn } from "../../../lib/naming/names.ts";
+import { type RecordedResource, volumeType } from "../../../lib/naming/resourceTypes.ts";
 import { passphraseError, passphraseSource } from "./passphrase.ts";
 import { readSettings, type StackSettings } from "./settings.ts";
 import { isNoStack, reasonIn, runPulumi } from "./stack.ts";
@@ -96,7 +97,7 @@ async function faultOf(stack: string, said: string, env: NodeJS.ProcessEnv): Pro
           "    removes everything with the stack's labels, and moves the state away",
         ]
       : [
-          `  - if that is lost for good: npm run pulumi -- stack rm --force --preserve-config --stack ${stack}`,
+          `  - if that is lost permanently: npm run pulumi -- stack rm --force --preserve-config --stack ${stack}`,
           `    forgets the state; after that npm stop -- --stack ${stack} removes what the stack has`,
         ]),
   ].join("\n");
@@ -110,7 +111,7 @@ async function damageOf(stack: string, said: string) {
   const damage = json === undefined ? `cannot be used: ${said}` : `is not JSON: ${json}`;
   return {
     what: `is damaged: ${file} ${damage}`,
-    way: backup && `to go on with Pulumi's backup: cp ${backup} ${file}`,
+    way: backup && `to continue with Pulumi's backup: cp ${backup} ${file}`,
   };
 }
 
@@ -153,7 +154,7 @@ export function refuseUnusable({ stack, resources, fault }: Stack): void {
 }
 
 export function notUp(stack: string): UserError {
-  return new UserError(`Stack ${stack} is not up; \`npm start -- --stack ${stack}\` brings it up.`);
+  return new UserError(`${stackTitle(stack)} is not up; ${upCommand(stack)} brings it up.`);
 }
 
 /** What belongs to a state, under the name that the stack had when it was brought up. */

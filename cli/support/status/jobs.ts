@@ -1,8 +1,9 @@
 /** The apps with a schedule: when each has run, how that ended, and when it runs next. */
 import { EngineError } from "../../../lib/docker/api.ts";
-import type { FoundContainer } from "../../../lib/docker/found.ts";
 import { execute } from "../../../lib/docker/exec.ts";
+import type { FoundContainer } from "../../../lib/docker/found.ts";
 import { onEngine } from "../../../lib/docker/scope.ts";
+import { ownCommand } from "../../../lib/host/advice.ts";
 
 /** A job as `components/apps/images/scheduler/main.go` prints it, with times of its time zone. */
 export interface JobStatus {
@@ -58,7 +59,7 @@ export function jobNotes(job: JobStatus): string[] {
   const notes: string[] = [];
   if (missed !== undefined) {
     notes.push(
-      `${group} did not run at ${minuteOf(missed)}; \`npm run shell -- ${clock} run ${group}\` runs it now.`,
+      `${group} did not run at ${minuteOf(missed)}; ${ownCommand(`shell -- ${clock} run ${group}`)} runs it now.`,
     );
   }
   const failure = failureOf(job);
@@ -66,7 +67,7 @@ export function jobNotes(job: JobStatus): string[] {
     const ending = failure.timedOut
       ? "was stopped by runTimeout"
       : `ended with exit code ${failure.exitCode}`;
-    notes.push(`The last run of ${group} ${ending}; \`npm run logs -- ${group}\` shows why.`);
+    notes.push(`The last run of ${group} ${ending}; ${ownCommand(`logs -- ${group}`)} shows why.`);
   }
   return notes;
 }

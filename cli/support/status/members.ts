@@ -1,17 +1,17 @@
 /** The members one by one, each with the app beside it. */
 import type { BalancedServer } from "../../../lib/apps/servers.ts";
+import { ask, membersSeenBy, type View } from "../../../lib/cluster/membership/views.ts";
 import {
   appLabel,
   appRole,
   engineLabel,
+  groupLabel,
   memberLabel,
   roleLabel,
-  groupLabel,
 } from "../../../lib/naming/labels.ts";
 import type { Member } from "../../../lib/serf/members.ts";
-import { ask, membersSeenBy, type View } from "../../../lib/cluster/membership/views.ts";
 import { roundTrip } from "../../../lib/serf/messages.ts";
-import { appTag } from "../../../lib/settings/groups.ts";
+import { appTag } from "../../../lib/settings/apps/groups.ts";
 import type { DriftObservation } from "../drift/inspect.ts";
 
 export type MemberStatus = ReturnType<typeof membersOf>[number];

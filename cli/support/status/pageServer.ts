@@ -7,8 +7,7 @@ import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { ownPath } from "../../../lib/host/packageFolder.ts";
-import { onOneLine } from "../../../lib/host/printable.ts";
-import { forReader } from "../../../lib/host/wording.ts";
+import { onOneLine, printable } from "../../../lib/host/printable.ts";
 import { headlineOf, isHealthy, noStatus, type Note, notesOn, type Status } from "./screen.ts";
 
 /** Always the same if it is free, so that an open page finds the next command. */
@@ -128,14 +127,14 @@ export function pageState(
   isUnderMaintenance: boolean,
 ): Omit<PageState, "events"> {
   if (found instanceof Error) {
-    const title = forReader(found.message);
+    const title = printable(found.message);
     return { title, prefix, isHealthy: false, notes: [], status: noStatus };
   }
   return {
-    title: forReader(headlineOf(stack, found)),
+    title: printable(headlineOf(stack, found)),
     prefix,
     isHealthy: isHealthy(found),
-    notes: notesOn(found, isUnderMaintenance).map((one) => ({ ...one, text: forReader(one.text) })),
+    notes: notesOn(found, isUnderMaintenance).map((one) => ({ ...one, text: printable(one.text) })),
     status: found,
   };
 }

@@ -1,4 +1,5 @@
 /** Looks at a cluster once, for `npm run status` in all its forms. */
+import { unfinishedGroups } from "../../../lib/apps/releaseMarks.ts";
 import {
   balancedServers,
   certificatesOfAll,
@@ -7,14 +8,19 @@ import {
   openConnections,
   serversOfAll,
 } from "../../../lib/apps/servers.ts";
-import { unfinishedGroups } from "../../../lib/apps/releaseMarks.ts";
-import { schedulerRole, roleLabel } from "../../../lib/naming/labels.ts";
 import { whose } from "../../../lib/cluster/observe/leftovers.ts";
-import { UserError } from "../../../lib/host/errors.ts";
-import { unknownIfRefused } from "../../../lib/docker/images/pull.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
+import { unknownIfRefused } from "../../../lib/docker/images/pull.ts";
+import { ownCommand } from "../../../lib/host/advice.ts";
+import { UserError } from "../../../lib/host/errors.ts";
+import { roleLabel, schedulerRole } from "../../../lib/naming/labels.ts";
 import { answersOf, restartedInstances } from "../drift/health.ts";
-import { isComplete, inspectForDrift, type DriftObservation, unrecorded } from "../drift/inspect.ts";
+import {
+  type DriftObservation,
+  inspectForDrift,
+  isComplete,
+  unrecorded,
+} from "../drift/inspect.ts";
 import { notUp, type Stack } from "../stack/state.ts";
 import { jobsOf } from "./jobs.ts";
 import { groupsOf, membersOf, sightsOf } from "./members.ts";
@@ -29,7 +35,7 @@ export async function look(place: Stack): Promise<Status> {
   const [other] = (await unrecorded(place)).others;
   if (other === undefined) throw notUp(stack);
   throw new UserError(
-    `The engine has ${whose(stack, other)}, which is not the state at hand. \`npm run drift\` lists what it has.`,
+    `The engine has ${whose(stack, other)}, which is not the current state. ${ownCommand("drift")} lists what it has.`,
   );
 }
 
@@ -37,7 +43,9 @@ async function statusOf(sight: DriftObservation, hasServices: boolean): Promise<
   const { members = [], containers, views, balancers, faults } = sight;
   const ask = <T>(question: (balancer: string) => Promise<T>) =>
     answersOf(balancers, ({ name }) => question(name));
-  const clocks = containers.filter((one) => one.labels[roleLabel] === schedulerRole && one.isRunning);
+  const clocks = containers.filter(
+    (one) => one.labels[roleLabel] === schedulerRole && one.isRunning,
+  );
   const [answers, connections, certificates, sights, jobs, restarted, unfinished] =
     await Promise.all([
       ask(async (name) => ({ name, servers: await balancedServers(name) })),

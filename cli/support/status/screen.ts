@@ -4,11 +4,12 @@ import {
   isOverdue,
   type OpenConnections,
 } from "../../../lib/apps/servers.ts";
+import { ownCommand, stackTitle, upCommand } from "../../../lib/host/advice.ts";
 import { formatTable } from "../../../lib/host/table.ts";
 import type { RestartedInstance } from "../drift/health.ts";
 import type { DriftRow } from "../drift/rows.ts";
+import { jobNotes, jobRows, type JobStatus } from "./jobs.ts";
 import { groupRows, type GroupStatus, type MemberStatus } from "./members.ts";
-import { type JobStatus, jobNotes, jobRows } from "./jobs.ts";
 
 /** What `npm run status` shows, and prints as JSON. */
 export interface Status {
@@ -30,7 +31,7 @@ export interface Status {
   readonly connections?: OpenConnections | undefined;
   /** Those for HTTPS; undefined if the balancer does not answer, or if it is of an older version. */
   readonly certificates?: readonly HostCertificate[] | undefined;
-  /** What the next `up` would mend. */
+  /** What the next `up` would repair. */
   readonly faults: readonly DriftRow[];
 }
 
@@ -66,7 +67,7 @@ export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
   for (const balancer of status.silent ?? []) {
     say(
       `${balancer} runs, but HAProxy does not answer in it, and so clients get no answer either; ` +
-        "`npm run logs -- balancer` shows why.",
+        `${ownCommand("logs -- balancer")} shows why.`,
     );
   }
   if (connections && connections.open >= connections.most) {
@@ -78,18 +79,18 @@ export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
   for (const { group, app } of groups) {
     if (app?.up === 0) say(`Nothing answers the requests for ${group}.`);
     if (app?.running === 0)
-      say(`${group} is down: no instance runs. \`npm start\` brings it back.`);
+      say(`${group} is down: no instance runs. ${upCommand()} brings it back.`);
   }
   if (unfinished.length > 0) {
     say(
-      `The release of ${unfinished.join(", ")} has not finished. Unless an \`up\` is still running, \`npm start\` brings ` +
+      `The release of ${unfinished.join(", ")} has not finished. Unless an \`up\` is still running, ${upCommand()} brings ` +
         "it to an end: it completes the release or rolls it back.",
     );
   }
   for (const { member, restarts, isCrashLooping } of status.restarted ?? []) {
     if (!isCrashLooping) continue;
     say(
-      `The app of ${member} has just exited, and is at restart number ${restarts}; \`npm run logs -- ${member}\` shows why.`,
+      `The app of ${member} has just exited, and is at restart number ${restarts}; ${ownCommand(`logs -- ${member}`)} shows why.`,
     );
   }
   for (const text of [...(status.schedulerErrors ?? []), ...jobs.flatMap(jobNotes)]) say(text);
@@ -126,13 +127,13 @@ export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
       what,
       `${found}, ${declared.startsWith("not ") ? "" : "not "}${declared}`,
     ]);
-    say("The next `npm start` mends:", rows);
+    say(`The next ${upCommand()} repairs:`, rows);
   }
   return notes;
 }
 
 export function headlineOf(stack: string, status: Status): string {
-  return `Stack ${stack} is ${isHealthy(status) ? "well" : "not well"}.`;
+  return `${stackTitle(stack)} is ${isHealthy(status) ? "healthy" : "unhealthy"}.`;
 }
 
 /** The status as text for people. {@link notesOn} describes the last argument, which is false by default. */

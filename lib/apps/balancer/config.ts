@@ -1,28 +1,33 @@
 /** HAProxy's configuration for a cluster's apps. The program in the folder `balancer` adds the servers. */
-import { configFolder } from "../../serf/config.ts";
 import type { SubnetPlan } from "../../docker/subnet.ts";
-import {
-  backend,
-  checkOptions,
-  isFollowed,
-  quoted,
-  resolvers,
-  ownLines,
-  section,
-  serverOptions,
-} from "./backends.ts";
+import { configFolder } from "../../serf/config.ts";
+import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
+import type { Balancer, BalancerTls } from "../../settings/apps/balancer.ts";
 import {
   challengePort,
-  binds,
   httpPort,
   httpsPort,
   statsPort,
   statusPort,
   tcpPorts,
-} from "./ports.ts";
-import { certifiedHosts, httpRoutes, isWildcard, withoutSlash } from "../../settings/apps/routes.ts";
-import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
-import type { Balancer, BalancerTls } from "../../settings/apps/balancer.ts";
+} from "../../settings/apps/ports.ts";
+import {
+  certifiedHosts,
+  httpRoutes,
+  isWildcard,
+  withoutSlash,
+} from "../../settings/apps/routes.ts";
+import {
+  backend,
+  checkOptions,
+  isFollowed,
+  ownLines,
+  quoted,
+  resolvers,
+  section,
+  serverOptions,
+} from "./backends.ts";
+import { binds } from "./ports.ts";
 
 /** The file in the agents' configuration folder that the balancer reads. */
 export const balancerConfigFile = "haproxy.json";

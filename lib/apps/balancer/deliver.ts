@@ -1,15 +1,20 @@
 /** Brings the configuration of a running balancer up to date. */
-import { configFolder } from "../../serf/config.ts";
-import type { SubnetPlan } from "../../docker/subnet.ts";
-import { readFiles, type WriterArgs, withWriter, writeFiles } from "../../cluster/containers/configVolume.ts";
+import {
+  readFiles,
+  withWriter,
+  writeFiles,
+  type WriterArgs,
+} from "../../cluster/containers/configVolume.ts";
 import { EngineError } from "../../docker/api.ts";
 import { execute } from "../../docker/exec.ts";
 import type { NamedEngine } from "../../docker/scope.ts";
-import { withoutAddresses, settingOf } from "./backends.ts";
-import { balancerConfigFile, certificateFile, balancerConfig } from "./config.ts";
-import { statusPort } from "./ports.ts";
+import type { SubnetPlan } from "../../docker/subnet.ts";
+import { configFolder } from "../../serf/config.ts";
 import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import type { Balancer } from "../../settings/apps/balancer.ts";
+import { statusPort } from "../../settings/apps/ports.ts";
+import { settingOf, withoutAddresses } from "./backends.ts";
+import { balancerConfig, balancerConfigFile, certificateFile } from "./config.ts";
 
 /** A balancer's container, and how to write its configuration. */
 export interface BalancerTarget extends Pick<WriterArgs, "image" | "volumes"> {

@@ -1,6 +1,7 @@
 /** The image of the balancer, which is made from the stack's own and HAProxy's. */
 import { isDeepStrictEqual } from "node:util";
-import { hashBuild, type FallbackImages } from "../../serf/image.ts";
+import { hashBuild } from "../../docker/images/buildContext.ts";
+import { ownPath } from "../../host/packageFolder.ts";
 import { imageName } from "../../naming/names.ts";
 import {
   balancerImageType,
@@ -8,7 +9,6 @@ import {
   imageType,
   type RecordedResource,
 } from "../../naming/resourceTypes.ts";
-import { ownPath } from "../../host/packageFolder.ts";
 
 /** Relative, so that the state contains no path of a particular machine. */
 export const balancerContext = ownPath("components/apps/images/balancer");
@@ -34,9 +34,9 @@ interface BalancerBuildArgs {
   readonly prefix: string;
   /** The name of the stack's image on the engine that builds. */
   readonly serfImage: string;
-  /** The base images that the settings name. */
-  readonly configured: Pick<FallbackImages, "builderImage" | "haproxyImage">;
-  readonly fallbacks: FallbackImages;
+  /** Undefined for the images that the Dockerfile pins. */
+  readonly builderImage: string | undefined;
+  readonly haproxyImage: string | undefined;
 }
 
 /**
@@ -44,12 +44,10 @@ interface BalancerBuildArgs {
  * @param needed the oldest of the {@link programVersions} that does what the settings ask for.
  */
 export function balancerBuild(
-  { prefix, serfImage, configured, fallbacks }: BalancerBuildArgs,
+  { prefix, serfImage, builderImage, haproxyImage }: BalancerBuildArgs,
   former: BalancerBuild | undefined,
   needed: number,
 ): BalancerBuild {
-  const builderImage = configured.builderImage ?? fallbacks.builderImage;
-  const haproxyImage = configured.haproxyImage ?? fallbacks.haproxyImage;
   const buildArgs = {
     SERF_IMAGE: serfImage,
     ...(builderImage !== undefined && { BUILDER_IMAGE: builderImage }),
@@ -58,7 +56,8 @@ export function balancerBuild(
   // Another image means another container, and so a second without the site.
   const version = former?.program ?? programVersions.first;
   const isEnough = version >= needed && version < program;
-  if (isEnough && isDeepStrictEqual(former?.buildArgs, buildArgs)) return { ...former!, buildArgs };
+  if (isEnough && isDeepStrictEqual(former?.buildArgs, buildArgs))
+    return { ref: former!.ref, buildArgs, program: former!.program };
   const ref = imageName(prefix, `balancer-${hashBuild(balancerContext, buildArgs)}`);
   return { ref, buildArgs, program };
 }
@@ -66,7 +65,7 @@ export function balancerBuild(
 /** The image that a balancer had after the last `up`, as the state describes it. */
 export function recordedBalancerImage(
   resources: readonly RecordedResource[],
-): BalancerBuild | undefined {
+): (BalancerBuild & { readonly haproxyFallback: string | undefined }) | undefined {
   const own = resources.find(({ type }) => type === balancerImageType)?.outputs;
   const child = (wanted: string, end: string) =>
     resources.find(
@@ -80,5 +79,11 @@ export function recordedBalancerImage(
   const build = (typeof input === "string" ? JSON.parse(input) : image["build"]) as
     { readonly buildArgs?: Readonly<Record<string, string>> } | undefined;
   const program = own["program"] as number | undefined;
-  return { ref: String(image["name"]), buildArgs: build?.buildArgs ?? {}, program };
+  const haproxyFallback = own["standIn"] as string | undefined;
+  return {
+    ref: String(image["name"]),
+    buildArgs: build?.buildArgs ?? {},
+    program,
+    haproxyFallback,
+  };
 }

@@ -1,14 +1,14 @@
 import { basename } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { type Pack, pack } from "tar-stream";
-import { agentUser, configFolder, dataFolder } from "../../serf/config.ts";
-import { roleLabel } from "../../naming/labels.ts";
-import { type VolumeNames } from "../../naming/names.ts";
 import { engine } from "../../docker/api.ts";
-import { inspect } from "../../docker/inventory.ts";
 import { filesOfArchive, putArchive } from "../../docker/archive.ts";
+import { inspect } from "../../docker/inventory.ts";
+import { withContainer } from "../../docker/requests.ts";
+import { roleLabel } from "../../naming/labels.ts";
+import type { VolumeNames } from "../../naming/names.ts";
+import { agentUser, configFolder, dataFolder } from "../../serf/config.ts";
 import { engineMounts } from "./description.ts";
-import { withContainer } from "./lifecycle.ts";
 
 export interface WriterArgs {
   /** Any image that has the folders at which the volumes are mounted. */

@@ -1,5 +1,8 @@
 /** The description of an agent's container, from which everything else about the container is derived. */
 import { createHash } from "node:crypto";
+import { type ContainerLimits, cpuPeriod, cpuQuota } from "../../docker/limits.ts";
+import type { VolumeNames } from "../../naming/names.ts";
+import { orUnknown, unknownText } from "../../naming/resourceTypes.ts";
 import {
   type AgentStart,
   agentUser,
@@ -8,27 +11,10 @@ import {
   dataFolder,
   fixedConfig,
   gossipPort,
+  logging,
   startArguments,
   stopGrace,
-  logging,
 } from "../../serf/config.ts";
-import type { VolumeNames } from "../../naming/names.ts";
-import { orUnknown, unknownText } from "../../naming/resourceTypes.ts";
-
-export interface ContainerLimits {
-  /** MiB of memory, without swap. */
-  readonly memory: number;
-  /** The number of processors, which may be a fraction. */
-  readonly cpus: number;
-}
-
-/** The period in microseconds in which a container may use {@link cpuQuota} of processor time. */
-export const cpuPeriod = 100_000;
-
-/** Microseconds of processor time per {@link cpuPeriod}. */
-export function cpuQuota({ cpus }: Pick<ContainerLimits, "cpus">): number {
-  return Math.round(cpus * cpuPeriod);
-}
 
 /** The most processes and threads of a container. An agent has about ten. */
 export const processLimit = 128;

@@ -1,11 +1,11 @@
 /** Compares a running container with its description, in what people can change without recreating it. */
 import { engine } from "../../docker/api.ts";
 import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
+import { requestIfExists } from "../../docker/requests.ts";
 import { onEngine } from "../../docker/scope.ts";
 import { forEachParallel } from "../../host/run.ts";
 import type { ContainerInputs } from "./args.ts";
 import { isAgentVariable, processLimit } from "./description.ts";
-import { requestIfExists } from "./lifecycle.ts";
 
 export interface Edit {
   readonly what: string;
@@ -32,8 +32,8 @@ export function editsOf(
     ["memory with swap", `${made.memorySwap} MiB`, memoryText(HostConfig.MemorySwap)],
     ["memory reservation", "none", memoryText(HostConfig.MemoryReservation)],
     ["processors", String(made.cpuQuota / made.cpuPeriod), processorsText(HostConfig)],
-    ["processor shares", "none", String(HostConfig.CpuShares || "none")],
-    ["processor set", "any", HostConfig.CpusetCpus || "any"],
+    ["CPU shares", "none", String(HostConfig.CpuShares || "none")],
+    ["CPU set", "any", HostConfig.CpusetCpus || "any"],
     ["block I/O weight", "none", String(HostConfig.BlkioWeight || "none")],
     ["processes", String(processLimit), processesText(HostConfig)],
     ["restart policy", made.restart, HostConfig.RestartPolicy.Name || "no"],

@@ -1,12 +1,13 @@
-import { leaveTime, stopGrace } from "../../serf/config.ts";
-import { isAgentRole, type Labels, roleLabel, groupLabel, jobRole } from "../../naming/labels.ts";
-import { engine, EngineError, type EngineRequest, pingEngine } from "../../docker/api.ts";
+import { engine, EngineError, pingEngine } from "../../docker/api.ts";
 import { containerLog } from "../../docker/exec.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
+import { requestIgnoringGone, stateOf } from "../../docker/requests.ts";
 import { onEngine } from "../../docker/scope.ts";
-import { forEachParallel, pause } from "../../host/run.ts";
 import { quoted } from "../../host/printable.ts";
+import { forEachParallel, pause } from "../../host/run.ts";
+import { isAgentRole, type Labels, roleLabel } from "../../naming/labels.ts";
+import { leaveTime, stopGrace } from "../../serf/config.ts";
 
 /** The signal that makes an agent leave while its container keeps running; see docker/agent. */
 const leaveSignal = "SIGUSR1";
@@ -59,53 +60,12 @@ export async function disconnect(container: string, network: string): Promise<vo
   await requestIgnoringGone({ method: "POST", path: `/networks/${network}/disconnect`, body });
 }
 
-/**
- * Does work with a new container, which is removed afterwards with its anonymous volumes. It does not run unless the work
- * starts it: the engine gives access to the files of an image or a volume only through a container.
- *
- * @param description in the form of the engine's API.
- */
-export async function withContainer<T>(
-  description: object,
-  work: (container: string) => Promise<T>,
-): Promise<T> {
-  const path = "/containers/create";
-  const { Id: id } = (await engine({ method: "POST", path, body: description })) as { Id: string };
-  try {
-    return await work(id);
-  } finally {
-    await requestIgnoringGone({ method: "DELETE", path: `/containers/${id}?force=1&v=1` });
-  }
-}
-
-/** @throws EngineError when the container does not exist. */
-export async function stateOf(container: string) {
-  const { Name, State, RestartCount } = await inspect(container);
-  return { name: Name.replace(/^\//, ""), isRunning: State.Running, restarts: RestartCount };
-}
-
 /** Makes the agent in a container reload its configuration; docker/agent defines the signal. */
 export async function reloadAgent(container: string): Promise<void> {
-  await requestIgnoringGone({ method: "POST", path: `/containers/${container}/kill?signal=SIGUSR2` });
-}
-
-export async function removeIfExists(path: string): Promise<void> {
-  await requestIfExists({ method: "DELETE", path, timeout: 60_000 });
-}
-
-/** Sends a request for an object that may have been removed, or is just being removed; that is no error. */
-export async function requestIgnoringGone(request: EngineRequest): Promise<void> {
-  await requestIfExists({ ...request, timeout: (stopGrace + 30) * 1000 }, [404, 409]);
-}
-
-/** As `engine`, for an object that may not exist: undefined if the engine answers with one of these status codes. */
-export async function requestIfExists(request: EngineRequest, missing = [404]): Promise<unknown> {
-  try {
-    return await engine(request);
-  } catch (error) {
-    if (error instanceof EngineError && missing.includes(error.status ?? 0)) return undefined;
-    throw error;
-  }
+  await requestIgnoringGone({
+    method: "POST",
+    path: `/containers/${container}/kill?signal=SIGUSR2`,
+  });
 }
 
 /** How many logs are shown at most: if many containers end, it is usually for the same reason. */
@@ -126,7 +86,7 @@ export async function logsOfExited(containers: readonly string[]): Promise<strin
     });
     if (!state || (state.isRunning && state.restarts === 0)) continue;
     const { name, restarts } = state;
-    const what = restarts > 0 ? `has ended and was restarted ${restarts} times` : "is not running";
+    const what = restarts > 0 ? `exited and was restarted ${restarts} times` : "is not running";
     const log = await containerLog(container);
     const end = log === "" ? "is empty." : `ends:\n${quoted(log)}`;
     texts.push(`\nThe container ${name} ${what}, and its log ${end}`);
@@ -200,20 +160,4 @@ export async function limitProcesses({ containers, limit }: ProcessLimitsInput):
 async function hasNoProcessLimits(): Promise<boolean> {
   const info = await engine({ method: "GET", path: "/info" }).catch(() => ({}));
   return (info as { readonly PidsLimit?: boolean }).PidsLimit === false;
-}
-
-// Jobs: apps with a schedule, whose containers the clock starts. A release leaves the former container to the clock, which lets a
-// run end, and keeps what is known of the last one.
-
-export interface JobRemovalInput {
-  readonly labels: Labels;
-  readonly group: string;
-}
-
-/** Also of one that runs. */
-export async function removeJob({ labels, group }: JobRemovalInput): Promise<void> {
-  const own = await listOwnContainers(labels);
-  await removeContainers(
-    own.filter((one) => one.labels[roleLabel] === jobRole && one.labels[groupLabel] === group),
-  );
 }

@@ -60,7 +60,10 @@ export async function startHostAgent(input: HostAgentInput): Promise<void> {
   const config = groupConfig({ tags: input.tags, join: [input.join] }, input.rpcToken, place);
   const startup = { ...input, args: startArguments(input) };
   const former = await readFile(files.config, "utf8").catch(() => "{}");
-  if (runningHostAgent(files.dir)?.isAsStarted(startup) && differsOnlyInReloadable(former, config)) {
+  if (
+    runningHostAgent(files.dir)?.isAsStarted(startup) &&
+    differsOnlyInReloadable(former, config)
+  ) {
     await writeFile(files.config, config, { mode: 0o600 });
     rereadConfig(files.dir);
   } else {
@@ -127,7 +130,7 @@ async function awaitJoin(input: HostAgentInput, dir: string): Promise<void> {
       again = Date.now() + joinInterval;
     }
     if (livingAgent(dir) === undefined) {
-      throw new Error(`The host's agent has ended. Its log ends:\n${await logTail(dir)}`);
+      throw new Error(`The host's agent has exited. Its log ends:\n${await logTail(dir)}`);
     }
     if (Date.now() > deadline) {
       const log = await logTail(dir);
@@ -171,7 +174,7 @@ export async function stopHostAgent(
 /** Milliseconds for an engine that is creating a hundred containers at the same time. */
 const busyTimeout = 120_000;
 
-/** Copies Serf's binary out of an image into an agent's folder, unless it is there, and removes that of the former image. */
+/** Copies Serf's binary out of an image into an agent's folder, unless it is there, and removes that of the previous image. */
 export async function provideBinary(image: string, dir: string, labels: Labels): Promise<void> {
   const { binary } = agentFiles(dir);
   const copy = binaryName(image);

@@ -1,12 +1,13 @@
 /** Decides which members are alive, for convergence, rolling changes, drift and the tests. */
 import { isDeepStrictEqual } from "node:util";
-import { gossipEndpoint, withoutGuests } from "../../serf/config.ts";
+import { byUsage } from "../../host/advice.ts";
+import { onOneLine, tell } from "../../host/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
+import { gossipEndpoint, withoutGuests } from "../../serf/config.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
 import { guestsOnNetwork } from "../containers/guests.ts";
 import { disconnect } from "../containers/lifecycle.ts";
-import { tell, onOneLine } from "../../host/printable.ts";
-import { type View, ask, joinFew, membersSeenBy } from "./views.ts";
+import { ask, joinFew, membersSeenBy, type View } from "./views.ts";
 
 export function byName(members: readonly Member[]): ReadonlyMap<string, Member> {
   return new Map(members.map((member) => [member.name, member]));
@@ -141,6 +142,6 @@ export function adviceOnUnexpected(differences: readonly Difference[]): string {
   const places = new Set(unexpected.map(({ name, address }) => `${onOneLine(name)} at ${address}`));
   return (
     `\n${[...places].join(", ")}: not part of this stack, and not a container on its network. Stop that agent on its ` +
-    "host, and run `up` again. It knows the gossip key, so then run `npm run rotate-key` to replace the key."
+    `host, and run \`up\` again. It knows the gossip key, so then ${byUsage("run `npm run rotate-key`", "change `keyRotation`")} to replace the key.`
   );
 }

@@ -1,31 +1,32 @@
 /** The gate of members in containers: an `up` ends when they have formed a cluster. */
-import { gossipEndpoint, type Profile } from "../../serf/config.ts";
-import { rereadConfig } from "../../serf/process.ts";
-import { agentIn } from "../../serf/stackAgent.ts";
-import type { Labels } from "../../naming/labels.ts";
-import { lockPath } from "../../naming/locks.ts";
-import type { ExpectedMember, Member } from "../../serf/members.ts";
-import {
-  logsOfExited,
-  agentContainers,
-  reloadAgent,
-  removeContainers,
-} from "../containers/lifecycle.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { type NamedEngine, onEach } from "../../docker/scope.ts";
+import { assignment, byUsage } from "../../host/advice.ts";
 import { withLock } from "../../host/lock.mjs";
 import { pause } from "../../host/run.ts";
 import { formatTable } from "../../host/table.ts";
+import type { Labels } from "../../naming/labels.ts";
+import { lockPath } from "../../naming/locks.ts";
+import { gossipEndpoint, type Profile } from "../../serf/config.ts";
+import type { ExpectedMember, Member } from "../../serf/members.ts";
+import { rereadConfig } from "../../serf/process.ts";
+import { agentIn } from "../../serf/stackAgent.ts";
 import {
-  hasFormed,
-  type ViewState,
+  agentContainers,
+  logsOfExited,
+  reloadAgent,
+  removeContainers,
+} from "../containers/lifecycle.ts";
+import {
+  adviceOnUnexpected,
   expelContainers,
   forgetFailedMembers,
-  adviceOnUnexpected,
+  hasFormed,
   joinMissing,
+  type ViewState,
   viewStateOf,
 } from "./compare.ts";
-import { healInterval, synchronize, ask, type View, viewThrough } from "./views.ts";
+import { ask, healInterval, synchronize, type View, viewThrough } from "./views.ts";
 
 export interface ConvergenceInput {
   readonly expected: readonly ExpectedMember[];
@@ -209,7 +210,7 @@ export function adviceOnLargeCluster(members: number, profile: Profile): string 
   if (members < 100 || profile === "wan") return "";
   return (
     `\n${members} agents on one host may be too busy to answer each other in time. ` +
-    `Run \`pulumi config set profile wan\` (profile is ${profile}), which lets them wait longer, or increase ` +
+    `${byUsage("Run", "Set")} ${assignment("profile", "wan")} (profile is ${profile}), which lets them wait longer, or increase ` +
     "convergenceTimeout."
   );
 }

@@ -1,5 +1,12 @@
 import { randomBytes } from "node:crypto";
 import { basename } from "node:path";
+import { engine } from "../../docker/api.ts";
+import { containerLog } from "../../docker/exec.ts";
+import type { ContainerLimits } from "../../docker/limits.ts";
+import { stateOf, withContainer } from "../../docker/requests.ts";
+import { quoted } from "../../host/printable.ts";
+import { pause } from "../../host/run.ts";
+import { type Labels, roleLabel } from "../../naming/labels.ts";
 import {
   configFile,
   configFolder,
@@ -9,20 +16,9 @@ import {
   tokenPath,
 } from "../../serf/config.ts";
 import { keyringFile, newKey } from "../../serf/keyring.ts";
-import { type Labels, roleLabel } from "../../naming/labels.ts";
 import { writeConfigFiles } from "../containers/configVolume.ts";
-import {
-  type ContainerLimits,
-  describeContainer,
-  ownTmpfs,
-  engineContainer,
-} from "../containers/description.ts";
-import { stateOf, withContainer } from "../containers/lifecycle.ts";
-import { engine } from "../../docker/api.ts";
-import { containerLog } from "../../docker/exec.ts";
-import { pause } from "../../host/run.ts";
+import { describeContainer, engineContainer, ownTmpfs } from "../containers/description.ts";
 import { membersSeenBy } from "./views.ts";
-import { quoted } from "../../host/printable.ts";
 
 export interface ImageCheckInput {
   readonly image: string;

@@ -8,7 +8,7 @@ import { quoted } from "../../host/printable.ts";
 
 export interface Rolling {
   readonly labels: Labels;
-  /** How many members may be down at once; infinite if only the balancers are replaced one after the other. */
+  /** How many members may be down at once; infinite if only the {@link serial} ones are replaced one at a time. */
   readonly maxUnavailable: number;
   /** Seconds until all members must be up again after each step. */
   readonly timeout: number;
@@ -21,8 +21,8 @@ export interface Rolling {
     readonly dir: string;
     readonly view: View;
   };
-  /** The balancers that share the ports of the host; empty if there are not several. */
-  readonly balancers: readonly string[];
+  /** The members that are replaced one at a time, and only while the rest of them are up. */
+  readonly serial: readonly string[];
 }
 
 /** A member that exists, whether the others see it or not. */
@@ -70,20 +70,19 @@ export function isDownAnyway(name: string, { present, looks }: RolloutView): boo
  * The members to replace next. Members that are down come first, since replacing them takes no other member down;
  * if they do not come up, no other member is touched. After that, as many members as may be down in addition to
  * those that are down already; none if there is no room.
- * Of several balancers one is replaced at a time, and only while the others are up.
  */
 export function nextBatch(
   waiting: readonly string[],
   scene: RolloutView,
-  { maxUnavailable, balancers }: Pick<Rolling, "maxUnavailable" | "balancers">,
+  { maxUnavailable, serial }: Pick<Rolling, "maxUnavailable" | "serial">,
 ): string[] {
   const free = waiting.filter((name) => isDownAnyway(name, scene));
   if (free.length > 0) return free;
   const down = downMembers(scene);
-  const isServed = !down.some((name) => balancers.includes(name));
-  const balancer = waiting.find((name) => balancers.includes(name));
+  const isServed = !down.some((name) => serial.includes(name));
+  const nextSerial = waiting.find((name) => serial.includes(name));
   return waiting
-    .filter((name) => !balancers.includes(name) || (isServed && name === balancer))
+    .filter((name) => !serial.includes(name) || (isServed && name === nextSerial))
     .slice(0, Math.max(0, maxUnavailable - down.length));
 }
 

@@ -1,19 +1,20 @@
 /** Compares the entries that a stack needs with the limits of the kernel's neighbour table, before anything is created. */
-import type { Labels } from "../../naming/labels.ts";
 import { isEngineHere } from "../../docker/engineInfo.ts";
 import { listContainers } from "../../docker/inventory.ts";
+import { assignment, byUsage, setAdvice } from "../../host/advice.ts";
+import type { Labels } from "../../naming/labels.ts";
 import { agentsOnHost } from "../../settings/groups.ts";
-import type { Settings } from "../../settings/types.ts";
+import type { ClusterSettings } from "../../settings/types.ts";
 import {
   claimantOf,
   defaultLimits,
   demandOf,
-  totalDemand,
-  wantedEntries,
   raisedFor,
   sysctlPrefix,
   thresholdNames,
   type Thresholds,
+  totalDemand,
+  wantedEntries,
 } from "./demand.ts";
 import { canSetLimits, readLedger, readLimits } from "./limits.ts";
 
@@ -21,14 +22,14 @@ import { canSetLimits, readLedger, readLimits } from "./limits.ts";
  * @returns faults in the form of {@link findSingleEngineErrors}, warnings, and the generation of the stack's claim; that is undefined
  *   if there is none, or the table is too small for it.
  */
-export async function checkNeighbourTable(settings: Settings, labels: Labels) {
+export async function checkNeighbourTable(settings: ClusterSettings, labels: Labels) {
   const { groups, tuneKernel } = settings;
   const agents = agentsOnHost(groups);
   const own = wantedEntries(agents);
   const limits = (await isEngineHere()) ? await readLimits() : undefined;
   if (limits === undefined) {
     return {
-      obstacles: tuneKernel ? [unreachable] : [],
+      errors: tuneKernel ? [unreachable()] : [],
       warnings: own > defaultLimits.gc_thresh3 ? [maybeTooSmall(agents)] : [],
       generation: undefined,
     };
@@ -42,15 +43,15 @@ export async function checkNeighbourTable(settings: Settings, labels: Labels) {
   // A user who is not allowed to record a claim does not need one.
   const claimed = ledger?.claims[claimant]?.generation ?? (canSet ? undefined : "none");
   return {
-    obstacles: isRefused ? [tooSmall(agents, others, limits, tuneKernel)] : [],
+    errors: isRefused ? [tooSmall(agents, others, limits, tuneKernel)] : [],
     warnings: [],
     generation: isEnough ? claimed : undefined,
   };
 }
 
-const unreachable =
-  "tuneKernel is true, but the kernel's neighbour table cannot be changed from here, for example in a container; run " +
-  "`pulumi config set tuneKernel false`";
+const unreachable = () =>
+  "tuneKernel is true, but the kernel's neighbour table cannot be changed from here, for example in a container; " +
+  setAdvice("tuneKernel", false);
 
 /** The fault that refuses a stack if the others on the host need so many entries, with the commands that enlarge the table. */
 export function tooSmall(
@@ -63,7 +64,7 @@ export function tooSmall(
   const more = others > 0 ? `, in addition to the ${others} of its other stacks` : "";
   const way = tuneKernel
     ? "tuneKernel is true, but only root can enlarge it. Run this as root, or enlarge the table yourself:"
-    : "Run `pulumi config set tuneKernel true`, which enlarges it until the stack is destroyed, or " +
+    : `${byUsage("Run", "Set")} ${assignment("tuneKernel", true)}, which enlarges it until the stack is destroyed, or ` +
       "enlarge it yourself:";
   const command = sysctlCommand(raisedFor(own + others, present));
   return (

@@ -1,25 +1,26 @@
 /** What engines have of the stacks with one name, whatever state they belong to. */
-import {
-  carries,
-  type Labels,
-  type Labelled,
-  projectLabel,
-  stackLabel,
-  backendLabel,
-  creatorLabel,
-  ownerLabel,
-  stateLabel,
-} from "../../naming/labels.ts";
-import { namesOf } from "../../naming/names.ts";
-import { removeContainers, removeIfExists } from "../containers/lifecycle.ts";
 import { chosenEngine } from "../../docker/context.ts";
 import type { FoundContainer, FoundImage, FoundNetwork, FoundVolume } from "../../docker/found.ts";
 import { clientArguments } from "../../docker/host.ts";
 import { isOfProgram, listAll, listNetworks, stackImage } from "../../docker/inventory.ts";
-import { type NamedEngine, onEach, currentEngine } from "../../docker/scope.ts";
-import { backendAddress } from "../../host/backend.ts";
+import { removeIfExists } from "../../docker/requests.ts";
+import { currentEngine, type NamedEngine, onEach } from "../../docker/scope.ts";
 import type { SwarmObject } from "../../docker/swarm.ts";
-import { removeFromSwarm, objectsInSwarm } from "../swarm/inventory.ts";
+import { backendAddress } from "../../host/backend.ts";
+import {
+  backendLabel,
+  carries,
+  creatorLabel,
+  type Labelled,
+  type Labels,
+  ownerLabel,
+  projectLabel,
+  stackLabel,
+  stateLabel,
+} from "../../naming/labels.ts";
+import { namesOf } from "../../naming/names.ts";
+import { removeContainers } from "../containers/lifecycle.ts";
+import { objectsInSwarm, removeFromSwarm } from "../swarm/inventory.ts";
 
 export interface DockerObjects {
   readonly containers: readonly FoundContainer[];
@@ -32,7 +33,10 @@ export interface DockerObjects {
 }
 
 /** @param labels without a state's identity: those of all states. */
-export async function readObjects(labels: Labels, engines: readonly NamedEngine[]): Promise<DockerObjects> {
+export async function readObjects(
+  labels: Labels,
+  engines: readonly NamedEngine[],
+): Promise<DockerObjects> {
   const [{ containers, volumes, images }, networks, swarm] = await Promise.all([
     listAll(engines, labels),
     listNetworks(),
@@ -49,7 +53,10 @@ export async function readObjects(labels: Labels, engines: readonly NamedEngine[
   };
 }
 
-export function select(things: DockerObjects, isWanted: (found: Labelled) => boolean): DockerObjects {
+export function selectObjects(
+  things: DockerObjects,
+  isWanted: (found: Labelled) => boolean,
+): DockerObjects {
   return {
     containers: things.containers.filter(isWanted),
     networks: things.networks.filter(isWanted),
@@ -60,7 +67,10 @@ export function select(things: DockerObjects, isWanted: (found: Labelled) => boo
   };
 }
 
-export function withoutVolumes(things: DockerObjects, isLeftOut: (name: string) => boolean): DockerObjects {
+export function withoutVolumes(
+  things: DockerObjects,
+  isLeftOut: (name: string) => boolean,
+): DockerObjects {
   return { ...things, volumes: things.volumes.filter(({ name }) => !isLeftOut(name)) };
 }
 
@@ -69,7 +79,13 @@ export function statesWith({ containers, networks, volumes, images, swarm }: Doc
 }
 
 /** One line per thing, for messages. */
-export function describe({ containers, networks, volumes, images, swarm }: DockerObjects): string[] {
+export function describeObjects({
+  containers,
+  networks,
+  volumes,
+  images,
+  swarm,
+}: DockerObjects): string[] {
   return [
     ...swarm.map(({ kind, name }) => `${kind} ${name}`),
     ...containers.map(({ name, isRunning }) => `container ${name}${isRunning ? "" : ", stopped"}`),
@@ -79,8 +95,8 @@ export function describe({ containers, networks, volumes, images, swarm }: Docke
   ];
 }
 
-/** Removes things of a stack. Who calls it has proven that they belong to the state at hand, or has asked. */
-export async function remove(labels: Labels, things: DockerObjects): Promise<void> {
+/** Removes things of a stack. Who calls it has proven that they belong to the current state, or has asked. */
+export async function removeObjects(labels: Labels, things: DockerObjects): Promise<void> {
   const { containers, networks, volumes, images, engines } = things;
   await onEach(engines, async () => {
     const here = currentEngine()?.name;
@@ -148,10 +164,10 @@ export function isAppVolume(labels: Labels, name: string): boolean {
  * that runs, they are that one's, and there are none.
  *
  * @param things of all states of the stack.
- * @param labels of the state at hand.
+ * @param labels of the current state.
  */
 export function inheritedVolumes(things: DockerObjects, labels: Labels): FoundVolume[] {
-  const others = select(things, (found) => found.labels[stateLabel] !== labels[stateLabel]);
+  const others = selectObjects(things, (found) => found.labels[stateLabel] !== labels[stateLabel]);
   const { containers, networks, volumes, swarm } = others;
   const services = swarm.filter(({ kind }) => kind === "service");
   if (containers.length + networks.length + services.length > 0) return [];
@@ -170,7 +186,7 @@ export function keptNotes(volumes: readonly FoundVolume[]): string[] {
     const command = [...client, "volume", "rm", ...names].join(" ");
     return (
       `Stack ${labels[stackLabel]!} keeps data in the ${names.length === 1 ? "volume" : "volumes"} ${names.join(", ")}, for ` +
-      `apps that start again. \`${command}\` deletes that data for good.`
+      `apps that start again. \`${command}\` deletes that data permanently.`
     );
   });
 }

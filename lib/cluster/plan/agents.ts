@@ -1,61 +1,78 @@
 /** Plans the members of a stack that run in containers, and the agent of the host. */
+import { inRegistry, registryOf } from "../../docker/images/registry.ts";
+import type { NamedEngine } from "../../docker/scope.ts";
+import { type Names, volumesOn } from "../../naming/names.ts";
 import {
-  type GroupConfig,
   gossipEndpoint,
+  type GroupConfig,
   type GroupSettings,
   memberTags,
   withJoinAddress,
 } from "../../serf/config.ts";
-import { isFollowed } from "../../apps/balancer/backends.ts";
-import { certificateFolder } from "../../apps/balancer/config.ts";
-import { type BalancerBuild, balancerBuild, programVersions } from "../../apps/balancer/image.ts";
-import { balancerPorts, keepTcpPorts } from "../../apps/balancer/ports.ts";
-import { balancerLimits } from "../../settings/apps/balancer.ts";
-import {
-  type ImageChoice,
-  imageChoice,
-  imageRef,
-  type FallbackImages,
-  inRegistry,
-  registryOf,
-} from "../../serf/image.ts";
+import { type FallbackImages, type ImageChoice, imageChoice, imageRef } from "../../serf/image.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
-import { joinerName, type Names, volumesOn } from "../../naming/names.ts";
+import { eventHandlers } from "../../settings/handlers.ts";
+import type { ClusterSettings } from "../../settings/types.ts";
 import {
   type AgentContainer,
-  type AgentMount,
   describeContainer,
   hashOf,
   hostNetwork,
 } from "../containers/description.ts";
-import type { NamedEngine } from "../../docker/scope.ts";
-import { hostView, viewThrough } from "../membership/views.ts";
-import { appNetworks, balancedApps, balancerGroup, groupTags } from "../../settings/groups.ts";
-import { eventHandlers } from "../../settings/handlers.ts";
-import type { Settings } from "../../settings/types.ts";
-import { placeMembers, type PlacedMember, planApps, type RecordedPlacement } from "./members.ts";
+import { hostView, type View, viewThrough } from "../membership/views.ts";
+import type { ClusterExtension, MemberExtension } from "./extension.ts";
+import { type PlacedMember, placeMembers, type RecordedPlacement } from "./members.ts";
 
-export interface PlannedMember extends PlacedMember {
+export interface PlannedMember
+  extends PlacedMember, Partial<Pick<MemberExtension, "displaces" | "whyNotReady">> {
   readonly tags: GroupConfig["tags"];
-  /** What its container is made from; of the host's agent as a process, what that is started with. */
+  /** What its container is created from, or what the host's agent is started with if that is a process. */
   readonly container: AgentContainer;
 }
 
-export type Agents = ReturnType<typeof planAgents>;
+export interface Agents extends JoinPlan {
+  /** The Docker engines on which the members run; empty if there is only one. */
+  readonly engines: readonly NamedEngine[];
+  readonly seed: PlannedMember;
+  readonly joiners: readonly PlannedMember[];
+  readonly hosts: readonly PlannedMember[];
+  /** Whether the agent of the only engine's host is a process. All other members run in containers. */
+  readonly isHostProcess: boolean;
+  /** The members that must be alive at the end of an `up`. */
+  readonly expected: readonly ExpectedMember[];
+  /** The agents that are asked for the members: the seed, the last joiner and the last host's. */
+  readonly views: readonly [View, ...View[]];
+}
 
-/** @param nameOf names a resource in the Pulumi stack. */
-export function planAgents(
-  settings: Settings,
-  names: Names,
-  nameOf: (resource: string) => string,
-  recorded: RecordedPlacement & {
-    readonly balancerImage: BalancerBuild | undefined;
-    readonly balancerPorts?: ReadonlyMap<number, number>;
-  },
-  fallbacks: FallbackImages,
-) {
-  const declared = placeMembers(settings, names, recorded, nameOf);
-  const { balancer, tags } = settings;
+interface JoinPlan {
+  /**
+   * If the others join the seed, it joins itself: an agent announces itself when it joins, and members that saw it leave need that
+   * announcement to see it alive again.
+   */
+  readonly seedConfig: GroupConfig;
+  readonly joinerGroups: readonly GroupSettings[];
+  /** Undefined unless the hosts' agents run in containers. */
+  readonly hostGroup: GroupSettings | undefined;
+  /** Whether the containers join the host's agent, which then has to start first. */
+  readonly isHostFirst: boolean;
+  /** The `host:port` of the host's agent on the bridge's gateway. */
+  readonly gateway: string;
+  /** The `host:port` at which the host is going to reach the seed. */
+  readonly endpoint: string;
+}
+
+export interface MemberPlanInput {
+  readonly settings: ClusterSettings;
+  readonly names: Names;
+  /** Returns the name of one of the cluster's resources in the Pulumi stack, for example of `seed`. */
+  readonly nameOf: (resource: string) => string;
+  readonly fallbacks: FallbackImages;
+  readonly extension: ClusterExtension;
+}
+
+export function planAgents(input: MemberPlanInput, recorded: RecordedPlacement): Agents {
+  const { settings, names, nameOf, extension } = input;
+  const placed = placeMembers(settings, names, recorded, nameOf);
   const engines = settings.engines.map(({ name, host, certPath }): NamedEngine => ({
     name,
     host,
@@ -63,23 +80,67 @@ export function planAgents(
   }));
   const isSpread = engines.length > 0;
   const isHostProcess = !isSpread && settings.hostAgentIn === "process";
-  const groups = settings.groups.filter(({ count }) => count > 0);
-  const built = (choice: ImageChoice) => imageRef(names.prefix, imageChoice(choice, fallbacks));
-  const run = (image: string) => (isSpread ? inRegistry(registryOf(settings), image) : image);
-  const main = built(settings);
-  const images = new Map(
-    groups.map(({ name, image }) => [name, run(built({ ...settings, ...image }))]),
+  const plan = memberPlanner(input);
+
+  const { publishAddress: address, gossipPort: port, hostAgentPort, rpcPort } = settings;
+  const seed = plan(placed.seed, isSpread ? {} : { publish: { address, port } });
+  const groups = Map.groupBy(placed.joiners, ({ group }) => group);
+  const joiners = [...groups].flatMap(([group, members]) =>
+    members.map((member, index) => {
+      const { container = {}, ...others } = extension.groups.get(group)?.member?.(index) ?? {};
+      return { ...plan(member, container), ...others };
+    }),
   );
-  const plan = (member: PlacedMember, own: Partial<AgentContainer>): PlannedMember => {
+  const onHost = isSpread ? {} : { network: hostNetwork, port: hostAgentPort, rpcPort };
+  const hosts = placed.hosts.map((host) => plan(host, onHost));
+  const viewOf = ({ name, engine }: PlannedMember) => {
+    const named = engines.find((candidate) => candidate.name === engine);
+    return viewThrough({ name, ...(named && { engine: named }) });
+  };
+  return {
+    engines,
+    seed,
+    joiners,
+    hosts,
+    isHostProcess,
+    expected: [seed, ...joiners, ...hosts].map(({ name, address, tags, container: { port } }) => ({
+      name,
+      address,
+      ...(port !== undefined && { port }),
+      tags,
+    })),
+    views: [
+      viewOf(seed),
+      ...joiners.slice(-1).map(viewOf),
+      ...hosts.slice(-1).map((host) => (isHostProcess ? hostView(names, rpcPort) : viewOf(host))),
+    ],
+    ...planJoining(settings, [seed, ...joiners, ...(isHostProcess ? [] : hosts)]),
+  };
+}
+
+/** Returns a function that gives a member its group's tags and image. Each image is hashed only once. */
+function memberPlanner({ settings, names, fallbacks, extension }: MemberPlanInput) {
+  const { engines, groups, tags } = settings;
+  const serfImage = (choice: ImageChoice) => imageRef(names.prefix, imageChoice(choice, fallbacks));
+  const mainImage = serfImage(settings);
+  const images = new Map(
+    groups.map(({ name, image }) => [
+      name,
+      extension.groups.get(name)?.image ?? serfImage({ ...settings, ...image }),
+    ]),
+  );
+  return (member: PlacedMember, own: Partial<AgentContainer>): PlannedMember => {
     const group = groups.find(({ name }) => name === member.group);
+    const image = images.get(member.group) ?? mainImage;
+    const groupTags = { ...group?.tags, ...extension.groups.get(member.group)?.tags };
     return {
       ...member,
-      tags: group ? groupTags(tags, group) : memberTags(member.group, tags),
+      tags: memberTags(member.group, tags, groupTags),
       container: {
         name: member.name,
         address: member.address,
         group: member.group,
-        image: images.get(member.group) ?? run(main),
+        image: engines.length > 0 ? inRegistry(registryOf(settings), image) : image,
         network: names.network,
         volumes: volumesOn(names.volumes, member.engine),
         limits: settings.limits,
@@ -88,79 +149,13 @@ export function planAgents(
       },
     };
   };
-
-  const configured = { builderImage: settings.builderImage, haproxyImage: balancer?.image };
-  const source = { prefix: names.prefix, serfImage: main, configured, fallbacks };
-  const build = balancer && balancerBuild(source, recorded.balancerImage, neededProgram(settings));
-  const balancers = declared.joiners.filter(({ group }) => group === balancerGroup);
-  const balancing = balancer && {
-    image: run(build!.ref),
-    limits: balancerLimits(balancer),
-    otherNetworks: appNetworks(groups, names.network),
-    ...(balancer.tls?.authority && { ownMounts: [certificateMount(names.prefix)] }),
-  };
-  const balanced = keepTcpPorts(balancedApps(settings.groups), recorded.balancerPorts ?? new Map());
-  const { publishAddress: address, gossipPort: port, hostAgentPort, rpcPort } = settings;
-  const seed = plan(declared.seed, isSpread ? {} : { publish: { address, port } });
-  const joiners = declared.joiners.map((joiner) => {
-    const index = balancers.indexOf(joiner);
-    if (index === -1) return plan(joiner, {});
-    return plan(joiner, { ...balancing, ports: balancerPorts(balancer!, balanced, index) });
-  });
-  const onHost = isSpread ? {} : { network: hostNetwork, port: hostAgentPort, rpcPort };
-  const hosts = declared.hosts.map((host) => plan(host, onHost));
-  const viewOf = ({ name, engine }: PlannedMember) => {
-    const place = engines.find((one) => one.name === engine);
-    return viewThrough({ name, ...(place && { engine: place }) });
-  };
-  const process = hostView(names, rpcPort);
-  return {
-    /** The engines on which they run; empty if there is only one. */
-    engines,
-    seed,
-    joiners,
-    hosts,
-    apps: planApps(settings.groups, joiners),
-    /** The apps that the balancer knows. */
-    balanced,
-    /** Whether the agent of the only engine's host is a process. All other members run in containers. */
-    isHostProcess,
-    expected: [seed, ...joiners, ...hosts].map(
-      ({ name, address, tags, container: { port } }): ExpectedMember => ({
-        name,
-        address,
-        ...(port !== undefined && { port }),
-        tags,
-      }),
-    ),
-    views: [
-      viewOf(seed),
-      ...joiners.slice(-1).map(viewOf),
-      ...hosts.slice(-1).map((host) => (isHostProcess ? process : viewOf(host))),
-    ] as const,
-    balancerBuild: build,
-    ...planJoining(settings, [seed, ...joiners, ...(isHostProcess ? [] : hosts)]),
-  };
-}
-
-/** The oldest version of the balancer's program that does what the settings ask for. */
-function neededProgram({ balancer, groups, guests, swarm }: Settings): number {
-  if (balancer?.tls?.authority) return programVersions.certificates;
-  const doesMoreThanHAProxy =
-    swarm === "services" ||
-    guests.length > 0 ||
-    balancedApps(groups).some(isFollowed) ||
-    // The private key is readable by a group that the first image lacks.
-    balancer?.tls !== undefined ||
-    balancer?.count !== undefined;
-  return doesMoreThanHAProxy ? programVersions.servers : programVersions.first;
 }
 
 /** Plans what the members in containers are configured with. All but the seed get their join address from an output. */
 function planJoining(
-  { engines, gossipPort, handlers, hostAgentPort, join, publishAddress, subnet }: Settings,
+  { engines, gossipPort, handlers, hostAgentPort, join, publishAddress, subnet }: ClusterSettings,
   members: readonly PlannedMember[],
-) {
+): JoinPlan {
   const isHostFirst = join === "gateway";
   const gateway = gossipEndpoint({ address: subnet.gateway, port: hostAgentPort });
   const published = { address: publishAddress, port: gossipPort };
@@ -175,41 +170,18 @@ function planJoining(
   );
   const groupNamed = (name: string) => groups.find(({ group }) => group === name);
   return {
-    /**
-     * If the others join the seed, it joins itself: an agent that joins announces itself, and only after that do members
-     * that have heard of its departure see it alive.
-     */
     seedConfig: withJoinAddress(groupNamed("seed")!, isHostFirst ? gateway : subnet.seed),
     joinerGroups: groups.filter(({ group }) => group !== "seed" && group !== "host"),
-    /** Undefined unless the hosts' agents run in containers. */
     hostGroup: groupNamed("host"),
-    /** Whether the containers join the host's agent, which then has to be started first. */
     isHostFirst,
-    /** The `host:port` of the host's agent on the bridge's gateway. */
     gateway,
-    /** The `host:port` at which the host is going to reach the seed. */
     endpoint: gossipEndpoint(engines.length > 0 ? { address: subnet.seed } : published),
   };
-}
-
-/** The volume with what an ACME server issues. Its name is that of an app's, which stays when the stack is taken down. */
-function certificateMount(prefix: string): AgentMount {
-  const volume = `${joinerName(prefix, balancerGroup, 1)}-certificates`;
-  return { volume, path: certificateFolder, isReadOnly: false };
 }
 
 export function containersOf({ seed, joiners, hosts, isHostProcess }: Agents) {
   const all = [seed, ...joiners, ...(isHostProcess ? [] : hosts)];
   return new Map(all.map(({ name, container }) => [name, container]));
-}
-
-/** The engine that has the balancer, in a stack with several. */
-export function balancerEngine(
-  { engines }: Pick<Settings, "engines">,
-  { joiners }: Pick<Agents, "joiners">,
-): NamedEngine | undefined {
-  const balancer = joiners.find(({ group }) => group === balancerGroup);
-  return engines.find(({ name }) => name === balancer?.engine);
 }
 
 /** The value of the spec label of an agent's container. */

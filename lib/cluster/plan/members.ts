@@ -1,11 +1,10 @@
-import { engineHostName, joinerId, type Names } from "../../naming/names.ts";
-import { type SubnetPlan, addressOfIndex, indexOfAddress, prefixFor } from "../../docker/subnet.ts";
 import type { FoundVolume } from "../../docker/found.ts";
 import type { NamedEngine } from "../../docker/scope.ts";
+import { addressOfIndex, indexOfAddress, prefixFor, type SubnetPlan } from "../../docker/subnet.ts";
+import { engineHostName, joinerId, type Names } from "../../naming/names.ts";
 import { type Engine, enginesFor } from "../../settings/engines.ts";
 import { type JoinerGroup, joinerNames } from "../../settings/groups.ts";
-import type { Settings } from "../../settings/types.ts";
-import { type App, hasInstances } from "../../settings/apps/app.ts";
+import type { ClusterSettings } from "../../settings/types.ts";
 
 export interface PlacedMember {
   /** The name of both the container and the member. */
@@ -36,7 +35,7 @@ export function placeMembers(
     engines,
     hostAgent,
     maxUnavailable,
-  }: Pick<Settings, "groups" | "subnet" | "engines" | "hostAgent" | "maxUnavailable">,
+  }: Pick<ClusterSettings, "groups" | "subnet" | "engines" | "hostAgent" | "maxUnavailable">,
   { prefix, seed, host }: Pick<Names, "prefix" | "seed" | "host">,
   recorded: RecordedPlacement,
   nameOf: (resource: string) => string,
@@ -144,7 +143,10 @@ export function subnetFullError(
 }
 
 /** Who has which address, by its index. */
-function addressOwnersIn(subnet: SubnetPlan, found: ReadonlyMap<string, string>): Map<number, string> {
+function addressOwnersIn(
+  subnet: SubnetPlan,
+  found: ReadonlyMap<string, string>,
+): Map<number, string> {
   const holders = new Map<number, string>();
   for (const [name, address] of found) {
     const index = indexOfAddress(subnet, address);
@@ -238,24 +240,4 @@ export function renamedEngineError(
     );
   }
   return undefined;
-}
-
-/** The app of a group of members, whose containers are the users' own. */
-export interface GroupApp {
-  readonly group: string;
-  readonly app: App;
-  /** The members beside which it runs, in index order; a roll-out puts a new container there before it ends the old one. */
-  readonly instances: readonly PlacedMember[];
-}
-
-export function planApps(
-  groups: readonly JoinerGroup[],
-  joiners: readonly PlacedMember[],
-): GroupApp[] {
-  return groups.flatMap(({ name: group, app }) => {
-    const all = joiners.filter((joiner) => joiner.group === group);
-    // A job runs once in the whole cluster.
-    const instances = app?.schedule === undefined ? all : all.slice(0, 1);
-    return app && hasInstances(app) && instances.length > 0 ? [{ group, app, instances }] : [];
-  });
 }

@@ -1,11 +1,12 @@
+import type { EngineFacts } from "../../docker/engineInfo.ts";
+import { agentsThatRun, type FoundContainer } from "../../docker/found.ts";
+import { connectFrom } from "../../docker/tunnel.ts";
+import { assignment, byUsage, setAdvice, upCommand } from "../../host/advice.ts";
+import type { Names } from "../../naming/names.ts";
 import { gossipEndpoint } from "../../serf/config.ts";
 import { agentIn, findAgents, type RunningAgent, tokenIn } from "../../serf/stackAgent.ts";
-import { probeApp } from "../../apps/instances.ts";
-import type { Names } from "../../naming/names.ts";
-import { agentsThatRun, type FoundContainer } from "../../docker/found.ts";
-import type { EngineFacts } from "../../docker/engineInfo.ts";
+import type { ClusterSettings } from "../../settings/types.ts";
 import { membersSeenBy, viewThrough } from "../membership/views.ts";
-import type { Settings } from "../../settings/types.ts";
 import { portError, takenPort, tryTcp, tryUdp, useOfSwarm } from "./ports.ts";
 
 /** Where the agents will run. */
@@ -16,7 +17,7 @@ export interface AgentEngine {
 }
 
 export async function hostAgentErrors(
-  settings: Settings,
+  settings: ClusterSettings,
   names: Names,
   own: readonly FoundContainer[],
   { isHere, engine }: AgentEngine,
@@ -31,17 +32,17 @@ export async function hostAgentErrors(
   const holder =
     useOfSwarm(hostAgentPort, engine) ?? (isHere ? processAt(settings, agents) : undefined);
   const code = isHere && !isUp ? await tryTcp("127.0.0.1", rpcPort) : undefined;
-  const other = isHere ? "`pulumi config set hostAgentIn process` or " : "";
+  const other = isHere ? `${assignment("hostAgentIn", "process")} or ` : "";
   return [
     !isHere &&
       !isUp &&
       (await isProcessThere(settings, names, own)) &&
-      "the host's agent is a process on the engine's host, where only a command on that machine can end it; run " +
-        "`pulumi config set hostAgentIn container` and `npm start` there, then go on here",
+      "the host's agent is a process on the engine's host, where only a command on that machine can end it; " +
+        `${setAdvice("hostAgentIn", "container")} and ${upCommand()} there, then continue here`,
     hostAgentIn === "container" &&
       engine.remapsUsers &&
       "the engine remaps the users of containers (userns-remap), so it refuses containers on the host's own " +
-        `network, which the host's agent needs; run ${other}\`pulumi config set hostAgent false\``,
+        `network, which the host's agent needs; ${byUsage("run", "set")} ${other}${assignment("hostAgent", false)}`,
     isTaken && holder && portError("hostAgentPort", hostAgentPort, holder),
     code && takenPort("rpcPort", "127.0.0.1", rpcPort, code),
   ].filter((obstacle) => typeof obstacle === "string");
@@ -52,7 +53,7 @@ export async function hostAgentErrors(
  * member, and it must still listen: the others take an agent that was just removed for alive.
  */
 async function isProcessThere(
-  { hostAgentPort: port, subnet }: Settings,
+  { hostAgentPort: port, subnet }: ClusterSettings,
   names: Names,
   own: readonly FoundContainer[],
 ): Promise<boolean> {
@@ -60,7 +61,9 @@ async function isProcessThere(
   if (member === undefined) return false;
   const members = await membersSeenBy(viewThrough(member), 3000).catch(() => []);
   if (!members.some(({ name, status }) => name === names.host && status === "alive")) return false;
-  return (await probeApp(subnet.gateway, { port }, member.id)) === undefined;
+  const connection = await connectFrom(member.id, subnet.gateway, port).catch(() => undefined);
+  connection?.destroy();
+  return connection !== undefined;
 }
 
 /** An unused loopback address: a port is taken there only if a process listens on all addresses. */
@@ -68,7 +71,7 @@ const anyLoopback = "127.79.46.1";
 
 /** Whether others have the port of the host's agent, which listens on the gateway's address only. */
 async function isPortTaken(
-  { hostAgentPort: port, subnet }: Settings,
+  { hostAgentPort: port, subnet }: ClusterSettings,
   own: readonly FoundContainer[],
   isUp: boolean,
 ): Promise<boolean> {
@@ -83,7 +86,7 @@ async function isPortTaken(
 
 /** Which process has the port of the host's agent, as the rest of a sentence. */
 function processAt(
-  { hostAgentPort: port, subnet: { gateway } }: Settings,
+  { hostAgentPort: port, subnet: { gateway } }: ClusterSettings,
   agents: readonly RunningAgent[],
 ): string {
   const endpoint = gossipEndpoint({ address: gateway, port });

@@ -1,6 +1,4 @@
 /** Finds obstacles to a stack on several engines, or of services, before anything is created. */
-import { owns } from "../../naming/labels.ts";
-import { volumesOn } from "../../naming/names.ts";
 import { pingEngine } from "../../docker/api.ts";
 import { chosenEngine } from "../../docker/context.ts";
 import { isEngineHere } from "../../docker/engineInfo.ts";
@@ -8,19 +6,28 @@ import type { FoundContainer, Inventory } from "../../docker/found.ts";
 import { defaultHost, type EngineHost } from "../../docker/host.ts";
 import { listContainers, listNetworks } from "../../docker/inventory.ts";
 import { onEach, onEngine } from "../../docker/scope.ts";
+import {
+  listInSwarm,
+  listNodes,
+  type SwarmMembership,
+  swarmMembership,
+} from "../../docker/swarm.ts";
+import { destroyCommand } from "../../host/advice.ts";
 import { isShared } from "../../host/backend.ts";
+import { owns } from "../../naming/labels.ts";
+import { volumesOn } from "../../naming/names.ts";
+import type { ClusterSettings } from "../../settings/types.ts";
 import { containersOf } from "../plan/agents.ts";
 import type { RecordedState } from "../state/recorded.ts";
-import type { Settings } from "../../settings/types.ts";
-import { listInSwarm, listNodes, type SwarmMembership, swarmMembership } from "../../docker/swarm.ts";
 import { placementErrors } from "../swarm/plan.ts";
 import { guestErrors, subnetErrors, type WantedStack } from "./singleEngine.ts";
-import { foreignNetworks, nameConflicts, otherStates, takenData } from "./takenNames.ts";
+import { foreignNetworks, nameConflicts, otherStates } from "./takenNames.ts";
 
 /** Lists the obstacles as `findSingleEngineErrors` does. */
 export async function findSeveralEnginesErrors(
   wanted: WantedStack,
   inventory: Inventory,
+  layerErrors: readonly string[],
 ): Promise<string[]> {
   const { settings, names, owner, agents } = wanted;
   const { engines } = settings;
@@ -38,16 +45,16 @@ export async function findSeveralEnginesErrors(
   return [
     ...nameConflicts(where, "container", containers, foreign.containers),
     ...nameConflicts(where, "volume", [...volumes, names.lease], foreign.volumes),
-    ...takenData(settings, agents.joiners, names, foreign),
     ...nameConflicts(where, "network", [names.network], foreignNetworks(owner, networks)),
     ...subnetErrors(wanted, networks, await isEngineHere()),
     ...guests.flat(),
+    ...layerErrors,
   ];
 }
 
 /** @param nodes the nodes of the first engine's Swarm. */
 export function swarmErrors(
-  { engines }: Pick<Settings, "engines">,
+  { engines }: Pick<ClusterSettings, "engines">,
   places: readonly SwarmMembership[],
   nodes: readonly string[],
 ): string[] {
@@ -127,14 +134,14 @@ export async function checkPreviousEngine(
   if (former.host === (chosenEngine()?.host ?? defaultHost)) {
     if (!mayBeElsewhere(former.host, process.env) || hasAnyOf(ids, inventory)) return nothing;
     const warning =
-      `The state lists a cluster on the engine ${former.host}, but this machine's has nothing of it, so all is made anew here. ` +
-      "If it runs on another machine, it goes on there unnoticed: run this there, or name that engine in dockerHost.";
-    return { obstacles: [], warnings: [warning] };
+      `The state lists a cluster on the engine ${former.host}, but this machine's has nothing of it, so everything is recreated here. ` +
+      "If it runs on another machine, it keeps running there unnoticed: run this there, or name that engine in dockerHost.";
+    return { errors: [], warnings: [warning] };
   }
   if (inventory.networks.some(({ id }) => ids.has(id))) return nothing;
   const obstacle =
-    `the cluster runs on the engine ${former.host}, and would run on there unnoticed; to move it, let dockerHost name ` +
-    "that engine again, run `npm stop`, and only then name the new one";
+    `the cluster runs on the engine ${former.host}, and would keep running there unnoticed; to move it, let dockerHost name ` +
+    `that engine again, run ${destroyCommand()}, and only then name the new one`;
   return await refuseIfThere(former, ids, listNetworks, obstacle);
 }
 
@@ -143,7 +150,7 @@ export async function checkPreviousEngine(
  * deleted, and make them anew without their data.
  */
 export async function checkPreviousEngines(
-  { engines }: Pick<Settings, "engines">,
+  { engines }: Pick<ClusterSettings, "engines">,
   recorded: Pick<RecordedState, "engineHost" | "engineHosts" | "engines" | "ids">,
   containers: readonly Pick<FoundContainer, "id" | "engine">[],
 ): Promise<Findings> {
@@ -162,23 +169,23 @@ export async function checkPreviousEngines(
       ? `the cluster runs on the engine ${other?.name ?? former.host}, so engines has to begin with that one`
       : `engines has ${present.host} for ${name}, but what the stack has on ${name} is on ${former.host}; give the new ` +
         "engine another name";
-    if (other !== undefined) return { obstacles: [obstacle], warnings: [] };
+    if (other !== undefined) return { errors: [obstacle], warnings: [] };
     if (present.host === former.host) return nothing;
     return await refuseIfThere(former, ids, () => listContainers({}), obstacle);
   });
   const all = await Promise.all(findings);
   return {
-    obstacles: all.flatMap(({ obstacles }) => obstacles),
+    errors: all.flatMap(({ errors }) => errors),
     warnings: all.flatMap(({ warnings }) => warnings),
   };
 }
 
 interface Findings {
-  readonly obstacles: readonly string[];
+  readonly errors: readonly string[];
   readonly warnings: readonly string[];
 }
 
-const nothing: Findings = { obstacles: [], warnings: [] };
+const nothing: Findings = { errors: [], warnings: [] };
 
 async function refuseIfThere(
   former: EngineHost,
@@ -191,11 +198,11 @@ async function refuseIfThere(
       await pingEngine(answerTime);
       return await list();
     });
-    return found.some(({ id }) => ids.has(id)) ? { obstacles: [obstacle], warnings: [] } : nothing;
+    return found.some(({ id }) => ids.has(id)) ? { errors: [obstacle], warnings: [] } : nothing;
   } catch {
     const warning =
       `The stack was on the engine ${former.host}, which does not answer. What it has there is not removed, and runs ` +
       "on if that engine does.";
-    return { obstacles: [], warnings: [warning] };
+    return { errors: [], warnings: [warning] };
   }
 }

@@ -1,30 +1,26 @@
 /** Finds obstacles to a stack on the engine and the host, before anything is created. */
 import { networkInterfaces } from "node:os";
-import { lineErrors } from "../../apps/balancer/deliver.ts";
-import { wantedPorts } from "../../apps/balancer/ports.ts";
-import { type Owner, owns, groupLabel } from "../../naming/labels.ts";
-import type { Names } from "../../naming/names.ts";
-import { overlaps } from "../../docker/subnet.ts";
-import { guestConflicts, type RemovedObjects } from "../containers/guests.ts";
-import { Generations } from "../observe/generations.ts";
-import { engine } from "../../docker/api.ts";
 import { engineFacts, isEngineHere } from "../../docker/engineInfo.ts";
 import type { FoundContainer, FoundNetwork, Inventory } from "../../docker/found.ts";
-import { type Agents, containersOf } from "../plan/agents.ts";
+import { overlaps } from "../../docker/subnet.ts";
+import { assignment, byUsage } from "../../host/advice.ts";
+import { type Owner, owns } from "../../naming/labels.ts";
+import type { Names } from "../../naming/names.ts";
+import type { ClusterSettings } from "../../settings/types.ts";
+import { guestConflicts, type RemovedObjects } from "../containers/guests.ts";
+import { Generations } from "../observe/generations.ts";
+import { type Agents, containersOf, type MemberPlanInput } from "../plan/agents.ts";
 import type { RecordedState } from "../state/recorded.ts";
-import { balancedApps, balancerGroup } from "../../settings/groups.ts";
-import type { Settings } from "../../settings/types.ts";
 import type { PlannedService } from "../swarm/plan.ts";
 import { type AgentEngine, hostAgentErrors } from "./hostAgent.ts";
 import { portError, takenPort, tryPublishing, tryUdp, useOfSwarm } from "./ports.ts";
-import { otherStates, containerNames, takenData, takenNames } from "./takenNames.ts";
+import { containerNames, otherStates, takenNames } from "./takenNames.ts";
 
 /** A stack that is about to be brought up, with what its state says. */
-export interface WantedStack {
-  readonly settings: Settings;
-  readonly names: Names;
+export interface WantedStack extends MemberPlanInput {
   readonly owner: Owner;
   readonly agents: Agents;
+  /** Empty unless the members are the tasks of Swarm services. */
   readonly services: readonly PlannedService[];
   readonly recorded: RecordedState;
 }
@@ -33,24 +29,26 @@ export interface WantedStack {
  * Lists the obstacles as sentences that name the setting; empty if there are none. What the stack itself already
  * uses is not an obstacle.
  */
-export async function findSingleEngineErrors(wanted: WantedStack, inventory: Inventory): Promise<string[]> {
+export async function findSingleEngineErrors(
+  wanted: WantedStack,
+  inventory: Inventory,
+  layerErrors: readonly string[],
+): Promise<string[]> {
   const { settings, names, owner, agents } = wanted;
-  const own = [...containerNames(settings, names), names.network];
+  const own = [...containerNames(wanted), names.network];
   const others = otherStates(owner.labels, inventory.namesakes, own);
   if (others.length > 0) return others;
   const place = { isHere: await isEngineHere(), engine: await engineFacts() };
   const { containers } = inventory;
   const images = [...containersOf(agents).values()].map(({ image }) => image);
   return [
-    ...takenNames(settings, names, owner, { ...inventory, wantedImages: images }),
-    ...takenData(settings, agents.joiners, names, inventory.foreign),
+    ...takenNames(wanted, { ...inventory, wantedImages: images }),
     ...subnetErrors(wanted, inventory.networks, place.isHere),
     ...rollingErrors(settings, names, inventory),
     ...(await guestErrors(wanted, inventory)),
     ...(await gossipPortErrors(settings, containers, place)),
     ...(await hostAgentErrors(settings, names, containers, place)),
-    ...(place.isHere ? await balancerPortErrors(settings, containers) : []),
-    ...(await haproxyLineErrors(settings, containers, images)),
+    ...layerErrors,
   ];
 }
 
@@ -77,12 +75,12 @@ export function subnetErrors(
   return [...taken, ...(taken.length > 0 || !isHere ? [] : interfaces)].map(
     (other) =>
       `subnet is ${cidr}, which overlaps ${other}; choose a free one, for example ` +
-      "`pulumi config set subnet 172.31.0.0/24`",
+      assignment("subnet", "172.31.0.0/24"),
   );
 }
 
 function rollingErrors(
-  { maxUnavailable, subnet }: Settings,
+  { maxUnavailable, subnet }: ClusterSettings,
   names: Names,
   { networks, containers }: Inventory,
 ): string[] {
@@ -93,12 +91,12 @@ function rollingErrors(
       ({ subnets }) =>
         `subnet is ${subnet.cidr}, but the cluster runs in ${subnets.join()}, and changing the network takes ` +
         `all members down at once, while maxUnavailable is ${maxUnavailable}; set subnet back, or allow that ` +
-        "with `pulumi config set maxUnavailable all`",
+        `with ${assignment("maxUnavailable", "all")}`,
     );
 }
 
 async function gossipPortErrors(
-  { publishAddress: address, gossipPort: port }: Settings,
+  { publishAddress: address, gossipPort: port }: ClusterSettings,
   own: readonly FoundContainer[],
   { isHere, engine }: AgentEngine,
 ): Promise<string[]> {
@@ -121,44 +119,12 @@ async function gossipPortErrors(
   return [bySwarm ?? takenPort("gossipPort", address, port, code, tcp ? "TCP" : "UDP")];
 }
 
-async function balancerPortErrors(
-  { balancer, groups }: Settings,
-  own: readonly FoundContainer[],
-): Promise<string[]> {
-  if (balancer === undefined) return [];
-  const faults = wantedPorts(balancer, balancedApps(groups)).map(
-    async ({ setting, address, port }) => {
-      const code = await tryPublishing(own, address, port);
-      if (code === undefined) return [];
-      return code === "EADDRNOTAVAIL"
-        ? `balancer.address is ${address}, which is not an address of this host; choose one of them`
-        : takenPort(setting, address, port, code);
-    },
-  );
-  return [...new Set((await Promise.all(faults)).flat())];
-}
-
-export function describePreflightErrors(obstacles: readonly string[]): string {
-  const [only = "", ...others] = obstacles;
+export function describePreflightErrors(errors: readonly string[]): string {
+  const [only = "", ...others] = errors;
   return others.length === 0
-    ? `The stack cannot be brought up here: ${only}`
-    : `The stack cannot be brought up here, for ${obstacles.length} reasons:\n` +
-        obstacles.map((obstacle) => `  - ${obstacle}`).join("\n");
-}
-
-/** Lines of HAProxy's language that a running balancer refuses, unless another image is about to replace it. */
-export async function haproxyLineErrors(
-  { balancer, groups, subnet }: Pick<Settings, "balancer" | "groups" | "subnet">,
-  own: readonly Pick<FoundContainer, "id" | "isRunning" | "labels">[],
-  images: readonly string[],
-): Promise<string[]> {
-  const running = own.find((one) => one.isRunning && one.labels[groupLabel] === balancerGroup);
-  if (balancer === undefined || running === undefined) return [];
-  const faults = await lineErrors(running.id, balancer, balancedApps(groups), subnet);
-  if (faults.length === 0) return [];
-  const path = `/containers/${running.id}/json`;
-  const { Config } = (await engine({ method: "GET", path })) as { Config: { Image: string } };
-  return images.includes(Config.Image) ? faults : [];
+    ? `The ${byUsage("stack", "cluster")} cannot be brought up here: ${only}`
+    : `The ${byUsage("stack", "cluster")} cannot be brought up here, for ${errors.length} reasons:\n` +
+        errors.map((obstacle) => `  - ${obstacle}`).join("\n");
 }
 
 /**

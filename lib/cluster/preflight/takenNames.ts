@@ -1,31 +1,29 @@
-import { proxiedPorts, portProxyName } from "../../apps/balancer/ports.ts";
-import { type Owner, owns, type Labels, stackLabel, stateLabel } from "../../naming/labels.ts";
-import { type Names, proxyId, serviceName } from "../../naming/names.ts";
-import { statesOf, whose } from "../observe/leftovers.ts";
 import type { FoundNetwork, Inventory, Namesakes } from "../../docker/found.ts";
+import { assignment, byUsage, destroyCommand } from "../../host/advice.ts";
 import { wayToShare } from "../../host/backend.ts";
-import type { PlacedMember } from "../plan/members.ts";
-import { hasInstances } from "../../settings/apps/app.ts";
-import { balancedApps, balancerGroup, joinerNames } from "../../settings/groups.ts";
-import type { Settings } from "../../settings/types.ts";
+import { type Labels, type Owner, owns, stackLabel, stateLabel } from "../../naming/labels.ts";
+import { joinerNames } from "../../settings/groups.ts";
+import { statesOf, whose } from "../observe/leftovers.ts";
+import type { MemberPlanInput } from "../plan/agents.ts";
+
+type WantedNames = Pick<MemberPlanInput, "settings" | "names" | "extension">;
 
 /**
  * Finds objects that have a name that the stack needs but do not belong to its state. They would be used, replaced
  * and removed as if they did, or make `up` fail halfway.
  */
 export function takenNames(
-  settings: Settings,
-  names: Names,
-  owner: Owner,
+  wanted: WantedNames & { readonly owner: Owner },
   found: Pick<Inventory, "foreign" | "networks"> & { readonly wantedImages: readonly string[] },
 ): string[] {
+  const { settings, names, owner } = wanted;
   const { foreign, networks, wantedImages } = found;
   const { config, data } = names.volumes;
   return [
     ...nameConflicts(
       "the engine",
       "container",
-      containerNames(settings, names),
+      containerNames(wanted),
       foreign.containers,
       (name) => `rename it with \`docker rename ${name} NAME\`, remove it`,
     ),
@@ -37,8 +35,8 @@ export function takenNames(
       settings.retainData ? [] : [data],
       foreign.volumes,
       (name) =>
-        "let the stack use and keep its data with `pulumi config set retainData true`, " +
-        `remove it with \`docker volume rm ${name}\`, after \`npm stop\` if the stack runs on it`,
+        `let the stack use and keep its data with ${assignment("retainData", true)}, ` +
+        `remove it with \`docker volume rm ${name}\`, after ${destroyCommand()} if the stack runs on it`,
     ),
     ...nameConflicts("the engine", "image", [...new Set(wantedImages)], foreign.images),
   ];
@@ -65,41 +63,13 @@ export function foreignNetworks(owner: Owner, networks: readonly FoundNetwork[])
   return networks.filter((found) => !owns(owner, found)).map(({ name }) => name);
 }
 
-/**
- * Finds the data of apps of another stack, whose name and group together give the same name: the group `a-db` of `dev` and
- * the group `db` of `dev-a`. The app would work on it.
- *
- * @param joiners the volumes have the names of their resources, which in another program begin with the cluster's.
- */
-export function takenData(
-  { groups }: Pick<Settings, "groups">,
-  joiners: readonly Pick<PlacedMember, "id" | "group">[],
-  { prefix }: Pick<Names, "prefix">,
-  { stackVolumes }: Pick<Inventory["foreign"], "stackVolumes">,
-): string[] {
-  const wanted = joiners.flatMap(({ id, group }) => {
-    const { app } = groups.find(({ name }) => name === group) ?? {};
-    return Object.keys(app?.volumes ?? {}).map((volume) => `${prefix}-${id}-${volume}`);
-  });
-  const advice = "it has the data of another stack's app, so give the group another name";
-  return nameConflicts("the engine", "volume", wanted, stackVolumes, () => advice);
-}
-
-export function containerNames(
-  { groups, hostAgent, hostAgentIn, balancer }: Settings,
-  { seed, host, clock, prefix }: Names,
-): string[] {
-  const balancers = serviceName(prefix, balancerGroup);
-  const ports = balancer === undefined ? [] : proxiedPorts(balancer, balancedApps(groups));
+export function containerNames({ settings, names, extension }: WantedNames): string[] {
+  const { groups, hostAgent, hostAgentIn } = settings;
   return [
-    seed,
-    ...joinerNames(groups, prefix),
-    ...(hostAgent && hostAgentIn === "container" ? [host] : []),
-    ...(groups.some(({ app }) => app?.schedule !== undefined) ? [clock] : []),
-    ...groups
-      .filter(({ count, app }) => count > 0 && app && hasInstances(app) && !app.schedule)
-      .map(({ name, app }) => `${prefix}-${proxyId(name, app!.network)}`),
-    ...ports.map((port) => portProxyName(balancers, port)),
+    names.seed,
+    ...joinerNames(groups, names.prefix),
+    ...(hostAgent && hostAgentIn === "container" ? [names.host] : []),
+    ...extension.containerNames,
   ];
 }
 
@@ -116,10 +86,12 @@ export function otherStates(
     .map((state) => {
       const way =
         state.backend === undefined ? "" : `to work on that one, ${wayToShare(state.backend)}; or `;
-      return (
-        `the engine has ${whose(stack, state)}, which is not the state at hand; ${way}give yours another name, ` +
-        "`npm start -- --stack NAME`, or, if that state is lost, remove what it has here with " +
-        `\`npm stop -- --stack ${stack}\``
+      const found = `the engine has ${whose(stack, state)}, which is not the current state`;
+      return byUsage(
+        `${found}; ${way}give yours another name, \`npm start -- --stack NAME\`, or, if that state is lost, remove what it ` +
+          `has here with \`npm stop -- --stack ${stack}\``,
+        `${found}: perhaps it is a stack or a cluster whose name differs from yours only in signs such as _ and -; ${way}give ` +
+          "yours another name, or, if that state is lost, remove what it has here by hand",
       );
     });
 }

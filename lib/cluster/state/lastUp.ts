@@ -14,9 +14,10 @@ import {
   volumeType,
 } from "../../naming/resourceTypes.ts";
 import type { ContainerInputs } from "../containers/args.ts";
-import type { ConvergenceInput } from "../membership/convergence.ts";
 import type { HostAgentInput } from "../hostAgent/hostAgent.ts";
 import type { ConfigurationsInput, Secrets } from "../membership/configurations.ts";
+import type { ConvergenceInput } from "../membership/convergence.ts";
+import { decodeSecret } from "./recorded.ts";
 
 export type LastUp = ReturnType<typeof readLastUp>;
 
@@ -29,7 +30,7 @@ export function readLastUp(resources: readonly RecordedResource[]) {
   const component = (wanted: string) => resources.find(({ type }) => type === wanted)?.inputs;
   const command = (name: string) =>
     resources.find(({ urn }) => urn.endsWith(`${commandType}::${name}`))?.inputs ?? {};
-  const stdinOf = (name: string) => parsed(reveal(command(name)["stdin"]));
+  const stdinOf = (name: string) => parsed(decodeSecret(command(name)["stdin"]));
   const configurations = (name: string) => {
     const environment = command(name)["environment"] as Outputs | undefined;
     return parsed(environment?.["SERF_CONFIGURATIONS"]) as ConfigurationsInput | undefined;
@@ -82,11 +83,4 @@ export function readLastUp(resources: readonly RecordedResource[]) {
 
 function parsed(text: unknown): unknown {
   return typeof text === "string" ? JSON.parse(text) : undefined;
-}
-
-/** Unwraps a value that Pulumi may have marked as a secret. */
-function reveal(value: unknown): unknown {
-  if (typeof value !== "object" || value === null) return value;
-  const { plaintext } = value as { readonly plaintext?: string };
-  return plaintext === undefined ? value : (JSON.parse(plaintext) as unknown);
 }

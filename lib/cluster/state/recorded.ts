@@ -1,14 +1,12 @@
 /** What a stack's state says, for the program and for the commands. */
 import type { types } from "@pulumi/docker";
-import { recordedApps } from "../../apps/recorded.ts";
-import type { ServiceTraffic } from "../../apps/serviceTraffic.ts";
-import { recordedBalancerImage } from "../../apps/balancer/image.ts";
-import type { ImageBuilder } from "../../serf/image.ts";
+import { defaultHost, type EngineHost } from "../../docker/host.ts";
+import type { ImageBuild } from "../../docker/images/build.ts";
+import type { NamedEngine } from "../../docker/scope.ts";
 import {
   backendLabel,
   engineLabel,
   generationLabel,
-  groupLabel,
   labelsOf,
   type Owner,
   ownerLabel,
@@ -17,11 +15,8 @@ import {
   stackLabel,
   stateLabel,
 } from "../../naming/labels.ts";
-import type { Member } from "../../serf/members.ts";
 import { leavingJoinerOf, nameOn } from "../../naming/names.ts";
 import {
-  appServiceType,
-  balancerImageType,
   commandType,
   containerType,
   convergenceType,
@@ -29,26 +24,24 @@ import {
   hostAgentType,
   hostContainerType,
   imageType,
+  labelIn,
+  nameIn,
   neighbourTableType,
   networkType,
+  type Outputs,
   processLimitsType,
+  type RecordedResource,
   seedType,
   serfImageType,
   serviceType,
   storageType,
   swarmLeaseType,
   volumeType,
-  labelIn,
-  nameIn,
-  type Outputs,
-  type RecordedResource,
 } from "../../naming/resourceTypes.ts";
-import type { SwarmFormationInput } from "../swarm/convergence.ts";
-import { defaultHost, type EngineHost } from "../../docker/host.ts";
-import type { NamedEngine } from "../../docker/scope.ts";
-import type { ImageBuild } from "../../docker/images/build.ts";
-import { balancerGroup } from "../../settings/groups.ts";
+import type { ImageBuilder } from "../../serf/image.ts";
+import type { Member } from "../../serf/members.ts";
 import type { HostAgentKind } from "../../settings/types.ts";
+import type { SwarmFormationInput } from "../swarm/convergence.ts";
 import { addressesIn, allocationIn, type Container } from "./addresses.ts";
 
 /** With what the name of the provider of one of several engines begins; the engine's name follows. */
@@ -76,14 +69,9 @@ export function readRecordedState(all: readonly RecordedResource[]) {
   /** By the names on the engine. Empty for an object without one, which was imported or existed before the stack. */
   const generations = (type: string, isOurs: (outputs: Outputs) => boolean = () => true) =>
     byName(ofType(type), (one) => (isOurs(one) && generationOf(one)) || "");
-  const told = (command: RegExp) =>
-    resources.flatMap(({ urn, outputs: { stdin } }) =>
-      command.test(urn) && typeof stdin === "string" ? [JSON.parse(stdin) as unknown] : [],
-    );
-  const builtImages = (told(/:Command::.*-build$/) as ImageBuild[]).map(
+  const builtImages = (commandInputs(resources, /:Command::.*-build$/) as ImageBuild[]).map(
     ({ image, labels }) => [image, labels[generationLabel] ?? ""] as const,
   );
-  const appGate = new RegExp(`${appServiceType}\\$${commandType}::.*-start$`);
   // A volume with data may be that of an earlier state, whose labels it keeps. The one with the lease never is.
   const own = resources.filter(
     ({ type, outputs }) => type !== volumeType || labelIn(outputs, ownerLabel) !== undefined,
@@ -118,15 +106,10 @@ export function readRecordedState(all: readonly RecordedResource[]) {
     hasServices: isThere(swarmLeaseType),
     /** The IDs on the engine of everything that is deployed; see `idsIn`. */
     ids: new Set(all.flatMap(idsIn)),
-    ...recordedApps(resources),
-    balancerImage: recordedBalancerImage(resources),
-    /** The ports of the balancer's container, by those of the host. */
-    balancerPorts: new Map(
-      containers
-        .filter((one) => labelIn(one, groupLabel) === balancerGroup)
-        .flatMap(({ ports = [] }) => ports)
-        .map(({ external, internal }) => [external, internal]),
-    ),
+    /** All of the cluster's resources, with their secrets decoded, for what a layer has recorded. */
+    resources,
+    /** The names of the command resources. */
+    commands: new Set(resources.flatMap(({ type, name }) => (type === commandType ? name : []))),
     containers: generations(containerType),
     /** By container name. */
     containerIds: byName(containers, ({ id }) => id as string | undefined),
@@ -163,15 +146,14 @@ export function readRecordedState(all: readonly RecordedResource[]) {
     hostProcess: component(hostAgentType, "generation"),
     neighbourTable: component(neighbourTableType, "generation"),
     /** What the gate of a Swarm's services waited for; undefined if the members are not services. */
-    formation: told(/:Command::formation$/)[0] as SwarmFormationInput | undefined,
+    formation: commandInputs(resources, /:Command::formation$/)[0] as
+      SwarmFormationInput | undefined,
     /** The logins to registries that services have themselves, by the names of their resources. */
     logins: new Map(
       resources
         .filter(({ type, outputs }) => type === serviceType && outputs["auth"])
         .map(({ name, outputs }) => [name, outputs["auth"]]),
     ),
-    /** The services of the apps in a Swarm, as the last `up` declared them. */
-    appServices: (told(appGate) as ServiceTraffic[]).flatMap(({ services }) => services),
     /** `host:port` at which the host reaches the seed. */
     endpoint: component(seedType, "endpoint"),
     hostAgentIn,
@@ -180,9 +162,15 @@ export function readRecordedState(all: readonly RecordedResource[]) {
     fallbacks: {
       builderImage: component(serfImageType, "standInBuilder"),
       runtimeImage: component(serfImageType, "standInRuntime"),
-      haproxyImage: component(balancerImageType, "standIn"),
     },
   };
+}
+
+/** The JSON input of each command whose URN matches. */
+export function commandInputs(resources: readonly RecordedResource[], command: RegExp): unknown[] {
+  return resources.flatMap(({ urn, outputs: { stdin } = {} }) =>
+    command.test(urn) && typeof stdin === "string" ? [JSON.parse(stdin) as unknown] : [],
+  );
 }
 
 /** What is a state's own: under the name that the stack had when it was brought up. */
@@ -197,7 +185,10 @@ export function recordedOwner(
 type NamedResource = ReturnType<typeof namedResource>;
 
 function namedResource(resource: RecordedResource) {
-  const all = Object.entries(resource.outputs ?? {}).map(([key, value]) => [key, readable(value)]);
+  const all = Object.entries(resource.outputs ?? {}).map(([key, value]) => [
+    key,
+    decodeSecret(value),
+  ]);
   // Of what was imported, the provider has not read everything, and the state has null for the rest.
   const read = all.filter(([, value]) => value !== null);
   const outputs = Object.fromEntries(read) as Outputs;
@@ -205,7 +196,7 @@ function namedResource(resource: RecordedResource) {
 }
 
 /** An exported state has the text of a secret within an object, or only what it is encrypted to, which says nothing here. */
-function readable(value: unknown): unknown {
+export function decodeSecret(value: unknown): unknown {
   const { [signatureKey]: signature, plaintext = "null" } = (value ?? {}) as Outputs;
   return signature === secretSignature ? (JSON.parse(String(plaintext)) as unknown) : value;
 }

@@ -8,7 +8,7 @@ import {
   logging,
 } from "../../serf/config.ts";
 import { groupLabel, type Labels, roleLabel } from "../../naming/labels.ts";
-import type { Settings } from "../../settings/types.ts";
+import type { ClusterSettings } from "../../settings/types.ts";
 import { constraintsOf, type PlannedService } from "./plan.ts";
 
 /** The file with the token that RPC clients must send, which is a secret of its own. */
@@ -34,7 +34,10 @@ export function groupFile({ group }: PlannedService): TaskFile {
 }
 
 /** What the tasks of all services have in common. */
-export interface TaskSettings extends Pick<Settings, "limits" | "profile" | "maxUnavailable"> {
+export interface TaskSettings extends Pick<
+  ClusterSettings,
+  "limits" | "profile" | "maxUnavailable"
+> {
   readonly labels: Labels;
   /** In CIDR notation. */
   readonly subnet: string;
@@ -43,19 +46,19 @@ export interface TaskSettings extends Pick<Settings, "limits" | "profile" | "max
 /** Where Swarm fills in a value that is left out, it is given here: a refresh would find it changed otherwise. */
 export function describeTask(service: PlannedService, settings: TaskSettings) {
   const { labels, subnet, profile, maxUnavailable } = settings;
-  const { balancing } = service;
-  const limits = balancing?.limits ?? settings.limits;
+  const { extension } = service;
+  const limits = extension?.limits ?? settings.limits;
   const processors = String(Math.ceil(limits.cpus));
   const changes = {
-    // A node whose balancer is down answers nobody.
-    parallelism: balancing ? 1 : (maxUnavailable ?? 0),
+    // While its task is down, a node's ports are closed.
+    parallelism: extension ? 1 : (maxUnavailable ?? 0),
     order: "stop-first",
     monitor: "10s",
     maxFailureRatio: "0",
     delay: "0s",
   };
   return {
-    command: balancing ? ["/usr/local/bin/balancer", "task"] : ["/usr/local/bin/task"],
+    command: [...(extension?.command ?? ["/usr/local/bin/task"])],
     arguments: [service.group, subnet, processors, ...profileArguments(profile)],
     // The only variable; docker/task says why.
     environment: {

@@ -1,21 +1,21 @@
 /** What a stack has in its engine's Swarm, found by its labels. */
-import { type Labels, ownerLabel, projectLabel } from "../../naming/labels.ts";
-import { project } from "../../naming/names.ts";
-import { requestIfExists } from "../containers/lifecycle.ts";
 import type { FoundLabels } from "../../docker/found.ts";
-import { listContainers } from "../../docker/inventory.ts";
-import { currentEnvironment } from "../../docker/scope.ts";
-import { docker, pollUntil } from "../../host/run.ts";
 import { type RegistryLogin, withLogin } from "../../docker/images/logins.ts";
+import { listContainers } from "../../docker/inventory.ts";
+import { requestIfExists } from "../../docker/requests.ts";
+import { currentEnvironment } from "../../docker/scope.ts";
 import {
   listInSwarm,
   readSwarm,
   removeEach,
   requireLeader,
-  type SwarmPart,
-  type SwarmObject,
   swarmMembership,
+  type SwarmObject,
+  type SwarmPart,
 } from "../../docker/swarm.ts";
+import { docker, pollUntil } from "../../host/run.ts";
+import { type Labels, ownerLabel, projectLabel } from "../../naming/labels.ts";
+import { project } from "../../naming/names.ts";
 
 /** The things with all these labels; none if the engine is not a manager. */
 export async function objectsInSwarm(
@@ -81,7 +81,7 @@ export async function waitForRemoval(input: SwarmPart): Promise<void> {
   if (left.length === 0) return;
   throw new Error(
     `The services are deleted, but after ${limit / 1000} s these are left:\n${left.join("\n")}\n` +
-      "If a node is lost, take it out of the Swarm with `docker node rm --force NODE`, then run this again.",
+      "If a node is lost, remove it from the Swarm with `docker node rm --force NODE`, then run this again.",
   );
 }
 

@@ -1,22 +1,13 @@
 /** Plans the services of a stack whose members are run by Swarm. */
-import { type ReloadableConfig, memberTags } from "../../serf/config.ts";
-import { balancerConfig } from "../../apps/balancer/config.ts";
-import { balancerPorts } from "../../apps/balancer/ports.ts";
-import { balancerLimits } from "../../settings/apps/balancer.ts";
-import { type ImageChoice, imageChoice, type FallbackImages } from "../../serf/image.ts";
+import type { SwarmNode } from "../../docker/swarm.ts";
 import type { AgentRole } from "../../naming/labels.ts";
 import { serviceName } from "../../naming/names.ts";
-import { type App, hasInstances } from "../../settings/apps/app.ts";
-import {
-  appTag,
-  balancedApps,
-  balancerGroup,
-  groupTags,
-  type JoinerGroup,
-} from "../../settings/groups.ts";
+import { memberTags, type ReloadableConfig } from "../../serf/config.ts";
+import { type ImageChoice, imageChoice } from "../../serf/image.ts";
+import type { JoinerGroup } from "../../settings/groups.ts";
 import { eventHandlers, type Handler } from "../../settings/handlers.ts";
-import type { Settings } from "../../settings/types.ts";
-import type { SwarmNode } from "../../docker/swarm.ts";
+import type { MemberPlanInput } from "../plan/agents.ts";
+import type { ServiceExtension } from "../plan/extension.ts";
 
 /** A service, whose tasks are members of the cluster. */
 export interface PlannedService {
@@ -31,8 +22,8 @@ export interface PlannedService {
   readonly conduct: ReloadableConfig;
   /** The labels that a node must have to run its tasks. */
   readonly on: JoinerGroup["on"];
-  /** What its tasks have as balancers. Default: they are none. */
-  readonly balancing?: ReturnType<typeof balancingOf>;
+  /** Default: its tasks run only the agent. */
+  readonly extension?: ServiceExtension;
 }
 
 /** The handler by which the hosts' agents remove members whose place another task has taken. */
@@ -46,14 +37,18 @@ const pruning: Handler = {
  * All join the tasks of two services. With the seed's alone, a seed that Swarm starts on another node, because its own
  * is lost, would find nobody to join, and the members that are started with it would form a second cluster.
  */
-export function planServices(
-  settings: Settings,
-  prefix: string,
-  fallbacks: FallbackImages,
-): PlannedService[] {
+export function planServices({
+  settings,
+  names: { prefix },
+  fallbacks,
+  extension,
+}: Omit<MemberPlanInput, "nameOf">): PlannedService[] {
   const { tags, handlers } = settings;
   const join = ["seed", "host"].map((group) => `tasks.${serviceName(prefix, group)}`);
-  const conduct = (tags: ReloadableConfig["tags"], more: readonly Handler[] = []): ReloadableConfig => ({
+  const conduct = (
+    tags: ReloadableConfig["tags"],
+    more: readonly Handler[] = [],
+  ): ReloadableConfig => ({
     tags,
     eventHandlers: eventHandlers([...handlers, ...more]),
     join,
@@ -70,71 +65,20 @@ export function planServices(
     { ...own("host"), replicas: undefined, conduct: conduct(memberTags("host", tags), [pruning]) },
     ...settings.groups
       .filter(({ count }) => count > 0)
-      .map((group): PlannedService => ({
-        name: serviceName(prefix, group.name),
-        group: group.name,
-        role: "joiner",
-        replicas: group.count,
-        image: imageChoice({ ...settings, ...group.image }, fallbacks),
-        conduct: conduct(tagsOfTasks(tags, group)),
-        on: group.on,
-        ...(group.name === balancerGroup && {
-          // Its ports are those of the nodes, so that each of them can be asked.
-          replicas: undefined,
-          balancing: balancingOf(settings),
-        }),
-      })),
+      .map((group): PlannedService => {
+        const { tags: moreTags, service } = extension.groups.get(group.name) ?? {};
+        return {
+          name: serviceName(prefix, group.name),
+          group: group.name,
+          role: "joiner",
+          replicas: service === undefined ? group.count : undefined,
+          image: imageChoice({ ...settings, ...group.image }, fallbacks),
+          conduct: conduct(memberTags(group.name, tags, { ...group.tags, ...moreTags })),
+          on: group.on,
+          ...(service && { extension: service }),
+        };
+      }),
   ];
-}
-
-/**
- * The name on the cluster's network of all instances of a group's app together, which no domain of the internet has; beside it,
- * they are found by the group's.
- */
-export function sharedHost(group: string): string {
-  return `${group}.internal`;
-}
-
-/** Nothing ties a member to one of the instances, so its tag names them all. */
-function tagsOfTasks(common: ReloadableConfig["tags"], group: JoinerGroup): ReloadableConfig["tags"] {
-  const { port, container } = group.app ?? {};
-  return {
-    ...groupTags(common, group),
-    ...(port !== undefined &&
-      container === undefined && { [appTag]: `${sharedHost(group.name)}:${port}` }),
-  };
-}
-
-function balancingOf({ balancer, groups, guests, subnet }: Settings) {
-  const apps = balancedApps(groups).map((app) => {
-    const { group, port, hosts = [] } = app;
-    return { ...app, hosts: hosts.length > 0 ? hosts : [`${sharedHost(group)}:${port!}`], guests };
-  });
-  return {
-    config: balancerConfig(balancer!, apps, subnet),
-    // A node that has fewer processors than a task may use refuses the task.
-    limits: { ...balancerLimits(balancer!), cpus: 1 },
-    ports: balancerPorts(balancer!, apps),
-  };
-}
-
-/** The service whose tasks are the instances of a group's app. */
-export interface PlannedApp extends Pick<JoinerGroup, "on"> {
-  readonly group: string;
-  readonly app: App;
-  readonly replicas: number;
-}
-
-/** Plans the services of apps, each behind those after which it starts. */
-export function planAppServices(groups: readonly JoinerGroup[]): readonly PlannedApp[] {
-  const apps = groups.flatMap(({ name: group, app, count: replicas, on }) =>
-    app && hasInstances(app) && replicas > 0 ? [{ group, app, replicas, on }] : [],
-  );
-  const behind = (one: PlannedApp): PlannedApp[] => [
-    ...apps.filter(({ group }) => one.app.after.includes(group)).flatMap(behind),
-    one,
-  ];
-  return [...new Set(apps.flatMap(behind))];
 }
 
 /** The constraints in Swarm's form. */

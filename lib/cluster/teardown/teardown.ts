@@ -1,19 +1,4 @@
 /** The steps of a destroy that no provider does. Delete commands run them, so they hold under plain `pulumi destroy`. */
-import { keepUnnamedData } from "../../apps/dataFolders.ts";
-import { awaitRunningRelease } from "../../apps/releaseLock.ts";
-import {
-  appRole,
-  jobRole,
-  type Labels,
-  projectLabel,
-  releaseRole,
-  roleLabel,
-  stackLabel,
-  stateLabel,
-} from "../../naming/labels.ts";
-import { namesOf, volumesOn } from "../../naming/names.ts";
-import { blockingGuests } from "../containers/guests.ts";
-import { agentContainers, removeContainers, removeIfExists } from "../containers/lifecycle.ts";
 import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
 import {
   findContainers,
@@ -22,10 +7,22 @@ import {
   listOwnContainers,
   listVolumes,
 } from "../../docker/inventory.ts";
+import { removeIfExists } from "../../docker/requests.ts";
 import { currentEngine, type NamedEngine, onEach, onEngine } from "../../docker/scope.ts";
 import { UserError } from "../../host/errors.ts";
 import { tell } from "../../host/printable.ts";
 import { CommandError, run } from "../../host/run.ts";
+import {
+  isWorkloadRole,
+  type Labels,
+  projectLabel,
+  roleLabel,
+  stackLabel,
+  stateLabel,
+} from "../../naming/labels.ts";
+import { namesOf, volumesOn } from "../../naming/names.ts";
+import { blockingGuests } from "../containers/guests.ts";
+import { agentContainers, removeContainers } from "../containers/lifecycle.ts";
 
 export interface TeardownInput {
   readonly labels: Labels;
@@ -37,19 +34,11 @@ export interface TeardownInput {
   readonly pulumiStack?: string;
 }
 
-/** Set by `npm stop`, which does the same as {@link prepareDestroy} before it calls Pulumi, and has options for it. */
-export const preparedVariable = "SERF_DESTROY_PREPARED";
+/** The first step of a destroy, for states that have no resource for it. */
+type PrepareDestroy = (input: TeardownInput) => Promise<void>;
 
-/** @throws UserError if a container that Pulumi does not manage would make the destroy fail half way. */
-export async function prepareDestroy(input: TeardownInput): Promise<void> {
-  const { labels, engines = [] } = input;
-  if (process.env[preparedVariable]) return;
-  await awaitRunningRelease(labels);
-  await refuseGuests(input);
-  await onEach(engines, () => keepUnnamedData(labels));
-}
-
-async function refuseGuests(input: TeardownInput): Promise<void> {
+/** @throws UserError if a container that Pulumi does not manage would make the destroy fail halfway. */
+export async function refuseBlockingContainers(input: TeardownInput): Promise<void> {
   const { labels, engines = [], pulumiStack = labels[stackLabel] } = input;
   const guests = (await onEach(engines, () => guestsOnThisEngine(input))).flat();
   if (guests.length === 0) return;
@@ -91,7 +80,11 @@ async function exportedState(stack: string): Promise<string | undefined> {
 }
 
 /** Lets the agents that read a configuration volume leave at once, and removes their containers. */
-export async function dissolveReaders(labels: Labels, volume: string): Promise<void> {
+export async function dissolveReaders(
+  labels: Labels,
+  volume: string,
+  prepareDestroy: PrepareDestroy,
+): Promise<void> {
   const readers = new Set((await findContainers({ volume: [volume] })).map(({ id }) => id));
   const agents = await agentContainers(labels);
   const leaving = agents.filter(({ id }) => readers.has(id));
@@ -106,7 +99,10 @@ export async function dissolveReaders(labels: Labels, volume: string): Promise<v
 }
 
 /** As {@link dissolveReaders}, on all engines. Only the states of formats 1 and 2 call it. */
-export async function dissolveCluster({ labels, engines = [] }: TeardownInput): Promise<void> {
+export async function dissolveCluster(
+  { labels, engines = [] }: TeardownInput,
+  prepareDestroy: PrepareDestroy,
+): Promise<void> {
   await prepareDestroy({ labels, engines });
   await onEach(engines, async () => removeContainers(await agentContainers(labels)));
 }
@@ -130,7 +126,7 @@ export async function removeUnrecorded({ labels, engines = [] }: TeardownInput):
 /** Removes the state's containers on this engine, except those in which an app has run. */
 async function removeDisposableContainers(labels: Labels): Promise<void> {
   const isDisposable = ({ labels, state }: FoundContainer) =>
-    state === "created" || ![appRole, jobRole, releaseRole].includes(labels[roleLabel]!);
+    state === "created" || !isWorkloadRole(labels[roleLabel]);
   const containers = await listOwnContainers(labels);
   await removeContainers(containers.filter(isOfProgram).filter(isDisposable));
 }

@@ -3,15 +3,15 @@ import type { ExecFileException } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type ImageSource, expandHome, sentFiles } from "../../serf/image.ts";
-import { proxyVariables } from "../../host/proxies.mjs";
 import { quoted } from "../../host/printable.ts";
+import { proxyVariables } from "../../host/proxies.mjs";
 import { clientEnvironment, CommandError, run } from "../../host/run.ts";
 import { type Labels, projectLabel, roleLabel, stackLabel } from "../../naming/labels.ts";
 import { isAppImage, namesOf } from "../../naming/names.ts";
-import { requestIfExists, requestIgnoringGone } from "../../cluster/containers/lifecycle.ts";
 import { query } from "../api.ts";
 import { listContainers, listImages } from "../inventory.ts";
+import { requestIfExists, requestIgnoringGone } from "../requests.ts";
+import { expandHome, type ImageSource, sentFiles } from "./buildContext.ts";
 import { type Builder, chooseBuilder, dockerfileOf, sshSource } from "./builder.ts";
 import { removeKeptTags } from "./keptTags.ts";
 
@@ -129,7 +129,8 @@ export async function removeImage({ image, labels }: ImageRemovalInput): Promise
   // Containers inherit the image's labels; the role label distinguishes members from other containers.
   const label = [...Object.entries(labels).map(([key, value]) => `${key}=${value}`), roleLabel];
   const path = `/containers/json?${query({ all: "1", filters: { ancestor: [image], label } })}`;
-  const users = (await requestIfExists({ method: "GET", path }, [400, 404])) as unknown[] | undefined;
+  const users = (await requestIfExists({ method: "GET", path }, [400, 404])) as
+    unknown[] | undefined;
   // Members still use the image: the change to another one stopped halfway and was reverted.
   if (users !== undefined && users.length > 0) return;
   // Of the stack's images: by now the name may belong to an image of somebody else.

@@ -1,10 +1,10 @@
 /** Chooses how the docker client builds a Dockerfile: with BuildKit wherever that is possible, as Docker Compose does. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type ImageSource, expandHome } from "../../serf/image.ts";
+import { UserError } from "../../host/errors.ts";
 import { apiVersion } from "../api.ts";
 import { buildKitClient } from "../client.ts";
-import { UserError } from "../../host/errors.ts";
+import { expandHome, type ImageSource } from "./buildContext.ts";
 import {
   type BuildKitFeature,
   buildKitFeature,

@@ -4,8 +4,8 @@
  */
 import { type Labels, projectLabel, stackLabel, stateLabel } from "../../naming/labels.ts";
 import { imageName, namesOf } from "../../naming/names.ts";
-import { requestIgnoringGone } from "../../cluster/containers/lifecycle.ts";
 import { engine, query } from "../api.ts";
+import { requestIgnoringGone } from "../requests.ts";
 import { imageNames } from "./fallbackImages.ts";
 import { findImage } from "./pull.ts";
 

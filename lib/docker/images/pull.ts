@@ -1,7 +1,7 @@
-import { requestIfExists } from "../../cluster/containers/lifecycle.ts";
-import { apiVersion, EngineError } from "../api.ts";
-import { currentEnvironment } from "../scope.ts";
 import { CommandError, docker } from "../../host/run.ts";
+import { apiVersion, EngineError } from "../api.ts";
+import { requestIfExists } from "../requests.ts";
+import { currentEnvironment } from "../scope.ts";
 import { type RegistryLogin, withLogin } from "./logins.ts";
 
 export interface ImagePullInput {

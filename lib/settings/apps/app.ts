@@ -126,23 +126,23 @@ export const appSettings = {
   command: texts({
     argument: "readonly pulumi.Input<string>[]",
     description: "The arguments of the image's entry point, instead of the image's own",
-    allowed: "a list of texts",
+    allowed: "a list of strings",
   }),
   release: texts({
     description:
       "A command that runs once in the cluster before the new instances start, such as a database's migration; the " +
       "arguments of the image's entry point",
-    allowed: "a list of texts",
+    allowed: "a list of strings",
   }),
   releaseTimeout: integer([1, 86_400], {
-    description: "Seconds until that command must have ended",
+    description: "Seconds until that command must have finished",
     default: "600",
   }),
   environment: textsByName(
     {
       argument: inputMap,
       description: "Environment variables, in plain text",
-      allowed: "a map from names to texts",
+      allowed: "a map from names to strings",
     },
     { allowed: "names without = and spaces", parse: matching(/^[^=\s]+$/) },
   ),
@@ -174,14 +174,14 @@ export const appSettings = {
     newInstances,
   ),
   detachedVolumes: volumes(
-    "Former entries of volumes or sharedVolumes without whose data the app may start; the volumes stay on the engine",
+    "Previous entries of volumes or sharedVolumes without whose data the app may start; the volumes stay on the engine",
     "nothing by itself",
     // The volume for a folder of an image is named after the folder.
     { allowed: "letters, digits and dashes", parse: matching(/^[a-zA-Z0-9-]+$/) },
   ),
   assets: optionalText({
     description:
-      "A folder with files whose names change with their content; those of the former version are served as well",
+      "A folder with files whose names change with their content; those of the previous version are served as well",
     meaning: "none",
     ...absolutePath,
     change: "nothing, until the next release",
@@ -195,7 +195,7 @@ export const appSettings = {
     change: `${newInstances}; with another network the balancer is replaced`,
   }),
   limits: limits(readGiven, {
-    description: "The most memory and processors of an instance",
+    description: "The most memory and CPUs of an instance",
     meaning: "no limits",
     change: newInstances,
   }),
@@ -212,7 +212,7 @@ export const appSettings = {
   }),
   stopFirst: flag(false, {
     description:
-      "Whether an instance ends before its successor starts, so that it never runs twice",
+      "Whether an instance stops before its successor starts, so that it never runs twice",
     change: successors,
   }),
   ...scheduleSettings,

@@ -1,8 +1,8 @@
 /** The setting `balancer`. What HAProxy is told of it is in `config.ts`. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import type { ContainerLimits } from "../../docker/limits.ts";
 import { isAddress } from "../../docker/subnet.ts";
-import type { ContainerLimits } from "../../cluster/containers/description.ts";
 import {
   baseImage,
   flag,
@@ -78,7 +78,8 @@ export const balancerSettings = {
   }),
   image: optionalText({
     ...baseImage,
-    description: "The image with HAProxy, instead of the one pinned in components/apps/images/balancer/Dockerfile",
+    description:
+      "The image with HAProxy, instead of the one pinned in components/apps/images/balancer/Dockerfile",
     change: changesContainer,
   }),
   maintenance: flag(false, {
@@ -128,7 +129,7 @@ export const tlsSettings = {
     meaning: "none are ordered",
     allowed: "an email address",
     parse: (received) => (/^[^\s@]+@[^\s@]+$/.test(received) ? received : undefined),
-    change: "the balancer's container is replaced when it is added or taken out",
+    change: "the balancer's container is replaced when it is added or removed",
   }),
   directory: text({
     description: "The ACME server that issues them",

@@ -1,9 +1,9 @@
 /** The setting `build` of an app: a folder, or a map with the words that Docker Compose has for it. */
 import { normalize } from "node:path/posix";
-import type { ImageSource } from "../../serf/image.ts";
+import type { ImageSource } from "../../docker/images/buildContext.ts";
+import { newInstances, texts, textsByName } from "../strings.ts";
 import { optionalText, readAll, type Setting } from "../values/kinds.ts";
 import { matching } from "../values/reader.ts";
-import { newInstances, texts, textsByName } from "../strings.ts";
 
 const context = {
   description: "The folder that the build can read",
@@ -45,7 +45,7 @@ export const buildSettings = {
   args: textsByName(
     {
       description: "Arguments of the Dockerfile, in plain text",
-      allowed: "a map from names to texts",
+      allowed: "a map from names to strings",
     },
     { allowed: "letters, digits and _", parse: matching(/^[a-zA-Z_]\w*$/) },
   ),

@@ -1,7 +1,8 @@
 /** Which app gets which requests. */
-import { wantedPorts } from "../../apps/balancer/ports.ts";
+import { assignment } from "../../host/advice.ts";
 import type { BalancedApp } from "./balancedApps.ts";
 import type { Balancer } from "./balancer.ts";
+import { wantedPorts } from "./ports.ts";
 
 /** The requests that an app gets for one of its host names. */
 export interface Route {
@@ -80,7 +81,7 @@ export function routeErrors(balancer: Balancer, apps: readonly BalancedApp[]): s
     faults.push(
       `${silent.map(({ group }) => `groups.${group}.app`).join(" and ")} have only a port, which does not say who gets ` +
         "the requests from outside; give that one a check, for example " +
-        `\`pulumi config set --path groups.${silent[0]!.group}.app.check /\``,
+        `${assignment(`groups.${silent[0]!.group}.app.check`, "/")}`,
     );
   }
   const owners = new Map<string, string>();

@@ -1,23 +1,18 @@
 import { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
-import { wantedPorts } from "../../apps/balancer/ports.ts";
-import type { BalancedApp } from "./balancedApps.ts";
-import {
-  certifiedHosts,
-  hostsOf,
-  isWildcard,
-  routeErrors,
-  internalApps,
-} from "./routes.ts";
-import type { BalancerTls } from "./balancer.ts";
-import { unknownText } from "../../naming/resourceTypes.ts";
 import { dynamicCapacity, prefixFor } from "../../docker/subnet.ts";
+import { assignment, byUsage, configCommand, unsetAdvice } from "../../host/advice.ts";
+import { unknownText } from "../../naming/resourceTypes.ts";
+import { isSecretName, setSecret } from "../strings.ts";
+import { appTopologyErrors, balancerTopologyErrors, isSpread } from "../topologyRules.ts";
+import type { DeploymentFacts, Settings } from "../types.ts";
 import { quote } from "../values/reader.ts";
 import { type App, filesLimit, hasInstances } from "./app.ts";
-import { appTag, balancedApps, type JoinerGroup, maxInstances } from "../groups.ts";
-import { appTopologyErrors, balancerTopologyErrors, isSpread } from "../topologyRules.ts";
-import { isSecretName, setSecret } from "../strings.ts";
-import type { DeploymentFacts, Settings } from "../types.ts";
+import type { BalancedApp } from "./balancedApps.ts";
+import type { BalancerTls } from "./balancer.ts";
+import { type AppGroup, appTag, balancedApps, maxInstances } from "./groups.ts";
+import { wantedPorts } from "./ports.ts";
+import { certifiedHosts, hostsOf, internalApps, isWildcard, routeErrors } from "./routes.ts";
 
 export function appErrors(settings: Settings, place: DeploymentFacts): string[] {
   const { groups, secrets, subnet } = settings;
@@ -29,7 +24,7 @@ export function appErrors(settings: Settings, place: DeploymentFacts): string[] 
     names.length > 0 &&
       !place.isSecret?.("secrets") &&
       `secrets has ${names.join(", ")} in plain text, where anybody who can read the stack's configuration can see it; ` +
-        `choose another text, and set it with ${setSecret(names[0]!)}`,
+        `choose another value, and set it with ${setSecret(names[0]!)}`,
     ...groups.flatMap((group) => groupErrors(group, settings, place)),
     most > dynamicCapacity(subnet) &&
       `groups have ${most / 2} instances of apps, and while one changes there are twice as many, but subnet ` +
@@ -39,7 +34,7 @@ export function appErrors(settings: Settings, place: DeploymentFacts): string[] 
 }
 
 function groupErrors(
-  { name, app, tags }: JoinerGroup,
+  { name, app, tags }: AppGroup,
   settings: Settings,
   { sizeOf = () => 0, secretFileIn }: DeploymentFacts,
 ): (string | false | undefined)[] {
@@ -53,7 +48,7 @@ function groupErrors(
   const known = Object.keys(settings.secrets).join(", ") || "there is none";
   // Without the value: users put the secret itself there.
   const notAName = (key: string) =>
-    `${setting}.${key} is not the name of an entry of secrets (${known}); store the text with ${setSecret("NAME")}, and put NAME here`;
+    `${setting}.${key} is not the name of an entry of secrets (${known}); store the value with ${setSecret("NAME")}, and put NAME here`;
   const unknownSecrets = (key: string, names: readonly string[]) =>
     names
       .filter(isUnknown)
@@ -70,7 +65,7 @@ function groupErrors(
       port !== undefined &&
       settings.balancer === undefined &&
       `${setting}.network is ${network}, but there is no balancer, and nobody else reaches that network; set balancer, for ` +
-        "example with `pulumi config set --path balancer.port 8080`",
+        `example with ${assignment("balancer.port", 8080)}`,
     isMissing &&
       `${setting}.build is ${build!.context}, but there is no file ${dockerfile}; name the folder that has one`,
     secretFile &&
@@ -111,8 +106,8 @@ function filesErrors({ files }: App, sizeOf: NonNullable<DeploymentFacts["sizeOf
   ];
 }
 
-function afterErrors(groups: readonly JoinerGroup[]): string[] {
-  const afterOf = ({ app }: JoinerGroup) => app?.after ?? [];
+function afterErrors(groups: readonly AppGroup[]): string[] {
+  const afterOf = ({ app }: AppGroup) => app?.after ?? [];
   const faults = groups
     .flatMap((group) =>
       afterOf(group).map((name) => {
@@ -158,8 +153,8 @@ function balancerErrors(settings: Settings): string[] {
   return [
     ...routeErrors(balancer, apps),
     apps.length === 0 &&
-      "balancer is set, but no group has an app with a port, to which it could send requests; add one, or run " +
-        "`pulumi config rm balancer`",
+      "balancer is set, but no group has an app with a port, to which it could send requests; add one, or " +
+        unsetAdvice("balancer"),
     ...portErrors(settings, apps),
     certificateError(settings),
     balancer.tls?.authority && misplaced.length === 0 && orderError(balancer.tls, apps),
@@ -195,7 +190,7 @@ function orderError({ certificate, authority }: BalancerTls, apps: readonly Bala
   return (
     certifiedHosts(apps).length === 0 &&
     `${email}, but no app has a host for which a certificate could be ordered; name it, for example with ` +
-      `\`pulumi config set --path groups.${apps[0]?.group ?? "web"}.app.host shop.example\``
+      `${assignment(`groups.${apps[0]?.group ?? "web"}.app.host`, "shop.example")}`
   );
 }
 
@@ -203,7 +198,10 @@ function certificateError({ balancer, secrets }: Settings): string | undefined {
   const name = balancer?.tls?.certificate;
   const pem = name && secrets[name];
   if (name === undefined || pem === unknownText) return undefined;
-  const advice = `set it with \`pulumi config set --secret --path secrets.${name} < FILE\``;
+  const advice = byUsage(
+    `set it with \`${configCommand("set", `--secret --path secrets.${name} < FILE`)}\``,
+    "add it to secrets",
+  );
   if (pem === undefined) {
     return `balancer.tls.certificate is ${name}, which is not in secrets; ${advice}`;
   }

@@ -101,7 +101,7 @@ export class SettingsReader {
     });
   }
 
-  /** Reads a list of texts, and refuses each by itself. */
+  /** Reads a list of strings, and refuses each by itself. */
   readEach<T>(key: string, allowed: string, parse: Form<T>["parse"]): T[] {
     return this.readList(key).flatMap((value, index) => {
       const parsed = parse(asText(value));

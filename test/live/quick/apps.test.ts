@@ -54,7 +54,7 @@ test("an app answers through the balancer, and the members' tags say where it is
 
 test("its status, its log and a shell are at hand", async () => {
   const status = await project.succeed("status", "--stack", stack);
-  expect(status).toContain(`Stack ${stack} is well.`);
+  expect(status).toContain(`Stack ${stack} is healthy.`);
   expect(status).toMatch(/^web +1 of 1 +serf-e2e-apps:web-\S+ +1 +1 +\d+$/m);
   const shell = await project.succeed("shell", "--stack", stack, "web-1", "cat /www/index.html");
   expect(shell).toBe("Hello from web-1\n");
@@ -62,7 +62,7 @@ test("its status, its log and a shell are at hand", async () => {
   expect(log).toMatch(/^web-1 +.*Serf agent running!$/m);
 });
 
-test("a balancer that runs but does not answer is not well", async () => {
+test("a balancer that runs but does not answer is unhealthy", async () => {
   const balancer = `serf-${stack}-balancer-1`;
   const signal = (name: string) =>
     docker(["exec", balancer, "sh", "-c", `kill -${name} $(pidof haproxy)`]);
@@ -109,7 +109,7 @@ describe("what does not work is not taken over", () => {
       },
     });
     const output = await underLoad(() => project.refuse("start", "--stack", stack));
-    expect(output).toMatch(/the instance web-1 (has ended|ends again)[^]*?Permission denied/);
+    expect(output).toMatch(/the instance web-1 exited[^]*?Permission denied/);
     expect(output).toContain(
       "the instance lost-1 answers with 404 Not Found at port 8000/missing, and 3 s are over",
     );

@@ -52,7 +52,7 @@ test("the example of the first page answers", async () => {
     " --serve --open": "",
   });
   expect(output).toMatch(/^Hello from web-[123]$/m);
-  expect(output).toContain(`Stack ${stack} is well.`);
+  expect(output).toContain(`Stack ${stack} is healthy.`);
 });
 
 test("a state comes back from its backup", async () => {

@@ -50,7 +50,7 @@ test("a clone whose start has failed removes nothing of the one that came up mea
   expect(await second.refuse("stop", "--yes", "--stack", stack)).toMatch(notRemoved);
   expect((await second.run("drift", "--stack", stack)).output).toMatch(
     new RegExp(
-      `^The engine has the stack ${stack} of ${owner}, .* which is not the state at hand\\.$`,
+      `^The engine has the stack ${stack} of ${owner}, .* which is not the current state\\.$`,
       "m",
     ),
   );
@@ -86,7 +86,7 @@ test("a new clone in the place of one that was moved removes nothing, and the mo
 test("the same clone with another backend removes nothing either", async () => {
   const before = await containersOf(stack);
   first.variables = { PULUMI_BACKEND_URL: pathToFileURL(backend).href };
-  expect(await first.refuse("start", "--stack", stack)).toContain("not the state at hand");
+  expect(await first.refuse("start", "--stack", stack)).toContain("not the current state");
   expect(await first.refuse("stop", "--yes", "--stack", stack)).toMatch(notRemoved);
   first.variables = {};
   expect(await containersOf(stack)).toEqual(before);

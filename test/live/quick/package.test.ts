@@ -78,7 +78,7 @@ test("a program has two clusters, a site in one of them, and a container of its 
   const beside = ["shell", "joiner-1", "echo $0 there", "--cluster", "two"];
   expect(await program.command(...beside)).toContain("sh there");
 
-  expect(await program.command("status", "--cluster", "two")).toContain("test-two is well");
+  expect(await program.command("status", "--cluster", "two")).toContain("test-two is healthy");
   program.write(
     "serve.mjs",
     `

@@ -69,7 +69,7 @@ test("the server sends the state of the cluster, without a secret", async () => 
   const reader = (response.body as ReadableStream<Uint8Array>).getReader();
   const text = Buffer.from((await reader.read()).value!).toString();
   stop.abort();
-  expect(text).toContain(`"title":"Stack ${stack} is well."`);
+  expect(text).toContain(`"title":"Stack ${stack} is healthy."`);
   const secrets = await docker([
     ...["exec", `serf-${stack}-seed`, "cat"],
     ...["/etc/serf/config/rpc-token", "/etc/serf/config/keyring"],
@@ -82,7 +82,7 @@ test("the page shows a member that is killed within two seconds, and what mends 
   const page = await open(context, url);
   const member = page.getByRole("button", { name: "web-2" });
   const isHealthy = async () => {
-    await page.getByRole("heading", { name: `Stack ${stack} is well.` }).waitFor();
+    await page.getByRole("heading", { name: `Stack ${stack} is healthy.` }).waitFor();
     await member.filter({ hasText: "requests/s" }).waitFor();
   };
   await isHealthy();
@@ -94,7 +94,7 @@ test("the page shows a member that is killed within two seconds, and what mends 
     await member.filter({ hasText: "exited" }).waitFor();
     waited = Date.now() - begin;
     await page.getByText("container-die web-2").first().waitFor();
-    await page.getByText("The next npm start mends:").waitFor();
+    await page.getByText("The next npm start repairs:").waitFor();
     await page.getByText("member-failed web-2").first().waitFor();
     await project.succeed("start", "--stack", stack);
     await isHealthy();

@@ -19,7 +19,7 @@ import { labelFilters, labelsOf } from "../../../lib/naming/labels.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { namesOf } from "../../../lib/naming/names.ts";
 import { docker, run } from "../../../lib/host/run.ts";
-import { remove, readObjects } from "../../../lib/cluster/observe/leftovers.ts";
+import { removeObjects, readObjects } from "../../../lib/cluster/observe/leftovers.ts";
 
 /** The output and exit code of a command. */
 export interface Result {
@@ -208,7 +208,7 @@ function codeOf({ code, signal }: ExecFileException): number {
 export async function removeRemains(...stacks: readonly string[]): Promise<void> {
   for (const stack of stacks) {
     const labels = labelsOf("serf", stack);
-    await remove(labels, await readObjects(labels, []));
+    await removeObjects(labels, await readObjects(labels, []));
     for (const agent of runningAgents(namesOf("serf", stack).host)) await endAgent(agent);
   }
 }

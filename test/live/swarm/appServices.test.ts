@@ -93,7 +93,7 @@ describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
     const labels = Object.entries(Labels).flatMap((one) => ["--label", one.join("=")]);
     await docker("service", "create", "--detach", ...labels, TaskTemplate.ContainerSpec.Image);
     expect(await project.succeed("preview", "--stack", stack)).toMatch(
-      /the state does not have all that it made. The next `up` removes service /,
+      /the state does not have all that it created. The next `up` removes service /,
     );
     await start();
     expect((await docker(...list)).trim()).toBe(own);

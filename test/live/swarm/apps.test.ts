@@ -138,7 +138,7 @@ describeUnless(obstacleToHosts(), "an app", () => {
       await onBed.expectNoChange();
     });
 
-    test("goes back to the former version on both", async () => {
+    test("rolls back to the previous version on both", async () => {
       const label = ["--format", '{{.Label "serf.app"}}'];
       const images = async () => {
         const list = ["ps", "--filter", "label=serf.role=app", ...label];
@@ -164,7 +164,7 @@ describeUnless(obstacleToHosts(), "an app", () => {
       expect(await answers(stack)).toEqual(["Hi from web-1", "Hi from web-2"]);
     });
 
-    test("ends on an engine that is taken out before it starts on another", async () => {
+    test("ends on an engine that is removed before it starts on another", async () => {
       configure({ GREETING: "Hi" }, ["a", "b"], { on: { disk: "large" } });
       await project.succeed("start", "--stack", stack);
       configure({ GREETING: "Hi" }, ["a"], {});

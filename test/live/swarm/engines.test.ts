@@ -167,7 +167,7 @@ describeUnless(obstacleToHosts(), "a stack of containers on three engines", () =
     await onBed.recovers("engineCutOff", whole);
   });
 
-  test("an engine that is taken out gives its members to the others", async () => {
+  test("an engine that is removed gives its members to the others", async () => {
     const smaller = { seed: 1, host: 2, joiner: 4, web: 2 };
     configure({ keyRotation: 1 }, 2);
     await onBed.up(smaller);

@@ -72,7 +72,7 @@ describeUnless(obstacleToHosts(), "a cluster of a program", () => {
 
     const answers = await program.command("query", "where", "--expect", "all");
     expect(answers.match(/here/g)).toHaveLength(3);
-    expect(await program.command("status")).toContain("test-app is well");
+    expect(await program.command("status")).toContain("test-app is healthy");
     expect(await program.command("drift")).toContain("nothing differs");
 
     const colleague = program.clone();

@@ -2,7 +2,10 @@
 import type { SealedPart } from "../../../lib/serf/keyring.ts";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import { containerArgs, containerLabels } from "../../../lib/cluster/containers/args.ts";
-import { type AgentContainer, describeContainer } from "../../../lib/cluster/containers/description.ts";
+import {
+  type AgentContainer,
+  describeContainer,
+} from "../../../lib/cluster/containers/description.ts";
 import type { ConfigurationsInput } from "../../../lib/cluster/membership/configurations.ts";
 
 export const volumes = { config: "serf-test-config", data: "serf-test-data" };
@@ -74,6 +77,7 @@ export const resources: RecordedResource[] = [
   command("storage", {
     environment: configurations("members", "seed"),
     stdin: {
+      "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270",
       plaintext: JSON.stringify(JSON.stringify({ gossipKey: "key", rpcToken: "token" })),
     },
   }),

@@ -1,12 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import { vi } from "vitest";
-import { leaveOutPromiseStacks } from "../../../components/stack/adaptSdk.ts";
+import { skipPromiseStacks } from "../../../lib/host/sdkPatches.mjs";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import type { ConfigurationsInput } from "../../../lib/cluster/membership/configurations.ts";
 
 // Vitest translates each stack with source maps, which would be half of the time of the tests that declare a whole stack.
-leaveOutPromiseStacks();
+skipPromiseStacks();
 
 // These mocks stand for a real deployment; test/unit/components/package/program.test.ts has those of a user.
 vi.mock("../../../components/stack/runMode.ts", () => ({

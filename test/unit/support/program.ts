@@ -1,9 +1,9 @@
 /** The whole program, deployed on mocks of Pulumi, the engine and the cluster. */
 import type * as pulumi from "@pulumi/pulumi";
 import { afterEach, beforeEach, expect, vi } from "vitest";
-import { noUsedAddresses, type UsedAddresses } from "../../../lib/settings/allocate.ts";
-import type { ObservedCluster } from "../../../lib/cluster/observe/observedCluster.ts";
 import { watch } from "../../../lib/cluster/membership/watch.ts";
+import type { ObservedCluster } from "../../../lib/cluster/observe/observedCluster.ts";
+import { noUsedAddresses, type UsedAddresses } from "../../../lib/settings/allocate.ts";
 import { emptyInventory } from "./inventory.ts";
 import { declare, type Declared, labelsIn, type Mode, ofType, types } from "./mocks.ts";
 
@@ -23,17 +23,31 @@ interface SimulatedEngine {
 /** A simulated observation of the host and the engine; test/live uses a real one. */
 const engine = vi.hoisted((): SimulatedEngine => ({ isReached: true }));
 
-vi.mock("../../../components/stack/preflight.ts", () => ({
-  reachesEngine: (_: unknown, advice?: string) => {
-    engine.advice = advice;
-    return Promise.resolve(engine.isReached);
-  },
-  checkDocker: () => Promise.resolve(),
-  observeStack: () =>
+vi.mock("../../../components/stack/observe.ts", () => {
+  const look = () =>
     engine.isReached
-      ? Promise.resolve(engine.look)
-      : Promise.reject(new Error("looked at an engine that cannot be reached")),
-  volumesOn: () => Promise.resolve([]),
+      ? Promise.resolve(engine.look!)
+      : Promise.reject(new Error("looked at an engine that cannot be reached"));
+  return {
+    reachesEngine: (_: unknown, advice?: string) => {
+      engine.advice = advice;
+      return Promise.resolve(engine.isReached);
+    },
+    listAllVolumes: () => Promise.resolve([]),
+    readStackObjects: async () => ({
+      engines: [],
+      services: [],
+      inventory: (await look()).inventory,
+    }),
+    observeMembers: look,
+  };
+});
+vi.mock("../../../components/stack/preflight.ts", () => ({
+  checkEngines: () => Promise.resolve(),
+  checkConflicts: () => Promise.resolve({}),
+}));
+vi.mock("../../../lib/cluster/observe/unrecorded.ts", () => ({
+  findUnrecorded: () => ({ containers: [], networks: [], volumes: [], images: [], swarm: [] }),
 }));
 vi.mock("../../../lib/docker/images/fallbackImages.ts", async (original) => ({
   ...(await original<object>()),
@@ -46,15 +60,10 @@ vi.mock("../../../lib/docker/socket.ts", () => ({
 vi.mock("../../../lib/apps/dataFolders.ts", () => ({
   dataFolders: () => Promise.resolve({ mounts: [], losses: [], warnings: [] }),
   keptFolders: () => Promise.resolve([]),
-  createVolumes: () => Promise.resolve(),
 }));
 vi.mock("../../../lib/apps/siteHealth.ts", () => ({ findUnhealthy: () => Promise.resolve([]) }));
 vi.mock("../../../lib/apps/serviceTraffic.ts", () => ({
   findServiceFailure: () => Promise.resolve(undefined),
-}));
-vi.mock("../../../lib/apps/files.ts", async (original) => ({
-  ...(await original<object>()),
-  filesIn: () => Promise.resolve("an archive"),
 }));
 vi.mock("../../../lib/apps/entrypoint.ts", async (original) => ({
   ...(await original<object>()),
@@ -118,9 +127,8 @@ export async function deployWatched(spy: pulumi.ResourceTransformation, mode: Mo
   const program = async () => {
     const { default: cluster } = await import("../../../index.ts");
     const { stackCluster } = await import("../../../components/stack/cluster.ts");
-    const { planStack } = await import("../../../components/stack/plan.ts");
     const options = { transformations: [spy] } as object;
-    cluster.declare(await planStack({ ...stackCluster(), options }));
+    await cluster.declare({ ...stackCluster(), options });
   };
   await declare(program, { ...mode, config: { ...addresses, ...mode.config } });
 }

@@ -85,13 +85,17 @@ test("only the plan is taken, and no program of the checkout is replaced", async
 });
 
 test.each([
-  ["another pull request", plan({ pullRequest: 8, commit }), `is of pull request 8 at ${commit}`],
+  [
+    "another pull request",
+    plan({ pullRequest: 8, commit }),
+    `belongs to pull request 8 at ${commit}`,
+  ],
   [
     "another commit",
     plan({ pullRequest: 7, commit: "c".repeat(40) }),
-    `is of pull request 7 at ${"c".repeat(40)}`,
+    `belongs to pull request 7 at ${"c".repeat(40)}`,
   ],
-  ["none", plan(), "is of no pull request"],
+  ["none", plan(), "belongs to no pull request"],
   ["nothing", "{}", "is not a plan that `npm run preview` has saved"],
 ])("a plan of %s is refused before the engine's key is there", async (_, text, sentence) => {
   pack("plan-prod.json", text);

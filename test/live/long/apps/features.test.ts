@@ -161,7 +161,9 @@ test("`status -- --watch` shows at a terminal how an `up` changes the cluster", 
     const path = "groups.web.count";
     await project.succeed("pulumi", "config", "set", "--stack", stack, "--path", path, "2");
     await project.succeed("start", "--stack", stack);
-    await expect.poll(() => shown, { timeout: 20_000 }).toMatch(/is well\.\s+[^]*^web +2 of 2 /m);
+    await expect
+      .poll(() => shown, { timeout: 20_000 })
+      .toMatch(/is healthy\.\s+[^]*^web +2 of 2 /m);
   } finally {
     terminal.kill();
   }

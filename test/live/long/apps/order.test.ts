@@ -170,11 +170,7 @@ test("more instances do not run the command again, and neither does its removal"
 });
 
 test.each([
-  [
-    "BREAKS",
-    {},
-    /groups\.web\.app\.release: the command has ended with exit code 3\.[^]*migrates to v2/,
-  ],
+  ["BREAKS", {}, /groups\.web\.app\.release: the command exited with code 3\.[^]*migrates to v2/],
   [
     "HANGS",
     { releaseTimeout: 2 },

@@ -126,7 +126,7 @@ describe("an `up` without changes fails", () => {
 
 test("a worker that exits late is refused, and a crash loop is never healthy", async () => {
   site.declare({ worker: scriptedGroup("sleep 4; exit 3") });
-  expect(await site.refuse()).toContain("the instance worker-1 has ended with exit code 3");
+  expect(await site.refuse()).toContain("the instance worker-1 exited with code 3");
   site.declare({
     worker: scriptedGroup(`[ ! -e /crash ] || { sleep 4; exit 3; }; ${idle}`, { minUptime: 1 }),
   });
@@ -176,7 +176,7 @@ describe("`npm run rollback`", () => {
     expect(await site.get("api:8000")).toBe("3");
   });
 
-  test("says when the former image has been pruned", async () => {
+  test("says when the previous image has been pruned", async () => {
     const images = await docker([
       "image",
       "ls",
@@ -185,7 +185,7 @@ describe("`npm run rollback`", () => {
     ]);
     // Docker refuses to remove the one that is in use.
     await docker(["image", "rm", ...images.trim().split("\n")]).catch(() => undefined);
-    expect((await rollback()).output).toMatch(/The former image of api, \S+, has been removed/);
+    expect((await rollback()).output).toMatch(/The previous image of api, \S+, has been removed/);
   });
 });
 

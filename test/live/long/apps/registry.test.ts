@@ -159,7 +159,7 @@ test("in another program the login of its provider is enough", async () => {
   await program.takeDown();
 });
 
-test("a rollback finds the former image although its tag has moved on", async () => {
+test("a rollback finds the previous image although its tag has moved on", async () => {
   // A new stack would take the one that the engine has.
   await docker(["rmi", "--force", image]);
   await release("one");

@@ -130,9 +130,7 @@ test("everything stays as it is if another app ends", async () => {
   const blog = { version: 3, path: "/blog", environment: { EXIT: 7 } };
   configure({ shop: { version: 3, count: 2 }, blog, db: { ...db, version: 3 } });
   const [output, times] = await underLoad("", fail);
-  expect(output).toMatch(
-    /the instance blog-1 has ended with exit code 7[^]*Its log ends:\s+blog 3/,
-  );
+  expect(output).toMatch(/the instance blog-1 exited with code 7[^]*Its log ends:\s+blog 3/);
   expect([...times.keys()]).toEqual(["shop 2"]);
   expect(await running()).toEqual(before);
   // What is new would answer by now.
@@ -143,7 +141,7 @@ test("a database that does not start gets its last version back", async () => {
   const broken = { ...db, version: 4, environment: { EXIT: 1 } };
   configure({ shop: { version: 4, count: 2 }, db: broken });
   const [output, times] = await underLoad("", fail);
-  expect(output).toContain("the instance db-1 has ended with exit code 1");
+  expect(output).toContain("the instance db-1 exited with code 1");
   expect([...times.keys()]).toEqual(["shop 2"]);
   expect((await runsOf("db")).slice(-2)).toEqual(["db 4", "db 2"]);
 });

@@ -77,7 +77,7 @@ test("with a lost state, start lists what is in the way, and stop asks before it
   const lost = await project.exit(1, "drift", "--json", "--stack", stack);
   // Whose it is stands on standard error, which comes last here.
   const [rows, whose] = lost.split(/^(?=The engine has )/m) as [string, string];
-  expect(whose).toMatch(/^The engine has the stack .* of .*, which is not the state at hand\.$/m);
+  expect(whose).toMatch(/^The engine has the stack .* of .*, which is not the current state\.$/m);
   expect((JSON.parse(rows) as { what: string }[]).map(({ what }) => what)).toContain(
     `container ${seed}`,
   );

@@ -98,7 +98,9 @@ test("a saved plan applies a new image of an app with volumes", async () => {
 
 describe("the review", () => {
   test("names what a failed `up` has left in the state without releasing it", async () => {
-    expect(await site.review()).toContain("The app of db: 1 instance ends before a new one starts");
+    expect(await site.review()).toContain(
+      "The app of db: 1 instance stops before a new one starts",
+    );
     await restore();
     expect(await site.review()).not.toContain("The app of");
   });

@@ -84,7 +84,7 @@ async function fullUp(up: () => Promise<Result>): Promise<void> {
   isReleaseAbandoned = false;
   if (code !== 0) {
     expect(output).toMatch(
-      /the instance (\S+ does not answer|worker-1 has ended)[^]*is still serving/,
+      /the instance (\S+ does not answer|worker-1 exited)[^]*is still serving/,
     );
     expect(Object.values(await site.answers())).not.toContain("down");
     return;

@@ -13,11 +13,7 @@ import {
   labelsIn,
   roleLabel,
 } from "../../../../lib/naming/labels.ts";
-import {
-  containerType,
-  hostAgentType,
-  serviceType,
-} from "../../../../lib/naming/resourceTypes.ts";
+import { containerType, hostAgentType, serviceType } from "../../../../lib/naming/resourceTypes.ts";
 import { changedPaths, isResource, type PreviewStep } from "../../../../lib/review/preview.ts";
 import { Offline } from "./offline.ts";
 

@@ -44,6 +44,20 @@ export const withApps = {
   },
 } as const;
 
+/** The site of the first version with releases: two balancers, HTTPS, a job and a database. */
+export const withReleases = {
+  "released-site": {
+    ...common,
+    joiners: 0,
+    groups: {
+      web: { count: 2, app: web },
+      db: { count: 1, app: { build: web.build, stopTimeout: 5, volumes: { data: "/data" } } },
+      report: { count: 1, app: { build: web.build, command: ["true"], schedule: "0 3 * * *" } },
+    },
+    balancer: { port: 18_137, count: 2, tls: { port: 18_138, certificate: "site" } },
+  },
+} as const;
+
 /** Those on a bed of two engines, by name: containers, and services. */
 export function onSwarm({ engines, manager, registry }: SwarmBed) {
   const image = { registry: `${registry}/serf`, registryInsecure: true };

@@ -9,7 +9,8 @@ test.each(Object.entries(settingsFiles))(
   (path, made) => {
     const text = readFileSync(path, "utf8");
     expect(made(text)).toBe(text);
-    const isArgument = (key: string) => !(/^(package|plugin)\//.test(path) && key in notArguments);
+    const isArgument = (key: string) =>
+      !(/^(components\/package|plugin)\//.test(path) && key in notArguments);
     for (const key of Object.keys(table).filter(isArgument))
       expect(text).toMatch(new RegExp(`^( +(readonly |")?|- \\*\\*\`)${key}\\b`, "m"));
   },

@@ -1,7 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect, test, vi } from "vitest";
-import { declareSerfImage, MemberImage } from "../../../../components/cluster/images.ts";
-import type { StackPlan } from "../../../../components/stack/plan.ts";
+import { declareSerfImage } from "../../../../components/cluster/images.ts";
+import { MemberImage } from "../../../../components/cluster/memberImage.ts";
+import type { StackPlan } from "../../../../components/stack/stackPlan.ts";
 import { labels } from "../../support/cluster.ts";
 import { declare, ofType, types } from "../../support/mocks.ts";
 

@@ -110,7 +110,7 @@ test("data in a volume that the settings do not name any more goes on, but a lat
     losses: [],
     warnings: [
       `groups.db.app.volumes does not have ${data} any more, where the image keeps its data. The app still uses the volume ${own}, ` +
-        "but could not find it after an `npm stop`; set it again, under the name data.",
+        "but could not find it after `npm stop`; set it again, under the name data.",
     ],
   });
   expect((await folders("new", {}, { [data]: "serf-dev-db-0-data" })).warnings[0]).toMatch(

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import {
-  goesOn,
+  isUnchangedLegacy,
   pullTriggers,
   recordedApps,
   recordedImage,
@@ -30,7 +30,7 @@ const declared = {
 };
 
 test("a container that Pulumi started goes on as long as nothing of it changes", () => {
-  expect(goesOn(recordedInstance(outputs), declared)).toBe(true);
+  expect(isUnchangedLegacy(recordedInstance(outputs), declared)).toBe(true);
 });
 
 test.each([
@@ -39,12 +39,12 @@ test.each([
   ["another port", { aliases: ["web-1.internal", "81.web-1.internal", "web"] }],
   ["another secret", { files: new Map([["/run/secrets/token", "two"]]) }],
 ])("it is replaced for %s", (_, change) => {
-  expect(goesOn(recordedInstance(outputs), { ...declared, ...change })).toBe(false);
+  expect(isUnchangedLegacy(recordedInstance(outputs), { ...declared, ...change })).toBe(false);
 });
 
 test("one that a release has started is declared as such", () => {
-  expect(goesOn(recordedInstance({ ...outputs, start: false }), declared)).toBe(false);
-  expect(goesOn(undefined, declared)).toBe(false);
+  expect(isUnchangedLegacy(recordedInstance({ ...outputs, start: false }), declared)).toBe(false);
+  expect(isUnchangedLegacy(undefined, declared)).toBe(false);
 });
 
 test("the volumes of a container are known by their folders", () => {

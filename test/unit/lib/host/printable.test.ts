@@ -1,14 +1,13 @@
-import { describe, expect, test } from "vitest";
 import * as markdown from "prettier/plugins/markdown";
-import { commentOf, parseReview } from "../../../../github/support/review.ts";
-import { driftBody } from "../../../../github/support/drift.ts";
+import { describe, expect, test } from "vitest";
 import { eventLine } from "../../../../cli/support/events.ts";
 import { screenOf } from "../../../../cli/support/status/screen.ts";
-import { formatMembers } from "../../../../lib/serf/members.ts";
+import { driftBody } from "../../../../github/support/drift.ts";
+import { commentOf, parseReview } from "../../../../github/support/review.ts";
 import { onOneLine, printable, quoted } from "../../../../lib/host/printable.ts";
 import { markdownTable } from "../../../../lib/host/table.ts";
-import { forReader } from "../../../../lib/host/wording.ts";
 import { failedReview } from "../../../../lib/review/markdown.ts";
+import { formatMembers } from "../../../../lib/serf/members.ts";
 import { randomNumbers } from "../../../support/random.ts";
 
 // Whoever writes a name, a tag or a log may use any characters. What is printed of them is read back here.
@@ -112,7 +111,7 @@ describe("whatever others write", () => {
   test("a message, an event and the status have only the lines that they are made of", () => {
     for (const seed of seeds) {
       const next = textsOf(seed);
-      expectHarmless(forReader(next()).replaceAll("\t", ""));
+      expectHarmless(printable(next()).replaceAll("\t", ""));
       const member = { name: next(), address: "172.30.0.2", status: "alive", tags: { a: next() } };
       const line = eventLine({ type: "member-join", members: [member as never] }, new Date(0));
       expectHarmless(line);

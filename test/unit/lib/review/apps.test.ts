@@ -52,7 +52,7 @@ test.each([
   ["replace", "same", "The balancers are replaced one after the other, and no request fails."],
   ["replace", "create", /change hands, .* for up to ten seconds it takes no requests/],
   ["replace", "delete", /change hands, .* for up to ten seconds it takes no requests/],
-  ["same", "replace", /are opened anew: for a second or two nobody reaches them/],
+  ["same", "replace", /are reopened: requests fail for a second or two/],
 ])("of several balancers: %s, with ports: %s", (balancer, port, expected) => {
   const held = state({ "serf.role": "port", "serf.group": "balancer" });
   const ofPort = { op: port, urn: `urn:pulumi:dev::serf::${container}::balancer-port-80` };
@@ -105,9 +105,7 @@ test("a warning says what takes the site off", () => {
   const stays = step("same", "balancer-1", "balancer", "", "");
   const ends = step("delete", "balancer-2", "balancer", "");
   expect(siteWarnings([stays, ends])).toEqual([]);
-  expect(siteWarnings([ends])).toEqual([
-    "The balancer is taken out: nobody reaches the site any more.",
-  ]);
+  expect(siteWarnings([ends])).toEqual(["The balancer is removed: the site goes down."]);
   expect(siteWarnings([stays], true)).toEqual([
     "Every request gets the maintenance page while `balancer.maintenance` is true.",
   ]);

@@ -116,7 +116,7 @@ test("services that come, are scaled or set otherwise restart nobody", () => {
 test("the end of a cluster is said once", () => {
   const gone = (name: string) => service(name, { op: "delete" });
   expect(summary(gone("a"), gone("b")).warnings).toEqual([
-    "All services are deleted: the cluster ends.",
+    "All services are deleted: the cluster is removed.",
   ]);
 });
 

@@ -1,14 +1,9 @@
 import { chmodSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import {
-  hashBuild,
-  imageRef,
-  inRegistry,
-  isRepository,
-  registryOf,
-  secretFileIn,
-} from "../../../../lib/serf/image.ts";
+import { hashBuild, secretFileIn } from "../../../../lib/docker/images/buildContext.ts";
+import { inRegistry, isRepository, registryOf } from "../../../../lib/docker/images/registry.ts";
+import { imageRef } from "../../../../lib/serf/image.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 import { place } from "../../support/settings.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";

@@ -175,7 +175,7 @@ test("an owner may be a name in any language, and a ttl is kept as written", () 
 
 test("all errors are reported at once, also an unknown key with the known keys", () => {
   expect(() => parseSettings({ joiners: "-1", hostAgent: "maybe", joinerz: "3" }, place)).toThrow(
-    /^The configuration has 3 faults:\n {2}- joiners .*\n.*\n {2}- joinerz is not a setting; the settings are joiners, /,
+    /^The configuration has 3 errors:\n {2}- joiners .*\n.*\n {2}- joinerz is not a setting; the settings are joiners, /,
   );
 });
 

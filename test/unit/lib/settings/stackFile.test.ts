@@ -54,5 +54,5 @@ test("a stack needs no file", () => {
 
 test("the program reports the faults of the file with all others", () => {
   const parse = () => parseSettings({ join: "x" }, { ...place, fileErrors: [fault("protect")] });
-  expect(parse).toThrow(/has 2 faults:\n {2}- Pulumi\.dev\.yaml has protect .*\n {2}- join is "x"/);
+  expect(parse).toThrow(/has 2 errors:\n {2}- Pulumi\.dev\.yaml has protect .*\n {2}- join is "x"/);
 });

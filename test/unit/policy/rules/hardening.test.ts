@@ -58,7 +58,7 @@ const violations: Readonly<Record<string, Placed>> = {
     service({ spec: { privileges: { seLinuxContext: { disable: true } } } }),
   "limits: taskSpec.resources.limits.memoryBytes is not set, allowed is a number of bytes.":
     service({ task: { resources: { limits: { nanoCpus: 1e9 } } } }),
-  "limits: taskSpec.resources.limits.nanoCpus is 0, allowed is a number, 1000000000 for one processor.":
+  "limits: taskSpec.resources.limits.nanoCpus is 0, allowed is a number, 1000000000 for one CPU.":
     service({ task: { resources: { limits: { memoryBytes: 2 ** 27, nanoCpus: 0 } } } }),
   'no-host-folders: volumes.hostPath is "/run/a", allowed is volumes.volumeName.': container({
     volumes: [{ hostPath: "/run/a", containerPath: "/a" }],

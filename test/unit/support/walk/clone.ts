@@ -7,15 +7,16 @@ import { refuseProtected } from "../../../../cli/support/destroyChecks.ts";
 import { StackSettings } from "../../../../cli/support/stack/settings.ts";
 import { noState } from "../../../../cli/support/stack/state.ts";
 import { backendOf } from "../../../../components/stack/identity.ts";
-import { ownInventory } from "../../../../components/stack/ownInventory.ts";
-import { labelList, type Labels, labelsOf, type Owner } from "../../../../lib/naming/labels.ts";
-import { EngineError } from "../../../../lib/docker/api.ts";
-import { namesOf } from "../../../../lib/naming/names.ts";
-import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
+import { removeUnrecordedObjects } from "../../../../components/stack/reconcile.ts";
 import { takenNames } from "../../../../lib/cluster/preflight/takenNames.ts";
 import { defaultProvider, readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
+import { EngineError } from "../../../../lib/docker/api.ts";
+import { readInventories } from "../../../../lib/docker/inventory.ts";
+import { labelList, type Labels, labelsOf, type Owner } from "../../../../lib/naming/labels.ts";
+import { namesOf } from "../../../../lib/naming/names.ts";
+import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import type { Settings } from "../../../../lib/settings/types.ts";
+import { planInput } from "../planInput.ts";
 import type { EngineModel, Kind, Thing } from "./engineModel.ts";
 
 // Whoever runs the tests may have a stack of the same name, whose agent must go on.
@@ -27,7 +28,12 @@ vi.mock("../../../../lib/serf/stackAgent.ts", () => ({ abandonedAgents: () => []
 
 export const stack = "dev";
 const names = namesOf("serf", stack);
-const oneEngine: Pick<Settings, "engines" | "swarm"> = { engines: [], swarm: "off" };
+
+/** What `reconcile` does on a single engine. */
+async function removeUnrecorded(owner: Owner) {
+  const found = { engines: [], inventory: await readInventories([], owner), services: [] };
+  return await removeUnrecordedObjects(owner, found, { mayChange: true, isDestroy: false });
+}
 
 /** The volume of an app. */
 const appData = `${names.prefix}-web-1-files`;
@@ -141,12 +147,15 @@ export class Clone {
   /** What the program checks before it declares anything. The former version is only run on an engine without the stack. */
   async #isFree(owner: Owner): Promise<boolean> {
     if (this.isFormer) return this.engine.things.every(({ id }) => owner.recorded.has(id));
-    const inventory = await ownInventory(owner, oneEngine);
+    const inventory = await removeUnrecorded(owner);
     const settings = parseSettings(
       { joiners: String(this.joiners), retainData: String(this.retainData) },
       { stack, platform: "linux", handlerFiles: [{ name: "load", isExecutable: true }] },
     );
-    return takenNames(settings, names, owner, { ...inventory, wantedImages: [] }).length === 0;
+    return (
+      takenNames({ ...planInput(settings, names), owner }, { ...inventory, wantedImages: [] })
+        .length === 0
+    );
   }
 
   /** As `pulumi destroy`, which knows nothing but the state. */
@@ -178,7 +187,7 @@ export class Clone {
 
   /** What the program does in a destroy, before the rest is destroyed. */
   async clear(): Promise<void> {
-    await ownInventory(this.#owner(this.state!), oneEngine);
+    await removeUnrecorded(this.#owner(this.state!));
   }
 
   #owner({ resources }: State): Owner {

@@ -103,7 +103,7 @@ describeUnless(await whyRootsUnavailable(), "WordPress", () => {
       { environment: { TZ: "UTC" } },
     );
     const output = await project.refuse("start", "--stack", stack);
-    expect(output).toMatch(/php-1 has ended[^]*db stays at its new version[^]*is still serving/);
+    expect(output).toMatch(/php-1 exited[^]*db stays at its new version[^]*is still serving/);
     await expectBlog("2");
   });
 

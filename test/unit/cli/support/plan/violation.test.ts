@@ -9,7 +9,7 @@ function printed(lines: readonly string[]) {
 }
 
 const violated =
-  "With the resource joiner-1 as it is now, `up` would do something else than the plan, so nothing was changed";
+  "With the resource joiner-1 as it is now, `up` would deviate from the plan, so nothing was changed";
 
 test.each([
   ["what fits the plan", ["Previewing update (dev):", "Updating (dev):", " +  joiner-4 created"]],

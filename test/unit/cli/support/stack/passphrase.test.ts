@@ -27,7 +27,7 @@ test.each([
 ])("%s (%s)", (said, source, what, way) => {
   expect(passphraseError(said, source)).toEqual({
     what: `cannot be read: it is encrypted with ${what}`,
-    way: `to go on: ${way}`,
+    way: `to continue: ${way}`,
   });
 });
 

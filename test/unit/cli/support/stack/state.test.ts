@@ -36,13 +36,13 @@ test("a state with another passphrase names the ways out, which depend on the ba
     "PULUMI_CONFIG_PASSPHRASE.";
   const ways = [
     "Nothing was changed. What you can do:",
-    "  - to go on: set PULUMI_CONFIG_PASSPHRASE as it was when the stack was created, or unset it, if it was not set then",
+    "  - to continue: set PULUMI_CONFIG_PASSPHRASE as it was when the stack was created, or unset it, if it was not set then",
   ];
   expect(await faultOf("incorrect passphrase")).toEqual([sentence, ...ways, ...startingOver]);
   expect(await faultOf("incorrect passphrase", "s3://states")).toEqual([
     sentence,
     ...ways,
-    "  - if that is lost for good: npm run pulumi -- stack rm --force --preserve-config --stack dev",
+    "  - if that is lost permanently: npm run pulumi -- stack rm --force --preserve-config --stack dev",
     "    forgets the state; after that npm stop -- --stack dev removes what the stack has",
   ]);
 });
@@ -60,7 +60,7 @@ test("a damaged state names the backup, if there is one", async () => {
   expect(await faultOf("no version")).toEqual([
     `The state of stack dev is damaged: ${states}/dev.json cannot be used: no version.`,
     ways,
-    `  - to go on with Pulumi's backup: cp ${states}/dev.json.bak ${states}/dev.json`,
+    `  - to continue with Pulumi's backup: cp ${states}/dev.json.bak ${states}/dev.json`,
     ...startingOver,
   ]);
 });

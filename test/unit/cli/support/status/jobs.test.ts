@@ -15,7 +15,7 @@ test("a job is shown with its last run and its next one", () => {
   const running = { ...good, group: "hourly", isRunning: true };
   const fresh = { group: "new", isRunning: false, exitCode: 0, next: good.next };
   const screen = screenOf("dev", { ...noStatus, jobs: [good, running, fresh] });
-  expect(screen).toContain("Stack dev is well.");
+  expect(screen).toContain("Stack dev is healthy.");
   const lines = screen.split("\n").map((line) => line.split(/ {2,}/));
   expect(lines.slice(-4)).toEqual([
     ["JOB", "LAST RUN", "ENDED", "NEXT RUN", "LAST FAILURE"],
@@ -43,11 +43,13 @@ test("a failure is named until a later run has succeeded, and listed after that"
   const statusWith = (job: Partial<JobStatus>) => ({ ...noStatus, jobs: [{ ...good, ...job }] });
   for (const isRunning of [false, true]) {
     const screen = screenOf("dev", statusWith({ isRunning, lastFailure: failure }));
-    expect(screen).toMatch(/not well[^]*The last run of nightly was stopped by runTimeout/);
+    expect(screen).toMatch(/unhealthy[^]*The last run of nightly was stopped by runTimeout/);
     expect(screen).not.toContain("exit code 0");
   }
   const past = statusWith({ lastFailure: { ...failure, isLatest: false } });
-  expect(screenOf("dev", past)).toMatch(/is well[^]*exit code 0 .* 2026-12-30 03:00, timed out$/);
+  expect(screenOf("dev", past)).toMatch(
+    /is healthy[^]*exit code 0 .* 2026-12-30 03:00, timed out$/,
+  );
 });
 
 test("a job that cannot start, and a scheduler that cannot list its jobs, are named with the reason", () => {

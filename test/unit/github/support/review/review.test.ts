@@ -30,7 +30,7 @@ test("a preview that failed is a review, too", () => {
   expect(verdict).toBe("The preview failed, so nothing is known of what an `up` would change.");
   expect(lead).toBe(
     "````text\n@octocat <b> ```\n#1\n````\n\n" +
-      "Mend that, then run `npm run preview -- --stack dev` to see the change.",
+      "Fix that, then run `npm run preview -- --stack dev` to see the change.",
   );
   expect(changes).toBe(undefined);
 });

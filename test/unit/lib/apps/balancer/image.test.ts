@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { recordedBalancerImage, balancerBuild } from "../../../../../lib/apps/balancer/image.ts";
+import { balancerBuild, recordedBalancerImage } from "../../../../../lib/apps/balancer/image.ts";
 
 const args = {
   prefix: "serf-dev",
   serfImage: "serf-dev:serf",
-  configured: { builderImage: undefined, haproxyImage: "haproxy:own" },
-  fallbacks: { builderImage: "builder:1", runtimeImage: undefined, haproxyImage: "haproxy:1" },
+  builderImage: "builder:1",
+  haproxyImage: "haproxy:own",
 };
 const buildArgs = {
   SERF_IMAGE: "serf-dev:serf",

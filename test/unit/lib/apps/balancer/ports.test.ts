@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
-import { balancerPorts, keepTcpPorts, tcpPorts } from "../../../../../lib/apps/balancer/ports.ts";
+import { balancerPorts, keepTcpPorts } from "../../../../../lib/apps/balancer/ports.ts";
 import { parseBalancer } from "../../../../../lib/settings/apps/balancer.ts";
+import { tcpPorts } from "../../../../../lib/settings/apps/ports.ts";
 
 const https = { tls: { port: 443, certificate: "site" } };
 

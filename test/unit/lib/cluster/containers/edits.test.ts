@@ -1,6 +1,9 @@
 import { expect, test } from "vitest";
 import { type ContainerInputs, containerArgs } from "../../../../../lib/cluster/containers/args.ts";
-import { type AgentContainer, describeContainer } from "../../../../../lib/cluster/containers/description.ts";
+import {
+  type AgentContainer,
+  describeContainer,
+} from "../../../../../lib/cluster/containers/description.ts";
 import { editsOf } from "../../../../../lib/cluster/containers/edits.ts";
 import type { InspectedContainer } from "../../../../../lib/docker/found.ts";
 
@@ -120,8 +123,8 @@ test.each<[string, InspectedContainer, string, string]>([
   ["memory reservation", withHost({ MemoryReservation: 2 ** 20 }), "none", "1 MiB"],
   ["processors", withHost({ CpuQuota: 0 }), "0.5", "any number"],
   ["processors", withHost({ NanoCpus: 2e9 }), "0.5", "2"],
-  ["processor shares", withHost({ CpuShares: 2 }), "none", "2"],
-  ["processor set", withHost({ CpusetCpus: "0-1" }), "any", "0-1"],
+  ["CPU shares", withHost({ CpuShares: 2 }), "none", "2"],
+  ["CPU set", withHost({ CpusetCpus: "0-1" }), "any", "0-1"],
   ["block I/O weight", withHost({ BlkioWeight: 10 }), "none", "10"],
   ["processes", withHost({ PidsLimit: null }), "128", "any number"],
   ["restart policy", withHost({ RestartPolicy: { Name: "" } }), "always", "no"],

@@ -96,7 +96,7 @@ test("an error gets the logs of containers that ended or were restarted, of thre
   };
   expect(await logsOfExited(["gone", "well"])).toBe("");
   expect(await logsOfExited(["gone", "well", "a", "b", "c", "d"])).toBe(
-    "\nThe container a has ended and was restarted 3 times, and its log ends:\n  no such tag" +
+    "\nThe container a exited and was restarted 3 times, and its log ends:\n  no such tag" +
       "\nThe container b is not running, and its log ends:\n  one\n  two" +
       "\nThe container c is not running, and its log is empty.",
   );

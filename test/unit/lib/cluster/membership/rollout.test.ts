@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import type { Member } from "../../../../../lib/serf/members.ts";
 import {
   describeDown,
   describeStop,
@@ -11,6 +10,7 @@ import {
   nextBatch,
   type PresentMember,
 } from "../../../../../lib/cluster/membership/rollout.ts";
+import type { Member } from "../../../../../lib/serf/members.ts";
 
 const names = ["seed", "a", "b", "c"];
 
@@ -84,7 +84,7 @@ describe("nextBatch", () => {
     maxUnavailable: number,
     looks: MembersView[],
     { some = waiting, members = present(), balancers = [] as string[] } = {},
-  ) => nextBatch(some, { present: members, looks }, { maxUnavailable, balancers });
+  ) => nextBatch(some, { present: members, looks }, { maxUnavailable, serial: balancers });
 
   test("takes as many as may be down, one less for each that is down already", () => {
     expect(next(1, [look("seed")])).toEqual(["a"]);

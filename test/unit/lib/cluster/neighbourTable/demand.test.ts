@@ -1,17 +1,17 @@
-import { emptyInventory } from "../../../support/inventory.ts";
 import { describe, expect, test } from "vitest";
-import { maybeTooSmall, tooSmall } from "../../../../../lib/cluster/neighbourTable/check.ts";
 import { declareNeighbourTable } from "../../../../../components/cluster/engines.ts";
+import { maybeTooSmall, tooSmall } from "../../../../../lib/cluster/neighbourTable/check.ts";
 import {
   defaultLimits,
-  raisedFor,
   demandOf,
+  raisedFor,
   totalDemand,
   wantedEntries,
 } from "../../../../../lib/cluster/neighbourTable/demand.ts";
-import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
+import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { emptyInventory } from "../../../support/inventory.ts";
 import { declare, ofType, types } from "../../../support/mocks.ts";
 import { place } from "../../../support/settings.ts";
 

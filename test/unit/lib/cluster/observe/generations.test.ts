@@ -1,10 +1,13 @@
 import { describe, expect, test } from "vitest";
-import type { SwarmFormationInput } from "../../../../../lib/cluster/swarm/convergence.ts";
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
-import { emptyInventory } from "../../../support/inventory.ts";
 import type { ObservedCluster } from "../../../../../lib/cluster/observe/observedCluster.ts";
-import { type Inventory } from "../../../../../lib/docker/found.ts";
-import { readRecordedState, type RecordedState } from "../../../../../lib/cluster/state/recorded.ts";
+import {
+  readRecordedState,
+  type RecordedState,
+} from "../../../../../lib/cluster/state/recorded.ts";
+import type { SwarmFormationInput } from "../../../../../lib/cluster/swarm/convergence.ts";
+import type { Inventory } from "../../../../../lib/docker/found.ts";
+import { emptyInventory } from "../../../support/inventory.ts";
 
 const recorded: RecordedState = {
   ...readRecordedState([]),
@@ -47,25 +50,6 @@ const generations = (inventory: Partial<Inventory> = {}, seen: Partial<ObservedC
     ...seen,
     inventory: { ...whole, ...inventory },
   });
-
-test("the container of a failed release is made again when somebody has removed it", () => {
-  const labels = { ...labelled("1"), "serf.member": "web-1" };
-  const former = container("old", "1", { labels });
-  const generations = (...containers: Inventory["containers"]) => {
-    const apps = new Map([["web-1", { container: "new", generation: "1" } as never]]);
-    const releases = new Map([["web", { container: "migration", generation: "1" } as never]]);
-    const inventory = { ...whole, containers };
-    const state = new Generations({ ...recorded, apps, releases }, { ...observation, inventory });
-    return [state.ofApp("web-1"), state.ofRelease("web", ["web-1"])];
-  };
-  const failed = container("new", "1", { labels, isRunning: false });
-  const migration = container("migration", "1", { isRunning: false });
-  expect(generations(former, failed, migration)).toEqual(["1", "1"]);
-  expect(generations(former, failed)).toEqual(["1", "2"]);
-  expect(generations(former)).toEqual(["2", "2"]);
-  // Once the app is released its command is not needed any more.
-  expect(generations(container("new", "1", { labels }))).toEqual(["1", "1"]);
-});
 
 /** All generations, including those of things that are not recorded. */
 const all = (of: Generations) => ({

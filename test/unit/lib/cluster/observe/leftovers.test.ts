@@ -57,8 +57,8 @@ test("the command that removes kept data reaches its engine", () => {
     engine: { name: engine.host, ...engine },
   });
   expect(keptNotes([on("x", one), on("y", other), on("z", one)])).toEqual([
-    "Stack dev keeps data in the volumes x, z, for apps that start again. `docker --host ssh://me@a volume rm x z` deletes that data for good.",
+    "Stack dev keeps data in the volumes x, z, for apps that start again. `docker --host ssh://me@a volume rm x z` deletes that data permanently.",
     "Stack dev keeps data in the volume y, for apps that start again. `docker --host tcp://b:2376 --tlsverify --tlscacert=/certs/ca.pem " +
-      "--tlscert=/certs/cert.pem --tlskey=/certs/key.pem volume rm y` deletes that data for good.",
+      "--tlscert=/certs/cert.pem --tlskey=/certs/key.pem volume rm y` deletes that data permanently.",
   ]);
 });

@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { FallbackImages } from "../../../../../lib/serf/image.ts";
-import { namesOf } from "../../../../../lib/naming/names.ts";
 import { containersOf, planAgents } from "../../../../../lib/cluster/plan/agents.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
+import { namesOf } from "../../../../../lib/naming/names.ts";
+import type { FallbackImages } from "../../../../../lib/serf/image.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { planInput } from "../../../support/planInput.ts";
 import { place } from "../../../support/settings.ts";
 
 function configured(config: Record<string, string>) {
@@ -12,7 +13,10 @@ function configured(config: Record<string, string>) {
 }
 
 const plan = (config: Record<string, string> = {}, fallbacks: FallbackImages = {}) =>
-  planAgents(configured(config), namesOf("serf", "test"), (name) => name, readRecordedState([]), fallbacks);
+  planAgents(
+    planInput(configured(config), namesOf("serf", "test"), fallbacks),
+    readRecordedState([]),
+  );
 
 describe("the join addresses", () => {
   test.each([

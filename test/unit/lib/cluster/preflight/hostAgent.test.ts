@@ -20,15 +20,17 @@ const there = vi.hoisted(() => ({ status: "alive", fault: undefined as string | 
 
 vi.mock("../../../../../lib/cluster/membership/views.ts", async (original) => ({
   ...(await original<object>()),
-  membersSeenBy: () =>
-    Promise.resolve([{ name: "serf-unit-obstacles-host", status: there.status }]),
+  membersSeenBy: () => Promise.resolve([{ name: "serf-unit-errors-host", status: there.status }]),
 }));
-vi.mock("../../../../../lib/apps/instances.ts", async (original) => ({
+vi.mock("../../../../../lib/docker/tunnel.ts", async (original) => ({
   ...(await original<object>()),
-  probeApp: () => Promise.resolve(there.fault),
+  connectFrom: () =>
+    there.fault === undefined
+      ? Promise.resolve({ destroy: vi.fn() })
+      : Promise.reject(new Error(there.fault)),
 }));
 
-async function obstacles(
+async function errors(
   config: Record<string, string | number>,
   {
     isHere = true,
@@ -46,7 +48,7 @@ async function obstacles(
     { ...place, recorded: {} },
   );
   const engine = { ...facts, ...told };
-  const names = namesOf("serf", "unit-obstacles");
+  const names = namesOf("serf", "unit-errors");
   return (await hostAgentErrors(settings, names, own, { isHere, engine })).join("\n");
 }
 
@@ -66,29 +68,29 @@ describe("the port of the host's agent", () => {
 
   test.each(["0.0.0.0", "::"])("is taken if something listens on %s", async (host) => {
     const hostAgentPort = await listener(host);
-    expect(await obstacles({ hostAgentPort })).toMatch(
+    expect(await errors({ hostAgentPort })).toMatch(
       new RegExp(
         `^hostAgentPort is ${hostAgentPort}, but another process listens .*, for example ` +
           `\`pulumi config set hostAgentPort \\d+\`$`,
       ),
     );
-    expect(await obstacles({ hostAgentPort, hostAgent: "false" })).toBe("");
+    expect(await errors({ hostAgentPort, hostAgent: "false" })).toBe("");
     // A port on another host cannot be checked.
-    expect(await obstacles({ hostAgentPort }, { isHere: false })).toBe("");
+    expect(await errors({ hostAgentPort }, { isHere: false })).toBe("");
   });
 
   test.runIf(process.platform === "linux")("is taken by an agent of the same name", async () => {
     const hostAgentPort = await listener("0.0.0.0");
     const dir = mkdtempSync(join(tmpdir(), "serf-obstacle-"));
     const start = {
-      name: "serf-unit-obstacles-host",
+      name: "serf-unit-errors-host",
       address: "10.254.253.1",
       port: hostAgentPort,
     };
     await startProcess(dir, start, "its token");
     try {
-      expect(await obstacles({ hostAgentPort })).toMatch(
-        /but serf-unit-obstacles-host, process \d+, uses that port; .* end it with `kill \d+`/,
+      expect(await errors({ hostAgentPort })).toMatch(
+        /but serf-unit-errors-host, process \d+, uses that port; .* end it with `kill \d+`/,
       );
     } finally {
       await stopAgent(dir);
@@ -97,13 +99,13 @@ describe("the port of the host's agent", () => {
   });
 
   test("is not taken if something listens on another address", async () => {
-    expect(await obstacles({ hostAgentPort: await listener("127.0.0.1") })).toBe("");
+    expect(await errors({ hostAgentPort: await listener("127.0.0.1") })).toBe("");
   });
 
   test("is taken if it is used over UDP", async () => {
     const socket = createSocket("udp4").bind(0);
     await once(socket, "listening");
-    expect(await obstacles({ hostAgentPort: socket.address().port })).toContain("hostAgentPort");
+    expect(await errors({ hostAgentPort: socket.address().port })).toContain("hostAgentPort");
     socket.close();
   });
 
@@ -111,49 +113,49 @@ describe("the port of the host's agent", () => {
 
   test("is taken by a Swarm on another host, unless another port is set or the agent already had it", async () => {
     const place = { isHere: false, isSwarmNode: true };
-    expect(await obstacles({}, place)).toContain(swarm);
-    expect(await obstacles({}, place)).toContain("`pulumi config set hostAgentPort 7947`");
-    expect(await obstacles({ hostAgentPort: 7947 }, place)).toBe("");
+    expect(await errors({}, place)).toContain(swarm);
+    expect(await errors({}, place)).toContain("`pulumi config set hostAgentPort 7947`");
+    expect(await errors({ hostAgentPort: 7947 }, place)).toBe("");
     const up = {
       id: "",
-      name: "serf-unit-obstacles-host",
+      name: "serf-unit-errors-host",
       isRunning: true,
       labels: {},
       published: [],
     };
-    expect(await obstacles({}, { ...place, own: [up] })).toBe("");
+    expect(await errors({}, { ...place, own: [up] })).toBe("");
   });
 });
 
 test("with remapped users, the host's agent cannot be a container", async () => {
   const hostAgentPort = 22198;
   const inContainer = { hostAgentPort, hostAgentIn: "container" };
-  const remapped = await obstacles(inContainer, { remapsUsers: true });
+  const remapped = await errors(inContainer, { remapsUsers: true });
   expect(remapped).toContain("userns-remap");
   expect(remapped).toContain("run `pulumi config set hostAgentIn process` or");
-  const remote = await obstacles(inContainer, { remapsUsers: true, isHere: false });
+  const remote = await errors(inContainer, { remapsUsers: true, isHere: false });
   expect(remote).toContain("needs; run `pulumi config set hostAgent false`");
-  expect(await obstacles({ hostAgentPort }, { remapsUsers: true })).toBe("");
-  expect(await obstacles(inContainer)).toBe("");
+  expect(await errors({ hostAgentPort }, { remapsUsers: true })).toBe("");
+  expect(await errors(inContainer)).toBe("");
 });
 
 test("a process on the engine's host has to be ended there before a container takes its place", async () => {
   const container = (role: string) => ({
     id: role,
-    name: `serf-unit-obstacles-${role}`,
+    name: `serf-unit-errors-${role}`,
     isRunning: true,
     labels: { "serf.role": role },
     published: [],
   });
   const own = [container("seed")];
-  expect(await obstacles({}, { isHere: false, own })).toBe(
+  expect(await errors({}, { isHere: false, own })).toBe(
     "the host's agent is a process on the engine's host, where only a command on that machine can end it; run " +
-      "`pulumi config set hostAgentIn container` and `npm start` there, then go on here",
+      "`pulumi config set hostAgentIn container` and `npm start` there, then continue here",
   );
-  expect(await obstacles({}, { isHere: false, own: [...own, container("host")] })).toBe("");
+  expect(await errors({}, { isHere: false, own: [...own, container("host")] })).toBe("");
   // One that was removed a moment ago still counts as alive.
   there.fault = "does not answer: connection refused";
-  expect(await obstacles({}, { isHere: false, own })).toBe("");
+  expect(await errors({}, { isHere: false, own })).toBe("");
   Object.assign(there, { status: "failed", fault: undefined });
-  expect(await obstacles({}, { isHere: false, own })).toBe("");
+  expect(await errors({}, { isHere: false, own })).toBe("");
 });

@@ -3,7 +3,10 @@ import { describe, expect, test } from "vitest";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { planSubnet } from "../../../../../lib/docker/subnet.ts";
-import { replacedObjects, subnetErrors } from "../../../../../lib/cluster/preflight/singleEngine.ts";
+import {
+  replacedObjects,
+  subnetErrors,
+} from "../../../../../lib/cluster/preflight/singleEngine.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
@@ -46,7 +49,10 @@ test("another subnet replaces the network, and another generation whatever has i
 });
 
 test("what is not in the state is not replaced", () => {
-  expect(replaced("10.7.0.0/24", "2", "2", readRecordedState([]))).toEqual({ networks: [], volumes: [] });
+  expect(replaced("10.7.0.0/24", "2", "2", readRecordedState([]))).toEqual({
+    networks: [],
+    volumes: [],
+  });
 });
 
 describe("a subnet", () => {
@@ -55,7 +61,7 @@ describe("a subnet", () => {
     addresses?.some(({ address }) => address === "127.0.0.1"),
   )!;
   const others = [{ id: "1", name: "other", labels: {}, subnets: ["127.0.0.0/16"] }];
-  const obstacles = (gateway: string, isHere = true, networks = [] as typeof others) => {
+  const errors = (gateway: string, isHere = true, networks = [] as typeof others) => {
     const subnet = { ...planSubnet("10.9.0.0/24")!, cidr: "127.0.0.0/24", gateway };
     const settings = { ...parseSettings({}, place), subnet };
     return subnetErrors({ settings, owner }, networks, isHere);
@@ -64,18 +70,16 @@ describe("a subnet", () => {
     `subnet is 127.0.0.0/24, which overlaps ${taken}; choose a free one, for example \`pulumi config set subnet 172.31.0.0/24\``;
 
   test("must not have the address of one of the host's interfaces, except its own bridge", () => {
-    expect(obstacles("127.0.0.9")).toEqual([
-      sentence(`the host's interface ${loopback} (127.0.0.1)`),
-    ]);
-    expect(obstacles("127.0.0.1")).toEqual([]);
+    expect(errors("127.0.0.9")).toEqual([sentence(`the host's interface ${loopback} (127.0.0.1)`)]);
+    expect(errors("127.0.0.1")).toEqual([]);
   });
 
   test("may have it if the engine is on another host", () => {
-    expect(obstacles("127.0.0.9", false)).toEqual([]);
+    expect(errors("127.0.0.9", false)).toEqual([]);
   });
 
   test("must not overlap a Docker network, whose bridge is not named as well", () => {
-    expect(obstacles("127.0.0.9", true, others)).toEqual([
+    expect(errors("127.0.0.9", true, others)).toEqual([
       sentence("the Docker network other (127.0.0.0/16)"),
     ]);
   });

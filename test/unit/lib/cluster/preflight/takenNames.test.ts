@@ -1,10 +1,12 @@
 import { expect, test } from "vitest";
-import { imageRef } from "../../../../../lib/serf/image.ts";
+import { takenData } from "../../../../../lib/apps/preflight.ts";
+import { otherStates, takenNames } from "../../../../../lib/cluster/preflight/takenNames.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
-import { otherStates, takenData, takenNames } from "../../../../../lib/cluster/preflight/takenNames.ts";
+import { imageRef } from "../../../../../lib/serf/image.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
+import { planInput } from "../../../support/planInput.ts";
 import { place } from "../../../support/settings.ts";
 
 const names = namesOf("serf", "test");
@@ -19,11 +21,14 @@ function faultsOf(
 ): string[] {
   const settings = parseSettings(values, place);
   const choices = [settings, ...settings.groups.map(({ image }) => ({ ...settings, ...image }))];
-  return takenNames(settings, names, owner, {
-    wantedImages: choices.map((choice) => imageRef(names.prefix, choice)),
-    foreign: { ...nothing, ...foreign },
-    networks: networks.map((one) => ({ ...one, id: "1", subnets: [] })),
-  });
+  return takenNames(
+    { ...planInput(settings, names), owner },
+    {
+      wantedImages: choices.map((choice) => imageRef(names.prefix, choice)),
+      foreign: { ...nothing, ...foreign },
+      networks: networks.map((one) => ({ ...one, id: "1", subnets: [] })),
+    },
+  );
 }
 
 const network = "serf-test";
@@ -124,7 +129,7 @@ test("a stack of the same name with another state is in the way if it has a name
   expect(otherStates(labels, namesakes, ["serf-test-joiner-1"])).toEqual([]);
   expect(otherStates(labels, namesakes, ["serf-test-seed"])).toEqual([
     "the engine has the stack test of anna, created 2026-12-17 20:05 UTC, with its state in " +
-      "file://host/home/anna/state, which is not the state at hand; to work on that one, move that state to a backend " +
+      "file://host/home/anna/state, which is not the current state; to work on that one, move that state to a backend " +
       "that both reach; or give yours another name, " +
       "`npm start -- --stack NAME`, or, if that state is lost, remove what it has here with " +
       "`npm stop -- --stack test`",

@@ -1,11 +1,17 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect, test } from "vitest";
-// Before what it replaces.
-import { declare, stateOf, types } from "../../../support/mocks.ts";
 import { stackCluster } from "../../../../../components/stack/cluster.ts";
 import { readState } from "../../../../../components/stack/identity.ts";
-import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
+import { recordedBalancerImage } from "../../../../../lib/apps/balancer/image.ts";
+import { recordedApps } from "../../../../../lib/apps/recorded.ts";
+import {
+  readRecordedState,
+  type RecordedState,
+} from "../../../../../lib/cluster/state/recorded.ts";
 import { readRecorded, recordedStacks } from "../../../../live/quick/released/recorded.ts";
+import { declare, stateOf, types } from "../../../support/mocks.ts";
+
+// Before what it replaces.
 
 const labels = (generation: string) => [
   { label: "serf.project", value: "serf" },
@@ -86,7 +92,8 @@ const state = stateOf([
 
 test("a state has the generations and addresses of everything in a stack", () => {
   const members = ["seed", "joiner-1", "host"].map((name) => `serf-test-${name}`);
-  expect(readRecordedState(state)).toEqual({
+  expect(summaryOf(readRecordedState(state))).toEqual({
+    commands: new Set(["formation", "joiner-1-departure"]),
     project: "serf",
     identity: "own",
     hasProvider: true,
@@ -111,7 +118,6 @@ test("a state has the generations and addresses of everything in a stack", () =>
       members.map((name) => [name, name.endsWith("seed") ? "4f0c" : undefined]),
     ),
     specs: new Map(members.map((name) => [name, undefined])),
-    balancerPorts: new Map(),
     networks: new Map([["serf-test", "4"]]),
     volumes: new Map([
       ["serf-test-lease", "1"],
@@ -151,7 +157,7 @@ test("a state has the generations and addresses of everything in a stack", () =>
     departures: new Set(["joiner-1"]),
     endpoint: "127.0.0.1:32768",
     builder: "client",
-    fallbacks: { builderImage: "own/go:1", runtimeImage: undefined, haproxyImage: undefined },
+    fallbacks: { builderImage: "own/go:1", runtimeImage: undefined },
   });
 });
 
@@ -210,7 +216,9 @@ test("of containers with the same address, the one that runs with it comes first
 
 test("the RPC port of a host's agent in a container is in its environment", () => {
   const envs = ["GOMAXPROCS=1", "SERF_RPC_ADDR=127.0.0.1:24007"];
-  const { allocation } = readRecordedState(stateOf([[types.container, "host", { name: "x", envs }]]));
+  const { allocation } = readRecordedState(
+    stateOf([[types.container, "host", { name: "x", envs }]]),
+  );
   expect(allocation).toEqual({ subnet: undefined, gossipPort: undefined, rpcPort: 24007 });
 });
 
@@ -229,10 +237,14 @@ test.each([false, true])(
   "a program reads its state through Pulumi, also with secrets in it; preview: %s",
   async (preview) => {
     const secret = stateOf([[types.command, "x", { stdout: pulumi.secret("token") }]]);
-    let read: unknown;
+    let read: RecordedState | undefined;
     const all = [...state, ...secret];
     await declare(async () => (read = await readState(stackCluster())), { preview, state: all });
-    expect(read).toEqual(readRecordedState(state));
+    const expected = summaryOf(readRecordedState(state));
+    expect(summaryOf(read!)).toEqual({
+      ...expected,
+      commands: new Set([...expected.commands, "x"]),
+    });
   },
 );
 
@@ -265,14 +277,19 @@ test("every output may be missing, as of an imported resource, and says the same
   const tried = new Set<string>();
   for (const stack of recordedStacks) {
     const { resources } = readRecorded(stack).deployment;
-    const expected = readRecordedState(resources);
+    const expected = summaryOf(readRecordedState(resources));
     for (const [index, { type, outputs = {} }] of resources.entries()) {
       for (const [key, value] of Object.entries(outputs)) {
         if (tried.has(`${type} ${key}`)) continue;
         tried.add(`${type} ${key}`);
         const readWith = (other: unknown) =>
-          readRecordedState(
-            resources.with(index, { ...resources[index]!, outputs: { ...outputs, [key]: other } }),
+          summaryOf(
+            readRecordedState(
+              resources.with(index, {
+                ...resources[index]!,
+                outputs: { ...outputs, [key]: other },
+              }),
+            ),
           );
         expect(() => readWith(null), key).not.toThrow();
         const signature = {
@@ -284,3 +301,12 @@ test("every output may be missing, as of an imported resource, and says the same
     }
   }
 });
+
+/** What the cluster and the apps read from a state, without the resources that they read it from. */
+function summaryOf({ resources, ...cluster }: RecordedState) {
+  return {
+    ...cluster,
+    ...recordedApps(resources),
+    balancerImage: recordedBalancerImage(resources),
+  };
+}

@@ -1,7 +1,13 @@
 import { expect, test } from "vitest";
-import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { describeTask } from "../../../../../lib/cluster/swarm/description.ts";
-import { constraintsOf, placementErrors, planServices } from "../../../../../lib/cluster/swarm/plan.ts";
+import {
+  constraintsOf,
+  placementErrors,
+  planServices,
+} from "../../../../../lib/cluster/swarm/plan.ts";
+import { namesOf } from "../../../../../lib/naming/names.ts";
+import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { planInput } from "../../../support/planInput.ts";
 import { place } from "../../../support/settings.ts";
 
 const values = {
@@ -12,7 +18,7 @@ const values = {
   tags: '{"site": "x"}',
 };
 const settings = parseSettings(values, place);
-const planned = planServices(settings, "serf-demo", {});
+const planned = planServices(planInput(settings, namesOf("serf", "demo")));
 
 test("the seed, the hosts' agents and each group with members are services", () => {
   expect(planned.map(({ name, replicas, role }) => [name, replicas, role])).toEqual([

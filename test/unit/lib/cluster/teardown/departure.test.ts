@@ -1,14 +1,15 @@
 import { expect, test, vi } from "vitest";
-import { labelsOf } from "../../../../../lib/naming/labels.ts";
+import { prepareDestroy } from "../../../../../lib/apps/teardown.ts";
 import * as lifecycle from "../../../../../lib/cluster/containers/lifecycle.ts";
 import { leaveInOrder } from "../../../../../lib/cluster/membership/convergence.ts";
+import { dissolveCluster, dissolveReaders } from "../../../../../lib/cluster/teardown/teardown.ts";
 import {
   findContainers,
   listNetworks,
   listOwnContainers,
   listVolumes,
 } from "../../../../../lib/docker/inventory.ts";
-import { dissolveCluster, dissolveReaders } from "../../../../../lib/cluster/teardown/teardown.ts";
+import { labelsOf } from "../../../../../lib/naming/labels.ts";
 
 vi.mock(import("../../../../../lib/cluster/containers/lifecycle.ts"));
 vi.mock(import("../../../../../lib/docker/inventory.ts"));
@@ -27,7 +28,7 @@ test("a member leaves alone when it is its turn, and with all others when the cl
   for (const list of [listNetworks, listVolumes, listOwnContainers])
     vi.mocked(list).mockResolvedValue([]);
   await leaveInOrder({ name: "joiner-2", turn: 0, labels });
-  await dissolveCluster({ labels });
+  await dissolveCluster({ labels }, prepareDestroy);
   expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([[[two]], [[one, two]]]);
 });
 
@@ -35,7 +36,7 @@ test("with a volume only the members leave that read it", async () => {
   vi.mocked(lifecycle.removeContainers).mockClear();
   vi.mocked(lifecycle.agentContainers).mockResolvedValue([one!, two!]);
   vi.mocked(findContainers).mockResolvedValue([one!, { ...two!, id: "a guest" }]);
-  await dissolveReaders(labels, "serf-test-config-b");
+  await dissolveReaders(labels, "serf-test-config-b", prepareDestroy);
   expect(vi.mocked(findContainers).mock.calls).toEqual([[{ volume: ["serf-test-config-b"] }]]);
   expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([[[one]]]);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { groupTags } from "../../../../../lib/settings/groups.ts";
+import { appTags } from "../../../../../lib/settings/apps/groups.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { faultsOf, place } from "../../../support/settings.ts";
 
@@ -166,7 +166,7 @@ describe("the app of a group", () => {
     [{ container: "api", port: 80 }, "api:80"],
   ])("tells the members of its group where %o is", (app, tag) => {
     const { groups } = parseSettings(configured(app), place);
-    expect(groupTags({ rack: "a7" }, groups[1]!)).toEqual({ role: "web", rack: "a7", app: tag });
+    expect(appTags(groups[1]!)).toEqual({ app: tag });
   });
 
   test("has its port in the tag app, which no other tag may be", () => {
@@ -195,9 +195,9 @@ describe("secrets", () => {
   });
 
   test.each([
-    ["s3cret", "secrets is not a map; set each text with"],
+    ["s3cret", "secrets is not a map; set each value with"],
     [`{"a b":"s3cret"}`, `secrets has the name "a b", allowed are letters`],
-    [`{"token":["s3cret"]}`, "secrets.token is not a text; set it with"],
+    [`{"token":["s3cret"]}`, "secrets.token is not a string; set it with"],
   ])("no message has the text of %s", (value, expected) => {
     const faults = faultsOf({ secrets: value }, { isSecret }).join("\n");
     expect(faults).toContain(expected);

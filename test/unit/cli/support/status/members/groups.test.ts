@@ -70,20 +70,20 @@ test.each([
   ["all run and answer", 2, "up", true],
   ["one instance is missing", 1, "up", false],
   ["nobody answers", 2, "down", false],
-])("a cluster is well when its apps are: %s", (_, count, status, expectedly) => {
+])("a cluster is healthy when its apps are: %s", (_, count, status, expectedly) => {
   const containers = ["web-1", "web-2"].slice(0, count).map((name) => instance(name, "nginx:1"));
   const servers = [server("web-1", status)];
   const groups = groupsOf({ expected, members: expected, containers, servers });
   expect(isHealthy({ ...noStatus, groups })).toBe(expectedly);
 });
 
-test("the screen says first whether all is well, and last what is mended", () => {
-  expect(screenOf("dev", noStatus)).toMatch(/^Stack dev is well\.\n/);
+test("the screen says first whether all is healthy, and last what is mended", () => {
+  expect(screenOf("dev", noStatus)).toMatch(/^Stack dev is healthy\.\n/);
   expect(screenOf("dev", noStatus, true)).toContain("Every request gets the maintenance page");
   const waiting = [server("web-2", "down")];
   const fault = { what: "container web-2", declared: "running", found: "removed" };
   const screen = screenOf("dev", { ...noStatus, waiting, faults: [{ ...fault, side: "engine" }] });
-  expect(screen).toMatch(/^Stack dev is not well\./);
+  expect(screen).toMatch(/^Stack dev is unhealthy\./);
   expect(screen).toMatch(/web-2 +10\.0\.0\.9:80 +down +Connection refused/);
   expect(screen).toMatch(/container web-2 +removed, not running$/);
 });
@@ -98,7 +98,7 @@ test.each([
     "serf-dev-balancer-1 runs, but HAProxy does not answer in it, and so clients get no answer either; " +
       "`npm run logs -- balancer` shows why.",
   ],
-])("a cluster is not well when its balancer is not: %o", (found, sentence) => {
+])("a cluster is unhealthy when its balancer is not: %o", (found, sentence) => {
   const status = { ...noStatus, ...found };
   expect(isHealthy(status)).toBe(false);
   expect(screenOf("dev", status)).toContain(sentence);

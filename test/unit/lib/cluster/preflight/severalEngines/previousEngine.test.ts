@@ -38,16 +38,16 @@ function formerHas(...networks: readonly string[]): void {
 
 test("a stack is not brought up elsewhere while its cluster runs on the former engine", async () => {
   formerHas("own");
-  const { obstacles } = await checkPreviousEngine({ engineHost: { host }, ids }, nothingThere);
-  expect(obstacles).toEqual([
-    `the cluster runs on the engine ${host}, and would run on there unnoticed; to move it, let dockerHost name that ` +
+  const { errors } = await checkPreviousEngine({ engineHost: { host }, ids }, nothingThere);
+  expect(errors).toEqual([
+    `the cluster runs on the engine ${host}, and would keep running there unnoticed; to move it, let dockerHost name that ` +
       "engine again, run `npm stop`, and only then name the new one",
   ]);
 });
 
 test("it is, if nothing of it is left there, or if both addresses lead to the same engine", async () => {
   formerHas("another");
-  const nothing = { obstacles: [], warnings: [] };
+  const nothing = { errors: [], warnings: [] };
   const engineHost = { host };
   expect(await checkPreviousEngine({ engineHost, ids }, nothingThere)).toEqual(nothing);
   formerHas("own");
@@ -63,8 +63,8 @@ test("it is, if nothing of it is left there, or if both addresses lead to the sa
 
 test("a former engine that does not answer is mentioned, since it may be lost", async () => {
   const engineHost = { host: "unix:///gone.sock" };
-  const { obstacles, warnings } = await checkPreviousEngine({ engineHost, ids }, nothingThere);
-  expect(obstacles).toEqual([]);
+  const { errors, warnings } = await checkPreviousEngine({ engineHost, ids }, nothingThere);
+  expect(errors).toEqual([]);
   expect(warnings).toEqual([
     expect.stringMatching(
       /^The stack was on the engine unix:\/\/\/gone\.sock, which does not answer/,
@@ -78,8 +78,8 @@ test("with a backend that other machines use, the same socket may be that of ano
     checkPreviousEngine({ engineHost, ids }, { ...nothingThere, networks });
   vi.stubEnv("PULUMI_BACKEND_URL", "s3://states");
   expect((await check()).warnings).toEqual([
-    "The state lists a cluster on the engine unix:///present.sock, but this machine's has nothing of it, so all is made anew " +
-      "here. If it runs on another machine, it goes on there unnoticed: run this there, or name that engine in dockerHost.",
+    "The state lists a cluster on the engine unix:///present.sock, but this machine's has nothing of it, so everything is recreated " +
+      "here. If it runs on another machine, it keeps running there unnoticed: run this there, or name that engine in dockerHost.",
   ]);
   expect((await check([found("own")])).warnings).toEqual([]);
   vi.stubEnv("PULUMI_BACKEND_URL", "file:///states");
@@ -97,8 +97,8 @@ describe("one of several engines", () => {
       [`GET ${all}`]: json([{ ...container, NetworkSettings: { Networks: {} } }]),
     };
   };
-  const refusal = (obstacle: string) => ({ obstacles: [obstacle], warnings: [] });
-  const nothing = { obstacles: [], warnings: [] };
+  const refusal = (obstacle: string) => ({ errors: [obstacle], warnings: [] });
+  const nothing = { errors: [], warnings: [] };
 
   test("has to be the first if it was the only one", async () => {
     const recorded = {
@@ -141,8 +141,8 @@ describe("one of several engines", () => {
     runs("another");
     expect(await checkPreviousEngines({ engines }, recorded, [])).toEqual(nothing);
     const lost = { ...recorded, engineHosts: [{ name: "b", host: "unix:///gone.sock" }] };
-    const { obstacles, warnings } = await checkPreviousEngines({ engines }, lost, []);
-    expect([obstacles.length, warnings.length]).toEqual([0, 1]);
+    const { errors, warnings } = await checkPreviousEngines({ engines }, lost, []);
+    expect([errors.length, warnings.length]).toEqual([0, 1]);
     const empty = { ...lost, engines: new Map([["seed", a!]]) };
     expect(await checkPreviousEngines({ engines }, empty, [])).toEqual(nothing);
   });

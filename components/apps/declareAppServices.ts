@@ -1,0 +1,76 @@
+import { certificateFile } from "../../lib/apps/balancer/config.ts";
+import { planAppImage } from "../../lib/apps/plan/images.ts";
+import { planAppServices } from "../../lib/apps/plan/services.ts";
+import { taskFile } from "../../lib/cluster/swarm/description.ts";
+import { secretsOf } from "../../lib/settings/apps/app.ts";
+import { balancerGroup } from "../../lib/settings/apps/groups.ts";
+import { after } from "../stack/stackPlan.ts";
+import type { SwarmBase, SwarmLayer } from "../swarm/declareServices.ts";
+import type { SwarmSecret } from "../swarm/files.ts";
+import { loginOf } from "../swarm/registryLogin.ts";
+import { AppService } from "./appService.ts";
+import { verifyServices } from "./completion.ts";
+import type { AppsPlan } from "./layer.ts";
+import { UserSecrets } from "./userSecrets.ts";
+
+/** Declares the apps as services of a Swarm, as `declareApps` does for containers. */
+export function declareAppServices(
+  plan: AppsPlan,
+  { network, login, running }: SwarmBase,
+): SwarmLayer {
+  const { engine, labels, names, nameOf, recordedApps, settings } = plan;
+  const userSecrets = declareUserSecrets(plan);
+  const secrets = userSecrets?.byName ?? new Map<string, SwarmSecret>();
+  const apps = new Map<string, AppService>();
+  for (const service of planAppServices(settings.groups)) {
+    const { group, app } = service;
+    const resource = `${names.prefix}-${group}-app`;
+    const args = {
+      service,
+      image: planAppImage(plan, service),
+      link: engine,
+      resource,
+      network: { id: network.id, name: names.network },
+      secrets,
+      auth: loginOf(plan, resource, app.image),
+      recordedArguments: recordedApps.appArguments.get(resource),
+      running,
+      hasBalancer: settings.balancer !== undefined,
+      timeout: settings.convergenceTimeout,
+      labels,
+    };
+    const before = app.after.map((other) => apps.get(other)?.healthy);
+    apps.set(
+      group,
+      new AppService(nameOf(`${group}-app`), args, after(plan, network.ready, login, ...before)),
+    );
+  }
+  const all = [...apps.values()];
+  const certificate = secrets.get(settings.balancer?.tls?.certificate ?? "");
+  const balancer = {
+    secrets: certificate ? [{ ...certificate, ...taskFile(certificateFile) }] : [],
+    dependsOn: all.map(({ healthy }) => healthy),
+  };
+  return {
+    groups: new Map(settings.balancer ? [[balancerGroup, balancer]] : []),
+    finish: (formation) => ({
+      resources: [userSecrets, ...all],
+      isDone: verifyServices(
+        all.map((app) => app.serve(formation)),
+        formation.printed,
+      ),
+    }),
+  };
+}
+
+function declareUserSecrets(plan: AppsPlan): UserSecrets | undefined {
+  const { groups, balancer, secrets } = plan.settings;
+  if (Object.keys(secrets).length === 0) return undefined;
+  const ofApps = groups.flatMap(({ app }) => (app ? secretsOf(app) : []));
+  const used = [...ofApps, balancer?.tls?.certificate].filter((name) => name !== undefined);
+  const args = {
+    secrets: new Map(used.map((name) => [name, secrets[name]!])),
+    labels: plan.labels,
+  };
+  return new UserSecrets(plan.nameOf("app-secrets"), args, after(plan));
+}

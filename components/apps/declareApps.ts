@@ -1,0 +1,98 @@
+import * as pulumi from "@pulumi/pulumi";
+import { planApp } from "../../lib/apps/plan/app.ts";
+import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
+import { planKeptVolumes } from "../../lib/apps/plan/volumes.ts";
+import { releaseName } from "../../lib/apps/recorded.ts";
+import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
+import { balancerGroup } from "../../lib/settings/apps/groups.ts";
+import { engineOf, type StackEngines } from "../cluster/engines.ts";
+import type { Images } from "../cluster/images.ts";
+import type { DeclaredLayer } from "../stack/outputs.ts";
+import { after } from "../stack/stackPlan.ts";
+import { App } from "./app.ts";
+import { verifyRelease } from "./completion.ts";
+import {
+  declareGroupProxies,
+  declarePortProxies,
+  declareScheduler,
+  networkOf,
+} from "./declareSupport.ts";
+import { KeptVolumes } from "./keptVolumes.ts";
+import type { AppsPlan } from "./layer.ts";
+import { Release } from "./release.ts";
+import { announceRelease } from "./releaseNotes.ts";
+
+/** @param formed exists when the members are alive, through which the instances are checked. */
+export function declareApps(
+  plan: AppsPlan,
+  images: Images,
+  engines: StackEngines,
+  formed: pulumi.Resource,
+): DeclaredLayer {
+  const { nameOf, settings, agents, labels } = plan;
+  const volumes = planKeptVolumes(plan);
+  // A component without children would be a change of each stack that has none.
+  if (volumes.length > 0)
+    new KeptVolumes(nameOf("kept-volumes"), { volumes, engines }, after(plan));
+  const proxies = declareGroupProxies(plan, engines);
+  const portProxies = declarePortProxies(plan, images, engines, formed);
+
+  const balancer = agents.joiners.find(({ group }) => group === balancerGroup);
+  const declare = (groupApp: GroupApp, first?: pulumi.Resource) => {
+    const { group, app } = groupApp;
+    const args = {
+      plan: planApp(plan, groupApp),
+      network: networkOf(groupApp, engines),
+      engines,
+      proxies,
+      maxUnavailable: settings.maxUnavailable,
+      // Of the members only the balancer is on the networks of apps.
+      checkedFrom: app.network === undefined ? undefined : balancer?.name,
+    };
+    if (app.schedule === undefined) announceRelease(plan, groupApp, args.plan);
+    return new App(nameOf(`${group}-app`), args, after(plan, first));
+  };
+  const jobs = plan.apps.filter(({ app }) => app.schedule !== undefined);
+  const declareJobs = (first?: pulumi.Resource) => {
+    const declared = jobs.map((job) => declare(job, first));
+    return [...declared, declareScheduler(plan, jobs, engines, declared)];
+  };
+  const apps = plan.apps.filter((app) => !jobs.includes(app)).map((app) => declare(app));
+  if (apps.length === 0 && balancer === undefined) {
+    return { resources: declareJobs(), isDone: Promise.resolve() };
+  }
+
+  const input: pulumi.Output<ReleaseInput> = pulumi.output({
+    labels,
+    engines: engines.flatMap(({ named }) => named ?? []),
+    apps: apps.map(({ released }) => released),
+    balancing: balancingOf(plan, engines),
+    unrecorded: plan.appState.unrecordedRelease,
+  });
+  const release = new Release(nameOf(releaseName), { input }, after(plan, formed, ...apps));
+  const containers = apps.flatMap((app) => app.containers);
+  return {
+    // Jobs get their new version only if the release succeeds.
+    resources: [portProxies, proxies, ...apps, release, ...declareJobs(release)],
+    isDone: verifyRelease(release.command, containers),
+  };
+}
+
+/** The balancers, and what they have to know; undefined if there is none. */
+function balancingOf({ agents, balancer, settings }: AppsPlan, engines: StackEngines) {
+  if (balancer === undefined) return undefined;
+  const { guests, secrets, subnet } = settings;
+  const certificate = balancer.settings.tls?.certificate;
+  return {
+    settings: balancer.settings,
+    subnet,
+    apps: balancer.apps.map((app) => ({ ...app, guests })),
+    certificate: certificate === undefined ? undefined : pulumi.secret(secrets[certificate]!),
+    balancers: agents.joiners
+      .filter(({ group }) => group === balancerGroup)
+      .map((member) => {
+        const { named, storage } = engineOf(engines, member);
+        return { container: member.name, engine: named, ...storage.files };
+      }),
+  };
+}

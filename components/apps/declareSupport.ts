@@ -1,0 +1,114 @@
+/** Takes the arguments of the containers that support the apps from the plan. Each function returns undefined if none is needed. */
+import * as pulumi from "@pulumi/pulumi";
+import { portProxyName, proxiedPorts } from "../../lib/apps/balancer/ports.ts";
+import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
+import { planSupportImage } from "../../lib/apps/plan/images.ts";
+import { holdsOwnName } from "../../lib/apps/plan/instanceSpec.ts";
+import { addressesFromTop } from "../../lib/cluster/plan/members.ts";
+import { onEngine } from "../../lib/docker/scope.ts";
+import { engineSocket } from "../../lib/docker/socket.ts";
+import { nameOn, proxyId, proxyImage, serviceName } from "../../lib/naming/names.ts";
+import { balancerGroup } from "../../lib/settings/apps/groups.ts";
+import type { StackEngine, StackEngines } from "../cluster/engines.ts";
+import type { Images } from "../cluster/images.ts";
+import { after } from "../stack/stackPlan.ts";
+import { GroupProxies } from "./groupProxies.ts";
+import type { AppsPlan } from "./layer.ts";
+import { PortProxies } from "./portProxies.ts";
+import { Scheduler, type SchedulerArgs } from "./scheduler.ts";
+import { planSupportContainer } from "./supportContainer.ts";
+
+export function networkOf({ app }: GroupApp, [{ network }]: StackEngines): pulumi.Input<string> {
+  return app.network === undefined
+    ? network.networkName
+    : pulumi.interpolate`${network.networkName}-${app.network}`;
+}
+
+export function declareGroupProxies(
+  plan: AppsPlan,
+  engines: StackEngines,
+): GroupProxies | undefined {
+  const { agents, apps, nameOf, recorded, settings } = plan;
+  const wanted = apps
+    .filter((groupApp) => !holdsOwnName(plan, groupApp))
+    .flatMap((groupApp) =>
+      enginesWith([groupApp], engines).map((engine) => {
+        const id = nameOn(engine.named, proxyId(groupApp.group, groupApp.app.network));
+        return { groupApp, container: planSupportContainer(plan, id, engine) };
+      }),
+    );
+  if (wanted.length === 0) return undefined;
+  // Docker allows no fixed addresses on the networks of apps, whose subnets it has chosen itself.
+  const onClusterNetwork = wanted.filter(({ groupApp }) => groupApp.app.network === undefined);
+  const ofMembers = [...agents.joiners, ...agents.hosts].map(
+    ({ name, address }) => [name, address] as const,
+  );
+  const addresses = addressesFromTop(
+    onClusterNetwork.map(({ container }) => container.name),
+    settings.subnet,
+    new Map([...ofMembers, ...recorded.addresses]),
+  );
+  const proxies = wanted.map(({ groupApp, container }) => ({
+    ...container,
+    group: groupApp.group,
+    network: networkOf(groupApp, engines),
+    address: addresses.get(container.name),
+  }));
+  const args = {
+    proxies,
+    image: planSupportImage(plan, proxyImage, "proxy"),
+    imageName: nameOf(`${proxyImage}-image`),
+  };
+  return new GroupProxies(nameOf("proxies"), args, after(plan));
+}
+
+/** @param formed exists when the balancers do. A single balancer may have had the ports until then. */
+export function declarePortProxies(
+  plan: AppsPlan,
+  images: Images,
+  [engine]: StackEngines,
+  formed: pulumi.Resource,
+): PortProxies | undefined {
+  const { balancer, names, nameOf } = plan;
+  const ports = balancer ? proxiedPorts(balancer.settings, balancer.apps) : [];
+  if (balancer === undefined || ports.length === 0) return undefined;
+  const args = {
+    proxies: ports.map((port) => ({
+      ...planSupportContainer(plan, portProxyName(balancerGroup, port), engine),
+      port,
+    })),
+    address: balancer.settings.address,
+    balancers: serviceName(names.prefix, balancerGroup),
+    image: images.all.find(({ ref }) => ref === balancer.image.ref)!.id,
+    dataVolume: names.volumes.data,
+    network: engine.network.networkName,
+  };
+  return new PortProxies(nameOf("balancer-ports"), args, after(plan, formed));
+}
+
+/** @param declared the jobs' resources: a scheduler stops before they are removed. */
+export function declareScheduler(
+  plan: AppsPlan,
+  jobs: readonly GroupApp[],
+  engines: StackEngines,
+  declared: readonly pulumi.Resource[],
+): Scheduler | undefined {
+  const startsStranded = plan.settings.startAfterPowerLoss;
+  const used = startsStranded ? engines : enginesWith(jobs, engines);
+  if (used.length === 0) return undefined;
+  const args: SchedulerArgs = {
+    containers: used.map((engine) =>
+      planSupportContainer(plan, nameOn(engine.named, "clock"), engine),
+    ),
+    image: planSupportImage(plan, "clock", "scheduler"),
+    startsStranded,
+    // Only the engine can say where its socket is.
+    findSocket: plan.generations.isOffline ? undefined : (engine) => onEngine(engine, engineSocket),
+  };
+  return new Scheduler(plan.nameOf("clock"), args, after(plan, ...declared));
+}
+
+function enginesWith(apps: readonly GroupApp[], engines: StackEngines): StackEngine[] {
+  const instances = apps.flatMap(({ instances }) => instances);
+  return engines.filter(({ named }) => instances.some(({ engine }) => engine === named?.name));
+}

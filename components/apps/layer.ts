@@ -1,0 +1,130 @@
+/** The apps and the balancer as a layer on the cluster. */
+import * as pulumi from "@pulumi/pulumi";
+import { recordedBalancerImage } from "../../lib/apps/balancer/image.ts";
+import { AppState } from "../../lib/apps/plan/appState.ts";
+import { balancerEngine, type BalancerPlan, planBalancer } from "../../lib/apps/plan/balancer.ts";
+import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
+import { planExtension } from "../../lib/apps/plan/extension.ts";
+import { planApps } from "../../lib/apps/plan/groupApps.ts";
+import { findDataLosses } from "../../lib/apps/plan/instanceData.ts";
+import type { WantedApps } from "../../lib/apps/preflight.ts";
+import { recordedApps, type RecordedApps } from "../../lib/apps/recorded.ts";
+import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
+import { latestRecord, type ReleaseRecord } from "../../lib/apps/releaseRecord.ts";
+import type { ResolvedTag } from "../../lib/apps/tags.ts";
+import { previousVersion, rollbackVariable } from "../../lib/apps/versions.ts";
+import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
+import type { Agents } from "../../lib/cluster/plan/agents.ts";
+import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
+import type { Inventory } from "../../lib/docker/found.ts";
+import { wantedPorts } from "../../lib/settings/apps/ports.ts";
+import type { Settings } from "../../lib/settings/types.ts";
+import { chooseBaseImage } from "../stack/baseImages.ts";
+import type { Layer, LayerInput } from "../stack/layer.ts";
+import { claimPorts } from "../stack/portClaims.ts";
+import { isReadOnlyRun, isRefreshOrDestroy } from "../stack/runMode.ts";
+import type { StackPlan } from "../stack/stackPlan.ts";
+import { refreshTags } from "./refreshTags.ts";
+import {
+  findCapabilityErrors,
+  findConflicts,
+  needsDockerClient,
+} from "../../lib/apps/preflight.ts";
+
+export interface AppsPlan extends StackPlan, AppContext {
+  readonly settings: Settings;
+  readonly balancer: BalancerPlan | undefined;
+}
+
+export async function createAppsLayer(input: LayerInput): Promise<Layer<AppsPlan>> {
+  // An interrupted release outlives Pulumi, and changes the engine until it has finished or rolled back.
+  if (!isReadOnlyRun()) await awaitRunningRelease(input.owner.labels);
+  const haproxyFallback = input.settings.balancer && (await chooseHaproxyImage(input));
+  return new AppsLayer(input, planBalancer({ ...input, haproxyFallback }));
+}
+
+async function chooseHaproxyImage({
+  recorded,
+  isReached,
+}: LayerInput): Promise<string | undefined> {
+  const previous = recordedBalancerImage(recorded.resources);
+  const haproxyImage = previous?.haproxyFallback;
+  if (!isReached) return haproxyImage;
+  return await chooseBaseImage("haproxyImage", "SERF_HAPROXY_IMAGE", previous && { haproxyImage });
+}
+
+class AppsLayer implements Layer<AppsPlan> {
+  readonly extension: ClusterExtension;
+  readonly needsDockerClient: boolean;
+  readonly #input: LayerInput;
+  readonly #balancer: BalancerPlan | undefined;
+  readonly #recordedApps: RecordedApps;
+  // Without an engine these two stay as the state has them.
+  #releaseRecord: ReleaseRecord;
+  #tags: ReadonlyMap<string, ResolvedTag> = new Map();
+
+  constructor(input: LayerInput, balancer: BalancerPlan | undefined) {
+    this.extension = planExtension(input.settings, input.names, balancer);
+    this.needsDockerClient = needsDockerClient(input.settings);
+    this.#input = input;
+    this.#balancer = balancer;
+    this.#recordedApps = recordedApps(input.recorded.resources);
+    this.#releaseRecord = this.#recordedApps.releaseRecord;
+  }
+
+  findCapabilityErrors(agents: Agents): Promise<string[]> {
+    return findCapabilityErrors(this.#wanted(agents));
+  }
+
+  findConflicts(agents: Agents, inventory: Inventory): Promise<string[]> {
+    return findConflicts(this.#wanted(agents), inventory);
+  }
+
+  async reconcile(agents: Agents, { containers }: Inventory, mayChange: boolean): Promise<void> {
+    if (isRollback()) this.#releaseRecord = await latestRecord(this.#releaseRecord, containers);
+    this.#tags = await refreshTags(this.#imageContext(), agents, mayChange);
+  }
+
+  plan(cluster: StackPlan, observed: ObservedCluster | undefined): AppsPlan {
+    const { settings } = this.#input;
+    const plan: AppsPlan = {
+      ...cluster,
+      ...this.#imageContext(),
+      apps: planApps(settings.groups, cluster.agents.joiners),
+      appState: new AppState(this.#recordedApps, cluster.generations, observed),
+      balancer: this.#balancer,
+      tags: this.#tags,
+    };
+    if (this.#balancer !== undefined) {
+      const engine = balancerEngine(settings, cluster.agents) ?? cluster.cluster.engine;
+      claimPorts(
+        { ...cluster.cluster, engine },
+        wantedPorts(this.#balancer.settings, this.#balancer.apps),
+      );
+    }
+    const losses = isRefreshOrDestroy() ? [] : findDataLosses(plan);
+    if (losses.length > 0) throw new pulumi.RunError(losses.join("\n"));
+    return plan;
+  }
+
+  #wanted(agents: Agents): WantedApps {
+    return { ...this.#input, agents, apps: planApps(this.#input.settings.groups, agents.joiners) };
+  }
+
+  #imageContext(): ImageContext {
+    const { settings, names, nameOf, fallbacks, cluster } = this.#input;
+    return {
+      settings,
+      names,
+      nameOf,
+      fallbacks,
+      recordedApps: this.#recordedApps,
+      rollback: isRollback() ? previousVersion(this.#releaseRecord.versions) : undefined,
+      logins: cluster.logins ?? [],
+    };
+  }
+}
+
+function isRollback(): boolean {
+  return Boolean(process.env[rollbackVariable]);
+}

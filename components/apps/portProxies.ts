@@ -1,0 +1,59 @@
+import * as docker from "@pulumi/docker";
+import * as pulumi from "@pulumi/pulumi";
+import { addressesOf } from "../../lib/apps/balancer/ports.ts";
+import { portRole } from "../../lib/naming/labels.ts";
+import { dataFolder } from "../../lib/serf/config.ts";
+import { balancerGroup } from "../../lib/settings/apps/groups.ts";
+import { httpPort } from "../../lib/settings/apps/ports.ts";
+import { proxyOptions, supportArgs, type SupportContainer } from "./supportContainer.ts";
+
+export interface PortProxiesArgs {
+  /** One container for each port of the host. */
+  readonly proxies: readonly (SupportContainer & { readonly port: number })[];
+  /** The host's address at which the ports are published. */
+  readonly address: string;
+  /** What the names of the balancers begin with. */
+  readonly balancers: string;
+  /** The ID of the balancer's image, which has HAProxy. */
+  readonly image: pulumi.Input<string>;
+  /** The volume with the balancers' sockets. */
+  readonly dataVolume: string;
+  /** The name of the cluster's network. */
+  readonly network: pulumi.Input<string>;
+}
+
+/**
+ * Holds the host's ports while several balancers are replaced; `images/balancer/port.cfg` says how. A proxy depends only on its port
+ * and address, so that no other change interrupts its connections.
+ */
+export class PortProxies extends pulumi.ComponentResource {
+  constructor(name: string, args: PortProxiesArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { proxies, address, balancers, image, dataVolume, network } = args;
+    super("serf:cluster:HeldPorts", name, {}, opts);
+
+    for (const proxy of proxies) {
+      new docker.Container(
+        proxy.resource,
+        {
+          // An idle proxy takes 30 MiB.
+          ...supportArgs(proxy, portRole, balancerGroup, { memory: 512, cpus: 2 }),
+          image,
+          entrypoints: ["haproxy"],
+          command: ["-db", "-f", "/etc/port.cfg"],
+          envs: [`BALANCER=${balancers}`, `PORT=${proxy.port}`],
+          volumes: [{ volumeName: dataVolume, containerPath: dataFolder, readOnly: true }],
+          ports: addressesOf(address).map((ip) => ({
+            internal: httpPort,
+            external: proxy.port,
+            ip,
+            protocol: "tcp",
+          })),
+          networkMode: "bridge",
+          networksAdvanced: [{ name: network }],
+        },
+        proxyOptions(proxy, this),
+      );
+    }
+    this.registerOutputs();
+  }
+}

@@ -1,0 +1,64 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { PlannedInstance } from "../../lib/apps/plan/app.ts";
+import type { AppPreparationInput, AppPreparationResult } from "../../lib/apps/preparation.ts";
+import { engineEnvironment } from "../../lib/docker/host.ts";
+import { nameOn, preparationName } from "../../lib/naming/names.ts";
+import { knownValue } from "../stack/outputValues.ts";
+import { isReadOnlyRun } from "../stack/runMode.ts";
+import { runProgram } from "../stack/runProgram.ts";
+import type { AppVolume } from "./appVolumes.ts";
+import type { ContainerContext, ImageFacts } from "./instanceArgs.ts";
+import type { ShellCheck } from "./programArgs.ts";
+
+export interface Preparation extends ShellCheck {
+  /** What the containers must wait for; empty if the stack has no such command yet. */
+  readonly commands: readonly pulumi.Resource[];
+}
+
+export interface PreparedInstance {
+  readonly instance: PlannedInstance;
+  readonly facts: ImageFacts;
+  readonly volumes: readonly AppVolume[];
+}
+
+/** Declares the command that prepares an app's new containers on one engine. It starts no process if there is nothing to do. */
+export function declarePreparation(
+  name: string,
+  { plan, image, named }: ContainerContext,
+  instances: readonly PreparedInstance[],
+  parent: pulumi.Resource,
+): Preparation {
+  const mode = plan.preparationOn(named?.name);
+  if (mode === "omit") return { commands: [], hasShell: () => Promise.resolve(true) };
+  const { app, labels, volumeLabels } = plan;
+  // Pulumi takes the volume of an instance that has moved to another engine for the same one, and creates none there.
+  const declared = named === undefined ? [] : instances.flatMap(({ instance }) => instance.volumes);
+  const needsShell =
+    Object.keys(app.secretEnvironment).length > 0 ||
+    instances.some(({ instance }) => instance.others.length > 0);
+  const folders = pulumi.all(instances.map(({ facts }) => facts.folders));
+  const input = pulumi.all([image, folders]).apply(([image, folders]): AppPreparationInput => ({
+    image,
+    labels,
+    volumes: [
+      ...declared.map(({ name, labels }) => ({ name, labels })),
+      ...folders.flat().map(({ name }) => ({ name, labels: volumeLabels })),
+    ],
+    needsShell,
+    revisions: instances.map(({ instance }) => `${instance.spec}.${instance.generation}`),
+  }));
+  const create = input.apply(({ volumes }) =>
+    needsShell || volumes.length > 0 ? "appPreparation" : undefined,
+  );
+  const volumes = instances.flatMap(({ volumes }) => volumes.map(({ resource }) => resource));
+  const command = runProgram(
+    preparationName(nameOn(named, name)),
+    { create, input, environment: named && engineEnvironment(named) },
+    { parent, dependsOn: volumes, ignoreChanges: mode === "keep" ? ["create", "stdin"] : [] },
+  );
+  const hasShell = async () => {
+    const printed = isReadOnlyRun() ? undefined : await knownValue(command.stdout);
+    return (JSON.parse(printed || "{}") as AppPreparationResult).hasShell ?? true;
+  };
+  return { commands: [command], hasShell };
+}

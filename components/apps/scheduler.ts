@@ -1,0 +1,60 @@
+import * as docker from "@pulumi/docker";
+import * as pulumi from "@pulumi/pulumi";
+import type { BuiltImagePlan } from "../../lib/apps/plan/images.ts";
+import { defaultSocket } from "../../lib/docker/host.ts";
+import type { NamedEngine } from "../../lib/docker/scope.ts";
+import { jobRole, roleLabel, schedulerRole } from "../../lib/naming/labels.ts";
+import { orUnknown } from "../../lib/naming/resourceTypes.ts";
+import { declareAppImage } from "./appImages.ts";
+import { supportArgs, type SupportContainer } from "./supportContainer.ts";
+
+export interface SchedulerArgs {
+  /** One container for each engine that needs a scheduler. */
+  readonly containers: readonly SupportContainer[];
+  /** The image of the Go program in `images/scheduler`. */
+  readonly image: BuiltImagePlan;
+  /** Whether it also starts the containers that Docker has left stopped after a power loss. */
+  readonly startsStranded: boolean;
+  /** Returns the path of an engine's socket on its host. Default: the path in the state stays. */
+  readonly findSocket?:
+    ((engine: NamedEngine | undefined) => Promise<string | undefined>) | undefined;
+}
+
+/** Starts jobs on their schedule. It finds them by their labels, so no change of a job replaces it. */
+export class Scheduler extends pulumi.ComponentResource {
+  constructor(name: string, args: SchedulerArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { containers, startsStranded, findSocket } = args;
+    super("serf:cluster:Clock", name, {}, opts);
+
+    const engines = containers.map(({ engine }) => engine);
+    const image = declareAppImage(`${name}-image`, args.image, engines, this);
+    for (const container of containers) {
+      const { named, link } = container.engine;
+      const own = Object.entries(container.labels).map((label) => label.join("="));
+      const filters = {
+        SERF_JOBS: { label: [...own, `${roleLabel}=${jobRole}`] },
+        ...(startsStranded && { SERF_STRANDED: { label: own, status: ["exited"] } }),
+      };
+      const source = pulumi.output(findSocket?.(named)).apply((path) => path ?? defaultSocket);
+      new docker.Container(
+        container.resource,
+        {
+          ...supportArgs(container, schedulerRole, "clock", { memory: 64, cpus: 0.5 }),
+          image: image.idOn(named?.name),
+          envs: Object.entries(filters).map(([name, filter]) =>
+            orUnknown(`${name}=${JSON.stringify(filter)}`),
+          ),
+          mounts: [{ type: "bind", source, target: defaultSocket, readOnly: true }],
+          networkMode: "none",
+        },
+        {
+          parent: this,
+          provider: link.providers.docker,
+          deleteBeforeReplace: true,
+          ignoreChanges: findSocket ? [] : ["mounts"],
+        },
+      );
+    }
+    this.registerOutputs();
+  }
+}

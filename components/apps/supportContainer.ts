@@ -1,0 +1,80 @@
+/** The containers that support the apps: the scheduler, the group proxies and the port proxies. */
+import * as pulumi from "@pulumi/pulumi";
+import { type ContainerLimits, cpuPeriod, cpuQuota } from "../../lib/docker/limits.ts";
+import {
+  generationLabel,
+  groupLabel,
+  labelList,
+  type Labels,
+  roleLabel,
+} from "../../lib/naming/labels.ts";
+import { logging } from "../../lib/serf/config.ts";
+import type { StackPlan } from "../stack/stackPlan.ts";
+import type { ImageEngine } from "./pulledImage.ts";
+
+export interface SupportContainer {
+  /** The name of its resource. */
+  readonly resource: string;
+  /** Its name on the engine. */
+  readonly name: string;
+  readonly engine: ImageEngine;
+  /** The stack's labels. */
+  readonly labels: Labels;
+  /** A new generation recreates it. */
+  readonly generation: string;
+  readonly isRunning: boolean;
+}
+
+export function planSupportContainer(
+  { nameOf, names, labels, generations }: StackPlan,
+  id: string,
+  engine: ImageEngine,
+): SupportContainer {
+  const name = `${names.prefix}-${id}`;
+  const generation = generations.ofContainer(name);
+  return {
+    resource: nameOf(id),
+    name,
+    engine,
+    labels,
+    generation,
+    isRunning: generations.runs(name),
+  };
+}
+
+/** The arguments that they share, which drop all privileges. */
+export function supportArgs(
+  { name, labels, generation }: SupportContainer,
+  role: string,
+  group: string,
+  limits: ContainerLimits,
+) {
+  return {
+    name,
+    labels: labelList({
+      ...labels,
+      [roleLabel]: role,
+      [groupLabel]: group,
+      [generationLabel]: generation,
+    }),
+    readOnly: true,
+    capabilities: { drops: ["ALL"] },
+    securityOpts: ["no-new-privileges=true"],
+    memory: limits.memory,
+    memorySwap: limits.memory,
+    cpuPeriod,
+    cpuQuota: cpuQuota(limits),
+    logDriver: logging.driver,
+    logOpts: { ...logging.options },
+    restart: "always",
+  };
+}
+
+/** A running proxy keeps its image: a newer one is no reason to cut its connections. */
+export function proxyOptions(
+  { engine, isRunning }: SupportContainer,
+  parent: pulumi.Resource,
+): pulumi.CustomResourceOptions {
+  const provider = engine.link.providers.docker;
+  return { parent, provider, deleteBeforeReplace: true, ignoreChanges: isRunning ? ["image"] : [] };
+}

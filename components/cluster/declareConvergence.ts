@@ -1,0 +1,89 @@
+import * as pulumi from "@pulumi/pulumi";
+import { nameOn } from "../../lib/naming/names.ts";
+import { after, type StackPlan } from "../stack/stackPlan.ts";
+import { Convergence } from "./convergence.ts";
+import { EngineRoster } from "./engineRoster.ts";
+import type { StackEngines } from "./engines.ts";
+import type { Members } from "./member.ts";
+import { MemberEvents, type MemberEventsArgs } from "./memberEvents.ts";
+import { ProcessLimits } from "./processLimits.ts";
+
+export interface FormedCluster {
+  /** Exists when the cluster has formed. */
+  readonly convergence: Convergence;
+  /** The convergence check, and what runs beside and after it. */
+  readonly resources: readonly (pulumi.Resource | undefined)[];
+}
+
+/** Declares the convergence check, the process limits, which are set meanwhile, and the events, which are sent afterwards. */
+export function declareConvergence(
+  plan: StackPlan,
+  engines: StackEngines,
+  seed: Members,
+  joiners: Members,
+  host: Members | undefined,
+): FormedCluster {
+  const { nameOf, settings, names, labels, agents, generations } = plan;
+  const isSpread = agents.engines.length > 0;
+  // Existing states have both orders, and another one would be a change.
+  const inOrder = isSpread ? [seed, host, joiners] : [seed, joiners, host];
+  const containers = inOrder.flatMap((members) => members?.containers ?? []);
+
+  const limits = engines.map(({ named, link }) => {
+    const ids = containers
+      .filter(({ engine }) => engine.named === named)
+      .map(({ resource }) => resource.id);
+    const args = { containers: ids, generation: generations.ofProcessLimits };
+    return new ProcessLimits(nameOn(named, nameOf("process-limits")), args, link);
+  });
+  const roster = isSpread
+    ? new EngineRoster(
+        nameOf("roster"),
+        { engines: agents.engines, labels },
+        after(plan, ...inOrder),
+      )
+    : undefined;
+
+  const incarnations = pulumi.all([
+    ...containers.map(({ resource }) => resource.id),
+    ...(host?.incarnation === undefined ? [] : [host.incarnation]),
+    ...engines.map(({ storage }) => storage.files.generation),
+  ]);
+  // The process of an earlier configuration may still be a member.
+  const mayHaveOldProcess = host === undefined && plan.cluster.mayHaveProcess;
+  const convergence = new Convergence(
+    nameOf("convergence"),
+    {
+      expected: agents.expected,
+      timeout: settings.convergenceTimeout,
+      // In the order of existing states, and without empty values, for the same reason.
+      check: {
+        views: agents.views,
+        ...(mayHaveOldProcess && { formerHostDir: names.hostAgentDir }),
+        ...(isSpread && { engines: agents.engines }),
+        ...(settings.guests.length > 0 && { guests: settings.guests }),
+        network: names.network,
+        labels,
+        profile: settings.profile,
+        incarnations,
+        leaving: roster?.leaving,
+      },
+      members: [...inOrder, roster].filter((resource) => resource !== undefined),
+    },
+    plan.engine,
+  );
+  const sent = { sender: agents.views[0], members: convergence.members, incarnations };
+  const events = declareEvents(plan, sent, convergence);
+  return { convergence, resources: [...limits, convergence, events] };
+}
+
+/** Undefined if the stack has no events. */
+export function declareEvents(
+  plan: StackPlan,
+  args: Omit<MemberEventsArgs, "events">,
+  formed: pulumi.Resource,
+): MemberEvents | undefined {
+  const { events } = plan.settings;
+  if (events.length === 0) return undefined;
+  return new MemberEvents(plan.nameOf("events"), { events, ...args }, after(plan, formed));
+}

@@ -1,0 +1,78 @@
+import * as docker from "@pulumi/docker";
+import * as pulumi from "@pulumi/pulumi";
+import type { BuildSource, PlannedBuild } from "../../lib/cluster/changes/builds.ts";
+import {
+  type ImageBuild,
+  type ImageRemovalInput,
+  secretVariable,
+} from "../../lib/docker/images/build.ts";
+import { generationLabel, type Labels } from "../../lib/naming/labels.ts";
+import { orUnknown } from "../../lib/naming/resourceTypes.ts";
+import { type ProgramArgs, runProgram } from "../stack/runProgram.ts";
+
+/** Declares an image that is built on the engine, and removed with the stack. */
+export function declareImageBuild(
+  name: string,
+  build: PlannedBuild,
+  opts: pulumi.CustomResourceOptions,
+  baseImages: readonly pulumi.Resource[] = [],
+): docker.RemoteImage {
+  const { source, generation, builder, isCached } = build;
+  const { image, context, buildArgs } = source;
+  const labels = { ...build.labels, [generationLabel]: generation };
+  // The provider removes images by name, also the replacement of one that was lost. The image depends on the command
+  // that removes it, which is therefore destroyed last, when no container uses the image any more.
+  const dependsOn = [declareImageRemoval(name, image, build.labels, opts), ...baseImages];
+  if (builder === "provider") {
+    const args = { name: image, keepLocally: true, build: { context, buildArgs, label: labels } };
+    const ignoreChanges = isCached ? ["build.context"] : [];
+    return new docker.RemoteImage(name, args, { ...opts, dependsOn, ignoreChanges });
+  }
+  // The provider's own build uses BuildKit on the engine of its process's `DOCKER_HOST`, without TLS. It ignores the
+  // provider's `host` and the docker client's contexts
+  // (https://github.com/kreuzwerker/terraform-provider-docker/blob/96d331c98ff4/internal/provider/docker_cli.go).
+  // So the docker client builds the image on other engines, and the provider finds it there; see `imageBuilder`.
+  const ignoreChanges = isCached ? ["stdin", "environment"] : [];
+  const command = runProgram(`${name}-build`, clientBuild(source, labels), {
+    ...opts,
+    dependsOn: [...baseImages],
+    ignoreChanges,
+  });
+  return new docker.RemoteImage(
+    name,
+    { name: image, keepLocally: true, triggers: { built: generation } },
+    { ...opts, dependsOn: [...dependsOn, command] },
+  );
+}
+
+function clientBuild(source: BuildSource, labels: ImageBuild["labels"]): ProgramArgs {
+  const { image, context, buildArgs, setting, handlerFolder, dockerfile, target, secrets, ssh } =
+    source;
+  // Existing states have the keys in this order.
+  const input: ImageBuild = {
+    image,
+    context,
+    buildArgs,
+    labels,
+    setting,
+    handlerFolder,
+    dockerfile,
+    target,
+    secrets,
+    ssh,
+  };
+  const variables = source.secretValues?.map(
+    (value, index) => [secretVariable(index), pulumi.secret(orUnknown(value))] as const,
+  );
+  return { create: "imageBuild", input, environment: variables && Object.fromEntries(variables) };
+}
+
+export function declareImageRemoval(
+  name: string,
+  image: string,
+  labels: Labels,
+  opts: pulumi.CustomResourceOptions,
+): pulumi.Resource {
+  const input: ImageRemovalInput = { image, labels };
+  return runProgram(`${name}-removal`, { delete: "imageRemoval", input, triggers: [image] }, opts);
+}

@@ -1,0 +1,25 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { MemberEventsInput } from "../../lib/cluster/membership/events.ts";
+import { type ProgramInput, ProgramRun } from "../stack/runProgram.ts";
+
+export interface MemberEventsArgs {
+  /** The events to send. */
+  readonly events: MemberEventsInput["events"];
+  /** The agent that sends them. */
+  readonly sender: pulumi.Input<MemberEventsInput["sender"]>;
+  /** The members of the formed cluster. */
+  readonly members: pulumi.Input<MemberEventsInput["members"]>;
+  /** Changes whenever a member restarts. */
+  readonly incarnations: pulumi.Input<MemberEventsInput["incarnations"]>;
+}
+
+/** Sends events after each deployment that has changed the members. */
+export class MemberEvents extends ProgramRun {
+  constructor(name: string, args: MemberEventsArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { events, sender, members, incarnations } = args;
+    const input: ProgramInput<MemberEventsInput> = { events, sender, members, incarnations };
+    // Its previous output tells the script for which members it ran last.
+    const run = { inputs: { events }, create: "memberEvents", input, remembers: true };
+    super("serf:cluster:MemberEvents", name, run, opts);
+  }
+}

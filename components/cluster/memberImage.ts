@@ -1,0 +1,51 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { ImageCheckInput } from "../../lib/cluster/membership/imageCheck.ts";
+import type { PlannedBuild } from "../../lib/cluster/changes/builds.ts";
+import { serfImageType } from "../../lib/naming/resourceTypes.ts";
+import { type ProgramInput, runProgram } from "../stack/runProgram.ts";
+import { declareImageBuild } from "./imageBuild.ts";
+
+export interface BuiltImage {
+  /** The name with the tag, known before the build. */
+  readonly ref: string;
+  /** The same, once the image has been built. */
+  readonly name: pulumi.Output<string>;
+  readonly id: pulumi.Output<string>;
+}
+
+export interface MemberImageArgs {
+  /** The component's type token. Default: that of a Serf image. */
+  readonly type?: string;
+  /** What the image is built from, and how. */
+  readonly build: PlannedBuild;
+  /** The images that the Dockerfile starts from, if the stack builds them. Default: none. */
+  readonly baseImages?: readonly pulumi.Resource[];
+  /** Starts an agent in the image before anything depends on it. Default: the image is not checked. */
+  readonly check?: Omit<ImageCheckInput, "image"> | undefined;
+  /** What the state shows of the component. Default: nothing. */
+  readonly inputs?: pulumi.Inputs;
+  /** What the next run reads from the state. It must not depend on the build, which may fail. */
+  readonly outputs: pulumi.Inputs;
+}
+
+/** The image of a group of members. Its tag is a hash of its inputs, so a preview shows the new name. */
+export class MemberImage extends pulumi.ComponentResource implements BuiltImage {
+  readonly ref: string;
+  readonly name: pulumi.Output<string>;
+  readonly id: pulumi.Output<string>;
+
+  constructor(name: string, args: MemberImageArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { type = serfImageType, build, baseImages, check } = args;
+    super(type, name, args.inputs, opts);
+
+    const image = declareImageBuild(name, build, { parent: this }, baseImages);
+    this.ref = build.source.image;
+    this.name = image.name;
+    this.id = image.imageId;
+    if (check !== undefined) {
+      const input: ProgramInput<ImageCheckInput> = { image: image.name, ...check };
+      runProgram(`${name}-trial`, { create: "imageTrial", input }, { parent: this });
+    }
+    this.registerOutputs(args.outputs);
+  }
+}

@@ -1,0 +1,49 @@
+import * as docker from "@pulumi/docker";
+import * as pulumi from "@pulumi/pulumi";
+import { inRegistry, type Registry } from "../../lib/docker/images/registry.ts";
+import type { Labels } from "../../lib/naming/labels.ts";
+import { declareImageRemoval } from "./imageBuild.ts";
+import type { BuiltImage } from "./memberImage.ts";
+
+export interface PushedImageArgs {
+  /** The image on the engine that has built it. */
+  readonly image: BuiltImage;
+  /** Where it is pushed. */
+  readonly registry: Registry;
+  /** The stack's labels. */
+  readonly labels: Labels;
+}
+
+/** An image in the registry from which other engines pull it. It stays there when the stack is destroyed. */
+export class PushedImage extends pulumi.ComponentResource {
+  /** By its digest, so that all nodes run the same. */
+  readonly reference: pulumi.Output<string>;
+
+  constructor(name: string, args: PushedImageArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { image, registry, labels } = args;
+    const target = inRegistry(registry, image.ref);
+    super("serf:swarm:PushedImage", name, { target }, opts);
+
+    // The provider leaves the name on this engine.
+    const removal = declareImageRemoval(name, target, labels, { parent: this });
+    const tag = new docker.Tag(
+      name,
+      { sourceImage: image.name, targetImage: target, tagTriggers: [image.id] },
+      { parent: this, dependsOn: removal },
+    );
+    const { user: username = "", password = "", address } = registry;
+    const pushed = new docker.RegistryImage(
+      name,
+      {
+        name: tag.targetImage,
+        keepRemotely: true,
+        // Without it the provider asks its own configuration for the registry, and fails if there is none.
+        authConfig: { address, username, password: pulumi.secret(password) },
+        triggers: { image: image.id },
+      },
+      { parent: this },
+    );
+    this.reference = pulumi.interpolate`${registry.repository}@${pushed.sha256Digest}`;
+    this.registerOutputs({ reference: this.reference });
+  }
+}

@@ -1,0 +1,65 @@
+/** Takes the arguments and options of the cluster's simple components from the plan. */
+import * as pulumi from "@pulumi/pulumi";
+import type { TeardownInput } from "../../lib/cluster/teardown/teardown.ts";
+import { qualifiedStackName } from "../stack/identity.ts";
+import { runProgram } from "../stack/runProgram.ts";
+import { after, type StackPlan } from "../stack/stackPlan.ts";
+import type { ClusterNetworkArgs } from "./clusterNetwork.ts";
+import { ClusterSecrets } from "./clusterSecrets.ts";
+import { Ownership } from "./ownership.ts";
+import { Protection } from "./protection.ts";
+
+export function declareSecrets({ cluster, settings, nameOf }: StackPlan): ClusterSecrets {
+  const args = {
+    keyRotation: settings.keyRotation,
+    gossipKey: cluster.gossipKey ?? settings.gossipKey,
+  };
+  // Without the engine's options: another address would change the commands' environment, and so generate new secrets.
+  return new ClusterSecrets(nameOf("secrets"), args, cluster.options);
+}
+
+export function declareOwnership(plan: StackPlan): Ownership {
+  const { nameOf, names, labels, generations, ownership: record } = plan;
+  const args = {
+    record,
+    volume: names.lease,
+    generation: generations.ofVolume(names.lease),
+    labels,
+  };
+  return new Ownership(nameOf("lease"), args, plan.engine);
+}
+
+export function networkArgs(plan: StackPlan): ClusterNetworkArgs {
+  const { names, settings, extension, labels, generations } = plan;
+  return {
+    networkName: names.network,
+    subnet: settings.subnet,
+    isOverlay: settings.engines.length > 0,
+    otherNetworks: extension.networks,
+    labels,
+    generationOf: (network) => generations.ofNetwork(network),
+  };
+}
+
+/** @param parts all other parts of the cluster. */
+export function declareProtection(
+  plan: StackPlan,
+  parts: readonly (pulumi.Resource | undefined)[],
+): Protection {
+  const { cluster, nameOf, settings } = plan;
+  const args = { teardown: teardownInput(plan), commandName: nameOf("packages") };
+  const protect = settings.protect || cluster.isProtected;
+  return new Protection(nameOf("protection"), args, { ...after(plan, ...parts), protect });
+}
+
+/** Declares the last step of a destroy, which removes what a killed `up` has created but not recorded. */
+export function declareCleanup(plan: StackPlan): pulumi.Resource {
+  const run = { delete: "cleanup", input: teardownInput(plan) };
+  const transforms = plan.engine.transforms ?? [];
+  return runProgram(plan.nameOf("cleanup"), run, { ...plan.cluster.options, transforms });
+}
+
+function teardownInput({ labels, agents, settings }: StackPlan): TeardownInput {
+  const pulumiStack = qualifiedStackName();
+  return { labels, engines: agents.engines, retainData: settings.retainData, pulumiStack };
+}

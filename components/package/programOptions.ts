@@ -1,0 +1,72 @@
+/** Pulumi's options of a cluster in another program, as far as they could do harm. docs/programs.md has them all. */
+import * as pulumi from "@pulumi/pulumi";
+import { namePart } from "../../lib/naming/names.ts";
+import { nameIn, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
+import { clustersIn } from "../../lib/cluster/state/ownResources.ts";
+import { valueOf } from "../stack/outputValues.ts";
+
+/**
+ * The options of a cluster, to which `retainOnDelete` is added when the cluster inherits it from a parent. Only
+ * Pulumi's engine knows that, and tells it to transforms.
+ */
+export function withInherited(
+  type: string,
+  options: pulumi.ComponentResourceOptions = {},
+): pulumi.ComponentResourceOptions {
+  // A transform is called for each resource in the cluster as well.
+  if (options.parent === undefined) return options;
+  const all = { ...options };
+  const inherit: pulumi.ResourceTransform = (resource) => {
+    if (resource.type === type && resource.opts.retainOnDelete) all.retainOnDelete = true;
+    return undefined;
+  };
+  all.transforms = [...(options.transforms ?? []), inherit];
+  return all;
+}
+
+/** @param options those that {@link withInherited} has returned, after the cluster is registered. */
+export function refuseOptions(options: pulumi.ComponentResourceOptions): void {
+  if (options.retainOnDelete === true) {
+    throw new pulumi.RunError(
+      "the option retainOnDelete is true, here or for a parent, allowed is false: members are replaced under their names, so one that was " +
+        "left behind would be in the way of its successor. To keep a cluster running without Pulumi, run `pulumi state " +
+        "delete --target-dependents` for it.",
+    );
+  }
+  const { ignoreChanges = [] } = options;
+  if (ignoreChanges.length > 0) {
+    throw new pulumi.RunError(
+      `the option ignoreChanges names ${ignoreChanges.join(", ")}, allowed is nothing: it would change what the state ` +
+        "says of the cluster, but not its members. Keep the arguments as they are instead.",
+    );
+  }
+}
+
+/** Refuses a cluster with another URN than in the state: Pulumi would recreate everything beside the old. */
+export async function refuseMoved(
+  resource: pulumi.Resource,
+  name: string,
+  resources: readonly RecordedResource[],
+): Promise<void> {
+  const known = clustersIn(resources);
+  const urn = (await valueOf(resource.urn)) as string;
+  if (known.includes(urn)) return;
+  // Missing in the SDK's types.
+  const { __aliases } = resource as unknown as { readonly __aliases?: readonly unknown[] };
+  const aliases = await Promise.all((__aliases ?? []).map(valueOf));
+  const renamed = known.find((one) => aliases.includes(one) && nameIn(one) !== name);
+  if (renamed !== undefined) {
+    const former = nameIn(renamed);
+    throw new pulumi.RunError(
+      `it was called ${former} when it was brought up, and everything that it has on the engine still has that name. ` +
+        `Call it ${former} again, or run \`pulumi destroy\` first.`,
+    );
+  }
+  const moved = known.find((one) => namePart(nameIn(one)) === namePart(name));
+  if (moved !== undefined && !aliases.includes(moved)) {
+    throw new pulumi.RunError(
+      `it has another parent than when it was brought up, and Pulumi would recreate everything. Add the option ` +
+        `\`aliases: ["${moved}"]\`, and it is the same cluster.`,
+    );
+  }
+}

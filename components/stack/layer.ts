@@ -1,0 +1,36 @@
+/** How something is built on top of the cluster. `index.ts` names the layer; nothing else in the cluster knows it. */
+import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
+import type { Agents, MemberPlanInput } from "../../lib/cluster/plan/agents.ts";
+import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
+import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
+import type { Inventory } from "../../lib/docker/found.ts";
+import type { Owner } from "../../lib/naming/labels.ts";
+import type { Settings } from "../../lib/settings/types.ts";
+import type { Cluster } from "./cluster.ts";
+import type { StackPlan } from "./stackPlan.ts";
+
+export interface LayerInput extends Omit<MemberPlanInput, "extension"> {
+  readonly cluster: Cluster;
+  readonly settings: Settings;
+  readonly owner: Owner;
+  readonly recorded: RecordedState;
+  /** Whether the Docker engines answer. Only a preview continues without them. */
+  readonly isReached: boolean;
+}
+
+/** `planStack` calls the methods in this order. Without an engine it calls only the last one. */
+export interface Layer<Plan> {
+  readonly extension: ClusterExtension;
+  /** Whether the layer runs the docker client. */
+  readonly needsDockerClient: boolean;
+  /** Lists what this docker client or this kind of engine cannot do for the layer. */
+  findCapabilityErrors(agents: Agents): Promise<string[]>;
+  /** The layer's part of `reconcile`. Unless `mayChange` is true, it only reads and reports. */
+  reconcile(agents: Agents, inventory: Inventory, mayChange: boolean): Promise<void>;
+  /** Lists what conflicts with the layer on the engines. */
+  findConflicts(agents: Agents, inventory: Inventory): Promise<string[]>;
+  /** @param observed undefined if the engines were not inspected. */
+  plan(cluster: StackPlan, observed: ObservedCluster | undefined): Plan;
+}
+
+export type LayerFactory<Plan> = (input: LayerInput) => Promise<Layer<Plan>>;

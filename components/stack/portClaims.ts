@@ -1,0 +1,34 @@
+/** Refuses a port that two clusters of one program want. The engine cannot tell: the port is free until the first one is created. */
+import * as pulumi from "@pulumi/pulumi";
+import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
+import { claim, type Cluster } from "./cluster.ts";
+
+type Claimant = Pick<Cluster, "engine" | "resourcePrefix">;
+
+/** @param run as for {@link claim}. */
+export function claimPorts(
+  { engine, resourcePrefix }: Claimant,
+  ports: readonly { readonly setting: string; readonly port: number }[],
+  run?: object,
+): void {
+  // To a preview all machines that do not exist yet are the same.
+  if (engine?.host === offlineEngine) return;
+  for (const { setting, port } of ports) {
+    const name = resourcePrefix.slice(0, -1);
+    const other = claim(`port ${port} of ${engine?.host ?? ""}`, `the cluster ${name}`, run);
+    if (other === undefined) continue;
+    throw new pulumi.RunError(
+      `${setting} is ${port}, but ${other} of this program has that port on the same engine; choose another one.`,
+    );
+  }
+}
+
+export function claimGossipPort(
+  cluster: Claimant & Pick<Cluster, "configuration">,
+  port: number,
+  run?: object,
+): void {
+  // An automatically chosen port already differs from those of other clusters.
+  const isAutomatic = ["", "auto"].includes(cluster.configuration.values["gossipPort"] ?? "");
+  if (!isAutomatic) claimPorts(cluster, [{ setting: "gossipPort", port }], run);
+}

@@ -1,0 +1,107 @@
+/**
+ * All that the program changes without a resource, because it must happen before Pulumi plans. Only an `up` does it, while it holds
+ * the backend's lock. A preview lists what the `up` would do, and a refresh does nothing.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import { describeObjects } from "../../lib/cluster/observe/leftovers.ts";
+import { startStranded, strandedAmong } from "../../lib/cluster/containers/lifecycle.ts";
+import { removeObjects } from "../../lib/cluster/observe/leftovers.ts";
+import { readUsedAddresses, reserve } from "../../lib/cluster/observe/taken.ts";
+import { findUnrecorded } from "../../lib/cluster/observe/unrecorded.ts";
+import type { WantedStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { Inventory } from "../../lib/docker/found.ts";
+import type { Owner } from "../../lib/naming/labels.ts";
+import { livingAgent } from "../../lib/serf/process.ts";
+import { agentIn, stopStackAgent } from "../../lib/serf/stackAgent.ts";
+import { together } from "../../lib/settings/allocate.ts";
+import type { Settings } from "../../lib/settings/types.ts";
+import type { Cluster } from "./cluster.ts";
+import type { Layer } from "./layer.ts";
+import type { SettingsSource } from "./loadSettings.ts";
+import type { StackObjects } from "./observe.ts";
+import { isReadOnlyRun } from "./runMode.ts";
+
+/** Repairs what Pulumi cannot, and returns the inventory as it is afterwards; in a preview, as it would be. */
+export async function reconcile(
+  cluster: Cluster,
+  wanted: WantedStack,
+  found: StackObjects,
+  layer: Layer<unknown>,
+): Promise<Inventory> {
+  const mayChange = !isReadOnlyRun();
+  const cleaned = await removeUnrecordedObjects(wanted.owner, found, {
+    mayChange,
+    isDestroy: false,
+  });
+  const inventory = found.engines.length > 0 ? await restartStranded(cleaned, mayChange) : cleaned;
+  if (cluster.mayHaveProcess) await stopUnrecordedAgent(wanted, mayChange);
+  await layer.reconcile(wanted.agents, inventory, mayChange);
+  return inventory;
+}
+
+/**
+ * Completes the settings with a free subnet and free ports where they are `auto`. An `up` reserves its choice in a file on this
+ * machine, so that another one that starts at the same moment chooses differently.
+ */
+export async function reserveAddresses(source: SettingsSource, owner: Owner): Promise<Settings> {
+  const { needsAddresses, parse } = source;
+  if (!needsAddresses) return parse();
+  if (isReadOnlyRun()) return parse(await readUsedAddresses(owner));
+  // The reservations are read first: a run that has ended since then has its network on the engine.
+  return await reserve(async (reserved) =>
+    parse(together(reserved, await readUsedAddresses(owner))),
+  );
+}
+
+export async function removeUnrecordedObjects(
+  owner: Owner,
+  { engines, inventory, services }: StackObjects,
+  { mayChange, isDestroy }: { readonly mayChange: boolean; readonly isDestroy: boolean },
+): Promise<Inventory> {
+  const unrecorded = { ...findUnrecorded(owner, inventory, services, isDestroy), engines };
+  const lines = describeObjects(unrecorded);
+  if (lines.length === 0) return inventory;
+  void pulumi.log.info(
+    "An earlier `up` failed or was interrupted, and the state does not have all that it created. " +
+      `${mayChange ? "Removing" : "The next `up` removes"} ${lines.join("; ")}.`,
+  );
+  if (mayChange) await removeObjects(owner.labels, unrecorded);
+  const { containers, networks, volumes } = inventory;
+  return {
+    ...inventory,
+    containers: containers.filter((container) => !unrecorded.containers.includes(container)),
+    networks: networks.filter((network) => !unrecorded.networks.includes(network)),
+    volumes: volumes.filter((volume) => !unrecorded.volumes.includes(volume)),
+  };
+}
+
+/** Starts the containers that Docker could not start after a power loss. */
+async function restartStranded(inventory: Inventory, mayChange: boolean): Promise<Inventory> {
+  const stranded = await strandedAmong(inventory.containers);
+  if (stranded.length === 0) return inventory;
+  const names = stranded.map(({ name }) => name).join(", ");
+  void pulumi.log.info(
+    `Docker did not start these again when their host came back: ${names}. ` +
+      (mayChange ? "Doing that now." : "The next `up` does."),
+  );
+  const started = mayChange ? await startStranded(stranded) : stranded;
+  return {
+    ...inventory,
+    containers: inventory.containers.map((container) =>
+      started.includes(container) ? { ...container, isRunning: true, state: "running" } : container,
+    ),
+  };
+}
+
+/** Pulumi stops only an agent that the state has, and an interrupted `up` may not have recorded it. */
+async function stopUnrecordedAgent(
+  { settings, names, recorded }: WantedStack,
+  mayChange: boolean,
+): Promise<void> {
+  if (settings.hostAgent || recorded.hostAgentIn === "process") return;
+  if (livingAgent(names.hostAgentDir) !== undefined) {
+    const action = mayChange ? "Stopping" : "The next `up` stops";
+    void pulumi.log.info(`${action} the host's agent, which the state does not have.`);
+  }
+  if (mayChange) await stopStackAgent(agentIn(names.hostAgentDir));
+}

@@ -1,0 +1,194 @@
+/** Replaces members a few at a time while the cluster keeps running. */
+import * as pulumi from "@pulumi/pulumi";
+import {
+  describeDown,
+  describeStop,
+  downMembers,
+  judgeStep,
+  nameSome,
+  nextBatch,
+  type Rolling,
+  type StepState,
+} from "../../lib/cluster/membership/rollout.ts";
+import { watch } from "../../lib/cluster/membership/watch.ts";
+import type { Generations } from "../../lib/cluster/observe/generations.ts";
+import type { Agents } from "../../lib/cluster/plan/agents.ts";
+import type { ReadinessCheck } from "../../lib/cluster/plan/extension.ts";
+import {
+  changedMembers,
+  type ChangedMembers,
+  rolloutSettings,
+} from "../../lib/cluster/changes/rolling.ts";
+import { containerLog } from "../../lib/docker/exec.ts";
+import { stateOf } from "../../lib/docker/requests.ts";
+import { onEach } from "../../lib/docker/scope.ts";
+import type { Labels } from "../../lib/naming/labels.ts";
+import type { Names } from "../../lib/naming/names.ts";
+import type { ClusterSettings } from "../../lib/settings/types.ts";
+
+/** A container that the engine has restarted this often is considered failed. */
+const maxRestarts = 3;
+
+/** A member's place in a rolling change. */
+export interface RolloutSlot {
+  /** Resolves when the member may be replaced; undefined if it does not have to wait. */
+  readonly turn: Promise<void> | undefined;
+  /**
+   * Tells the rolling change when Pulumi is done with the member, and whether Pulumi has changed it. A refresh, a destroy
+   * and `--target` run the program as well, but leave members as they are.
+   */
+  readonly report: (isChanged: Promise<boolean>) => void;
+}
+
+/**
+ * Decides when each member is replaced, while the deployment is running. A member that has to wait has an input that is
+ * not resolved yet, so Pulumi's engine does not see the resource. If a step fails, the program ends with its error, and
+ * Pulumi does not touch the members that are still waiting.
+ */
+export class RollingChange {
+  readonly #rolling: Rolling;
+  readonly #members: ChangedMembers;
+  readonly #readinessChecks: ReadonlyMap<string, ReadinessCheck>;
+  /** Resolve when a member may be taken down. */
+  readonly #turns: ReadonlyMap<string, PromiseWithResolvers<void>>;
+  /** Resolve to what {@link RolloutSlot.report} was told. */
+  readonly #reports: ReadonlyMap<string, PromiseWithResolvers<boolean>>;
+
+  /** @param readinessChecks by member. */
+  constructor(
+    rolling: Rolling,
+    members: ChangedMembers,
+    readinessChecks: ReadonlyMap<string, ReadinessCheck> = new Map(),
+  ) {
+    this.#readinessChecks = readinessChecks;
+    this.#rolling = rolling;
+    this.#members = members;
+    const replaced = members.replaced.flat();
+    this.#turns = new Map(replaced.map((name) => [name, Promise.withResolvers()]));
+    const all = [...members.fresh, ...replaced];
+    this.#reports = new Map(all.map((name) => [name, Promise.withResolvers()]));
+  }
+
+  slotOf(name: string): RolloutSlot {
+    return {
+      turn: this.#turns.get(name)?.promise,
+      report: (isChanged) => {
+        // If the registration fails, Pulumi reports that error and ends the program.
+        isChanged.then(this.#reports.get(name)?.resolve, () => undefined);
+      },
+    };
+  }
+
+  /** @throws pulumi.RunError when a replaced member does not come up, or another one goes down in the meantime. */
+  async run(): Promise<void> {
+    const { fresh, replaced } = this.#members;
+    const wanted = this.#turns.size;
+    if (wanted === 0) return;
+    if (fresh.length > 0) {
+      // The new members are not responsible for those that are down now.
+      const down = (await watch(this.#rolling, [], downMembers)) ?? [];
+      await this.#step(await this.#changedAmong(fresh), down, { wanted, changed: 0 });
+    }
+    let changed = 0;
+    for (const stage of replaced) {
+      const waiting = new Set(stage);
+      while (waiting.size > 0) {
+        const { batch, down } = await this.#awaitRoom([...waiting]);
+        for (const name of batch) this.#turns.get(name)!.resolve();
+        const names = await this.#changedAmong(batch);
+        await this.#step(names, down, { wanted, changed });
+        for (const name of batch) waiting.delete(name);
+        if (names.length === 0) continue;
+        changed += names.length;
+        void pulumi.log.info(
+          `${nameSome(names)} came up; ${changed} of ${wanted} members have been replaced.`,
+        );
+      }
+    }
+  }
+
+  async #changedAmong(names: readonly string[]): Promise<string[]> {
+    const reports = await Promise.all(names.map((name) => this.#reports.get(name)!.promise));
+    return names.filter((_, index) => reports[index]);
+  }
+
+  async #awaitRoom(waiting: readonly string[]) {
+    let down: readonly string[] = [];
+    const batch = await watch(this.#rolling, [], (scene) => {
+      down = downMembers(scene);
+      const next = nextBatch(waiting, scene, this.#rolling);
+      return next.length === 0 ? undefined : next;
+    });
+    if (batch !== undefined) return { batch, down };
+    throw new pulumi.RunError(
+      `${nameSome(waiting)} ${waiting.length === 1 ? "was" : "were"} not replaced: ` +
+        describeDown(down, this.#rolling),
+    );
+  }
+
+  async #step(
+    names: readonly string[],
+    down: readonly string[],
+    progress: { readonly wanted: number; readonly changed: number },
+  ): Promise<void> {
+    if (names.length === 0) return;
+    const { serial, engines } = this.#rolling;
+    let last: StepState = { faults: new Map(), lost: [] };
+    const decided = await watch(this.#rolling, names, async (scene) => {
+      last = judgeStep(names, scene, down);
+      if (last.faults.size === 0) {
+        const replaced = names.filter((name) => serial.includes(name));
+        last = { ...last, faults: await this.#readinessFailures(replaced) };
+      }
+      if (last.faults.size === 0) return last.lost.length === 0 ? last : undefined;
+      // A container is on one of the engines; the others do not know it.
+      const ends = await onEach(engines, () =>
+        Promise.all([...last.faults.keys()].map(isCrashLooping)),
+      );
+      return ends.flat().some(Boolean) ? last : undefined;
+    });
+    const { faults, lost } = decided ?? last;
+    if (faults.size === 0 && lost.length === 0) return;
+    const failures = await Promise.all(
+      [...faults].map(async ([name, reason]) => {
+        const logs = await onEach(engines, () => containerLog(name));
+        return { name, reason, log: logs.join("") };
+      }),
+    );
+    throw new pulumi.RunError(describeStop({ failures, lost, ...progress }));
+  }
+
+  async #readinessFailures(names: readonly string[]): Promise<StepState["faults"]> {
+    const failures = new Map<string, string>();
+    for (const name of names) {
+      const reason = await this.#readinessChecks.get(name)?.(name);
+      if (reason !== undefined) failures.set(name, reason);
+    }
+    return failures;
+  }
+}
+
+async function isCrashLooping(name: string): Promise<boolean> {
+  const state = await stateOf(name).catch(() => undefined);
+  return (state?.restarts ?? 0) >= maxRestarts;
+}
+
+/** The rolling change of a stack; undefined if it replaces all members at once. */
+export function planRollingChange(
+  settings: ClusterSettings,
+  { hostAgentDir: dir }: Names,
+  labels: Labels,
+  agents: Agents,
+  generations: Generations,
+): RollingChange | undefined {
+  const rolling = rolloutSettings(settings, dir, labels, agents, generations.recorded.engineHosts);
+  if (rolling === undefined) return undefined;
+  const checks = agents.joiners.flatMap(({ name, whyNotReady }) =>
+    whyNotReady ? [[name, whyNotReady] as const] : [],
+  );
+  return new RollingChange(
+    rolling,
+    changedMembers(settings, dir, agents, generations),
+    new Map(checks),
+  );
+}

@@ -1,0 +1,33 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { BuildContext } from "../../lib/cluster/changes/builds.ts";
+import type { WantedStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { OwnershipRecord } from "../../lib/naming/labels.ts";
+import { RollingChange } from "./rollingChange.ts";
+import type { Cluster } from "./cluster.ts";
+import type { EngineChoice } from "./engineLink.ts";
+
+/** Everything from which the program declares a cluster. */
+export interface StackPlan extends WantedStack, EngineChoice, BuildContext {
+  readonly cluster: Cluster;
+  readonly ownership: OwnershipRecord;
+  /** The names in the Pulumi stack of the command resources that the state has. */
+  readonly recordedCommands: ReadonlySet<string>;
+  /** Replaces members in containers a few at a time; undefined if all are replaced at once. */
+  readonly change: RollingChange | undefined;
+}
+
+/** The options of a component on the engine that is created after other resources. */
+export function after(
+  { engine }: StackPlan,
+  ...first: readonly (pulumi.Resource | undefined)[]
+): pulumi.ComponentResourceOptions {
+  return { ...engine, dependsOn: first.filter((resource) => resource !== undefined) };
+}
+
+/** The members for which others wait. In a rolling change nobody does: each is replaced when it has its turn. */
+export function awaited<T extends pulumi.Resource>(
+  { settings }: StackPlan,
+  members: T | undefined,
+): T[] {
+  return members === undefined || settings.maxUnavailable !== undefined ? [] : [members];
+}

@@ -1,0 +1,32 @@
+/** Swarm's secrets and configs. Pulumi names them, so that a new one can be created while services still use the old one. */
+import * as docker from "@pulumi/docker";
+import * as pulumi from "@pulumi/pulumi";
+import { labelList, type Labels } from "../../lib/naming/labels.ts";
+
+export type SecretFile = docker.types.input.ServiceTaskSpecContainerSpecSecret;
+
+export type SwarmSecret = Pick<SecretFile, "secretId" | "secretName">;
+
+export function declareSecret(
+  name: string,
+  text: pulumi.Input<string>,
+  labels: Labels,
+  parent: pulumi.Resource,
+): SwarmSecret {
+  const data = pulumi.output(text).apply((known) => Buffer.from(known).toString("base64"));
+  const args = { data: pulumi.secret(data), labels: labelList(labels) };
+  const secret = new docker.Secret(name, args, { parent });
+  return { secretId: secret.id, secretName: secret.name };
+}
+
+/** @param data in base64. */
+export function declareConfig(
+  name: string,
+  data: string,
+  labels: Labels,
+  parent: pulumi.Resource,
+): Pick<docker.types.input.ServiceTaskSpecContainerSpecConfig, "configId" | "configName"> {
+  const args = { data, labels: labelList(labels) };
+  const config = new docker.ServiceConfig(name, args, { parent });
+  return { configId: config.id, configName: config.name };
+}

@@ -1,0 +1,55 @@
+import * as docker from "@pulumi/docker";
+import * as pulumi from "@pulumi/pulumi";
+import type { SubnetPlan } from "../../lib/docker/subnet.ts";
+import type { SwarmPart } from "../../lib/docker/swarm.ts";
+import { labelList, type Labels } from "../../lib/naming/labels.ts";
+import { runProgram } from "../stack/runProgram.ts";
+
+export interface OverlayNetworkArgs {
+  /** The network's name in the Swarm. */
+  readonly networkName: string;
+  /** Its address plan. */
+  readonly subnet: SubnetPlan;
+  /** The stack's labels. */
+  readonly labels: Labels;
+  /** The ID of an existing network that the state has lost. Default: a new one is created. */
+  readonly importId?: string | undefined;
+  /** The images of the services, which are removed only after the last task. */
+  readonly images: readonly pulumi.Resource[];
+}
+
+/** The network of a cluster whose members are the tasks of Swarm services. */
+export class OverlayNetwork extends pulumi.ComponentResource {
+  readonly name: pulumi.Output<string>;
+  readonly id: pulumi.Output<string>;
+  /**
+   * What services must depend on: it waits, when they have been deleted, until no node has anything of them. Swarm
+   * removes a service at once, and its tasks afterwards.
+   */
+  readonly ready: pulumi.Resource;
+
+  constructor(name: string, args: OverlayNetworkArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { networkName, subnet, labels, importId, images } = args;
+    super("serf:swarm:Network", name, { networkName, labels, subnet }, opts);
+
+    const network = new docker.Network(
+      name,
+      {
+        name: networkName,
+        driver: "overlay",
+        attachable: true,
+        // Complete: what Docker adds would count as a change after a refresh.
+        ipamConfigs: [{ subnet: subnet.cidr, gateway: subnet.gateway }],
+        labels: labelList(labels),
+      },
+      { parent: this, deleteBeforeReplace: true, ...(importId && { import: importId }) },
+    );
+    const removal: SwarmPart = { network: networkName, labels };
+    const run = { delete: "swarmRemoval", input: removal };
+    const options = { parent: this, dependsOn: [network, ...images] };
+    this.ready = runProgram(`${name}-removal`, run, options);
+    this.name = network.name;
+    this.id = network.id;
+    this.registerOutputs({ networkId: network.id });
+  }
+}

@@ -1,0 +1,19 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { SwarmTasksInput } from "../../lib/cluster/swarm/convergence.ts";
+import { type ProgramInput, ProgramRun } from "../stack/runProgram.ts";
+
+export interface RunningTasksArgs {
+  /** The services, and how long to wait for them. */
+  readonly tasks: ProgramInput<SwarmTasksInput>;
+}
+
+/**
+ * Waits until the tasks of some services run, and only when those are created. If an update of these services alone were rolled
+ * back, their new tasks would form a cluster without the others.
+ */
+export class RunningTasks extends ProgramRun {
+  constructor(name: string, args: RunningTasksArgs, opts?: pulumi.ComponentResourceOptions) {
+    const run = { create: "swarmFormation run", input: args.tasks, ignoreChanges: ["stdin"] };
+    super("serf:swarm:RunningTasks", name, run, opts);
+  }
+}

@@ -1,0 +1,31 @@
+import * as docker from "@pulumi/docker";
+import * as pulumi from "@pulumi/pulumi";
+import {
+  labelList,
+  type Labels,
+  leaseLabels,
+  type OwnershipRecord,
+} from "../../lib/naming/labels.ts";
+import { swarmLeaseType } from "../../lib/naming/resourceTypes.ts";
+
+export interface SwarmOwnershipArgs {
+  /** The owner, the backend and the time to live. */
+  readonly record: OwnershipRecord;
+  /** The stack's labels. */
+  readonly labels: Labels;
+}
+
+/** Records who owns the stack in a Swarm config, which every manager has. A volume would stay on one manager. */
+export class SwarmOwnership extends pulumi.ComponentResource {
+  constructor(name: string, args: SwarmOwnershipArgs, opts?: pulumi.ComponentResourceOptions) {
+    const { owner, backend, ttl } = args.record;
+    const record = { owner, backend, ttl };
+    super(swarmLeaseType, name, record, opts);
+
+    // Swarm refuses an empty config.
+    const data = Buffer.from(owner).toString("base64");
+    const labels = labelList(leaseLabels(args.labels, record));
+    new docker.ServiceConfig(name, { data, labels }, { parent: this });
+    this.registerOutputs();
+  }
+}

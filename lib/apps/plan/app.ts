@@ -1,0 +1,138 @@
+/** Plans the containers of one app. */
+import type { PlacedMember } from "../../cluster/plan/members.ts";
+import { type Labels, originLabels } from "../../naming/labels.ts";
+import { preparationName } from "../../naming/names.ts";
+import type { App } from "../../settings/apps/app.ts";
+import type { InstanceData } from "../dataGuard.ts";
+import type { OtherApp } from "../entrypoint.ts";
+import type { RecordedInstance } from "../recorded.ts";
+import type { AppContext } from "./context.ts";
+import type { GroupApp } from "./groupApps.ts";
+import { type AppImagePlan, imageResource, planAppImage } from "./images.ts";
+import { instanceData, ownMounts, sharedMounts } from "./instanceData.ts";
+import {
+  instanceSpec,
+  othersBefore,
+  secretFiles,
+  unchangedContainer,
+  withSameSettings,
+} from "./instanceSpec.ts";
+import { type PlannedVolume, planVolume } from "./volumes.ts";
+
+export interface AppPlan {
+  readonly group: string;
+  readonly app: App;
+  readonly image: AppImagePlan;
+  /** The stack's labels. */
+  readonly labels: Labels;
+  /** The labels of the volumes for folders that only the image names. */
+  readonly volumeLabels: Readonly<Record<string, string>>;
+  /** The values of the app's secrets, by their files in the container. */
+  readonly secretFiles: ReadonlyMap<string, string>;
+  readonly sharedVolumes: readonly PlannedVolume[];
+  readonly instances: readonly PlannedInstance[];
+  /** The container of the app's `release` command; undefined if it has none. */
+  readonly releaseCommand: PlannedContainer | undefined;
+  /** What becomes of the command that prepares new containers on an engine, by the engine's name. */
+  readonly preparationOn: (engine: string | undefined) => PreparationMode;
+}
+
+/** A stack from before that command gets it only with new containers, so that its preview shows no change. */
+export type PreparationMode = "run" | "keep" | "omit";
+
+export interface PlannedContainer {
+  /** The name of its resource. */
+  readonly resource: string;
+  readonly hostname: string;
+  /** The name of its engine; undefined if the stack has only one. */
+  readonly engine: string | undefined;
+  /** A hash of its settings. */
+  readonly spec: string;
+  /** A new generation recreates it. */
+  readonly generation: string;
+  /** The container after the last `up`; undefined if there was none. */
+  readonly recorded: RecordedInstance | undefined;
+  /** The apps that it waits for. */
+  readonly others: readonly OtherApp[];
+}
+
+export interface PlannedInstance extends PlannedContainer {
+  /** The name of the member beside which it runs. */
+  readonly member: string;
+  /** Whether the state has a container with the same settings. */
+  readonly hasSameSettings: boolean;
+  readonly volumes: readonly PlannedVolume[];
+  /** What the names of its volumes begin with. */
+  readonly volumePrefix: string;
+  readonly data: InstanceData;
+}
+
+export function planApp(context: AppContext, groupApp: GroupApp): AppPlan {
+  const { labels, ownership, nameOf, recordedCommands } = context;
+  const { group, app, instances } = groupApp;
+  const image = planAppImage(context, groupApp);
+  const preparationOn = (engine: string | undefined): PreparationMode => {
+    const hasNewContainers =
+      (image.kind === "pulled" && image.tagOn(engine).hasMoved) ||
+      instances.some(
+        (instance) =>
+          instance.engine === engine && !unchangedContainer(context, groupApp, instance),
+      );
+    if (hasNewContainers) return "run";
+    return recordedCommands.has(preparationName(nameOf(imageResource(group, engine))))
+      ? "keep"
+      : "omit";
+  };
+  return {
+    group,
+    app,
+    image,
+    labels,
+    volumeLabels: { ...labels, ...originLabels(ownership) },
+    secretFiles: secretFiles(context, app),
+    sharedVolumes: sharedMounts(context, groupApp).map((mount) => planVolume(context, mount)),
+    instances: instances.map((instance) => planInstance(context, groupApp, instance)),
+    releaseCommand: app.release.length > 0 ? planReleaseCommand(context, groupApp) : undefined,
+    preparationOn,
+  };
+}
+
+function planInstance(
+  context: AppContext,
+  groupApp: GroupApp,
+  instance: PlacedMember,
+): PlannedInstance {
+  const { id, name: member, engine } = instance;
+  const others = othersBefore(context, groupApp, instance);
+  return {
+    resource: `${id}-app`,
+    hostname: id,
+    engine,
+    spec: instanceSpec(groupApp.app, id, others),
+    generation: context.appState.instanceGeneration(member),
+    recorded: context.recordedApps.apps.get(member),
+    others,
+    member,
+    hasSameSettings: withSameSettings(context, groupApp, instance) !== undefined,
+    volumes: ownMounts(context, groupApp, instance).map((mount) => planVolume(context, mount)),
+    volumePrefix: `${context.names.prefix}-${id}`,
+    data: instanceData(context, groupApp, instance),
+  };
+}
+
+function planReleaseCommand(
+  { appState, nameOf, recordedApps }: AppContext,
+  { group, app, instances }: GroupApp,
+): PlannedContainer {
+  const id = `${group}-release`;
+  const members = instances.map(({ name }) => name);
+  return {
+    resource: nameOf(id),
+    hostname: id,
+    engine: instances[0]!.engine,
+    spec: instanceSpec(app, id),
+    generation: appState.releaseCommandGeneration(group, members),
+    recorded: recordedApps.releases.get(group),
+    others: [],
+  };
+}

@@ -1,0 +1,159 @@
+/** Plans the balancers, which join the cluster as one more group of members. */
+import type { AgentMount } from "../../cluster/containers/description.ts";
+import type { Agents, MemberPlanInput } from "../../cluster/plan/agents.ts";
+import type {
+  DerivedImage,
+  GroupExtension,
+  MemberExtension,
+  ServiceExtension,
+} from "../../cluster/plan/extension.ts";
+import type { Container } from "../../cluster/state/addresses.ts";
+import type { RecordedState } from "../../cluster/state/recorded.ts";
+import type { NamedEngine } from "../../docker/scope.ts";
+import { groupLabel } from "../../naming/labels.ts";
+import { joinerName, serviceName } from "../../naming/names.ts";
+import {
+  balancerImageType,
+  containerType,
+  labelIn,
+  type RecordedResource,
+} from "../../naming/resourceTypes.ts";
+import { imageChoice, imageRef } from "../../serf/image.ts";
+import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
+import { type Balancer, balancerLimits } from "../../settings/apps/balancer.ts";
+import { appNetworks, balancedApps, balancerGroup } from "../../settings/apps/groups.ts";
+import type { Settings } from "../../settings/types.ts";
+import { isFollowed } from "../balancer/backends.ts";
+import { balancerConfig, balancerConfigFile, certificateFolder } from "../balancer/config.ts";
+import { whyNotReady } from "../balancer/deliver.ts";
+import {
+  balancerBuild,
+  balancerContext,
+  programVersions,
+  recordedBalancerImage,
+} from "../balancer/image.ts";
+import { balancerPorts, keepTcpPorts, portProxyName } from "../balancer/ports.ts";
+import { sharedHost } from "./services.ts";
+
+export interface BalancerPlan {
+  readonly settings: Balancer;
+  /** The apps that the balancer knows. */
+  readonly apps: readonly BalancedApp[];
+  readonly image: DerivedImage;
+  readonly group: GroupExtension;
+}
+
+export interface BalancerPlanInput extends Pick<MemberPlanInput, "names" | "fallbacks"> {
+  readonly settings: Settings;
+  readonly recorded: Pick<RecordedState, "resources">;
+  /** The image that is used instead of the pinned HAProxy image; undefined if none is. */
+  readonly haproxyFallback: string | undefined;
+}
+
+/** Undefined if the stack has no balancer. */
+export function planBalancer(input: BalancerPlanInput): BalancerPlan | undefined {
+  const { settings, names, recorded } = input;
+  const { balancer, groups } = settings;
+  if (balancer === undefined) return undefined;
+  const image = planImage(input, balancer);
+  const apps = keepTcpPorts(balancedApps(groups), recordedPorts(recorded.resources));
+  const running = groups.filter(({ count }) => count > 0);
+  const member = (index: number): MemberExtension => {
+    const ports = balancerPorts(balancer, apps, index);
+    return {
+      container: {
+        limits: balancerLimits(balancer),
+        otherNetworks: appNetworks(running, names.network),
+        ...(balancer.tls?.authority && { ownMounts: [certificateMount(names.prefix)] }),
+        ports,
+      },
+      // A single balancer takes its ports back from the port proxies of several.
+      displaces: ports.map(({ port }) =>
+        portProxyName(serviceName(names.prefix, balancerGroup), port),
+      ),
+      ...(balancer.count !== undefined && { whyNotReady }),
+    };
+  };
+  const service = settings.swarm === "services" && { service: planService(settings, balancer) };
+  return { settings: balancer, apps, image, group: { image: image.ref, member, ...service } };
+}
+
+function planImage(input: BalancerPlanInput, balancer: Balancer): DerivedImage {
+  const { settings, names, fallbacks, recorded, haproxyFallback } = input;
+  const source = {
+    prefix: names.prefix,
+    serfImage: imageRef(names.prefix, imageChoice(settings, fallbacks)),
+    builderImage: settings.builderImage ?? fallbacks.builderImage,
+    haproxyImage: balancer.image ?? haproxyFallback,
+  };
+  const previous = recordedBalancerImage(recorded.resources);
+  const { ref, buildArgs, program } = balancerBuild(source, previous, neededProgram(settings));
+  return {
+    id: "balancer-image",
+    type: balancerImageType,
+    ref,
+    context: balancerContext,
+    buildArgs,
+    outputs: { standIn: haproxyFallback, program },
+  };
+}
+
+function planService({ groups, guests, subnet }: Settings, balancer: Balancer): ServiceExtension {
+  const apps = balancedApps(groups).map((app) => {
+    const { group, port, hosts = [] } = app;
+    return { ...app, hosts: hosts.length > 0 ? hosts : [`${sharedHost(group)}:${port!}`], guests };
+  });
+  const config = balancerConfig(balancer, apps, subnet);
+  // A node refuses a task that may use more CPUs than it has.
+  const limits = { ...balancerLimits(balancer), cpus: 1 };
+  const ports = balancerPorts(balancer, apps);
+  return {
+    command: ["/usr/local/bin/balancer", "task"],
+    limits,
+    ports,
+    configs: [{ id: "haproxy", file: balancerConfigFile, content: config }],
+    inputs: { balancing: { config, limits, ports } },
+  };
+}
+
+/** The ports of the balancer's container after the last `up`, by those of the host. */
+function recordedPorts(resources: readonly RecordedResource[]): Map<number, number> {
+  const containers = resources
+    .filter(({ type }) => type === containerType)
+    .flatMap(({ outputs = {} }): Container[] =>
+      labelIn(outputs, groupLabel) === balancerGroup ? [outputs] : [],
+    );
+  return new Map(
+    containers
+      .flatMap(({ ports = [] }) => ports)
+      .map(({ external, internal }) => [external, internal]),
+  );
+}
+
+/** The oldest version of the balancer's program that does what the settings ask for. */
+function neededProgram({ balancer, groups, guests, swarm }: Settings): number {
+  if (balancer?.tls?.authority) return programVersions.certificates;
+  const doesMoreThanHAProxy =
+    swarm === "services" ||
+    guests.length > 0 ||
+    balancedApps(groups).some(isFollowed) ||
+    // The private key is readable by a group that the first image lacks.
+    balancer?.tls !== undefined ||
+    balancer?.count !== undefined;
+  return doesMoreThanHAProxy ? programVersions.servers : programVersions.first;
+}
+
+/** The volume with what an ACME server issues. Its name is that of an app's, which stays when the stack is taken down. */
+function certificateMount(prefix: string): AgentMount {
+  const volume = `${joinerName(prefix, balancerGroup, 1)}-certificates`;
+  return { volume, path: certificateFolder, isReadOnly: false };
+}
+
+/** The engine that has the balancer, in a stack with several. */
+export function balancerEngine(
+  { engines }: Pick<Settings, "engines">,
+  { joiners }: Pick<Agents, "joiners">,
+): NamedEngine | undefined {
+  const balancer = joiners.find(({ group }) => group === balancerGroup);
+  return engines.find(({ name }) => name === balancer?.engine);
+}

@@ -1,0 +1,31 @@
+import type { MemberPlanInput } from "../../cluster/plan/agents.ts";
+import type { BuildContext } from "../../cluster/changes/builds.ts";
+import type { RegistryLogin } from "../../docker/images/logins.ts";
+import type { OwnershipRecord } from "../../naming/labels.ts";
+import type { Settings } from "../../settings/types.ts";
+import type { RecordedApps } from "../recorded.ts";
+import type { ResolvedTag } from "../tags.ts";
+import type { Version } from "../versions.ts";
+import { AppState } from "./appState.ts";
+import type { GroupApp } from "./groupApps.ts";
+
+/** What decides which image an app gets. It is known before the members are observed. */
+export interface ImageContext extends Pick<MemberPlanInput, "names" | "nameOf" | "fallbacks"> {
+  readonly settings: Settings;
+  readonly recordedApps: RecordedApps;
+  /** The images that the apps get back if this is a rollback. */
+  readonly rollback: Version | undefined;
+  /** The registry logins of the program's provider; empty if the docker client's are used. */
+  readonly logins: readonly RegistryLogin[];
+}
+
+/** What the containers of apps are planned from. */
+export interface AppContext extends ImageContext, BuildContext {
+  readonly apps: readonly GroupApp[];
+  readonly appState: AppState;
+  readonly ownership: OwnershipRecord;
+  /** What `reconcile` has found for the tags of pulled images, by the name of their resource without the cluster's prefix. */
+  readonly tags: ReadonlyMap<string, ResolvedTag>;
+  /** The names in the Pulumi stack of the command resources that the state has. */
+  readonly recordedCommands: ReadonlySet<string>;
+}

@@ -1,0 +1,160 @@
+/** Decides which image each app runs: one that is built from a folder, one that is pulled, or that of the previous version. */
+import { isDeepStrictEqual } from "node:util";
+import { planBuild, type PlannedBuild } from "../../cluster/changes/builds.ts";
+import type { ImageBuild } from "../../docker/images/build.ts";
+import type { ImageSource } from "../../docker/images/buildContext.ts";
+import { loginFor, type RegistryLogin } from "../../docker/images/logins.ts";
+import type { ImagePullInput } from "../../docker/images/pull.ts";
+import { type Registry, registryOf } from "../../docker/images/registry.ts";
+import { ownPath, pluginPath } from "../../host/packageFolder.ts";
+import { engineLabel, groupLabel } from "../../naming/labels.ts";
+import { nameOn } from "../../naming/names.ts";
+import type { App } from "../../settings/apps/app.ts";
+import { builtImage } from "../builtImage.ts";
+import type { ResolvedTag, TagLookup } from "../tags.ts";
+import type { AppImage } from "../versions.ts";
+import type { AppContext, ImageContext } from "./context.ts";
+
+export type AppImagePlan = BuiltImagePlan | PulledImagePlan;
+
+export interface BuiltImagePlan {
+  readonly kind: "built";
+  /** The name with the tag. */
+  readonly ref: string;
+  readonly build: PlannedBuild;
+  /** Where other engines pull it from; undefined if the stack has a single engine. */
+  readonly registry: Registry | undefined;
+  /** Whether a rollback may need the image after it has been replaced. */
+  readonly isVersioned: boolean;
+}
+
+export interface PulledImagePlan {
+  readonly kind: "pulled";
+  /** The name with the tag. */
+  readonly ref: string;
+  readonly pull: ImagePullInput;
+  /** Undefined if the docker client's login is used. */
+  readonly login: RegistryLogin | undefined;
+  /** What the tag stands for on an engine, by the engine's name. */
+  readonly tagOn: (engine: string | undefined) => TagOnEngine;
+}
+
+export interface TagOnEngine extends ResolvedTag {
+  /** Whether the tag names another image than after the last `up`. */
+  readonly hasMoved: boolean;
+  /** The ID of the image that the app's containers have there; undefined if there are none, or the engine was not inspected. */
+  readonly deployedId: string | undefined;
+}
+
+interface AppSource {
+  readonly group: string;
+  readonly app: Pick<App, "image" | "build">;
+}
+
+export function planAppImage(context: AppContext, source: AppSource): AppImagePlan {
+  const { group, app } = source;
+  const wanted = imageToPull(context, source);
+  if (wanted === undefined) {
+    const build = app.build!;
+    const image = { ...builtImage(context, source, build), setting: `groups.${group}.app.build` };
+    return { ...planBuiltImage(context, build, image), isVersioned: true };
+  }
+  const { ref, image, setting, login } = wanted;
+  const { recordedApps, tags, generations } = context;
+  const tagOn = (engine: string | undefined): TagOnEngine => {
+    const resource = imageResource(group, engine);
+    const recorded = recordedApps.appImages.get(resource)?.triggers ?? [];
+    const tag = tags.get(resource) ?? { triggers: recorded };
+    const deployed = [...recordedApps.apps.values()].find(
+      ({ labels }) => labels.get(groupLabel) === group && labels.get(engineLabel) === engine,
+    );
+    const deployedId = generations.isOffline ? undefined : deployed?.image;
+    return { ...tag, hasMoved: !isDeepStrictEqual(tag.triggers, recorded), deployedId };
+  };
+  return { kind: "pulled", ref, pull: { image, setting }, login, tagOn };
+}
+
+/** Plans the image of one of this project's Go programs in `components/apps/images`. */
+export function planSupportImage(
+  context: AppContext,
+  name: string,
+  folder: string,
+): BuiltImagePlan {
+  const builderImage = context.settings.builderImage ?? context.fallbacks.builderImage;
+  const buildArgs = builderImage === undefined ? {} : { BUILDER_IMAGE: builderImage };
+  const source = { context: ownPath(`components/apps/images/${folder}`), args: {} };
+  const image = builtImage(context, { group: name, buildArgs }, source);
+  return { ...planBuiltImage(context, source, image), isVersioned: false };
+}
+
+function planBuiltImage(
+  context: AppContext,
+  { context: folder, dockerfile, target, secrets, ssh }: ImageSource,
+  { ref, ...image }: Pick<ImageBuild, "buildArgs" | "setting"> & { readonly ref: string },
+): Omit<BuiltImagePlan, "isVersioned"> {
+  const { settings } = context;
+  const build = planBuild(context, {
+    ...image,
+    image: ref,
+    context: pluginPath(folder),
+    dockerfile,
+    target,
+    secrets,
+    secretValues: secrets?.map((name) => settings.secrets[name]!),
+    ssh,
+    // The provider would not say why a build fails.
+    needsClient: true,
+    isCachedByTag: true,
+  });
+  const registry = settings.registry === undefined ? undefined : registryOf(settings);
+  return { kind: "built", ref, build, registry };
+}
+
+export interface WantedImage extends Pick<TagLookup, "image" | "setting" | "login" | "followsTag"> {
+  /** The name under which the app's version is shown. */
+  readonly ref: string;
+}
+
+/** Undefined if the app's image is built. */
+export function imageToPull(context: ImageContext, source: AppSource): WantedImage | undefined {
+  const { group, app } = source;
+  const rollback = context.rollback?.[group];
+  // Under another name the same image would look like a new version to the next preview.
+  const restored = rollback && !isDeployedAs(rollback, context, source) ? rollback : undefined;
+  const image = restored?.reference ?? app.image;
+  if (image === undefined) return undefined;
+  return {
+    ref: restored?.name ?? image,
+    image,
+    setting: `groups.${group}.app.image`,
+    login: loginFor(image, context.logins),
+    followsTag: rollback === undefined,
+  };
+}
+
+/** The name with the tag of an app's image. */
+export function imageRefOf(context: ImageContext, source: AppSource): string {
+  return imageToPull(context, source)?.ref ?? builtImage(context, source, source.app.build!).ref;
+}
+
+/** The name of the resource of an app's pulled image, without the cluster's prefix. */
+export function imageResource(group: string, engine: string | undefined): string {
+  return nameOn(engine === undefined ? undefined : { name: engine }, `${group}-app`);
+}
+
+/** Whether the settings name this image of a version, and the state still has it under that name. */
+function isDeployedAs(
+  { name, reference }: AppImage,
+  context: ImageContext,
+  source: AppSource,
+): boolean {
+  const { image, build } = source.app;
+  const recorded = [...context.recordedApps.appImages.values()].filter(
+    (other) => other.name === name,
+  );
+  if (recorded.length === 0) return false;
+  // The name of a built image has a hash of its content.
+  if (build !== undefined) return name === builtImage(context, source, build).ref;
+  const wanted = reference.split("@").at(-1);
+  return name === image && recorded.every(({ digest, id }) => [digest, id].includes(wanted));
+}

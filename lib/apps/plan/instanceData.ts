@@ -1,0 +1,97 @@
+/** Collects what the state and the engines say of an instance's data; `lib/apps/dataGuard.ts` judges it. */
+import type { PlacedMember } from "../../cluster/plan/members.ts";
+import { groupLabel, pathLabel } from "../../naming/labels.ts";
+import { joinerId } from "../../naming/names.ts";
+import { dataLosses, type InstanceData, type Mount, type PreviousMount } from "../dataGuard.ts";
+import type { AppContext } from "./context.ts";
+import type { GroupApp } from "./groupApps.ts";
+import { withSameSettings } from "./instanceSpec.ts";
+
+/** A volume that the settings of an instance name. */
+export interface DeclaredMount extends Mount {
+  /** The name of its resource. */
+  readonly resource: string;
+}
+
+/** The volumes that all instances of a group share. One that the first instance had for itself keeps its name, and so its data. */
+export function sharedMounts(
+  context: AppContext,
+  { group, app, instances }: GroupApp,
+): DeclaredMount[] {
+  const { names, nameOf, appState } = context;
+  return Object.entries(app.sharedVolumes).map(([key, path]) => {
+    const [all, first] = [`${joinerId(group, 0)}-${key}`, `${instances[0]!.id}-${key}`];
+    const exists = (volume: string) => appState.volumes.exists(`${names.prefix}-${volume}`);
+    return !exists(all) && exists(first) && !Object.hasOwn(app.volumes, key)
+      ? { path, name: `${names.prefix}-${first}`, resource: first }
+      : { path, name: `${names.prefix}-${all}`, resource: nameOf(all) };
+  });
+}
+
+/** The volumes that the containers of one instance use one after the other. */
+export function ownMounts(
+  { names }: AppContext,
+  { app }: GroupApp,
+  { id }: PlacedMember,
+): DeclaredMount[] {
+  return Object.entries(app.volumes).map(([key, path]) => {
+    return { path, name: `${names.prefix}-${id}-${key}`, resource: `${id}-${key}` };
+  });
+}
+
+export function instanceData(
+  context: AppContext,
+  groupApp: GroupApp,
+  instance: PlacedMember,
+): InstanceData {
+  const { names, appState } = context;
+  const { group, app } = groupApp;
+  const declared = [...sharedMounts(context, groupApp), ...ownMounts(context, groupApp, instance)];
+  const owners = [instance.id, joinerId(group, 0)].map((id) => `${names.prefix}-${id}-`);
+  const stored = appState.volumes.stored
+    .filter(({ name }) => owners.some((owner) => name.startsWith(owner)))
+    .map(({ name, labels }) => ({ name, path: labels[pathLabel] }));
+  const released = appState.releasedContainer(instance.name);
+  const withOrigin = (mount: Mount) => ({
+    ...mount,
+    isDeclared: appState.volumes.recorded(mount.name) !== undefined,
+  });
+  const isNew = (mount: Mount) => !appState.volumes.exists(mount.name);
+  const inherited = mountsOfRemovedGroups(context, declared.filter(isNew));
+  const hasMoved =
+    released?.engine !== undefined &&
+    instance.engine !== undefined &&
+    released.engine !== instance.engine;
+  return {
+    group,
+    detached: app.detachedVolumes,
+    declared,
+    previous: released?.mounts.map(withOrigin) ?? (inherited.length > 0 ? inherited : undefined),
+    stored,
+    leftEngine: hasMoved ? released.engine : undefined,
+  };
+}
+
+/** A group that is taken out while a new one gets an empty volume at the same path has probably been renamed. */
+function mountsOfRemovedGroups(
+  { recordedApps, apps }: AppContext,
+  empty: readonly Mount[],
+): PreviousMount[] {
+  const removed = [...recordedApps.apps.values()].filter(
+    ({ labels }) => !apps.some(({ group }) => group === labels.get(groupLabel)),
+  );
+  return empty.flatMap(({ path }) => {
+    const name = removed.map(({ volumes }) => volumes.get(path)).find(Boolean);
+    return name === undefined ? [] : [{ path, name, isDeclared: true }];
+  });
+}
+
+/** Says where the settings would let an app start without its data, a sentence each. */
+export function findDataLosses(context: AppContext): string[] {
+  const losses = context.apps.flatMap((app) =>
+    app.instances
+      .filter((instance) => withSameSettings(context, app, instance) === undefined)
+      .flatMap((instance) => dataLosses(instanceData(context, app, instance))),
+  );
+  return [...new Set(losses)];
+}

@@ -1,0 +1,91 @@
+/** What the container of an instance is made from, and whether the state already has that container. */
+import { isDeepStrictEqual } from "node:util";
+import { readFiles } from "../files.ts";
+import { hashOf } from "../../cluster/containers/description.ts";
+import type { PlacedMember } from "../../cluster/plan/members.ts";
+import { appLabel, engineLabel, generationLabel, specLabel } from "../../naming/labels.ts";
+import { type App, secretsOf } from "../../settings/apps/app.ts";
+import { type OtherApp, secretsFolder } from "../entrypoint.ts";
+import type { RecordedInstance } from "../recorded.ts";
+import type { AppContext } from "./context.ts";
+import type { GroupApp } from "./groupApps.ts";
+import { imageRefOf } from "./images.ts";
+
+/** The provider does not notice when some settings of a container, such as the user, are taken out. */
+export function instanceSpec(app: App, id: string, others: readonly OtherApp[] = []): string {
+  const { command, environment, limits, user, init, secrets, volumes } = app;
+  const { stopFirst, release, secretEnvironment, sharedVolumes } = app;
+  const base = { id, command, environment, limits, user, init, secrets, volumes };
+  // What came later counts only if it is set, so that the hashes of running stacks stay.
+  const later = { release, secretEnvironment, files: readFiles(app), sharedVolumes, others };
+  const set = Object.entries(later).filter(([, value]) => Object.keys(value).length > 0);
+  return hashOf({ ...base, ...(stopFirst && { stopFirst }), ...Object.fromEntries(set) });
+}
+
+/** The apps that must be ready before an instance starts, as its network names them. */
+export function othersBefore(
+  context: AppContext,
+  { app }: GroupApp,
+  instance: PlacedMember,
+): OtherApp[] {
+  return context.apps.flatMap(({ group, app: { port, network }, instances }) =>
+    app.after.includes(group) &&
+    // One without a port cannot be asked, and with several engines those on others have no name there.
+    port !== undefined &&
+    network === app.network &&
+    instances.some(({ engine }) => engine === instance.engine)
+      ? [{ host: group, port }]
+      : [],
+  );
+}
+
+/** The texts of an app's secrets, by their files in the container. */
+export function secretFiles({ settings }: AppContext, app: App): ReadonlyMap<string, string> {
+  return new Map(
+    secretsOf(app).map((name) => [`${secretsFolder}/${name}`, settings.secrets[name]!]),
+  );
+}
+
+/** The state's container of an instance, if it has the settings and the engine that are declared now. */
+export function withSameSettings(
+  context: AppContext,
+  groupApp: GroupApp,
+  instance: PlacedMember,
+): RecordedInstance | undefined {
+  const recorded = context.recordedApps.apps.get(instance.name);
+  const isSame =
+    recorded?.labels.get(engineLabel) === instance.engine &&
+    recorded?.labels.get(specLabel) ===
+      instanceSpec(groupApp.app, instance.id, othersBefore(context, groupApp, instance));
+  return isSame ? recorded : undefined;
+}
+
+/** As {@link withSameSettings}, if nothing else replaces the container either. A tag that has moved is not known yet. */
+export function unchangedContainer(
+  context: AppContext,
+  groupApp: GroupApp,
+  instance: PlacedMember,
+): RecordedInstance | undefined {
+  const recorded = withSameSettings(context, groupApp, instance);
+  if (recorded === undefined) return undefined;
+  const { labels, files } = recorded;
+  const secrets = [...files].filter(([file]) => file.startsWith(`${secretsFolder}/`));
+  const isSame =
+    labels.get(appLabel) === imageRefOf(context, groupApp) &&
+    labels.get(generationLabel) === context.appState.instanceGeneration(instance.name) &&
+    isDeepStrictEqual(new Map(secrets), secretFiles(context, groupApp.app));
+  return isSame ? recorded : undefined;
+}
+
+/**
+ * Whether the instances have the group's name themselves, as they had before there were proxies. A name cannot be taken from a
+ * container, so a group gets its proxy when its containers are replaced anyway.
+ */
+export function holdsOwnName(context: AppContext, groupApp: GroupApp): boolean {
+  const { group, app, instances } = groupApp;
+  const { apps } = context.recordedApps;
+  if (app.schedule !== undefined) return true;
+  return instances
+    .filter(({ name }) => apps.get(name)?.aliases.includes(group))
+    .some((instance) => unchangedContainer(context, groupApp, instance));
+}

@@ -1,0 +1,33 @@
+/** What must happen on an engine between the build or pull of an app's image and the creation of its containers. */
+import { createVolume } from "../docker/requests.ts";
+import type { Labels } from "../naming/labels.ts";
+import { shell } from "./entrypoint.ts";
+import { filesIn } from "./files.ts";
+
+export interface AppPreparationInput {
+  /** The image's ID. */
+  readonly image: string;
+  readonly labels: Labels;
+  /** Docker would create these volumes without the labels by which they are found. */
+  readonly volumes: readonly LabelledVolume[];
+  /** Whether the app's settings need a shell in the image. */
+  readonly needsShell: boolean;
+  /** Not read: new containers make Pulumi run the preparation again. */
+  readonly revisions: readonly string[];
+}
+
+export interface LabelledVolume {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+export interface AppPreparationResult {
+  /** Default: the app needs none. */
+  readonly hasShell?: boolean;
+}
+
+export async function prepareApp(input: AppPreparationInput): Promise<AppPreparationResult> {
+  const { image, labels, volumes, needsShell } = input;
+  for (const volume of volumes) await createVolume(volume.name, volume.labels);
+  return needsShell ? { hasShell: (await filesIn(image, shell, labels)) !== undefined } : {};
+}

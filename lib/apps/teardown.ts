@@ -1,0 +1,20 @@
+import { refuseBlockingContainers, type TeardownInput } from "../cluster/teardown/teardown.ts";
+import { onEach } from "../docker/scope.ts";
+import { keepUnnamedData } from "./dataFolders.ts";
+import { awaitRunningRelease } from "./releaseLock.ts";
+
+/** Set by `npm stop`, which does the same as {@link prepareDestroy} before it calls Pulumi, and has options for it. */
+export const preparedVariable = "SERF_DESTROY_PREPARED";
+
+/**
+ * The first step of a destroy: waits for a running release, and saves the data that Docker would delete with the containers.
+ *
+ * @throws UserError if a container that Pulumi does not manage would make the destroy fail halfway.
+ */
+export async function prepareDestroy(input: TeardownInput): Promise<void> {
+  const { labels, engines = [] } = input;
+  if (process.env[preparedVariable]) return;
+  await awaitRunningRelease(labels);
+  await refuseBlockingContainers(input);
+  await onEach(engines, () => keepUnnamedData(labels));
+}

@@ -1,0 +1,48 @@
+/** Decides how an image is built, and whether the state has it already. */
+import type { ImageBuild } from "../../docker/images/build.ts";
+import type { Labels } from "../../naming/labels.ts";
+import type { ImageBuilder } from "../../serf/image.ts";
+import { Generations } from "../observe/generations.ts";
+
+export interface BuildSource extends Omit<ImageBuild, "labels"> {
+  /** Whether the docker client builds it in any case. Default: the stack's builder does. */
+  readonly needsClient?: boolean;
+  /** Whether a built image stays when the folder moves or a secret changes, as in Docker's own cache. Default: false. */
+  readonly isCachedByTag?: boolean;
+  /** The values of `secrets`, in the same order. Default: none. */
+  readonly secretValues?: readonly string[] | undefined;
+}
+
+export interface PlannedBuild {
+  readonly source: BuildSource;
+  /** The stack's labels. */
+  readonly labels: Labels;
+  /** A new generation builds the image again. */
+  readonly generation: string;
+  readonly builder: ImageBuilder;
+  /** Whether the image needs no build, whatever else has changed. */
+  readonly isCached: boolean;
+}
+
+export interface BuildContext {
+  readonly labels: Labels;
+  readonly generations: Generations;
+  /** What builds the stack's images by default. */
+  readonly builder: ImageBuilder;
+}
+
+export function planBuild(
+  { labels, generations, builder }: BuildContext,
+  source: BuildSource,
+): PlannedBuild {
+  const { image, needsClient = false, isCachedByTag = false, handlerFolder } = source;
+  const generation = generations.ofImage(image);
+  return {
+    source,
+    labels,
+    generation,
+    // Only the client can add the user's event handlers to the build context.
+    builder: needsClient || handlerFolder !== undefined ? "client" : builder,
+    isCached: isCachedByTag && generations.recorded.images.get(image) === generation,
+  };
+}

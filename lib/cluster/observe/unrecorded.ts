@@ -1,0 +1,53 @@
+/** Finds what an interrupted `up` has created but not recorded. Pulumi would create it again, and fail. */
+import type { Inventory } from "../../docker/found.ts";
+import type { SwarmObject } from "../../docker/swarm.ts";
+import {
+  groupLabel,
+  isWorkloadRole,
+  type Labelled,
+  type Owner,
+  ownerLabel,
+  owns,
+  roleLabel,
+} from "../../naming/labels.ts";
+import { type DockerObjects, selectObjects } from "./leftovers.ts";
+
+type Found = Labelled & Partial<Pick<SwarmObject, "kind" | "created"> & { readonly state: string }>;
+
+/**
+ * Volumes are reused, except for the ownership record, whose labels may be outdated. So is the network of Swarm services, which
+ * a refresh may have dropped from the state.
+ *
+ * @param isDestroy otherwise workloads that have run are spared, also those that the state no longer lists because they are about
+ *   to be deleted: their successors take over from them first.
+ */
+export function findUnrecorded(
+  owner: Owner,
+  { containers, networks, volumes }: Inventory,
+  services: readonly SwarmObject[],
+  isDestroy: boolean,
+): Omit<DockerObjects, "engines"> {
+  const recordedServices = services.filter(({ id }) => owner.recorded.has(id));
+  const isNewerThanRecorded = ({ kind, labels, created = 0 }: Found) =>
+    kind === "service" &&
+    recordedServices.some(
+      (service) => service.labels[groupLabel] === labels[groupLabel] && service.created < created,
+    );
+  // A workload is started only after the state has recorded it.
+  const isSpared = (found: Found) =>
+    !isDestroy &&
+    isWorkloadRole(found.labels[roleLabel]) &&
+    found.state !== "created" &&
+    !isNewerThanRecorded(found);
+  return selectObjects(
+    {
+      containers,
+      networks: services.length > 0 ? [] : networks,
+      volumes: volumes.filter(({ labels }) => labels[ownerLabel] !== undefined),
+      images: [],
+      swarm: services,
+      engines: [],
+    },
+    (found) => owns(owner, found) && !owner.recorded.has(found.id) && !isSpared(found),
+  );
+}

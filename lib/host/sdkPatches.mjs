@@ -1,0 +1,168 @@
+// All patches to Pulumi's SDK. They apply only in the processes of this project's own program and policy pack, never in a program
+// that uses `SerfCluster`. Each patch does nothing if the SDK no longer has what it replaces. test/bench/README.md says what they save.
+// Not by name: an old Node.js would fail on the import, before nodeVersion.mjs can explain.
+import module from "node:module";
+import { fileURLToPath } from "node:url";
+
+/**
+ * Modules that the SDK always loads but few programs need: a compiler and a dependency solver, for programs that
+ * send functions to a provider, and the automation API. They are loaded when one of their properties is first read.
+ */
+const lazy = ["typescript", "@npmcli/arborist", "./automation"];
+
+/**
+ * Packages from which the SDK reads functions and classes as soon as it loads them: a reader of package files and
+ * the exporters of traces. They are loaded at the first call.
+ */
+const lazyFunctions = [
+  "normalize-package-data",
+  "@opentelemetry/exporter-zipkin",
+  "@opentelemetry/instrumentation",
+  "@opentelemetry/instrumentation-grpc",
+  "@opentelemetry/resources",
+  "@opentelemetry/sdk-trace-base",
+  "@opentelemetry/sdk-trace-node",
+];
+
+/** @type {Map<string, (path: string) => string>} what generates the source of a package's stub from its path, by name. */
+const stubs = new Map([
+  // Translates stack traces with source maps, and the SDK captures a stack trace for each promise. Node.js runs this
+  // program's source directly, so there is nothing to translate.
+  ["source-map-support/register", () => ""],
+  // Makes the process its own debugger, which takes a message for each script that it loads. It tells in which file a
+  // function is that cannot be sent to a provider; the SDK loads it anyway when it serializes one.
+  ["../../runtime/closure/v8Hooks", () => "exports.isInitializedAsync = () => Promise.resolve();"],
+  ...lazy.map((name) => /** @type {const} */ ([name, lazyModule])),
+  ...lazyFunctions.map((name) => /** @type {const} */ ([name, lazyFunction])),
+]);
+
+/** Makes the SDK load less. It must run before the SDK is loaded. */
+export function stubUnusedModules() {
+  stubImportsOfSdk((specifier) => stubs.get(specifier));
+}
+
+/** The SDK loads a TypeScript compiler for every policy pack, although Node.js runs ours as it is. */
+export function stubCompiler() {
+  const source = () => "exports.version = null; exports.register = () => {};";
+  stubImportsOfSdk(
+    (specifier) => (/(^|\/)(typescript|ts-node)(@[\d.]+)?$/.test(specifier) ? source : undefined),
+    false,
+  );
+}
+
+/**
+ * @param {(specifier: string) => ((path: string) => string) | undefined} stubFor
+ * @param {boolean} needsPath whether the stub loads the real module later. Otherwise that need not be installed.
+ */
+function stubImportsOfSdk(stubFor, needsPath = true) {
+  /** @type {Map<string, string>} by URL. */
+  const sources = new Map();
+  module.registerHooks({
+    resolve(specifier, context, next) {
+      const isSdk = context.parentURL?.includes("/node_modules/@pulumi/pulumi/") ?? false;
+      const stub = isSdk ? stubFor(specifier) : undefined;
+      if (stub === undefined) return next(specifier, context);
+      const url = new URL(`stub/${needsPath ? specifier : "compiler"}.cjs`, import.meta.url).href;
+      sources.set(url, stub(needsPath ? fileURLToPath(next(specifier, context).url) : ""));
+      return { url, format: "commonjs", shortCircuit: true };
+    },
+    load(url, context, next) {
+      const source = sources.get(url);
+      if (source === undefined) return next(url, context);
+      return { format: "commonjs", source, shortCircuit: true };
+    },
+  });
+}
+
+/** @param {string} path */
+function lazyModule(path) {
+  // Claims to be an ES module; otherwise the importer would read its properties at once.
+  const get = `(_, key) => key === "__esModule" || require(${JSON.stringify(path)})[key]`;
+  return `module.exports = new Proxy({}, { get: ${get} });`;
+}
+
+/** @param {string} path */
+function lazyFunction(path) {
+  return `
+    const stub = (value) => new Proxy(function () {}, {
+      apply: (_, self, args) => Reflect.apply(value(), self, args),
+      construct: (_, args) => Reflect.construct(value(), args),
+      get: (_, key) => (key === "__esModule" ? undefined : stub(() => value()[key])),
+    });
+    module.exports = stub(() => require(${JSON.stringify(path)}));`;
+}
+
+/**
+ * Keeps the loaded SDK from logging secrets, and from collecting stack traces that nobody reads.
+ *
+ * @param {{ readonly log: object, readonly Resource: object }} sdk
+ */
+export function patchLoadedSdk({ log, Resource }) {
+  skipPromiseStacks();
+  // Debug messages contain the outputs of resources, with secrets in plain text. Pulumi prints them with `--debug`, and
+  // with `--logtostderr` from `--verbose=3` on.
+  // Source: "RPC finished" in https://github.com/pulumi/pulumi/blob/v3.259.0/sdk/nodejs/runtime/resource.ts
+  replaceFunction(log, "debug", () => () => Promise.resolve());
+  // The state would have a stack trace of each resource's declaration, with the paths of this machine. Pulumi writes the
+  // state after each resource, so a tenth less of it makes an `up` faster as well.
+  replaceFunction(Resource, "callsites", () => () => []);
+}
+
+/**
+ * The SDK captures a stack trace for each of its promises, about 30 for each resource, which takes longer than all else that a
+ * program does. It prints them only if it is asked for leaks, so they are captured only then.
+ */
+export function skipPromiseStacks() {
+  if (process.env["PULUMI_DEBUG_PROMISE_LEAKS"]) return;
+  replaceFunction(
+    internalModule("runtime/debuggable"),
+    "debuggablePromise",
+    (original) =>
+      (...args) => {
+        const { stackTraceLimit } = Error;
+        Error.stackTraceLimit = 0;
+        try {
+          return original(...args);
+        } finally {
+          Error.stackTraceLimit = stackTraceLimit;
+        }
+      },
+  );
+}
+
+/**
+ * @param {string} path
+ * @returns {object} empty if the SDK has no such module.
+ */
+function internalModule(path) {
+  try {
+    /** @type {unknown} */
+    const exports = module.createRequire(import.meta.url)(`@pulumi/pulumi/${path}`);
+    return /** @type {object} */ (exports);
+  } catch {
+    return {};
+  }
+}
+
+/** @typedef {(...args: unknown[]) => unknown} AnyFunction */
+
+/** Marks a patch, so that it is not wrapped again. */
+const isPatch = Symbol.for("serf-cluster.patch");
+
+/**
+ * Does nothing unless the object has such a function, and lets it be replaced.
+ *
+ * @param {object} owner
+ * @param {string} name
+ * @param {(original: AnyFunction) => AnyFunction} patch
+ */
+function replaceFunction(owner, name, patch) {
+  /** @type {unknown} */
+  const original = Reflect.get(owner, name);
+  if (typeof original !== "function" || isPatch in original) return;
+  Reflect.set(
+    owner,
+    name,
+    Object.assign(patch(/** @type {AnyFunction} */ (original)), { [isPatch]: true }),
+  );
+}

@@ -1,0 +1,48 @@
+/** The balancer's ports on the host, and in its container, where no process may use those below 1024. */
+import type { BalancedApp } from "./balancedApps.ts";
+import type { Balancer } from "./balancer.ts";
+
+export const httpPort = 8080;
+export const httpsPort = 8443;
+export const statsPort = 8404;
+/** Of HAProxy's own commands; only programs in the container reach it. */
+export const statusPort = 8405;
+/** Where the program in the folder `balancer` answers an ACME server; only HAProxy reaches it. */
+export const challengePort = 8406;
+
+/** The first port in the container for TCP connections of apps. */
+export const firstTcpPort = 9000;
+
+/** The ports of the apps that get TCP connections, in the order of the host's ports. */
+export function tcpPorts(apps: readonly BalancedApp[]) {
+  return apps
+    .flatMap(({ group, tcp: port, tcpInside }) =>
+      port === undefined ? [] : [{ group, port, tcpInside }],
+    )
+    .sort((one, other) => one.port - other.port)
+    .map(({ group, port, tcpInside }, index) => ({
+      group,
+      port,
+      internal: tcpInside ?? firstTcpPort + index,
+    }));
+}
+
+/** The ports of the host that the balancer takes: each with the setting that names it, and the port in the container. */
+export function wantedPorts(
+  { address, port, tls, stats, count = 1 }: Balancer,
+  apps: readonly BalancedApp[],
+) {
+  const wanted = [{ setting: "balancer.port", address, port, internal: httpPort }];
+  if (tls) {
+    wanted.push({ setting: "balancer.tls.port", address, port: tls.port, internal: httpsPort });
+  }
+  for (let index = 0; stats !== undefined && index < count; index++) {
+    // Whoever reaches the statistics can read them, so they are not for other hosts.
+    const place = { address: "127.0.0.1", port: stats + index, internal: statsPort };
+    wanted.push({ setting: "balancer.stats", ...place });
+  }
+  for (const { group, ...ports } of tcpPorts(apps)) {
+    wanted.push({ setting: `groups.${group}.app.tcp`, address, ...ports });
+  }
+  return wanted;
+}

@@ -1,0 +1,21 @@
+import { expect, test } from "vitest";
+import { claimGossipPort } from "../../../../components/stack/portClaims.ts";
+import { offlineEngine } from "../../../../lib/cluster/preflight/offline.ts";
+
+test("two clusters of a program cannot have a port of one engine", () => {
+  const run = {};
+  const declare = (name: string, gossipPort: string, host?: string) => {
+    const configuration = { values: { gossipPort }, isSecret: () => false, faults: [] };
+    const engine = host === undefined ? undefined : { host };
+    claimGossipPort({ configuration, engine, resourcePrefix: `${name}-` }, 7946, run);
+  };
+  declare("one", "7946");
+  declare("elsewhere", "7946", "tcp://there.example:2375");
+  declare("chosen", "auto");
+  // Machines that do not exist yet look the same to a preview.
+  declare("east", "7946", offlineEngine);
+  declare("west", "7946", offlineEngine);
+  expect(() => declare("two", "7946")).toThrow(
+    "gossipPort is 7946, but the cluster one of this program has that port on the same engine; choose another one.",
+  );
+});

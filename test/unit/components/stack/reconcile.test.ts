@@ -1,0 +1,78 @@
+import * as pulumi from "@pulumi/pulumi";
+import { afterEach, expect, test, vi } from "vitest";
+import { reconcile } from "../../../../components/stack/reconcile.ts";
+import * as runMode from "../../../../components/stack/runMode.ts";
+import * as lifecycle from "../../../../lib/cluster/containers/lifecycle.ts";
+import * as leftovers from "../../../../lib/cluster/observe/leftovers.ts";
+import { labelsOf } from "../../../../lib/naming/labels.ts";
+import { namesOf } from "../../../../lib/naming/names.ts";
+import * as stackAgent from "../../../../lib/serf/stackAgent.ts";
+import { emptyInventory } from "../../support/inventory.ts";
+
+vi.mock(import("../../../../components/stack/runMode.ts"));
+vi.mock(import("../../../../lib/cluster/containers/lifecycle.ts"));
+vi.mock(import("../../../../lib/serf/stackAgent.ts"));
+vi.mock(import("../../../../lib/cluster/observe/leftovers.ts"), async (original) => ({
+  ...(await original()),
+  removeObjects: vi.fn(),
+}));
+
+afterEach(() => vi.restoreAllMocks());
+
+const labels = labelsOf("serf", "test", "own");
+const container = (name: string) => ({ id: name, name, isRunning: false, labels, published: [] });
+const [unrecorded, stranded] = [container("unrecorded"), container("stranded")];
+
+test.each([
+  {
+    isReadOnly: true,
+    changes: 0,
+    notes: ["The next `up` removes container unrecorded", "stranded. The next `up` does."],
+  },
+  {
+    isReadOnly: false,
+    changes: 1,
+    notes: ["Removing container unrecorded", "stranded. Doing that now."],
+  },
+])(
+  "a run that is read-only: $isReadOnly, lists each repair and does it $changes times",
+  async ({ isReadOnly, changes, notes }) => {
+    vi.clearAllMocks();
+    vi.mocked(runMode.isReadOnlyRun).mockReturnValue(isReadOnly);
+    vi.mocked(lifecycle.strandedAmong).mockResolvedValue([stranded]);
+    vi.mocked(lifecycle.startStranded).mockResolvedValue([stranded]);
+    const info = vi.spyOn(pulumi.log, "info").mockResolvedValue(undefined);
+    const layer = { reconcile: vi.fn() };
+    const wanted = {
+      owner: { labels, recorded: new Set(["stranded"]) },
+      settings: { hostAgent: false },
+      names: namesOf("serf", "test"),
+      recorded: {},
+    };
+    const found = {
+      engines: [{ name: "a", host: "tcp://a.example:2375" }],
+      inventory: { ...emptyInventory, containers: [unrecorded, stranded] },
+      services: [],
+    };
+
+    const after = await reconcile(
+      { mayHaveProcess: true } as never,
+      wanted as never,
+      found,
+      layer as never,
+    );
+
+    expect(after.containers).toMatchObject([{ name: "stranded", isRunning: true }]);
+    expect(info.mock.calls.map(([note]) => note)).toEqual(
+      notes.map((note) => expect.stringContaining(note) as string),
+    );
+    for (const change of [
+      leftovers.removeObjects,
+      lifecycle.startStranded,
+      stackAgent.stopStackAgent,
+    ]) {
+      expect(change).toHaveBeenCalledTimes(changes);
+    }
+    expect(layer.reconcile).toHaveBeenCalledExactlyOnceWith(undefined, after, !isReadOnly);
+  },
+);

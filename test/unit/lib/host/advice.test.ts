@@ -1,0 +1,90 @@
+import { afterEach, describe, expect, test, vi } from "vitest";
+import * as advice from "../../../../lib/host/advice.ts";
+import { parseSettings } from "../../../../lib/settings/settings.ts";
+
+const usage = vi.hoisted(() => ({ isInstalled: false }));
+
+vi.mock("../../../../lib/host/packageFolder.ts", async (original) => ({
+  ...(await original<object>()),
+  get isInstalled() {
+    return usage.isInstalled;
+  },
+}));
+
+afterEach(() => {
+  usage.isInstalled = false;
+  vi.unstubAllEnvs();
+});
+
+test.each([
+  [
+    () => advice.setAdvice("hostAgent", true),
+    "run `pulumi config set hostAgent true`",
+    "set `hostAgent: true`",
+  ],
+  [
+    () => advice.assignment("balancer.port", 81),
+    "`pulumi config set --path balancer.port 81`",
+    "`balancer.port: 81`",
+  ],
+  [() => advice.unsetAdvice("engines"), "run `pulumi config rm engines`", "leave out `engines`"],
+  [() => advice.ownCommand("members"), "`npm run members`", "`npx serf-cluster members`"],
+  [() => advice.upCommand("dev"), "`npm start -- --stack dev`", "`pulumi up`"],
+  [() => advice.destroyCommand(), "`npm stop`", "`pulumi destroy`"],
+  [() => advice.stackTitle("dev"), "Stack dev", "Cluster dev"],
+])("advice %# fits the usage", (advise, standalone, inProgram) => {
+  expect(advise()).toBe(standalone);
+  usage.isInstalled = true;
+  expect(advise()).toBe(inProgram);
+});
+
+function errorOf(values: Record<string, string>, stack = "dev-app"): string {
+  const handlerFiles = [{ name: "load", isExecutable: true }];
+  try {
+    parseSettings(values, { stack, platform: "linux", handlerFiles });
+  } catch (error) {
+    return (error as Error).message;
+  }
+  throw new Error("The settings were accepted.");
+}
+
+test("after an npm script, advice can be typed as it is", () => {
+  vi.stubEnv(advice.commandStack, "dev");
+  expect(advice.assignment("balancer.port", 8081)).toBe(
+    "`npm run pulumi -- config set --stack dev --path balancer.port 8081`",
+  );
+  expect(errorOf({ gossipKey: "x" })).toContain(
+    "`openssl rand -base64 32 | npm run pulumi -- config set --stack dev --secret gossipKey`",
+  );
+});
+
+describe("in a program with SerfCluster", () => {
+  test("no error of the arguments advises a command of the standalone program", () => {
+    usage.isInstalled = true;
+    const message = errorOf({
+      join: "gateway",
+      hostAgent: "false",
+      gossipKey: "x",
+      keyRotation: "3",
+      rpcPort: "1",
+      tuneKernel: "true",
+      dockerHost: "tcp://there:2375",
+      joiners: "900",
+      subnet: "10.1.0.0/24",
+    });
+    expect(message.split("\n").length).toBeGreaterThan(4);
+    expect(message).toMatch(/^The arguments have/);
+    expect(message).toContain("set `hostAgent: true` or `join: ip`");
+    expect(message).not.toMatch(/pulumi config|npm /);
+  });
+
+  test("errors name what its author can change", () => {
+    usage.isInstalled = true;
+    expect(errorOf({}, "Dev")).toContain(
+      'the names of the stack and of the cluster together are "Dev"',
+    );
+    expect(errorOf({ handlers: '{"deploy": "user"}' })).toContain(
+      "name the folder that has it in `handlerFolder`",
+    );
+  });
+});

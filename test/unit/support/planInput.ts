@@ -1,0 +1,23 @@
+import { planBalancer } from "../../../lib/apps/plan/balancer.ts";
+import { planExtension } from "../../../lib/apps/plan/extension.ts";
+import type { MemberPlanInput } from "../../../lib/cluster/plan/agents.ts";
+import type { Names } from "../../../lib/naming/names.ts";
+import type { FallbackImages } from "../../../lib/serf/image.ts";
+import type { Settings } from "../../../lib/settings/types.ts";
+
+/** What the members of a new stack are planned from, with the apps as its layer. */
+export function planInput(
+  settings: Settings,
+  names: Names,
+  fallbacks: FallbackImages = {},
+): MemberPlanInput {
+  const input = {
+    settings,
+    names,
+    fallbacks,
+    recorded: { resources: [] },
+    haproxyFallback: undefined,
+  };
+  const extension = planExtension(settings, names, planBalancer(input));
+  return { settings, names, fallbacks, extension, nameOf: (resource) => resource };
+}
