@@ -1,4 +1,4 @@
-/** Waits until a Swarm has started an app's instances, and they answer. With `serve` they then replace the former ones. */
+/** Waits until a Swarm has started an app's instances and they are ready. `serve` then switches traffic to them. */
 import { takeOver, waitForTraffic } from "../lib/apps/serviceTraffic.ts";
 import { answerInput } from "../lib/host/program.ts";
 

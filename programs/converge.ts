@@ -1,6 +1,6 @@
 /**
- * Waits until the cluster has formed, and prints the members as the seed sees them. `leave` lets a member leave when it is
- * its turn, and `dissolve`, which only older states have, all at once.
+ * Waits until the cluster has formed, and prints the members as the seed sees them. `leave` lets one member leave in
+ * its rollout slot. `dissolve`, which only older states use, lets all members leave at once.
  */
 import { prepareDestroy } from "../lib/apps/teardown.ts";
 import { leaveInOrder, waitForCluster } from "../lib/cluster/membership/convergence.ts";

@@ -1,4 +1,4 @@
-/** Says which members are on engines that have been taken out of the setting `engines`, and which engines are listed. */
+/** Prints the listed engines, and the members on engines that were removed from the setting `engines`. */
 import { checkRoster, type EngineRosterInput } from "../lib/cluster/containers/guests.ts";
 import { answerInput, lastResult } from "../lib/host/program.ts";
 

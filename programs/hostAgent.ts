@@ -1,6 +1,10 @@
 /** Starts the host's agent, and prints its name and address when it has joined; or stops it. */
 import { answerInput } from "../lib/host/program.ts";
-import { type HostAgentInput, startHostAgent, stopHostAgent } from "../lib/cluster/hostAgent/hostAgent.ts";
+import {
+  type HostAgentInput,
+  startHostAgent,
+  stopHostAgent,
+} from "../lib/cluster/hostAgent/hostAgent.ts";
 
 await answerInput({
   start: async (agent: HostAgentInput) => {

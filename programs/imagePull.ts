@@ -1,4 +1,4 @@
-/** Pulls an image unless the engine has it, with the docker client's logins or the given one, and prints whether it did. */
+/** Pulls a missing image, using the given login or the docker client's logins, and prints whether it was pulled. */
 import { answerInput } from "../lib/host/program.ts";
 import { loginVariable, type RegistryLogin } from "../lib/docker/images/logins.ts";
 import { type ImagePullInput, pullImage } from "../lib/docker/images/pull.ts";

@@ -1,4 +1,4 @@
-/** Removes an image that a stack has given up, and what earlier changes had left of others. */
+/** Removes an image that a stack no longer uses, and leftover images from earlier changes. */
 import { answerInput } from "../lib/host/program.ts";
 import { removeImage } from "../lib/docker/images/build.ts";
 

@@ -1,4 +1,4 @@
-/** Tests whether an agent starts in a new image, before any member is replaced; if not, it fails with the end of its log. */
+/** Checks that an agent starts in a new image before any member is replaced. Fails with the tail of the agent's log. */
 import { answerInput } from "../lib/host/program.ts";
 import { tryImage } from "../lib/cluster/membership/imageCheck.ts";
 

@@ -1,4 +1,4 @@
-/** Removes the containers of a job that has been taken out, also of earlier releases. */
+/** Removes the containers of a deleted job, including containers of earlier releases. */
 import { removeJob } from "../lib/apps/jobs.ts";
 import { answerInput } from "../lib/host/program.ts";
 

@@ -1,4 +1,4 @@
-/** Enlarges the kernel's neighbour table for a stack, or undoes that, for which the labels are enough. */
+/** Enlarges the kernel's neighbour table for a stack, or releases the stack's claim, which needs only the labels. */
 import { answerInput } from "../lib/host/program.ts";
 import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import {

@@ -1,4 +1,4 @@
-/** Waits until the cluster of a Swarm's tasks has formed, and prints the members; with `run` only until the tasks run. */
+/** Waits until a Swarm's tasks have formed a cluster, and prints the members. `run` waits only until the tasks run. */
 import {
   type SwarmTasksInput,
   waitForFormation,

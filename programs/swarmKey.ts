@@ -1,5 +1,6 @@
 /**
- * Rotates the gossip key of a Swarm's members that run. New tasks get it from a secret, which is replaced after that.
+ * Rotates the gossip key of a Swarm's running members. New tasks read the key from a secret, which is replaced
+ * afterwards.
  *
  *     SERF_LABELS='{…}' node programs/swarmKey.ts < key
  */

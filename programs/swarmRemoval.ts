@@ -1,4 +1,4 @@
-/** Waits until no node of the Swarm has anything of a stack's services, which have been deleted. */
+/** Waits until nothing of a stack's deleted services remains on any node of the Swarm. */
 import { answerInput } from "../lib/host/program.ts";
 import { waitForRemoval } from "../lib/cluster/swarm/inventory.ts";
 

@@ -7,11 +7,11 @@ export const stateLabel = "serf.state";
 
 /** The labels of everything that belongs to a stack on an engine. They must never change. */
 export type Labels = Readonly<Record<typeof projectLabel | typeof stackLabel, string>> & {
-  /** Missing on what was created before there were identities. */
+  /** Missing on objects that were created before state identities were introduced. */
   readonly [stateLabel]?: string;
 };
 
-/** @param state the identity of the stack's state. Default: that of any state, or of none. */
+/** @param state the identity of the stack's state. Default: omitted, so the labels match any state or none. */
 export function labelsOf(project: string, stack: string, state?: string): Labels {
   return {
     [projectLabel]: project,
@@ -20,7 +20,7 @@ export function labelsOf(project: string, stack: string, state?: string): Labels
   };
 }
 
-/** On a container: the role of its agent, `writer`, `trial`, or one of those below. */
+/** On a container: the role of its agent, `writer`, `trial`, or one of the roles below. */
 export const roleLabel = "serf.role";
 
 export const agentRoles = ["seed", "joiner", "host"] as const;
@@ -28,11 +28,11 @@ export const agentRoles = ["seed", "joiner", "host"] as const;
 export type AgentRole = (typeof agentRoles)[number];
 
 export function isAgentRole(role: unknown): boolean {
-  return agentRoles.some((one) => one === role);
+  return agentRoles.some((agentRole) => agentRole === role);
 }
 
-// The roles of other containers: an app of the users' own, its command `release`, an app with a schedule, what starts such
-// apps at their time, what holds a port of the host for several balancers, and what holds the stable address of a group.
+// The roles of other containers: a user's app, its `release` command, a scheduled job, the scheduler, the port proxy
+// that holds a host port for several balancers, and the proxy that holds a group's stable address.
 export const appRole = "app";
 export const releaseRole = "release";
 export const jobRole = "job";
@@ -45,8 +45,8 @@ export function isWorkloadRole(role: string | undefined): boolean {
   return role === appRole || role === jobRole || role === releaseRole;
 }
 
-// On an app's container: the name of its image with the tag, the member beside which it runs, and that it ends before its
-// successor starts.
+// On an app's container: its image name with the tag, the member it runs beside, and whether it stops before its
+// replacement starts.
 export const appLabel = "serf.app";
 export const memberLabel = "serf.member";
 export const stopFirstLabel = "serf.stop-first";
@@ -54,10 +54,13 @@ export const stopFirstLabel = "serf.stop-first";
 /** On a volume that an app's settings name: the folder for which it was created. */
 export const pathLabel = "serf.path";
 
-/** On a volume with data: who owned the stack when it was created. {@link ownerLabel} marks the lease alone. */
+/**
+ * On a data volume: the stack's owner when the volume was created. {@link ownerLabel} is only on the ownership record.
+ */
 export const creatorLabel = "serf.creator";
 
-// On a job's container: the time zone and the schedule, as `lib/settings/apps/schedule.ts` writes it, and the most seconds of a run.
+// On a job's container: the time zone and schedule in the format of `lib/settings/apps/schedule.ts`, and the timeout of
+// a run in seconds.
 export const scheduleLabel = "serf.schedule";
 export const timeoutLabel = "serf.timeout";
 
@@ -70,22 +73,25 @@ export const specLabel = "serf.spec";
 /** On an agent's container: the name of its engine, if the stack has several. */
 export const engineLabel = "serf.engine";
 
-/** How often the labelled object had to be recreated; `lib/cluster/observe/generations.ts` explains generations. */
+/** How many times the object was recreated; `lib/cluster/observe/generations.ts` explains generations. */
 export const generationLabel = "serf.generation";
 
-// On the lease of a stack; see {@link OwnershipRecord}.
+// On the volume that holds a stack's {@link OwnershipRecord}.
 export const ownerLabel = "serf.owner";
 export const backendLabel = "serf.backend";
 export const ttlLabel = "serf.ttl";
 export const portsLabel = "serf.ports";
 
-/** As Pulumi's containers and networks have them. */
+/** Converts labels to the list format of Pulumi's container and network resources. */
 export function labelList(labels: Readonly<Record<string, string>>) {
   return Object.entries(labels).map(([label, value]) => ({ label, value }));
 }
 
-export function carries(found: Readonly<Record<string, string>> | null, wanted: Labels): boolean {
-  return Object.entries(wanted).every(([key, value]) => found?.[key] === value);
+export function carries(
+  actual: Readonly<Record<string, string>> | null,
+  expected: Labels,
+): boolean {
+  return Object.entries(expected).every(([key, value]) => actual?.[key] === value);
 }
 
 /** The docker client's arguments that select objects with these labels. */
@@ -93,28 +99,28 @@ export function labelFilters(labels: Labels): string[] {
   return Object.entries(labels).flatMap(([key, value]) => ["--filter", `label=${key}=${value}`]);
 }
 
-/** The reverse of {@link labelList}, for what a state or a preview has. */
+/** The inverse of {@link labelList}, for labels read from a state or a preview. */
 export function labelsIn(value: unknown): ReadonlyMap<string, string> {
   const labels = Array.isArray(value) ? (value as { label: string; value: string }[]) : [];
   return new Map(labels.map(({ label, value: text }) => [label, text]));
 }
 
-// Decides what on an engine belongs to a state.
+// Decides which Docker objects belong to a state.
 //
-// Names and labels of a stack do not prove it: two clones, two backends or two users may have a stack of the same name.
-// So everything that a stack makes also carries the identity of its state. It is the ID that Pulumi gave to the
-// provider: random, recorded before the first thing is made, and kept as long as the state is.
+// A stack's names and labels do not prove ownership: two clones, backends or users may have a stack of the same name.
+// So every object that a stack creates also carries the identity of its state. The identity is the ID that Pulumi gave
+// the provider: random, recorded before the first object is created, and kept for the life of the state.
 
-/** A state, and what is known to be its own. */
+/** A state's labels and the objects it is known to own. */
 export interface Owner {
-  /** With the state's identity, unless the stack was created before there were identities. */
+  /** Includes the state's identity, unless the stack predates state identities. */
   readonly labels: Labels;
-  /** The IDs on the engine that the state has recorded; a volume's is its name. */
+  /** The IDs of the Docker objects recorded in the state; a volume's ID is its name. */
   readonly recorded: ReadonlySet<string>;
 }
 
 export interface Labelled {
-  /** Of a volume, its name. */
+  /** For a volume, its name. */
   readonly id: string;
   readonly labels: Readonly<Record<string, string>>;
   /** The IDs of its networks. Default: none. */
@@ -122,33 +128,33 @@ export interface Labelled {
 }
 
 /**
- * Whether an object belongs to the state. Labels cannot be changed without replacing an object, so a stack that was
- * created before there were identities keeps the labels it has: then what is recorded is its own, and what is on a
- * network that is recorded.
+ * Whether an object belongs to the state. Labels cannot be changed without replacing an object, so a stack that
+ * predates state identities keeps its labels. Such a stack owns the recorded objects, and the objects on a recorded
+ * network.
  */
-export function owns({ labels, recorded }: Owner, found: Labelled): boolean {
-  if (!carries(found.labels, labels)) return false;
+export function owns({ labels, recorded }: Owner, object: Labelled): boolean {
+  if (!carries(object.labels, labels)) return false;
   if (labels[stateLabel] !== undefined) return true;
-  const isRecorded = [found.id, ...(found.networks ?? [])].some((id) => recorded.has(id));
-  return found.labels[stateLabel] === undefined && isRecorded;
+  const isRecorded = [object.id, ...(object.networks ?? [])].some((id) => recorded.has(id));
+  return object.labels[stateLabel] === undefined && isRecorded;
 }
 
-/** Who has a stack, for how long, and which ports it uses on the engine's host. */
+/** Who owns a stack, for how long, and which ports it uses on the engine's host. */
 export interface OwnershipRecord {
-  /** Who brought it up first, or who is named as its owner. */
+  /** The user who first deployed the stack, or the configured owner. */
   readonly owner: string;
   /**
-   * The backend that has the stack's state, for people and for finding a state that was lost; undefined for a stack that was
-   * created without naming it.
+   * The backend that stores the stack's state, for users and for finding a lost state; undefined if no backend was
+   * named when the stack was created.
    */
   readonly backend: string | undefined;
-  /** The time after which it may be taken down, for example `8h`; undefined if it does not end. */
+  /** The time after which the stack may be destroyed, for example `8h`; undefined if it never expires. */
   readonly ttl: string | undefined;
   /** Default: none. */
   readonly ports?: readonly number[];
 }
 
-/** The labels by which a volume with data says whose it is, also when its state and the lease are gone. */
+/** The labels that identify a data volume's owner, even after the state and the ownership record are gone. */
 export function originLabels({ owner, backend }: OwnershipRecord): Record<string, string> {
   return { [creatorLabel]: owner, ...(backend !== undefined && { [backendLabel]: backend }) };
 }

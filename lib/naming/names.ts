@@ -1,6 +1,6 @@
 import { ownFolder } from "../host/projectFiles.ts";
 
-/** What is valid in the names of Docker and Serf. */
+/** The characters that are valid in both Docker and Serf names. */
 export const allowedStackNames =
   "lower-case letters, digits and dashes, beginning and ending with a letter or a digit, at most 40 characters";
 
@@ -8,7 +8,7 @@ export function isStackName(stack: string): boolean {
   return /^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/.test(stack);
 }
 
-/** A text of the user's in the form that names on an engine can have. */
+/** Converts a user-supplied string to a form that is valid in Docker object names. */
 export function namePart(text: string): string {
   return text
     .toLowerCase()
@@ -17,30 +17,41 @@ export function namePart(text: string): string {
 }
 
 /**
- * The names of everything that a stack creates on the engine and on the host. They differ between stacks, so that several
- * stacks can share an engine, and never change during a stack's life, since a member's name is its identity in Serf.
+ * The names of everything that a stack creates on the engine and on the host. They differ between stacks, so that
+ * several stacks can share an engine, and never change during a stack's life, since a member's name is its identity in
+ * Serf.
  */
-export function namesOf(project: string, stack: string) {
+export function namesOf(project: string, stack: string): Names {
   const prefix = `${project}-${stack}`;
   return {
-    /** The first part of every other name. */
     prefix,
     network: prefix,
-    /** The groups' configurations, and the agents' data, which outlives their containers. */
     volumes: { config: `${prefix}-config`, data: `${prefix}-data` },
-    /** Nothing mounts this volume: its labels carry the lease. */
     lease: `${prefix}-lease`,
     seed: `${prefix}-seed`,
-    /** The member name of the host's agent. */
     host: `${prefix}-host`,
-    /** The container that starts jobs, where there is one engine. */
     clock: `${prefix}-clock`,
-    /** The folder of the files of the host's agent, relative to the project. */
     hostAgentDir: `${ownFolder}/host/${stack}`,
   };
 }
 
-export type Names = Readonly<ReturnType<typeof namesOf>>;
+export interface Names {
+  /** The first part of every other name. */
+  readonly prefix: string;
+  readonly network: string;
+  /** The groups' configurations, and the agents' data, which outlives their containers. */
+  readonly volumes: { readonly config: string; readonly data: string };
+  /** Nothing mounts this volume: its labels hold the ownership record. */
+  readonly lease: string;
+  readonly seed: string;
+  /** The member name of the host agent. */
+  readonly host: string;
+  /** The scheduler's container in a single-engine stack. */
+  readonly clock: string;
+  /** The folder of the host agent's files, relative to the project. */
+  readonly hostAgentDir: string;
+}
+
 export type VolumeNames = Readonly<Names["volumes"]>;
 
 /** The name of a group's joiner. The index starts at 1. */
@@ -53,7 +64,7 @@ export function joinerId(group: string, index: number): string {
   return `${group}-${index}`;
 }
 
-/** The name of the resource of a group's proxy. A group that moves to another network has two for a while. */
+/** The resource name of a group's proxy. A group that moves to another network briefly has two proxies. */
 export function proxyId(group: string, network: string | undefined): string {
   return `${group}${network === undefined ? "" : `.${network}`}-proxy`;
 }
@@ -63,44 +74,44 @@ export function preparationName(resource: string): string {
   return `${resource}-preparation`;
 }
 
-const departure = "-departure";
+const leaveSuffix = "-departure";
 
-/** The name of the resource that lets a joiner leave in turn, by that of the joiner's. */
+/** The name of a joiner's graceful leave resource, given the joiner's resource name. */
 export function leaveResourceName(joiner: string): string {
-  return `${joiner}${departure}`;
+  return `${joiner}${leaveSuffix}`;
 }
 
-/** The joiner that a resource lets leave; undefined if it is another resource. */
+/** The joiner of a graceful leave resource; undefined for any other resource. */
 export function leavingJoinerOf(resource: string): string | undefined {
-  return resource.endsWith(departure) ? resource.slice(0, -departure.length) : undefined;
+  return resource.endsWith(leaveSuffix) ? resource.slice(0, -leaveSuffix.length) : undefined;
 }
 
-/** The member name of the agent of an engine's host, where there are several engines. */
+/** The member name of an engine's host agent, if the stack has several engines. */
 export function engineHostName(prefix: string, engine: string): string {
   return `${prefix}-host-${engine}`;
 }
 
-/** The name of the service whose tasks are a group's agents, where Swarm runs them. */
+/** The name of the Swarm service whose tasks are a group's agents. */
 export function serviceName(prefix: string, group: string): string {
   return `${prefix}-${group}`;
 }
 
-/** The name of a task's member and container, which docker/task uses as well. Its place is its slot, or else its node. */
-export function taskName(service: string, place: string | number, task: string): string {
-  return `${service}.${place}.${task}`;
+/** The name of a task's member and container. docker/task builds the same name. */
+export function taskName(service: string, slotOrNode: string | number, task: string): string {
+  return `${service}.${slotOrNode}.${task}`;
 }
 
-/** The place that a task's member has in its service: its name without the last part, the ID of the task. */
+/** A task's stable name within its service: the member name without its last part, the task ID. */
 export function placeOf({ name }: { readonly name: string }): string {
   return name.replace(/\.[^.]*$/, "");
 }
 
-/** The name of a resource that each engine has; undefined: the only one. */
+/** The name of a per-engine resource. `engine` is undefined in a single-engine stack. */
 export function nameOn(engine: { readonly name: string } | undefined, name: string): string {
   return engine === undefined ? name : `${name}-${engine.name}`;
 }
 
-/** The volumes on an engine; undefined: on the only one. */
+/** The volume names on an engine. `engine` is undefined in a single-engine stack. */
 export function volumesOn({ config, data }: VolumeNames, engine: string | undefined): VolumeNames {
   if (engine === undefined) return { config, data };
   return { config: `${config}-${engine}`, data: `${data}-${engine}` };
@@ -111,10 +122,10 @@ export function imageName(prefix: string, contentHash: string): string {
   return `${prefix}:${contentHash}`;
 }
 
-/** What the tag of the group proxies' image begins with. No group can have this name. */
+/** The tag prefix of the group proxy image. No group can have this name. */
 export const proxyImage = "group.proxy";
 
-/** Whether an image was built for an app: its tag then begins with the group, and the balancer is no group with an app. */
+/** Whether an image was built for an app: its tag then starts with a group name other than the balancer's. */
 export function isAppImage(prefix: string, image: string): boolean {
   const [, group] = /^(.+)-[0-9a-f]{12}$/.exec(image.slice(prefix.length + 1)) ?? [];
   return (

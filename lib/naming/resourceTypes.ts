@@ -1,8 +1,8 @@
 import { labelsIn } from "./labels.ts";
 
 /**
- * The types of the resources that are looked for in states, previews and policies, as Pulumi names them. They are part of
- * every URN, so they never change.
+ * The Pulumi type tokens that are looked up in states, previews and policies. They are part of every URN, so they never
+ * change.
  */
 export const containerType = "docker:index/container:Container";
 export const networkType = "docker:index/network:Network";
@@ -31,7 +31,7 @@ export const serfImageType = "serf:cluster:SerfImage";
 export const storageType = "serf:cluster:Storage";
 export const swarmLeaseType = "serf:swarm:Lease";
 
-/** A resource in a state. Of its own state Pulumi tells a program only the outputs. */
+/** A resource in a state. A program that reads its own state gets only the outputs from Pulumi. */
 export interface RecordedResource {
   readonly urn: string;
   readonly type: string;
@@ -42,7 +42,7 @@ export interface RecordedResource {
   readonly protect?: boolean;
   /** Whether it is kept when the stack is destroyed. Default: false. */
   readonly retainOnDelete?: boolean;
-  /** Whether another has replaced it and it is still to be deleted. Default: false. */
+  /** Whether the resource has been replaced and is pending deletion. Default: false. */
   readonly delete?: boolean;
 }
 
@@ -52,17 +52,17 @@ export function nameIn(urn: string): string {
   return urn.split("::").at(-1)!;
 }
 
-export function labelIn({ labels }: Outputs, wanted: string): string | undefined {
-  return labelsIn(labels).get(wanted);
+export function labelIn({ labels }: Outputs, label: string): string | undefined {
+  return labelsIn(labels).get(label);
 }
 
 /**
- * What Pulumi's SDK has in the place of a text that a preview does not know yet, since another resource provides it
+ * The Pulumi SDK's placeholder for a string that is unknown during a preview because another resource provides it
  * (`unknownValue` in https://github.com/pulumi/pulumi/blob/v3.276.0/sdk/nodejs/runtime/rpc.ts).
  */
 export const unknownText = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
-/** A text that is made from others, which is unknown if one of them is. */
+/** Marks a composed string as unknown if any of its parts is unknown. */
 export function orUnknown(text: string): string {
   return text.includes(unknownText) ? unknownText : text;
 }

@@ -1,13 +1,15 @@
-/** Decides how an image is built, and whether the state has it already. */
+/** Decides how an image is built, and whether the state already has the image. */
 import type { ImageBuild } from "../../docker/images/build.ts";
 import type { Labels } from "../../naming/labels.ts";
 import type { ImageBuilder } from "../../serf/image.ts";
 import { Generations } from "../observe/generations.ts";
 
 export interface BuildSource extends Omit<ImageBuild, "labels"> {
-  /** Whether the docker client builds it in any case. Default: the stack's builder does. */
+  /** Whether the image must be built by the docker client. Default: the stack's builder is used. */
   readonly needsClient?: boolean;
-  /** Whether a built image stays when the folder moves or a secret changes, as in Docker's own cache. Default: false. */
+  /**
+   * Whether a built image is reused after its folder moves or a secret changes, as in Docker's cache. Default: false.
+   */
   readonly isCachedByTag?: boolean;
   /** The values of `secrets`, in the same order. Default: none. */
   readonly secretValues?: readonly string[] | undefined;
@@ -17,7 +19,7 @@ export interface PlannedBuild {
   readonly source: BuildSource;
   /** The stack's labels. */
   readonly labels: Labels;
-  /** A new generation builds the image again. */
+  /** A new generation triggers a rebuild. */
   readonly generation: string;
   readonly builder: ImageBuilder;
   /** Whether the image needs no build, whatever else has changed. */
@@ -27,7 +29,7 @@ export interface PlannedBuild {
 export interface BuildContext {
   readonly labels: Labels;
   readonly generations: Generations;
-  /** What builds the stack's images by default. */
+  /** The default builder of the stack's images. */
   readonly builder: ImageBuilder;
 }
 

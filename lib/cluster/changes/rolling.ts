@@ -9,13 +9,13 @@ import { Generations } from "../observe/generations.ts";
 import { type Agents, type PlannedMember, specOf } from "../plan/agents.ts";
 
 export interface ChangedMembers {
-  /** Members that are not running. They wait for nobody, since creating them takes no member down. */
+  /** Members that are not running. They need no rollout slot, since creating them takes no member down. */
   readonly fresh: readonly string[];
   /** Running members to replace, in stages: a stage begins when the previous one is complete. */
   readonly replaced: readonly (readonly string[])[];
 }
 
-/** @param recorded the engines that have something of the stack, if it has several. */
+/** @param recorded the engines that hold Docker objects of the stack, if the stack has several engines. */
 export function rolloutSettings(
   { convergenceTimeout: timeout, maxUnavailable }: ClusterSettings,
   dir: string,
@@ -31,7 +31,7 @@ export function rolloutSettings(
     maxUnavailable: maxUnavailable ?? Infinity,
     timeout,
     seed: { name, address },
-    // Until they have left, the members on an engine that has been taken out count as well.
+    // Members on a removed engine still count until they have left.
     engines: [...engines, ...removedFrom(recorded, engines)],
     serial,
     ...(host && {
@@ -52,32 +52,35 @@ export function changedMembers(
   { engines, seed, joiners, hosts, isHostProcess, endpoint }: Agents,
   generations: Generations,
 ): ChangedMembers {
-  const replacedOf = (members: readonly PlannedMember[]) =>
+  const namesToReplace = (members: readonly PlannedMember[]) =>
     members
       .filter(({ name, container }) => generations.isReplaced(name, specOf(container)))
       .map(({ name }) => name);
   if (maxUnavailable === undefined) {
-    return { fresh: [], replaced: [replacedOf(joiners.filter(({ whyNotReady }) => whyNotReady))] };
+    return {
+      fresh: [],
+      replaced: [namesToReplace(joiners.filter(({ whyNotReady }) => whyNotReady))],
+    };
   }
-  // On each of several engines the joiners come first; EngineHosts says why.
+  // With several engines, each engine's joiners are replaced first; see EngineHosts for the reason.
   const isHostEarly = engines.length > 0 && hosts.length > 0;
   const stages = isHostEarly
     ? [joiners, [...hosts, seed]]
     : [[...joiners, seed], ...(isHostProcess ? [] : [hosts])];
-  const all = stages.flat().map(({ name }) => name);
-  const fresh = all.filter((name) => !generations.runs(name));
-  const replaced = stages.map(replacedOf);
+  const allNames = stages.flat().map(({ name }) => name);
+  const fresh = allNames.filter((name) => !generations.runs(name));
+  const replaced = stages.map(namesToReplace);
   const [host] = hosts;
   if (!isHostProcess || host === undefined) return { fresh, replaced };
-  const process = runningHostAgent(dir);
-  // It joins through the seed's published port, so it has to wait until the seed has that port.
+  const hostProcess = runningHostAgent(dir);
+  // The host agent joins through the seed's published port, so it must wait until the seed publishes that port.
   const waitsForPort =
     generations.recorded.endpoint !== endpoint && replaced.flat().includes(seed.name);
-  if (process === undefined && !waitsForPort) return { fresh: [...fresh, host.name], replaced };
-  const isAsStarted = process?.isAsStarted({
+  if (hostProcess === undefined && !waitsForPort) return { fresh: [...fresh, host.name], replaced };
+  const isHostUpToDate = hostProcess?.isAsStarted({
     args: startArguments(host.container),
     generation: generations.ofHostProcess,
     image: seed.container.image,
   });
-  return { fresh, replaced: [...replaced, isAsStarted ? [] : [host.name]] };
+  return { fresh, replaced: [...replaced, isHostUpToDate ? [] : [host.name]] };
 }

@@ -12,7 +12,7 @@ import {
 } from "../../naming/labels.ts";
 import { type ContainerDescription, hashOf, hostNetwork } from "./description.ts";
 
-interface ContainerMarks {
+interface ContainerLabelValues {
   readonly role: AgentRole;
   readonly group: string;
   readonly generation: string;
@@ -22,7 +22,7 @@ interface ContainerMarks {
 export function containerLabels(
   labels: Labels,
   description: ContainerDescription,
-  { role, group, generation, engine }: ContainerMarks,
+  { role, group, generation, engine }: ContainerLabelValues,
 ): Record<string, string> {
   return {
     ...labels,
@@ -34,19 +34,46 @@ export function containerLabels(
   };
 }
 
+/** The inputs of a container resource. A running container is compared with the inputs recorded in the state. */
+export interface ContainerInputs<Network extends pulumi.Input<string> = string> {
+  readonly name: string;
+  readonly image: string;
+  readonly command: string[];
+  readonly envs: string[];
+  readonly volumes: { volumeName: string; containerPath: string; readOnly?: boolean }[];
+  readonly labels: { label: string; value: string }[];
+  readonly readOnly: boolean;
+  readonly tmpfs: Record<string, string>;
+  readonly capabilities: { drops: string[] };
+  readonly securityOpts: string[];
+  readonly memory: number;
+  readonly memorySwap: number;
+  readonly cpuPeriod: number;
+  readonly cpuQuota: number;
+  readonly logDriver: string;
+  readonly logOpts: Record<string, string>;
+  readonly restart: string;
+  readonly stopTimeout: number;
+  readonly destroyGraceSeconds: number;
+  readonly networkMode: string;
+  readonly networksAdvanced?: { name: Network | string; ipv4Address?: string }[];
+  readonly ports?: { internal: number; external: number; ip: string; protocol: "tcp" | "udp" }[];
+}
+
 /**
  * The inputs of an agent's container. Known values are plain values instead of outputs, because every input of every
  * container is sent, compared and stored.
  *
- * @param network the network's name. Default: as described. An output of the network makes the container depend on it.
+ * @param network the network's name. Default: the name in the description. Passing an output of the network resource
+ *   makes the container depend on the network.
  */
 export function containerArgs<Network extends pulumi.Input<string> = string>(
   name: string,
   description: ContainerDescription,
   labels: Readonly<Record<string, string>>,
   network: Network | string = description.network.name,
-) {
-  const { address } = description.network as { readonly address?: string };
+): ContainerInputs<Network> {
+  const { address } = description.network;
   const networks: { name: Network | string; ipv4Address?: string }[] = [
     { name: network, ...(address !== undefined && { ipv4Address: address }) },
     ...(description.otherNetworks ?? []).map((name) => ({ name })),
@@ -68,7 +95,7 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
     securityOpts: [...description.securityOptions],
     memory: description.memory,
     memorySwap: description.memoryWithSwap,
-    // Not `cpus`: the provider reads back a different text from the one it was given, which shows as a change.
+    // Not `cpus`: the provider reads back a different string than it was given, which shows up as a diff.
     cpuPeriod: description.cpuPeriod,
     cpuQuota: description.cpuQuota,
     logDriver: description.logDriver,
@@ -88,6 +115,3 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
     }),
   } satisfies docker.ContainerArgs;
 }
-
-/** The same as a state has them, with which a running container is compared. */
-export type ContainerInputs = ReturnType<typeof containerArgs<string>>;

@@ -17,7 +17,7 @@ export interface WriterArgs {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Does work with a container that has the volumes, and never runs. */
+/** Runs `work` with a temporary container that mounts the volumes and is never started. */
 export function withWriter<T>(
   { image, volumes, labels }: WriterArgs,
   work: (container: string) => Promise<T>,
@@ -27,7 +27,7 @@ export function withWriter<T>(
   return withContainer({ Image: image, Labels, HostConfig: { NetworkMode: "none", Mounts } }, work);
 }
 
-/** Writes files into the configuration volume of an agent's container, which can only read it. */
+/** Writes files into an agent's configuration volume, which the agent's own container mounts read-only. */
 export async function writeBeside(
   agent: string,
   files: Files,
@@ -49,31 +49,31 @@ export async function readFiles(container: string): Promise<Map<string, string>>
 type Files = Iterable<readonly [name: string, content: string]>;
 
 const owner = { uid: agentUser, gid: agentUser };
-const forAgents = { ...owner, mode: 0o400 };
+const agentOnlyAccess = { ...owner, mode: 0o400 };
 
 /** Writes files into the configuration volume, by default readable by the agents' user only. */
 export async function writeFiles(
   container: string,
   files: Files,
-  access = forAgents,
+  access = agentOnlyAccess,
 ): Promise<void> {
   const archive = pack();
-  // A new data volume is empty and belongs to root. Programs of other users may read files in it by name; see docker/agent.
+  // A new data volume is empty and owned by root. Other users' processes may read its files by name; see docker/agent.
   archive.entry({ name: dataFolder.slice(1), type: "directory", mode: 0o711, ...owner });
   for (const [name, content] of files) {
     archive.entry({ name: `${configFolder.slice(1)}/${name}`, ...access }, content);
   }
-  await send(container, "/", archive);
+  await uploadArchive(container, "/", archive);
 }
 
 /** Like {@link writeFiles}, for a container in which only the configuration volume is writable. */
 export async function writeConfigFiles(container: string, files: Files): Promise<void> {
   const archive = pack();
-  for (const [name, content] of files) archive.entry({ name, ...forAgents }, content);
-  await send(container, configFolder, archive);
+  for (const [name, content] of files) archive.entry({ name, ...agentOnlyAccess }, content);
+  await uploadArchive(container, configFolder, archive);
 }
 
-async function send(container: string, path: string, archive: Pack): Promise<void> {
+async function uploadArchive(container: string, path: string, archive: Pack): Promise<void> {
   archive.finalize();
   await putArchive(container, path, await buffer(archive));
 }

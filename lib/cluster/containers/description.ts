@@ -16,7 +16,7 @@ import {
   stopGrace,
 } from "../../serf/config.ts";
 
-/** The most processes and threads of a container. An agent has about ten. */
+/** The maximum number of processes and threads in a container. An agent has about ten. */
 export const processLimit = 128;
 
 export const ownTmpfs = `size=1m,mode=0700,uid=${agentUser},gid=${agentUser},noexec,nosuid,nodev`;
@@ -44,18 +44,18 @@ export function engineMounts(volumes: VolumeNames) {
 }
 
 /**
- * The number of processors that a Go program uses. Its own minimum is two, with which an idle agent takes a fifth more
- * processor time for waking threads. Source: https://pkg.go.dev/runtime#GOMAXPROCS
+ * The number of CPUs that a Go program uses. Go's default is at least two, with which an idle agent spends a fifth more
+ * CPU time on waking threads. Source: https://pkg.go.dev/runtime#GOMAXPROCS
  */
 const cpuCountVariable = "GOMAXPROCS";
 
-/** Where Serf's command line finds the RPC in a container on its host's network, without the port. */
+/** The variable, without the port, that gives the Serf CLI the RPC address in a container on the host network. */
 const rpcVariable = "SERF_RPC_ADDR=127.0.0.1:";
 
 /** The RPC port in the environment of a container on its host's network; undefined for other containers. */
 export function rpcPortIn(environment: readonly string[]): number | undefined {
-  const found = environment.find((variable) => variable.startsWith(rpcVariable));
-  return found === undefined ? undefined : Number(found.slice(rpcVariable.length));
+  const assignment = environment.find((variable) => variable.startsWith(rpcVariable));
+  return assignment === undefined ? undefined : Number(assignment.slice(rpcVariable.length));
 }
 
 /** Whether a variable of a container, as `NAME=value`, comes from {@link describeContainer}. */
@@ -87,37 +87,63 @@ export interface PublishedPort {
   readonly port: number;
 }
 
-export type ContainerDescription = ReturnType<typeof describeContainer>;
+export interface ContainerDescription {
+  readonly image: string;
+  /** The arguments of the image's entry point. */
+  readonly command: string[];
+  /** Applies to every process in the container, including handlers and commands that users run. */
+  readonly environment: string[];
+  /** The part of the agent's configuration that only a restart can change. */
+  readonly configuration: object;
+  readonly mounts: AgentMount[];
+  readonly isRootReadOnly: boolean;
+  /** The writable folders in addition to the agent's data. */
+  readonly tmpfs: { readonly "/run": string; readonly "/tmp": string };
+  readonly droppedCapabilities: string[];
+  readonly securityOptions: string[];
+  /** MiB. */
+  readonly memory: number;
+  /** MiB of memory and swap together. */
+  readonly memoryWithSwap: number;
+  readonly cpuPeriod: number;
+  readonly cpuQuota: number;
+  readonly processLimit: number;
+  readonly logDriver: string;
+  readonly logOptions: { readonly "max-size": string; readonly "max-file": string };
+  readonly restartPolicy: string;
+  /** Seconds. */
+  readonly stopGrace: number;
+  readonly networkMode: string;
+  /** A container on the host network has no address of its own. */
+  readonly network: { readonly name: string; readonly address?: string };
+  readonly otherNetworks?: readonly string[];
+  readonly ports: PublishedPort[];
+}
 
-/** The resource, the spec label, the test of an image and the comparison with a running container all use this. */
-export function describeContainer(container: AgentContainer) {
+/** Used by the resource, the spec label, the image check and drift detection. */
+export function describeContainer(container: AgentContainer): ContainerDescription {
   const { name, image, network, address, volumes, limits, publish, rpcPort } = container;
   const { ports = [], otherNetworks = [], ownMounts = [] } = container;
   const protocols = publish === undefined ? [] : (["tcp", "udp"] as const);
   return {
     image,
-    // The arguments of the image's entry point.
     command: [configFile(container.group), ...startArguments(container)],
-    // Of every program in the container, including handlers and programs that users run.
     environment: [
       `${cpuCountVariable}=${Math.ceil(limits.cpus)}`,
       `SERF_DATA=${dataFolder}/${name}`,
       ...(rpcPort === undefined ? [] : [`${rpcVariable}${rpcPort}`]),
     ],
-    // The part of the agent's configuration that only a restart can change.
     configuration: fixedConfig({ rpcPort }),
     mounts: [...agentMounts(volumes), ...ownMounts],
     isRootReadOnly: true,
-    /** The writable folders in addition to the agent's data. */
     tmpfs: {
       "/run": ownTmpfs,
       "/tmp": "size=16m,mode=1777,noexec,nosuid,nodev",
     },
     droppedCapabilities: ["ALL"],
-    /** No program can gain more privileges than its parent. */
+    // No process can gain more privileges than its parent.
     securityOptions: ["no-new-privileges=true"],
     memory: limits.memory,
-    /** MiB of memory and swap together. */
     memoryWithSwap: limits.memory,
     cpuPeriod,
     cpuQuota: cpuQuota(limits),
@@ -125,9 +151,9 @@ export function describeContainer(container: AgentContainer) {
     logDriver: logging.driver,
     logOptions: logging.options,
     /**
-     * Not `unless-stopped`: Docker takes a container that was sent any signal, such as the one that reloads an agent, for
-     * stopped by hand, and would neither restart it nor start it again with the engine. The stop signal in
-     * docker/Dockerfile is needed for that as well.
+     * Not `unless-stopped`: Docker treats a container that was sent any signal, such as the agent's reload signal, as
+     * manually stopped, and would neither restart it nor start it with the engine. The stop signal in docker/Dockerfile
+     * is needed for the same reason.
      *
      * Source: https://github.com/moby/moby/blob/master/daemon/kill.go
      */
@@ -136,7 +162,7 @@ export function describeContainer(container: AgentContainer) {
     // If omitted, the provider reads back the network's name and replaces the container.
     networkMode: network === hostNetwork ? hostNetwork : "bridge",
     network: network === hostNetwork ? { name: network } : { name: network, address },
-    // Left out if there are none: the hash of the description must stay as it is.
+    // Omitted when empty, so that the hashes of existing descriptions do not change.
     ...(otherNetworks.length > 0 && { otherNetworks }),
     ports: [
       ...protocols.map((protocol): PublishedPort => ({
@@ -152,11 +178,11 @@ export function describeContainer(container: AgentContainer) {
 /** Docker's name for the network of the engine's host. */
 export const hostNetwork = "host";
 
-/** A short hash of what has the same text as JSON. If that of a container's description differs, it is replaced. */
-export function hashOf(described: object): string {
-  const text = orUnknown(JSON.stringify(described));
-  if (text === unknownText) return text;
-  return createHash("sha256").update(text).digest("hex").slice(0, 12);
+/** A short hash of an object's JSON. A container is replaced when the hash of its description changes. */
+export function hashOf(value: object): string {
+  const json = orUnknown(JSON.stringify(value));
+  if (json === unknownText) return json;
+  return createHash("sha256").update(json).digest("hex").slice(0, 12);
 }
 
 /** A container's description in the form of the engine's API, without its networks, ports and volumes. */

@@ -1,4 +1,4 @@
-/** Compares a running container with its description, in what people can change without recreating it. */
+/** Detects drift between a running container and its description, in settings that users can change in place. */
 import { engine } from "../../docker/api.ts";
 import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
 import { requestIfExists } from "../../docker/requests.ts";
@@ -14,33 +14,37 @@ export interface Edit {
 }
 
 export function editsOf(
-  made: ContainerInputs,
+  inputs: ContainerInputs,
   { Config, HostConfig, Mounts, NetworkSettings }: InspectedContainer,
 ): Edit[] {
   const networks: readonly { readonly name: string; readonly ipv4Address?: string }[] =
-    made.networksAdvanced ?? [{ name: made.networkMode }];
-  // Where it is not given an address, the engine chooses one.
-  const hasAnyAddress = (wanted: string) =>
-    networks.some(({ name, ipv4Address }) => name === wanted && !ipv4Address);
+    inputs.networksAdvanced ?? [{ name: inputs.networkMode }];
+  // The engine chooses an address on networks for which none is specified.
+  const hasAnyAddress = (network: string) =>
+    networks.some(({ name, ipv4Address }) => name === network && !ipv4Address);
   const bindings = Object.entries(HostConfig.PortBindings ?? {});
-  const facts: [what: string, made: string, found: string][] = [
-    ["image", made.image, Config.Image],
-    ["command", made.command.join(" "), (Config.Cmd ?? []).join(" ")],
+  const comparisons: [what: string, expected: string, actual: string][] = [
+    ["image", inputs.image, Config.Image],
+    ["command", inputs.command.join(" "), (Config.Cmd ?? []).join(" ")],
     // The image sets other variables.
-    ["environment", list(made.envs), list((Config.Env ?? []).filter(isAgentVariable))],
-    ["memory", `${made.memory} MiB`, memoryText(HostConfig.Memory)],
-    ["memory with swap", `${made.memorySwap} MiB`, memoryText(HostConfig.MemorySwap)],
+    [
+      "environment",
+      sortedList(inputs.envs),
+      sortedList((Config.Env ?? []).filter(isAgentVariable)),
+    ],
+    ["memory", `${inputs.memory} MiB`, memoryText(HostConfig.Memory)],
+    ["memory with swap", `${inputs.memorySwap} MiB`, memoryText(HostConfig.MemorySwap)],
     ["memory reservation", "none", memoryText(HostConfig.MemoryReservation)],
-    ["processors", String(made.cpuQuota / made.cpuPeriod), processorsText(HostConfig)],
+    ["processors", String(inputs.cpuQuota / inputs.cpuPeriod), cpusText(HostConfig)],
     ["CPU shares", "none", String(HostConfig.CpuShares || "none")],
     ["CPU set", "any", HostConfig.CpusetCpus || "any"],
     ["block I/O weight", "none", String(HostConfig.BlkioWeight || "none")],
     ["processes", String(processLimit), processesText(HostConfig)],
-    ["restart policy", made.restart, HostConfig.RestartPolicy.Name || "no"],
+    ["restart policy", inputs.restart, HostConfig.RestartPolicy.Name || "no"],
     [
       "privileges",
       "none",
-      list([
+      sortedList([
         ...(HostConfig.Privileged ? ["privileged"] : []),
         ...(HostConfig.ReadonlyRootfs ? [] : ["a writable root file system"]),
         ...(HostConfig.CapDrop?.includes("ALL") ? [] : ["capabilities"]),
@@ -49,8 +53,8 @@ export function editsOf(
     ],
     [
       "networks",
-      list(networks.map(({ name, ipv4Address = "" }) => `${name} ${ipv4Address}`.trim())),
-      list(
+      sortedList(networks.map(({ name, ipv4Address = "" }) => `${name} ${ipv4Address}`.trim())),
+      sortedList(
         Object.entries(NetworkSettings.Networks ?? {}).map(([name, { IPAddress, IPAMConfig }]) =>
           hasAnyAddress(name) ? name : `${name} ${IPAMConfig?.IPv4Address || IPAddress}`.trim(),
         ),
@@ -58,33 +62,37 @@ export function editsOf(
     ],
     [
       "ports",
-      list(
-        // A state can be without a port that the engine chooses.
-        (made.ports ?? []).map(({ protocol, internal, ip, external }) =>
+      sortedList(
+        // The state may omit a port that the engine chooses.
+        (inputs.ports ?? []).map(({ protocol, internal, ip, external }) =>
           portText(ip, external || 0, `${internal}/${protocol}`),
         ),
       ),
-      list(
-        bindings.flatMap(([inside, places]) =>
-          (places ?? []).map(({ HostIp, HostPort }) => portText(HostIp, HostPort, inside)),
+      sortedList(
+        bindings.flatMap(([containerPort, hostBindings]) =>
+          (hostBindings ?? []).map(({ HostIp, HostPort }) =>
+            portText(HostIp, HostPort, containerPort),
+          ),
         ),
       ),
     ],
     [
       "volumes",
-      list(
-        made.volumes.map(({ volumeName, containerPath, readOnly = false }) =>
+      sortedList(
+        inputs.volumes.map(({ volumeName, containerPath, readOnly = false }) =>
           mountText(volumeName, containerPath, readOnly),
         ),
       ),
-      list(
+      sortedList(
         Mounts.filter(({ Type }) => Type !== "tmpfs").map(({ Name, Source, Destination, RW }) =>
           mountText(Name ?? Source, Destination, !RW),
         ),
       ),
     ],
   ];
-  return facts.flatMap(([what, made, found]) => (made === found ? [] : [{ what, made, found }]));
+  return comparisons
+    .filter(([, expected, actual]) => expected !== actual)
+    .map(([what, expected, actual]) => ({ what, made: expected, found: actual }));
 }
 
 /** The limits that an engine ignores if its kernel does not support them, by the field of the engine's `/info`. */
@@ -95,12 +103,12 @@ const optionalLimits: Readonly<Record<string, readonly string[]>> = {
   PidsLimit: ["processes"],
 };
 
-function list(texts: readonly string[]): string {
+function sortedList(texts: readonly string[]): string {
   return [...texts].sort().join(", ") || "none";
 }
 
-function portText(address: string, port: number | string, inside: string): string {
-  return `${address}:${Number(port) === 0 ? "auto" : port} to ${inside}`;
+function portText(address: string, port: number | string, containerPort: string): string {
+  return `${address}:${Number(port) === 0 ? "auto" : port} to ${containerPort}`;
 }
 
 function mountText(volume: string, path: string, isReadOnly: boolean): string {
@@ -112,7 +120,7 @@ function memoryText(bytes: number): string {
   return bytes < 0 ? "unlimited" : `${Math.round((bytes / 2 ** 20) * 100) / 100} MiB`;
 }
 
-function processorsText({ NanoCpus, CpuPeriod, CpuQuota }: InspectedContainer["HostConfig"]) {
+function cpusText({ NanoCpus, CpuPeriod, CpuQuota }: InspectedContainer["HostConfig"]) {
   if (NanoCpus > 0) return String(NanoCpus / 1e9);
   // The engine's default period.
   return CpuQuota > 0 ? String(CpuQuota / (CpuPeriod || 100_000)) : "any number";
@@ -122,44 +130,49 @@ function processesText({ PidsLimit }: InspectedContainer["HostConfig"]): string 
   return PidsLimit !== null && PidsLimit > 0 ? String(PidsLimit) : "any number";
 }
 
-const atOnce = 16;
+const maxParallelInspections = 16;
 
-/** @param expectedFor returns the inputs of a container; one for which it is undefined is skipped. */
+/** @param expectedFor returns a container's expected inputs, or undefined to skip the container. */
 export async function editedContainers(
   containers: readonly FoundContainer[],
-  expectedFor: (found: FoundContainer) => ContainerInputs | undefined,
+  expectedFor: (container: FoundContainer) => ContainerInputs | undefined,
 ): Promise<Map<string, Edit[]>> {
-  const known = containers.flatMap((found) => {
-    const made = expectedFor(found);
-    return made === undefined ? [] : [{ ...found, made }];
+  const managed = containers.flatMap((container) => {
+    const inputs = expectedFor(container);
+    return inputs === undefined ? [] : [{ ...container, inputs }];
   });
-  const byEngine = Map.groupBy(known, ({ engine }) => engine?.name);
-  const parts = await Promise.all(
-    [...byEngine.values()].map((some) => onEngine(some[0]!.engine, () => editedHere(some))),
+  const byEngine = Map.groupBy(managed, ({ engine }) => engine?.name);
+  const editsByEngine = await Promise.all(
+    [...byEngine.values()].map((group) =>
+      onEngine(group[0]!.engine, () => findEditsOnEngine(group)),
+    ),
   );
-  return new Map(parts.flat());
+  return new Map(editsByEngine.flat());
 }
 
-async function editedHere(
-  known: readonly { id: string; name: string; made: ContainerInputs }[],
+async function findEditsOnEngine(
+  containers: readonly { id: string; name: string; inputs: ContainerInputs }[],
 ): Promise<(readonly [name: string, edits: Edit[]])[]> {
   const inspected = new Map<string, InspectedContainer>();
-  await forEachParallel(known, atOnce, async ({ id }) => {
-    // One that is just being removed is left out.
-    const found = await requestIfExists({ method: "GET", path: `/containers/${id}/json` });
-    if (found !== undefined) inspected.set(id, found as InspectedContainer);
+  await forEachParallel(containers, maxParallelInspections, async ({ id }) => {
+    // Skips a container that is being removed.
+    const details = await requestIfExists({ method: "GET", path: `/containers/${id}/json` });
+    if (details !== undefined) inspected.set(id, details as InspectedContainer);
   });
-  const edited = known.flatMap(({ id, name, made }) => {
-    const found = inspected.get(id);
-    const edits = found === undefined ? [] : editsOf(made, found);
+  const edited = containers.flatMap(({ id, name, inputs }) => {
+    const details = inspected.get(id);
+    const edits = details === undefined ? [] : editsOf(inputs, details);
     return edits.length === 0 ? [] : [[name, edits] as const];
   });
   if (edited.length === 0) return [];
   const info = (await engine({ method: "GET", path: "/info" })) as Record<string, unknown>;
-  const dropped = Object.entries(optionalLimits).flatMap(([key, limits]) =>
+  const unsupportedLimits = Object.entries(optionalLimits).flatMap(([key, limits]) =>
     info[key] === false ? limits : [],
   );
   return edited
-    .map(([name, edits]) => [name, edits.filter(({ what }) => !dropped.includes(what))] as const)
+    .map(
+      ([name, edits]) =>
+        [name, edits.filter(({ what }) => !unsupportedLimits.includes(what))] as const,
+    )
     .filter(([, edits]) => edits.length > 0);
 }

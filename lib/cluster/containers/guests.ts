@@ -1,11 +1,11 @@
-/** Finds containers of others that use something of a stack. */
+/** Finds foreign containers that use a stack's network or volumes. */
 import { carries, type Labels, roleLabel } from "../../naming/labels.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { findContainers } from "../../docker/inventory.ts";
 import { type NamedEngine, onEach, removedFrom } from "../../docker/scope.ts";
 import { agentContainers } from "./lifecycle.ts";
 
-/** The containers of others on a network. One that has ended has no place there. */
+/** The foreign containers on a network. Stopped containers are not attached, so they are not listed. */
 export async function guestsOnNetwork(network: string, labels: Labels): Promise<FoundContainer[]> {
   return guestsAmong(await findContainers({ network: [network] }, false), labels);
 }
@@ -13,11 +13,11 @@ export async function guestsOnNetwork(network: string, labels: Labels): Promise<
 function guestsAmong(containers: readonly FoundContainer[], labels: Labels): FoundContainer[] {
   // A user's container that was created from the stack's image inherits its labels, but has no role label.
   return containers.filter(
-    (one) => !carries(one.labels, labels) || one.labels[roleLabel] === undefined,
+    (container) => !carries(container.labels, labels) || container.labels[roleLabel] === undefined,
   );
 }
 
-/** A stack's network and volumes that a change removes from the engine, which refuses that while somebody uses them. */
+/** A stack's networks and volumes that a change removes. The engine refuses to remove objects that are in use. */
 export interface RemovedObjects {
   readonly networks: readonly string[];
   readonly volumes: readonly string[];
@@ -26,12 +26,12 @@ export interface RemovedObjects {
 export interface BlockingGuest {
   /** The container's ID. */
   readonly id: string;
-  /** What it uses and what to do about it, as the rest of a sentence. */
+  /** What the container uses and how to fix that, as the rest of a sentence. */
   readonly advice: string;
 }
 
 /**
- * The containers of others that are in the way of a removal.
+ * The foreign containers that block a removal.
  *
  * @param fate what happens to the networks and volumes, for example `is removed`.
  */
@@ -41,25 +41,25 @@ export async function blockingGuests(
   fate: string,
 ): Promise<BlockingGuest[]> {
   const onNetworks = networks.map(async (network) => {
-    const use = `is on the network ${network}, which ${fate}; disconnect it with`;
+    const problem = `is on the network ${network}, which ${fate}; disconnect it with`;
     return (await guestsOnNetwork(network, labels)).map(({ id, name }) => ({
       id,
-      advice: `the container ${name} ${use} \`docker network disconnect ${network} ${name}\``,
+      advice: `the container ${name} ${problem} \`docker network disconnect ${network} ${name}\``,
     }));
   });
   const onVolumes = volumes.map(async (volume) => {
-    const use = `mounts the volume ${volume}, which ${fate}; remove it with`;
-    // The engine counts also those that do not run.
-    const found = await findContainers({ volume: [volume] });
-    return guestsAmong(found, labels).map(({ id, name }) => ({
+    const problem = `mounts the volume ${volume}, which ${fate}; remove it with`;
+    // Stopped containers also keep a volume in use.
+    const containers = await findContainers({ volume: [volume] });
+    return guestsAmong(containers, labels).map(({ id, name }) => ({
       id,
-      advice: `the container ${name} ${use} \`docker rm --force ${name}\``,
+      advice: `the container ${name} ${problem} \`docker rm --force ${name}\``,
     }));
   });
   return (await Promise.all([...onNetworks, ...onVolumes])).flat();
 }
 
-/** The advice on each of the {@link blockingGuests}. */
+/** The advice for each of the {@link blockingGuests}. */
 export async function guestConflicts(
   ...removal: Parameters<typeof blockingGuests>
 ): Promise<string[]> {
@@ -73,16 +73,17 @@ export interface EngineRosterInput {
 
 export interface EngineRosterResult {
   readonly engines: readonly NamedEngine[];
-  /** The members on engines that had been taken out of the setting `engines`. */
+  /** The members on engines that were removed from the setting `engines`. */
   readonly leaving: readonly string[];
 }
 
-/** @param earlier the result of the last time; in the states of the first version the engines alone. */
+/** @param previous the previous result; states of the first version hold only the engines. */
 export async function checkRoster(
   { engines, labels }: EngineRosterInput,
-  earlier: EngineRosterResult | readonly NamedEngine[],
+  previous: EngineRosterResult | readonly NamedEngine[],
 ): Promise<EngineRosterResult> {
-  const former = removedFrom("engines" in earlier ? earlier.engines : earlier, engines);
-  const found = former.length === 0 ? [] : await onEach(former, () => agentContainers(labels));
-  return { engines, leaving: found.flat().map(({ name }) => name) };
+  const removedEngines = removedFrom("engines" in previous ? previous.engines : previous, engines);
+  const agents =
+    removedEngines.length === 0 ? [] : await onEach(removedEngines, () => agentContainers(labels));
+  return { engines, leaving: agents.flat().map(({ name }) => name) };
 }

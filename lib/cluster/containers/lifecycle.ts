@@ -15,29 +15,31 @@ const leaveSignal = "SIGUSR1";
 /** Up to this many containers can simply be stopped at once. */
 const fewContainers = 8;
 
-/** The first Docker version in which the containers of a network can safely end at the same moment. */
+/** The first Docker version in which the containers of a network can safely stop at the same moment. */
 const endpointBugFixedIn = 28;
 
 export async function agentContainers(labels: Labels): Promise<FoundContainer[]> {
-  return (await listOwnContainers(labels)).filter((one) => isAgentRole(one.labels[roleLabel]));
+  return (await listOwnContainers(labels)).filter((container) =>
+    isAgentRole(container.labels[roleLabel]),
+  );
 }
 
 /**
  * Lets the agents in containers leave the cluster, then removes the containers and their anonymous volumes.
  *
  * If there are many, all agents leave at once. With older engines the containers are then disconnected from their
- * network one by one: when many end at the same moment, such an engine can lose count of the network's endpoints, and
+ * network one by one: when many stop at the same moment, such an engine can lose count of the network's endpoints, and
  * then refuses to remove the network until it is restarted (https://github.com/moby/moby/issues/42119).
  */
 export async function removeContainers(containers: readonly FoundContainer[]): Promise<void> {
   const running = containers.filter(({ isRunning }) => isRunning);
   const areMany = running.length > fewContainers;
-  const hasFix = areMany && Number.parseInt(await pingEngine()) >= endpointBugFixedIn;
-  let previous = Promise.resolve();
+  const hasEndpointFix = areMany && Number.parseInt(await pingEngine()) >= endpointBugFixedIn;
+  let disconnectQueue = Promise.resolve();
   const disconnectNext = ({ id, networks = [] }: FoundContainer) =>
-    (previous = previous.then(async () => {
+    (disconnectQueue = disconnectQueue.then(async () => {
       for (const network of networks) {
-        // The host's network, for example, cannot be left; the container then leaves it when it ends.
+        // Some networks, such as the host network, cannot be disconnected; the container leaves them when it stops.
         await disconnect(id, network).catch(() => undefined);
       }
     }));
@@ -48,7 +50,7 @@ export async function removeContainers(containers: readonly FoundContainer[]): P
     await pause(leaveTime);
   }
   await forEachParallel(containers, fewContainers, async (container) => {
-    if (areMany && !hasFix && container.isRunning) await disconnectNext(container);
+    if (areMany && !hasEndpointFix && container.isRunning) await disconnectNext(container);
     const path = `/containers/${container.id}`;
     await requestIgnoringGone({ method: "POST", path: `${path}/stop?t=${stopGrace}` });
     await requestIgnoringGone({ method: "DELETE", path: `${path}?force=1&v=1` });
@@ -68,49 +70,51 @@ export async function reloadAgent(container: string): Promise<void> {
   });
 }
 
-/** How many logs are shown at most: if many containers end, it is usually for the same reason. */
-const most = 3;
+/** The maximum number of logs shown: when many containers exit, the reason is usually the same. */
+const maxLogs = 3;
 
 /**
- * Describes containers that have ended or that the engine had to restart, with the ends of their logs.
+ * Describes containers that have exited or that the engine had to restart, with the tails of their logs.
  *
- * @param containers names or IDs. Those that do not exist, or run normally, are skipped.
- * @returns text to append to an error, each container on a new line; empty if there is none.
+ * @param containers names or IDs. Missing and normally running containers are skipped.
+ * @returns a string to append to an error message, one container per line; empty if there are none.
  */
 export async function logsOfExited(containers: readonly string[]): Promise<string> {
-  const texts: string[] = [];
+  const descriptions: string[] = [];
   for (const container of containers) {
-    if (texts.length === most) break;
+    if (descriptions.length === maxLogs) break;
     const state = await stateOf(container).catch((error: unknown) => {
       if (!(error instanceof EngineError)) throw error;
     });
     if (!state || (state.isRunning && state.restarts === 0)) continue;
     const { name, restarts } = state;
-    const what = restarts > 0 ? `exited and was restarted ${restarts} times` : "is not running";
+    const status = restarts > 0 ? `exited and was restarted ${restarts} times` : "is not running";
     const log = await containerLog(container);
-    const end = log === "" ? "is empty." : `ends:\n${quoted(log)}`;
-    texts.push(`\nThe container ${name} ${what}, and its log ${end}`);
+    const logTail = log === "" ? "is empty." : `ends:\n${quoted(log)}`;
+    descriptions.push(`\nThe container ${name} ${status}, and its log ${logTail}`);
   }
-  return texts.join("");
+  return descriptions.join("");
 }
 
-// Containers that Docker has left behind after their host had lost its power.
+// Stranded containers: containers that Docker failed to start after their host lost power.
 //
-// It starts them while it still removes the network of several engines of the former run. It does not try again, and keeps
-// their addresses for them: a new container in their place could not attach to the network, but they themselves can.
+// Docker starts them while it is still removing the multi-host network of the previous run. Docker does not retry, and
+// keeps their addresses reserved: a replacement could not attach to the network, but the original container can.
 // Source: https://github.com/moby/moby/issues/32607
 
-/** Those of the containers that their engine could not start because of a network. */
+/** The containers that their engine could not start because of a network error. */
 export async function strandedAmong(containers: readonly FoundContainer[]) {
-  const ended = containers.filter(({ state }) => state === "exited");
-  return await those(ended, async (id) => (await inspect(id)).State.Error.includes("network"));
+  const exited = containers.filter(({ state }) => state === "exited");
+  return await filterOnEngines(exited, async (id) =>
+    (await inspect(id)).State.Error.includes("network"),
+  );
 }
 
-/** @returns those that started; the others have to be replaced. */
+/** @returns the containers that started; the others must be replaced. */
 export async function startStranded(containers: readonly FoundContainer[]) {
-  return await those(containers, async (id) => {
+  return await filterOnEngines(containers, async (id) => {
     try {
-      await engine({ method: "POST", path: `/containers/${id}/start`, timeout: startTime });
+      await engine({ method: "POST", path: `/containers/${id}/start`, timeout: startTimeout });
       return true;
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
@@ -119,32 +123,32 @@ export async function startStranded(containers: readonly FoundContainer[]) {
   });
 }
 
-async function those(
+async function filterOnEngines(
   containers: readonly FoundContainer[],
-  isTrue: (id: string) => Promise<boolean>,
+  predicate: (id: string) => Promise<boolean>,
 ): Promise<FoundContainer[]> {
-  const are = await Promise.all(
-    containers.map(({ id, engine }) => onEngine(engine, () => isTrue(id))),
+  const matches = await Promise.all(
+    containers.map(({ id, engine }) => onEngine(engine, () => predicate(id))),
   );
-  return containers.filter((_, index) => are[index]);
+  return containers.filter((_, index) => matches[index]);
 }
 
 /** Milliseconds. Docker itself waits 20 s for the network. */
-const startTime = 40_000;
+const startTimeout = 40_000;
 
 export interface ProcessLimitsInput {
-  /** Their IDs on the engine. */
+  /** Container IDs. */
   readonly containers: readonly string[];
   readonly limit: number;
   /** Not used: a change makes Pulumi set the limits again. */
   readonly generation: string;
 }
 
-const atOnce = 8;
+const maxParallelUpdates = 8;
 
-/** @throws Error with the ends of the container's log if it has ended. */
+/** @throws Error with the tail of the container's log if the container has exited. */
 export async function limitProcesses({ containers, limit }: ProcessLimitsInput): Promise<void> {
-  await forEachParallel(containers, atOnce, async (container) => {
+  await forEachParallel(containers, maxParallelUpdates, async (container) => {
     const path = `/containers/${container}/update`;
     try {
       await engine({ method: "POST", path, body: { PidsLimit: limit } });
@@ -156,7 +160,7 @@ export async function limitProcesses({ containers, limit }: ProcessLimitsInput):
   });
 }
 
-/** A rootless engine may have no control groups. It ignores the other limits then, but fails on an update of this one. */
+/** A rootless engine may have no cgroups. It then ignores the other limits, but fails to update the process limit. */
 async function hasNoProcessLimits(): Promise<boolean> {
   const info = await engine({ method: "GET", path: "/info" }).catch(() => ({}));
   return (info as { readonly PidsLimit?: boolean }).PidsLimit === false;

@@ -1,4 +1,4 @@
-/** What must happen on an engine right before the container of a member is created. */
+/** Prepares an engine right before a member's container is created. */
 import { listOwnContainers } from "../../docker/inventory.ts";
 import { createVolume, stopContainer } from "../../docker/requests.ts";
 import type { Labels } from "../../naming/labels.ts";

@@ -1,4 +1,4 @@
-/** Starts the host's agent as a process, or applies a change to the one that runs. */
+/** Starts the host agent as a process, or applies a change to the running agent. */
 import { existsSync } from "node:fs";
 import { readFile, writeFile, mkdir, readlink, rename, rm, symlink } from "node:fs/promises";
 import { basename, resolve } from "node:path";
@@ -51,23 +51,23 @@ export interface HostAgentInput extends Required<AgentStart>, Secrets {
 }
 
 /**
- * Reloads a running agent if that is enough to apply the change, and otherwise restarts it, also one that runs in another
- * clone. Returns when the agent sees another live member, or itself if it is the first member.
+ * Reloads a running agent if that is enough to apply the change, and otherwise restarts the agent, even if it runs in
+ * another clone. Returns when the agent sees another live member, or itself if it is the first member.
  */
 export async function startHostAgent(input: HostAgentInput): Promise<void> {
   const files = agentFiles(resolve(input.dir));
-  const place = { rpcPort: input.rpcPort, keyringPath: basename(files.keyring) };
-  const config = groupConfig({ tags: input.tags, join: [input.join] }, input.rpcToken, place);
+  const overrides = { rpcPort: input.rpcPort, keyringPath: basename(files.keyring) };
+  const config = groupConfig({ tags: input.tags, join: [input.join] }, input.rpcToken, overrides);
   const startup = { ...input, args: startArguments(input) };
-  const former = await readFile(files.config, "utf8").catch(() => "{}");
+  const previousConfig = await readFile(files.config, "utf8").catch(() => "{}");
   if (
     runningHostAgent(files.dir)?.isAsStarted(startup) &&
-    differsOnlyInReloadable(former, config)
+    differsOnlyInReloadable(previousConfig, config)
   ) {
     await writeFile(files.config, config, { mode: 0o600 });
     rereadConfig(files.dir);
   } else {
-    await clearPlace(input);
+    await stopExistingAgents(input);
     await provideBinary(input.image, files.dir, input.labels);
     // Not written after a reload: a running agent updates its keyring itself when the key rotates.
     await writeFile(files.keyring, keyringFile([input.gossipKey]), { mode: 0o600 });
@@ -79,7 +79,7 @@ export async function startHostAgent(input: HostAgentInput): Promise<void> {
 }
 
 /** Stops the stack's agent wherever it runs. */
-async function clearPlace(input: HostAgentInput): Promise<void> {
+async function stopExistingAgents(input: HostAgentInput): Promise<void> {
   const agents = await stopStackAgent({ ...input, token: () => input.rpcToken });
   const foreign = agents.find(isForeignHere);
   if (foreign !== undefined) {
@@ -100,7 +100,7 @@ async function clearPlace(input: HostAgentInput): Promise<void> {
   await removeContainers(containers.filter(({ labels }) => labels[roleLabel] === "host"));
 }
 
-/** Serf's command line for users, with the address and the token of this agent's RPC. */
+/** A Serf CLI wrapper for users that sets this agent's RPC address and token. */
 const clientScript = (rpcPort: number) => `#!/bin/sh
 dir=$(dirname "$0")
 SERF_RPC_ADDR=127.0.0.1:${rpcPort}
@@ -116,18 +116,18 @@ const joinInterval = 1000;
 async function awaitJoin(input: HostAgentInput, dir: string): Promise<void> {
   const view: HostView = { kind: "host", name: input.name, dir, rpcPort: input.rpcPort };
   // The first member is in the cluster by itself.
-  const isCompany = ({ name, status }: Member) =>
+  const provesJoin = ({ name, status }: Member) =>
     status === "alive" && (input.isFirst || name !== input.name);
   const deadline = Date.now() + input.timeout * 1000;
-  let again = Date.now() + joinInterval;
+  let nextJoinAt = Date.now() + joinInterval;
   for (;;) {
     const members = await membersSeenBy(view, 2000).catch(() => []);
-    if (members.some(isCompany)) return;
-    if (Date.now() > again) {
-      // An agent tries to join at its start only. If all other members have been recreated since then, it has to
-      // be told to join again.
+    if (members.some(provesJoin)) return;
+    if (Date.now() > nextJoinAt) {
+      // An agent only tries to join at startup. If all other members have been recreated since, the agent must be told
+      // to join again.
       await ask(view, (agent) => agent.join([input.join], 5000)).catch(() => undefined);
-      again = Date.now() + joinInterval;
+      nextJoinAt = Date.now() + joinInterval;
     }
     if (livingAgent(dir) === undefined) {
       throw new Error(`The host's agent has exited. Its log ends:\n${await logTail(dir)}`);
@@ -145,7 +145,7 @@ async function awaitJoin(input: HostAgentInput, dir: string): Promise<void> {
   }
 }
 
-/** What finds a stack's agent on this host, and proves that it is the stack's. */
+/** Identifies a stack's agent on this host, and proves that the agent belongs to the stack. */
 export type HostAgentIdentity = Pick<
   HostAgentInput,
   "dir" | "name" | "address" | "port" | "rpcToken"
@@ -155,13 +155,13 @@ export type HostAgentIdentity = Pick<
 export async function stopHostAgent(
   input: HostAgentIdentity | Pick<HostAgentInput, "dir">,
 ): Promise<void> {
-  // A container that takes the agent's place knows only the folder.
-  const isKnown = "rpcToken" in input;
+  // When a container replaces the process, only the folder is known.
+  const hasIdentity = "rpcToken" in input;
   const agents = await stopStackAgent(
-    isKnown ? { ...input, token: () => input.rpcToken } : agentIn(input.dir),
+    hasIdentity ? { ...input, token: () => input.rpcToken } : agentIn(input.dir),
   );
   if (!agents.some(isForeignHere)) await removeFiles(input.dir);
-  const endpoint = isKnown ? `-bind=${gossipEndpoint(input)}` : "";
+  const endpoint = hasIdentity ? `-bind=${gossipEndpoint(input)}` : "";
   for (const { name, pid, belonging, args } of agents) {
     if (belonging !== "unknown" || !args.includes(endpoint)) continue;
     tell(
@@ -171,27 +171,27 @@ export async function stopHostAgent(
   }
 }
 
-/** Milliseconds for an engine that is creating a hundred containers at the same time. */
+/** Timeout in milliseconds, long enough for an engine that is creating a hundred containers at once. */
 const busyTimeout = 120_000;
 
-/** Copies Serf's binary out of an image into an agent's folder, unless it is there, and removes that of the previous image. */
+/** Copies the Serf binary from an image into an agent's folder if it is missing, and removes the previous binary. */
 export async function provideBinary(image: string, dir: string, labels: Labels): Promise<void> {
   const { binary } = agentFiles(dir);
-  const copy = binaryName(image);
+  const fileName = binaryName(image);
   await mkdir(dir, { recursive: true, mode: 0o700 });
-  if (!existsSync(resolve(dir, copy))) await copyBinary(image, resolve(dir, copy), labels);
-  const old = await readlink(binary).catch(() => undefined);
-  if (old === copy) return;
+  if (!existsSync(resolve(dir, fileName))) await copyBinary(image, resolve(dir, fileName), labels);
+  const previousTarget = await readlink(binary).catch(() => undefined);
+  if (previousTarget === fileName) return;
   await rm(binary, { force: true });
-  await symlink(copy, binary);
-  if (old !== undefined) await rm(resolve(dir, old), { force: true });
+  await symlink(fileName, binary);
+  if (previousTarget !== undefined) await rm(resolve(dir, previousTarget), { force: true });
 }
 
 async function copyBinary(image: string, path: string, labels: Labels): Promise<void> {
-  const ownLabels = Object.entries({ ...labels, [roleLabel]: "writer" });
-  const options = ownLabels.flatMap(([key, value]) => ["--label", `${key}=${value}`]);
-  const create = ["create", "--network=none", ...options, image];
-  const container = (await docker(create, busyTimeout)).trim();
+  const writerLabels = Object.entries({ ...labels, [roleLabel]: "writer" });
+  const options = writerLabels.flatMap(([key, value]) => ["--label", `${key}=${value}`]);
+  const createArgs = ["create", "--network=none", ...options, image];
+  const container = (await docker(createArgs, busyTimeout)).trim();
   try {
     await docker(["cp", `${container}:/usr/local/libexec/serf`, `${path}.new`], busyTimeout);
     await rename(`${path}.new`, path);

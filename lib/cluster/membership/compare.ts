@@ -23,15 +23,15 @@ export interface Difference {
 
 /**
  * Compares a view with what is expected: exactly the expected members alive, at their addresses and with their
- * tags. Unexpected members that have left or failed are not faults.
+ * tags. Unexpected members that have left or failed are not differences.
  */
 export function compareMembers(
   expected: readonly ExpectedMember[],
   seen: readonly Member[],
 ): Difference[] {
-  const known = byName(seen);
-  const faults = expected.flatMap(({ name, address, tags }): Difference[] => {
-    const member = known.get(name);
+  const seenByName = byName(seen);
+  const mismatches = expected.flatMap(({ name, address, tags }): Difference[] => {
+    const member = seenByName.get(name);
     if (member?.status !== "alive") return [{ name, address, fault: member?.status ?? "missing" }];
     if (member.address !== address) return [{ name, address, fault: "wrong address" }];
     if (!isDeepStrictEqual(member.tags, tags)) return [{ name, address, fault: "wrong tags" }];
@@ -40,7 +40,7 @@ export function compareMembers(
   const unexpected = unexpectedAmong(seen, expected)
     .filter(({ status }) => status === "alive")
     .map(({ name, address }): Difference => ({ name, address, fault: "unexpected" }));
-  return [...faults, ...unexpected];
+  return [...mismatches, ...unexpected];
 }
 
 /** The members that should not be in the cluster: alive, or failed and still listed. */
@@ -49,18 +49,20 @@ export function unexpectedAmong(
   expected: readonly Pick<ExpectedMember, "name">[],
 ): Member[] {
   const names = new Set(expected.map(({ name }) => name));
-  // Members that leave are normal. Serf lists them for a day, at first as leaving: on a busy host also when they have ended.
-  const isThere = ({ status }: Member) => status === "alive" || status === "failed";
-  return members.filter((member) => !names.has(member.name) && isThere(member));
+  // Leaving is normal. Serf lists such members for a day, first as leaving; on a busy host even after they exit.
+  const isAliveOrFailed = ({ status }: Member) => status === "alive" || status === "failed";
+  return members.filter((member) => !names.has(member.name) && isAliveOrFailed(member));
 }
 
 /**
- * Members as one agent sees them, without those as failed that another one has seen leave. Gossip misses an agent now and
- * then, for about one in two hundred departures; until it next compares its list with another's it takes the member for failed.
+ * One agent's member list, in which a failed member counts as left if another agent saw it leave. Gossip misses an
+ * agent in about one of 200 graceful leaves; that agent considers the member failed until its next state sync.
  */
 export function withDepartures(members: readonly Member[], others: readonly Member[]): Member[] {
   const left = byName(others.filter(({ status }) => status === "left" || status === "leaving"));
-  return members.map((one) => (one.status === "failed" ? (left.get(one.name) ?? one) : one));
+  return members.map((member) =>
+    member.status === "failed" ? (left.get(member.name) ?? member) : member,
+  );
 }
 
 /** An agent's view, compared with what is expected. */
@@ -68,11 +70,11 @@ export interface ViewState {
   readonly view: View;
   readonly members: readonly Member[];
   readonly differences: readonly Difference[];
-  /** Why the view's agent gave no answer. */
+  /** Why the view's agent did not respond. */
   readonly error: string | undefined;
 }
 
-/** @param guests the names of agents that are let in; see `lib/serf/config.ts`. Default: none. */
+/** @param guests the names of external agents that may join; see `lib/serf/config.ts`. Default: none. */
 export async function viewStateOf(
   view: View,
   expected: readonly ExpectedMember[],
@@ -96,7 +98,7 @@ export function hasFormed(states: readonly Pick<ViewState, "error" | "difference
   return states.every(({ error, differences }) => error === undefined && differences.length === 0);
 }
 
-/** Makes a view's agent join members that it does not see. Also merges clusters that have formed apart from each other. */
+/** Makes a view's agent join members that it does not see. Also merges clusters that formed separately. */
 export async function joinMissing(
   state: ViewState,
   expected: readonly ExpectedMember[],
@@ -105,7 +107,7 @@ export async function joinMissing(
   await joinFew(state.view, expected.filter(({ name }) => names.has(name)).map(gossipEndpoint));
 }
 
-/** Disconnects other containers that have become members from the cluster's network. The containers keep running. */
+/** Disconnects foreign containers that have become members from the cluster's network. The containers keep running. */
 export async function expelContainers(
   differences: readonly Difference[],
   network: string,
@@ -139,9 +141,11 @@ export async function forgetFailedMembers(
 export function adviceOnUnexpected(differences: readonly Difference[]): string {
   const unexpected = differences.filter(({ fault }) => fault === "unexpected");
   if (unexpected.length === 0) return "";
-  const places = new Set(unexpected.map(({ name, address }) => `${onOneLine(name)} at ${address}`));
+  const descriptions = new Set(
+    unexpected.map(({ name, address }) => `${onOneLine(name)} at ${address}`),
+  );
   return (
-    `\n${[...places].join(", ")}: not part of this stack, and not a container on its network. Stop that agent on its ` +
+    `\n${[...descriptions].join(", ")}: not part of this stack, and not a container on its network. Stop that agent on its ` +
     `host, and run \`up\` again. It knows the gossip key, so then ${byUsage("run `npm run rotate-key`", "change `keyRotation`")} to replace the key.`
   );
 }

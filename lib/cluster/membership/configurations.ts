@@ -1,4 +1,4 @@
-/** Brings the configuration files and the keys of agents in containers up to date, while the agents run. */
+/** Updates the configuration files and gossip keys of agents in containers while the agents keep running. */
 import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import {
@@ -23,26 +23,26 @@ import { openInContainer } from "../../serf/open.ts";
 import type { SerfRpc } from "../../serf/rpc.ts";
 
 export interface ConfigurationsInput extends WriterArgs {
-  /** Which configurations these are. `members` is written first, and includes the keys. */
+  /** Which set of configurations to write. `members` is written first, and includes the keys. */
   readonly part: SealedPart;
   readonly labels: Labels;
   readonly fleets: readonly GroupConfig[];
-  /** A new generation has all files and keys checked again; see `lib/cluster/observe/generations.ts`. */
+  /** A new generation triggers a check of all files and keys; see `lib/cluster/observe/generations.ts`. */
   readonly generation: string;
 }
 
-/** What the agents share, and nobody else may read. */
+/** The secrets that all agents share. */
 export interface Secrets {
   readonly gossipKey: string;
   readonly rpcToken: string;
 }
 
 /**
- * Writes the files that are not up to date, and has running agents reload them. With the part `members` the RPC token is
- * written as well, and the gossip key is rotated if it differs.
+ * Writes outdated files, and makes running agents reload them. For the part `members`, also writes the RPC token and
+ * rotates the gossip key if it differs.
  *
- * Files of removed groups stay until the volume is removed: through the engine's API, files can be written into a volume
- * but not deleted.
+ * Files of removed groups stay until the volume is removed: the engine's API can write files into a volume, but cannot
+ * delete them.
  *
  * @returns how many configurations were written.
  */
@@ -50,44 +50,46 @@ export async function updateConfigurations(
   input: ConfigurationsInput,
   { gossipKey, rpcToken }: Secrets,
 ): Promise<number> {
-  const { part, fleets, labels, generation } = input;
+  const { part, fleets: groupConfigs, labels, generation } = input;
   const hasKeys = part === "members";
-  const [token, keyring] = [basename(tokenPath), basename(keyringPath)];
+  const [tokenName, keyringName] = [basename(tokenPath), basename(keyringPath)];
   const configs = new Map(
-    fleets.map(({ group, place, ...conduct }) => [
+    groupConfigs.map(({ group, place: overrides, ...reloadable }) => [
       configFile(group),
-      groupConfig(conduct, rpcToken, place),
+      groupConfig(reloadable, rpcToken, overrides),
     ]),
   );
-  const readBy = (agent: FoundContainer) => configFile(agent.labels[groupLabel] ?? "");
-  const names = [...configs.keys(), ...(hasKeys ? [token, keyring] : [])];
-  const sealed = (files: ReadonlyMap<string, string>) =>
-    [sealFile(part), sealOf(files, names, generation)] as const;
+  const configFileOf = (agent: FoundContainer) => configFile(agent.labels[groupLabel] ?? "");
+  const fileNames = [...configs.keys(), ...(hasKeys ? [tokenName, keyringName] : [])];
+  const sealEntry = (files: ReadonlyMap<string, string>) =>
+    [sealFile(part), sealOf(files, fileNames, generation)] as const;
   return await withWriter(input, async (writer) => {
-    const [found, agents] = await Promise.all([readFiles(writer), runningAgents(labels)]);
-    const isRead = agents.some((agent) => hasKeys || configs.has(readBy(agent)));
-    if (!isRead && !found.has(sealFile(part))) {
+    const [existingFiles, agents] = await Promise.all([readFiles(writer), runningAgents(labels)]);
+    const hasReaders = agents.some((agent) => hasKeys || configs.has(configFileOf(agent)));
+    if (!hasReaders && !existingFiles.has(sealFile(part))) {
       // No agent can read one file before the others, so a single request writes all of them.
       const files = new Map(configs);
-      if (hasKeys) files.set(token, rpcToken).set(keyring, keyringFile([gossipKey]));
-      await writeFiles(writer, [...files, sealed(files)]);
+      if (hasKeys) files.set(tokenName, rpcToken).set(keyringName, keyringFile([gossipKey]));
+      await writeFiles(writer, [...files, sealEntry(files)]);
       return configs.size;
     }
-    const changed = new Map([...configs].filter(([file, content]) => found.get(file) !== content));
+    const changed = new Map(
+      [...configs].filter(([file, content]) => existingFiles.get(file) !== content),
+    );
     const files = new Map(changed);
-    if (hasKeys) files.set(token, rpcToken);
+    if (hasKeys) files.set(tokenName, rpcToken);
     await writeFiles(writer, files);
     const running = await runningAgents(labels);
-    const affected = running.filter((agent) => changed.has(readBy(agent)));
+    const affected = running.filter((agent) => changed.has(configFileOf(agent)));
     await Promise.all(affected.map(({ name }) => reloadAgent(name)));
     if (hasKeys) {
       await rotateTo(gossipKey, {
-        keys: keysIn(found.get(keyring)),
-        write: (keys) => writeFiles(writer, [[keyring, keyringFile(keys)]]),
+        keys: keysIn(existingFiles.get(keyringName)),
+        write: (keys) => writeFiles(writer, [[keyringName, keyringFile(keys)]]),
         agents: running.map(({ name }) => name),
       });
     }
-    await writeFiles(writer, [sealed(await readFiles(writer))]);
+    await writeFiles(writer, [sealEntry(await readFiles(writer))]);
     return changed.size;
   });
 }
@@ -103,7 +105,7 @@ interface Keyring {
   readonly write: (keys: readonly string[]) => Promise<void>;
   /** The containers with running agents, in the order in which they are asked. */
   readonly agents: readonly string[];
-  /** An agent's own file with its keys, in its container. Default: {@link ownKeyringPath}. */
+  /** The path of an agent's own keyring file in its container. Default: {@link ownKeyringPath}. */
   readonly path?: string;
 }
 
@@ -117,27 +119,28 @@ interface Keyring {
 export async function rotateTo(key: string, keyring: Keyring): Promise<void> {
   const { write, agents } = keyring;
   const inUse = await keysInUse(key, keyring);
-  const others = [...new Set([...inUse, ...keyring.keys])].filter((other) => other !== key);
-  if (others.length === 0 && isDeepStrictEqual(keyring.keys, [key])) return;
-  // If the agents have only this key, it is the file that was changed.
-  const isFileAlone = isDeepStrictEqual(inUse, [key]) && !keyring.keys.includes(key);
-  if (others.length === 0 || agents.length === 0 || isFileAlone) {
+  const oldKeys = [...new Set([...inUse, ...keyring.keys])].filter((oldKey) => oldKey !== key);
+  if (oldKeys.length === 0 && isDeepStrictEqual(keyring.keys, [key])) return;
+  // If the agents have only this key, the file was changed and no rotation is needed.
+  const isOnlyFileChanged = isDeepStrictEqual(inUse, [key]) && !keyring.keys.includes(key);
+  if (oldKeys.length === 0 || agents.length === 0 || isOnlyFileChanged) {
     await write([key]);
     return;
   }
-  // A busy agent takes long even for what it can answer by itself.
+  // A busy agent is slow even for requests that it can answer locally.
   const open = (name: string) => openInContainer(name, { timeout: 30_000 });
   const rpc = (await firstAnswer(agents.slice(0, 5), open))!;
   try {
     const required = await reachableMembers(rpc, agents);
-    const send = (command: KeyCommand, which: string) => sendToAll(rpc, command, which, required);
+    const send = (command: KeyCommand, commandKey: string) =>
+      sendToAll(rpc, command, commandKey, required);
     const isPrepared =
-      keyring.keys[0] === key && others.every((other) => keyring.keys.includes(other));
-    if (!isPrepared) await write([...others, key]);
+      keyring.keys[0] === key && oldKeys.every((oldKey) => keyring.keys.includes(oldKey));
+    if (!isPrepared) await write([...oldKeys, key]);
     await send("install-key", key);
-    await write([key, ...others]);
+    await write([key, ...oldKeys]);
     await send("use-key", key);
-    for (const other of others) await send("remove-key", other);
+    for (const oldKey of oldKeys) await send("remove-key", oldKey);
     await write([key]);
   } finally {
     await rpc.close();
@@ -145,38 +148,40 @@ export async function rotateTo(key: string, keyring: Keyring): Promise<void> {
   tell("The gossip key has rotated; every member uses the new one.");
 }
 
-/** The keys of an agent that has the wanted key, else those of the first agent that answers. */
+/** The keys of an agent that has the desired key, or else the keys of the first agent that responds. */
 async function keysInUse(
   key: string,
   { agents, path = ownKeyringPath }: Keyring,
 ): Promise<readonly string[]> {
-  const read = async (name: string) =>
+  const readKeys = async (name: string) =>
     keysIn(await execute(name, ["cat", path], 5000).catch(() => undefined));
-  const [first = []] = await Promise.all(agents.slice(0, 1).map(read));
-  if (first.includes(key)) return first;
-  const found = [first, ...(await Promise.all(agents.slice(1, 5).map(read)))];
-  return found.find((keys) => keys.includes(key)) ?? found.find(({ length }) => length > 0) ?? [];
+  const [firstKeys = []] = await Promise.all(agents.slice(0, 1).map(readKeys));
+  if (firstKeys.includes(key)) return firstKeys;
+  const keyrings = [firstKeys, ...(await Promise.all(agents.slice(1, 5).map(readKeys)))];
+  return (
+    keyrings.find((keys) => keys.includes(key)) ?? keyrings.find(({ length }) => length > 0) ?? []
+  );
 }
 
 /**
  * How many members must take part. A stopped member gets the key when it starts, but an agent that is running and
- * cut off would come back with a key that nobody uses any more.
+ * cut off would come back with a key that is no longer in use.
  */
-async function reachableMembers(rpc: SerfRpc, agents: readonly string[]): Promise<number> {
+async function reachableMembers(rpc: SerfRpc, runningNames: readonly string[]): Promise<number> {
   const members = await rpc.members();
-  const lost = members
-    .filter(({ name, status }) => status === "failed" && agents.includes(name))
+  const unreachable = members
+    .filter(({ name, status }) => status === "failed" && runningNames.includes(name))
     .map(({ name }) => name);
-  if (lost.length > 0) {
+  if (unreachable.length > 0) {
     throw new Error(
-      `The gossip key was not rotated, because ${lost.join(", ")} is running but the cluster cannot reach it. ` +
-        `Repair its network, or run \`docker restart ${lost.join(" ")}\`, and then run \`up\` again.`,
+      `The gossip key was not rotated, because ${unreachable.join(", ")} is running but the cluster cannot reach it. ` +
+        `Repair its network, or run \`docker restart ${unreachable.join(" ")}\`, and then run \`up\` again.`,
     );
   }
   return members.filter(({ status }) => status === "alive").length;
 }
 
-const steps: Readonly<Record<KeyCommand, string>> = {
+const stepDescriptions: Readonly<Record<KeyCommand, string>> = {
   "install-key": "installed the new key",
   "use-key": "switched to the new key",
   "remove-key": "removed an old key",
@@ -191,18 +196,22 @@ async function sendToAll(
 ): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     // Serf counts the members that it considers alive, so a member that has failed since then would not be counted.
-    const { members: alive, answered, faults } = await rpc.changeKeys(command, key, required);
+    const {
+      members: alive,
+      answered,
+      faults: failures,
+    } = await rpc.changeKeys(command, key, required);
     const members = Math.max(alive, required);
-    if (answered >= members && faults.length === 0) return;
+    if (answered >= members && failures.length === 0) return;
     if (attempt === 3) {
-      const errors = faults.map(({ member, fault }) => `\n  ${member}: ${fault}`);
-      const lost = (await rpc.members())
+      const errors = failures.map(({ member, fault }) => `\n  ${member}: ${fault}`);
+      const unreachable = (await rpc.members())
         .filter(({ status }) => status !== "alive" && status !== "left")
         .map(({ name, status }) => `\n  ${name} is ${status}`);
       throw new Error(
-        `The gossip key was not rotated completely: ${answered - faults.length} of ${members} members have ` +
-          `${steps[command]}. All keys stay valid until the next \`up\`, which continues the rotation.` +
-          [...errors, ...lost].join(""),
+        `The gossip key was not rotated completely: ${answered - failures.length} of ${members} members have ` +
+          `${stepDescriptions[command]}. All keys stay valid until the next \`up\`, which continues the rotation.` +
+          [...errors, ...unreachable].join(""),
       );
     }
     await pause(1000);

@@ -1,4 +1,4 @@
-/** The gate of members in containers: an `up` ends when they have formed a cluster. */
+/** The convergence check for members in containers: an `up` finishes when they have formed a cluster. */
 import type { FoundContainer } from "../../docker/found.ts";
 import { type NamedEngine, onEach } from "../../docker/scope.ts";
 import { assignment, byUsage } from "../../host/advice.ts";
@@ -32,16 +32,16 @@ export interface ConvergenceInput {
   readonly expected: readonly ExpectedMember[];
   /** The views to check. The first is the seed's, which is printed. */
   readonly views: readonly View[];
-  /** The folder of the agent that the host may have had as a process, if it is not declared. Default: it had none. */
+  /** The folder of a previous host agent process that is no longer declared. Default: there was none. */
   readonly formerHostDir?: string;
   /** The members on engines that are not listed any more. Default: none. */
   readonly leaving?: readonly string[] | undefined;
   /** The cluster's network; other containers that have become members are disconnected from it. */
   readonly network: string;
-  /** The engines on which the members run. Default: the one of this process. */
+  /** The engines on which the members run. Default: this process's engine. */
   readonly engines?: readonly NamedEngine[];
   readonly labels: Labels;
-  /** The names of agents that are let in without being waited for. Default: none. */
+  /** The names of external agents that may join but are not waited for. Default: none. */
   readonly guests?: readonly string[];
   readonly profile: Profile;
   /** Seconds. */
@@ -54,47 +54,47 @@ export interface ConvergenceInput {
 const pollInterval = 200;
 
 /**
- * Timeouts for a view's answer in milliseconds, at first and at most. A lost agent should be given up soon, but an
- * engine whose processors are busy with hundreds of joining agents takes longer to answer.
+ * The initial and maximum timeouts for reading a view, in milliseconds. A lost agent should time out quickly, but an
+ * engine whose CPUs are busy with hundreds of joining agents responds slowly.
  */
 const [shortestTimeout, longestTimeout] = [5000, 60_000];
 
-/** Up to this many members are all asked for their view in the end; with more that would take too long. */
+/** Up to this cluster size, every member's view is checked at the end; with more members that would take too long. */
 const fewMembers = 10;
 
 /**
- * Waits until every view sees exactly the expected members alive. Those that are not declared any more may be there as
- * well: whether they are deleted is for Pulumi to decide, which does it at the very end.
+ * Waits until every view sees exactly the expected members alive. Members that are no longer declared are tolerated:
+ * Pulumi decides whether to delete them, and does so at the very end.
  *
  * @returns the members as the seed sees them.
- * @throws Error at the deadline, with what each view is missing and the ends of logs.
+ * @throws Error at the deadline, with what each view is missing and the tails of logs.
  */
 export async function waitForCluster(input: ConvergenceInput): Promise<readonly Member[]> {
   const { engines = [], expected, formerHostDir, leaving = [] } = input;
   let { views } = input;
-  // The first connection to an agent takes longest, so it is opened meanwhile.
+  // The first connection to an agent is the slowest, so it is opened in the background.
   for (const view of views) void ask(view, () => Promise.resolve()).catch(() => undefined);
-  const formerHost = formerHostDir === undefined ? [] : [agentIn(formerHostDir)];
-  const present = [...(await agentsOf(input)), ...formerHost].map(({ name }) => name);
-  const undeclared = [...present, ...leaving].filter(
+  const previousHost = formerHostDir === undefined ? [] : [agentIn(formerHostDir)];
+  const presentNames = [...(await agentsOf(input)), ...previousHost].map(({ name }) => name);
+  const undeclared = [...presentNames, ...leaving].filter(
     (name) => !expected.some((member) => member.name === name),
   );
   const guests = [...(input.guests ?? []), ...undeclared];
   const deadline = Date.now() + input.timeout * 1000;
-  let heal = Date.now() + healInterval;
+  let nextRepairAt = Date.now() + healInterval;
   let viewTimeout = shortestTimeout;
   const [seed] = views as [View];
-  const exchange = async (enough: "all" | "some") => {
+  const synchronizeSeed = async (sufficient: "all" | "some") => {
     const running = await runningMembers(input);
-    const others = running.filter(({ name }) => name !== seed.name).map(gossipEndpoint);
-    const answers = await synchronize(seed, others, deadline - Date.now());
+    const endpoints = running.filter(({ name }) => name !== seed.name).map(gossipEndpoint);
+    const answers = await synchronize(seed, endpoints, deadline - Date.now());
     if (running.length < expected.length) return false;
-    const isDone = answers === "all" || answers === enough;
-    // A member can still see another as leaving, until that one announces itself again.
+    const isDone = answers === "all" || answers === sufficient;
+    // A member can still see another member as leaving, until that member announces itself again.
     if (isDone && expected.length <= fewMembers) views = await allViews(input);
     return isDone;
   };
-  let isSynchronized = await exchange("all");
+  let isSynchronized = await synchronizeSeed("all");
   for (;;) {
     const states = await Promise.all(
       views.map((view) => viewStateOf(view, expected, viewTimeout, guests)),
@@ -111,15 +111,15 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
       throw new Error(describeStates(input, states) + logs.join(""));
     }
     if (states.some(({ error }) => error !== undefined)) {
-      const left = Math.max(shortestTimeout, deadline - now);
-      viewTimeout = Math.min(2 * viewTimeout, longestTimeout, left);
+      const remainingTime = Math.max(shortestTimeout, deadline - now);
+      viewTimeout = Math.min(2 * viewTimeout, longestTimeout, remainingTime);
     }
     if (isFormed) {
-      isSynchronized = await exchange("some");
+      isSynchronized = await synchronizeSeed("some");
       continue;
     }
-    if (now > heal) {
-      heal = now + healInterval;
+    if (now > nextRepairAt) {
+      nextRepairAt = now + healInterval;
       await repair(input, states);
     }
     await pause(pollInterval);
@@ -131,12 +131,12 @@ async function agentsOf({ engines = [], labels }: ConvergenceInput): Promise<Fou
 }
 
 /**
- * The expected members that run. An agent that was asked to join one of the others would try for seconds, and join nobody
- * else meanwhile, also in the next `up`.
+ * The expected members that are running. An agent that is asked to join a stopped member keeps trying for seconds, and
+ * joins no other member meanwhile, even in the next `up`.
  */
 async function runningMembers(input: ConvergenceInput): Promise<ExpectedMember[]> {
   const running = (await agentsOf(input)).filter(({ isRunning }) => isRunning);
-  // A process of the host has no container.
+  // A host agent process has no container.
   const processes = input.views.filter(({ kind }) => kind === "host");
   const names = new Set([...running, ...processes].map(({ name }) => name));
   return input.expected.filter(({ name }) => names.has(name));
@@ -145,13 +145,13 @@ async function runningMembers(input: ConvergenceInput): Promise<ExpectedMember[]
 /** The given views, and those of all other members in the stack's containers. */
 async function allViews(input: ConvergenceInput): Promise<View[]> {
   const { expected, views } = input;
-  const others = new Set(expected.map(({ name }) => name));
-  for (const { name } of views) others.delete(name);
-  const found = (await agentsOf(input)).filter(({ name }) => others.has(name));
-  return [...views, ...found.map(viewThrough)];
+  const otherNames = new Set(expected.map(({ name }) => name));
+  for (const { name } of views) otherNames.delete(name);
+  const containers = (await agentsOf(input)).filter(({ name }) => otherNames.has(name));
+  return [...views, ...containers.map(viewThrough)];
 }
 
-/** Does what is needed where members do not find each other, or have found others, by themselves. */
+/** Joins members that have not found each other, reloads members with wrong tags, and expels foreign containers. */
 async function repair(input: ConvergenceInput, states: readonly ViewState[]): Promise<void> {
   const { network, engines = [], labels } = input;
   const running = await runningMembers(input);
@@ -206,7 +206,7 @@ export function mistaggedIn(states: readonly ViewState[]): string[] {
 
 /** What to do if the agents may be too many to answer each other in time; empty for a smaller cluster. */
 export function adviceOnLargeCluster(members: number, profile: Profile): string {
-  // 100 can form a cluster with Serf's default profile on 2 cores; docs/performance.md has the figures.
+  // 100 agents can form a cluster with Serf's default profile on 2 cores; docs/performance.md has the figures.
   if (members < 100 || profile === "wan") return "";
   return (
     `\n${members} agents on one host may be too busy to answer each other in time. ` +
@@ -217,14 +217,14 @@ export function adviceOnLargeCluster(members: number, profile: Profile): string 
 
 export interface GracefulLeaveInput {
   readonly name: string;
-  /** Members with the same turn leave one after the other. */
+  /** The rollout slot. Members with the same slot leave one after the other. */
   readonly turn: number;
   readonly labels: Labels;
 }
 
-/** Lets a member leave when it is its turn, and removes its container. */
+/** Lets a member leave gracefully once its rollout slot is free, and removes its container. */
 export async function leaveInOrder({ name, turn, labels }: GracefulLeaveInput): Promise<void> {
-  // Pulumi runs these programs at the same moment, on this machine and as one user.
+  // Pulumi runs these helper scripts concurrently, on the same machine and as the same user.
   const lock = lockPath(labels, `leaving-${turn}`);
   const leave = async () => {
     const agents = await agentContainers(labels);

@@ -13,19 +13,19 @@ export interface MemberEventsInput {
   readonly incarnations: readonly string[];
 }
 
-/** What is remembered until the next time: a hash of the members. */
+/** Stored for the next run: a hash of the members. */
 export interface MemberEventsResult {
   readonly digest: string;
 }
 
-/** Sends the events, unless the members are those of the earlier result: then only the list of events has changed. */
+/** Sends the events, unless the members match the previous result, in which case only the event list has changed. */
 export async function sendEvents(
   input: MemberEventsInput,
-  earlier: Partial<MemberEventsResult>,
+  previous: Partial<MemberEventsResult>,
 ): Promise<MemberEventsResult> {
   const { events, incarnations, members, sender } = input;
   const digest = hashOf([members, incarnations]);
-  if (earlier.digest === digest) return { digest };
+  if (previous.digest === digest) return { digest };
   for (const { name, payload, coalesce } of events) {
     await ask(sender, (agent) => agent.event(name, Buffer.from(payload), coalesce));
     tell(`Event ${name} was sent through ${sender.name}.`);

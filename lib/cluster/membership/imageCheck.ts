@@ -31,7 +31,7 @@ export interface ImageCheckInput {
 /** The agent is the only member of its cluster. */
 const trial = { name: "trial", address: "127.0.0.1", group: "trial" };
 
-/** Starts an agent in a container without a network, with the same restrictions and limits as the members' containers. */
+/** Starts an agent in a container without a network, with the same restrictions and limits as a member. */
 export async function tryImage(input: ImageCheckInput): Promise<void> {
   await withContainer(trialContainer(input), async (container) => {
     const token = randomBytes(16).toString("hex");
@@ -40,11 +40,11 @@ export async function tryImage(input: ImageCheckInput): Promise<void> {
       [basename(tokenPath), token],
       [basename(keyringPath), keyringFile([newKey()])],
     ]);
-    const fault = await faultOf(container, input.timeout);
-    if (fault !== undefined) {
+    const failure = await startAndCheck(container, input.timeout);
+    if (failure !== undefined) {
       const log = await containerLog(container);
       throw new Error(
-        `The image ${input.image} was tried, and ${fault}, so no member was replaced.` +
+        `The image ${input.image} was tried, and ${failure}, so no member was replaced.` +
           (log === "" ? " Its log is empty." : ` Its log ends:\n${quoted(log)}`),
       );
     }
@@ -75,8 +75,8 @@ function trialContainer({ image, limits, labels }: ImageCheckInput): object {
   };
 }
 
-/** @returns what is wrong with the agent, or undefined when it answers. */
-async function faultOf(container: string, timeout: number): Promise<string | undefined> {
+/** @returns why the agent failed to start, or undefined once it responds. */
+async function startAndCheck(container: string, timeout: number): Promise<string | undefined> {
   const deadline = Date.now() + timeout * 1000;
   try {
     await engine({ method: "POST", path: `/containers/${container}/start`, timeout: 60_000 });

@@ -8,7 +8,7 @@ import { quoted } from "../../host/printable.ts";
 
 export interface Rolling {
   readonly labels: Labels;
-  /** How many members may be down at once; infinite if only the {@link serial} ones are replaced one at a time. */
+  /** How many members may be down at once; infinite if only the {@link serial} members are replaced one at a time. */
   readonly maxUnavailable: number;
   /** Seconds until all members must be up again after each step. */
   readonly timeout: number;
@@ -41,7 +41,7 @@ export interface RolloutView {
   readonly looks: readonly MembersView[];
 }
 
-/** Whether an agent answers, and does not see a member alive. */
+/** Whether an agent responds but does not see the member alive. */
 export function misses({ seen }: MembersView, name: string): boolean {
   return seen !== undefined && seen.get(name)?.status !== "alive";
 }
@@ -49,7 +49,7 @@ export function misses({ seen }: MembersView, name: string): boolean {
 /** The members that are not running, do not answer, or are not alive in at least one view. */
 export function downMembers({ present, looks }: RolloutView): string[] {
   const isDown = ({ name, isRunning }: PresentMember) =>
-    !isRunning || looks.some((one) => misses(one, name) || (!one.seen && one.viewer === name));
+    !isRunning || looks.some((view) => misses(view, name) || (!view.seen && view.viewer === name));
   return present.filter(isDown).map(({ name }) => name);
 }
 
@@ -67,31 +67,36 @@ export function isDownAnyway(name: string, { present, looks }: RolloutView): boo
 }
 
 /**
- * The members to replace next. Members that are down come first, since replacing them takes no other member down;
- * if they do not come up, no other member is touched. After that, as many members as may be down in addition to
- * those that are down already; none if there is no room.
+ * The members to replace next. Members that are down come first, since replacing them takes no other member down; if
+ * they do not come up, no other member is touched. After that, the batch is as large as `maxUnavailable` allows,
+ * counting the members that are already down, and may be empty.
  */
 export function nextBatch(
   waiting: readonly string[],
-  scene: RolloutView,
+  observed: RolloutView,
   { maxUnavailable, serial }: Pick<Rolling, "maxUnavailable" | "serial">,
 ): string[] {
-  const free = waiting.filter((name) => isDownAnyway(name, scene));
-  if (free.length > 0) return free;
-  const down = downMembers(scene);
-  const isServed = !down.some((name) => serial.includes(name));
+  const alreadyDown = waiting.filter((name) => isDownAnyway(name, observed));
+  if (alreadyDown.length > 0) return alreadyDown;
+  const down = downMembers(observed);
+  const areSerialMembersUp = !down.some((name) => serial.includes(name));
   const nextSerial = waiting.find((name) => serial.includes(name));
   return waiting
-    .filter((name) => !serial.includes(name) || (isServed && name === nextSerial))
+    .filter((name) => !serial.includes(name) || (areSerialMembersUp && name === nextSerial))
     .slice(0, Math.max(0, maxUnavailable - down.length));
 }
 
-/** Members that have been taken out of the configuration, in the order in which they leave: the highest index first. */
+/** Members that were removed from the configuration, in the order in which they leave: highest index first. */
 export function inLeavingOrder<T extends { readonly name: string }>(members: readonly T[]): T[] {
   return members.toSorted((a, b) => compareNames(b.name, a.name));
 }
 
-export type StepState = Readonly<ReturnType<typeof judgeStep>>;
+export interface StepState {
+  /** Why new members are not up yet, by name. */
+  readonly faults: Map<string, string>;
+  /** The other members that went down in the meantime. */
+  readonly lost: string[];
+}
 
 /**
  * Compares the views with the state after a complete step: the new members are alive in all other views, and all
@@ -99,47 +104,48 @@ export type StepState = Readonly<ReturnType<typeof judgeStep>>;
  *
  * @param batch the names of the new members.
  * @param excused the names of the members that were down before.
- * @returns why new members are not up yet, by name, and the other members that went down in the meantime.
  */
 export function judgeStep(
   batch: readonly string[],
   { present, looks }: RolloutView,
   excused: readonly string[],
-) {
+): StepState {
   const isOther = (name: string) => !batch.includes(name) && !excused.includes(name);
   const others = present.filter(({ name }) => isOther(name));
-  const otherLooks = looks.filter(({ viewer }) => isOther(viewer));
-  const lost = downMembers({ present: others, looks: otherLooks });
-  const faults = new Map<string, string>();
+  const otherViews = looks.filter(({ viewer }) => isOther(viewer));
+  const lost = downMembers({ present: others, looks: otherViews });
+  const reasons = new Map<string, string>();
   for (const name of batch) {
-    const fault = faultOf(name);
-    if (fault !== undefined) faults.set(name, fault);
+    const reason = whyNotUp(name);
+    if (reason !== undefined) reasons.set(name, reason);
   }
-  return { faults, lost };
+  return { faults: reasons, lost };
 
-  function faultOf(name: string): string | undefined {
+  function whyNotUp(name: string): string | undefined {
     if (present.find((member) => member.name === name)?.isRunning !== true) {
       return "its container is not running";
     }
-    const own = looks.find(({ viewer }) => viewer === name);
-    if (own !== undefined && own.seen === undefined) return "its agent does not answer";
-    const blind = otherLooks.find((one) => misses(one, name));
-    if (blind) return `${blind.viewer} sees it as ${blind.seen?.get(name)?.status ?? "missing"}`;
+    const ownView = looks.find(({ viewer }) => viewer === name);
+    if (ownView !== undefined && ownView.seen === undefined) return "its agent does not answer";
+    const viewWithoutMember = otherViews.find((view) => misses(view, name));
+    if (viewWithoutMember) {
+      return `${viewWithoutMember.viewer} sees it as ${viewWithoutMember.seen?.get(name)?.status ?? "missing"}`;
+    }
     const unseen = others
       .map((other) => other.name)
-      .filter((other) => !lost.includes(other) && own && misses(own, other));
+      .filter((other) => !lost.includes(other) && ownView && misses(ownView, other));
     return unseen.length === 0 ? undefined : `it does not see ${nameSome(unseen)} alive`;
   }
 }
 
 /** The first few names, in natural order. */
 export function nameSome(names: readonly string[]): string {
-  const most = 4;
-  const shown = names.toSorted(compareNames).slice(0, most).join(", ");
-  return names.length > most ? `${shown} and ${names.length - most} more` : shown;
+  const maxNames = 4;
+  const shown = names.toSorted(compareNames).slice(0, maxNames).join(", ");
+  return names.length > maxNames ? `${shown} and ${names.length - maxNames} more` : shown;
 }
 
-/** Says which members are down, so that no other member may be taken down, and what to do. */
+/** Explains which members are down and block the rollout, and what to do. */
 export function describeDown(
   down: readonly string[],
   { maxUnavailable, timeout }: Pick<Rolling, "maxUnavailable" | "timeout">,
@@ -155,8 +161,8 @@ export function describeDown(
   );
 }
 
-interface StoppedRoll extends Pick<StepState, "lost"> {
-  /** The members that did not come up, with the ends of their logs. */
+interface StoppedRollout extends Pick<StepState, "lost"> {
+  /** The members that did not come up, with the tails of their logs. */
   readonly failures: readonly {
     readonly name: string;
     readonly reason: string;
@@ -167,8 +173,8 @@ interface StoppedRoll extends Pick<StepState, "lost"> {
   readonly changed: number;
 }
 
-/** Says why a rolling change has stopped, and in which state it leaves the cluster. */
-export function describeStop({ failures, lost, wanted, changed }: StoppedRoll): string {
+/** Explains why a rolling change has stopped, and in which state it leaves the cluster. */
+export function describeStop({ failures, lost, wanted, changed }: StoppedRollout): string {
   const members = wanted === 1 ? "member was" : "members were";
   return [
     ...lost.map((name) => `${name} went down in the meantime.`),

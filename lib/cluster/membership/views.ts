@@ -7,7 +7,7 @@ import { type NamedEngine, onEngine } from "../../docker/scope.ts";
 import { openInContainer, toHostAgent } from "../../serf/open.ts";
 import { SerfRpc } from "../../serf/rpc.ts";
 
-/** An agent whose view of the cluster can be read: one in a container, or the host's as a process. */
+/** An agent whose view of the cluster can be read: an agent in a container, or the host agent process. */
 export type View =
   | {
       readonly kind: "container";
@@ -30,7 +30,7 @@ export function viewThrough({ name, engine }: Pick<FoundContainer, "name" | "eng
   return { kind: "container", name, ...(engine && { engine }) };
 }
 
-/** The host's agent of a stack, where that is a process. */
+/** The view of a stack's host agent, if the agent runs as a process. */
 export function hostView({ host, hostAgentDir }: Names, rpcPort: number): HostView {
   return { kind: "host", name: host, dir: hostAgentDir, rpcPort };
 }
@@ -38,43 +38,43 @@ export function hostView({ host, hostAgentDir }: Names, rpcPort: number): HostVi
 const connections = new Map<string, Promise<SerfRpc>>();
 
 /**
- * Asks a view's agent. The connection is kept for the next question, but does not keep this process running.
+ * Sends a request to a view's agent. The connection is reused, but does not keep this process alive.
  *
  * @param timeout milliseconds for each step of connecting. Default: 10,000.
  * @throws RpcError or EngineError when the agent does not answer or refuses.
  */
 export async function ask<T>(
   view: View,
-  question: (agent: SerfRpc) => Promise<T>,
+  request: (agent: SerfRpc) => Promise<T>,
   timeout?: number,
 ): Promise<T> {
-  return await question(await connection(view, timeout));
+  return await request(await getConnection(view, timeout));
 }
 
-/** The members in a view. Errors as of {@link ask}. */
+/** The members in a view. Throws the same errors as {@link ask}. */
 export function membersSeenBy(view: View, timeout?: number): Promise<Member[]> {
   return ask(view, (agent) => agent.members({}, timeout), timeout);
 }
 
 export async function closeViews(): Promise<void> {
-  const open = await Promise.allSettled(connections.values());
+  const results = await Promise.allSettled(connections.values());
   connections.clear();
-  const agents = open.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+  const agents = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
   await Promise.all(agents.map((agent) => agent.close()));
 }
 
-async function connection(view: View, timeout?: number): Promise<SerfRpc> {
+async function getConnection(view: View, timeout?: number): Promise<SerfRpc> {
   const key = JSON.stringify(view);
-  const known = connections.get(key);
-  if (known === undefined) {
-    const fresh = connect(view, timeout);
-    connections.set(key, fresh);
-    return await fresh;
+  const cached = connections.get(key);
+  if (cached === undefined) {
+    const connecting = connect(view, timeout);
+    connections.set(key, connecting);
+    return await connecting;
   }
-  const agent = await known.catch(() => undefined);
+  const agent = await cached.catch(() => undefined);
   if (agent !== undefined && !agent.isOver) return agent;
-  if (connections.get(key) === known) connections.delete(key);
-  return await connection(view, timeout);
+  if (connections.get(key) === cached) connections.delete(key);
+  return await getConnection(view, timeout);
 }
 
 async function connect(view: View, timeout?: number): Promise<SerfRpc> {
@@ -86,17 +86,17 @@ async function connect(view: View, timeout?: number): Promise<SerfRpc> {
   return await SerfRpc.open(toHostAgent(view.rpcPort), { name, token, timeout });
 }
 
-/** Milliseconds between two attempts. The agents try by themselves once a second and get a chance first. */
+/** Milliseconds between repair attempts. The agents retry by themselves once a second, and get to try first. */
 export const healInterval = 3000;
 
 /** Milliseconds in which 1000 members can be synchronized. */
-const synchronization = 20_000;
+const maxSyncTime = 20_000;
 
 /**
- * How many members an agent is asked to join by one request. It tries them one after the other, for seconds each if they do
- * not answer, also when nobody waits for it any more; until then it joins nobody else.
+ * The maximum number of members in one join request. The agent tries them in sequence, for seconds each if they do not
+ * respond, even after the caller has stopped waiting; until it is done, it joins no other member.
  */
-const atOnce = 10;
+const joinBatchSize = 10;
 
 /**
  * Makes an agent join a few members that it should see but does not. A replaced seed knows no members, and the
@@ -108,32 +108,32 @@ const atOnce = 10;
  */
 export async function joinFew(view: View, addresses: readonly string[]): Promise<void> {
   if (addresses.length === 0) return;
-  const some = addresses.slice(0, 3);
-  await ask(view, (agent) => agent.join(some, 5000), 5000).catch(() => undefined);
+  const batch = addresses.slice(0, 3);
+  await ask(view, (agent) => agent.join(batch, 5000), 5000).catch(() => undefined);
 }
 
 /**
- * Makes the seed exchange its full state with every member. Agents that started before the seed would try again only a
- * second later. And with gossip alone it can take half a minute until a member whose view is not checked has heard of all
- * others: it may have joined just after another one's return was announced, and know only of that one's earlier departure.
+ * Makes the seed exchange its full state with every member. Agents that started before the seed would only retry a
+ * second later. With gossip alone, a member whose view is not checked can take half a minute to hear of all others: it
+ * may have joined just after another member's return was announced, and know only that the member had left.
  *
- * @param time the most milliseconds to take. Default: enough for 1000 members.
- * @returns who has answered; `some` if the time is used up: on a bad network the seed continues by itself.
+ * @param timeout the time limit in milliseconds. Default: enough for 1000 members.
+ * @returns how many members responded; `some` on timeout, since on a bad network the seed continues by itself.
  */
 export async function synchronize(
   seed: View,
   addresses: readonly string[],
-  time = synchronization,
+  timeout = maxSyncTime,
 ): Promise<"all" | "some" | "none"> {
   if (addresses.length === 0) return "all";
   // The first round collects state, and the second one distributes it.
   const rounds = [...addresses, ...addresses];
-  const limit = Date.now() + Math.min(time, synchronization);
+  const deadline = Date.now() + Math.min(timeout, maxSyncTime);
   let joined = 0;
-  for (let next = 0; next < rounds.length && Date.now() < limit; next += atOnce) {
-    const some = rounds.slice(next, next + atOnce);
-    joined += await ask(seed, (agent) => agent.join(some, limit - Date.now())).catch(() => 0);
+  for (let start = 0; start < rounds.length && Date.now() < deadline; start += joinBatchSize) {
+    const batch = rounds.slice(start, start + joinBatchSize);
+    joined += await ask(seed, (agent) => agent.join(batch, deadline - Date.now())).catch(() => 0);
   }
   if (joined === rounds.length) return "all";
-  return joined > 0 || Date.now() >= limit ? "some" : "none";
+  return joined > 0 || Date.now() >= deadline ? "some" : "none";
 }

@@ -6,8 +6,21 @@ import { listOwnContainers } from "../../docker/inventory.ts";
 import { onEach } from "../../docker/scope.ts";
 import { pause } from "../../host/run.ts";
 import { byName } from "./compare.ts";
-import { healInterval, joinFew, closeViews, membersSeenBy, viewThrough } from "./views.ts";
-import { misses, type MembersView, type Rolling, type RolloutView } from "./rollout.ts";
+import {
+  healInterval,
+  joinFew,
+  closeViews,
+  membersSeenBy,
+  type View,
+  viewThrough,
+} from "./views.ts";
+import {
+  misses,
+  type MembersView,
+  type PresentMember,
+  type Rolling,
+  type RolloutView,
+} from "./rollout.ts";
 
 /** Milliseconds between two checks. */
 const pollInterval = 200;
@@ -15,80 +28,87 @@ const pollInterval = 200;
 /** Milliseconds until an agent must answer. */
 const viewTimeout = 5000;
 
-/** How many joiners are asked, in addition to the new ones. */
-const witnesses = 2;
+/** How many joiners are asked, in addition to the new members. */
+const witnessCount = 2;
 
 /** How many new members are asked at most; asking a hundred takes longer than they need to join. */
-const mostNew = 8;
+const maxNewMembers = 8;
 
 /**
  * Checks a cluster repeatedly until `decide` is satisfied, and helps members that have lost each other.
  *
- * @param also new members, which are asked in addition to the seed, the host's agent and a few joiners.
+ * @param newMembers are asked in addition to the seed, the host agent and a few joiners.
  * @param decide gets the result of each check; its first result that is not undefined ends the wait.
  * @returns that result; undefined if there is none within the timeout.
  */
 export async function watch<T>(
   rolling: Rolling,
-  also: readonly string[],
-  decide: (scene: RolloutView) => T | undefined | Promise<T | undefined>,
+  newMembers: readonly string[],
+  decide: (observed: RolloutView) => T | undefined | Promise<T | undefined>,
 ): Promise<T | undefined> {
   const deadline = Date.now() + rolling.timeout * 1000;
-  let heal = Date.now() + healInterval;
+  let nextRepairAt = Date.now() + healInterval;
   try {
     for (;;) {
       const present = await presentMembers(rolling);
-      const looks = await Promise.all(askedAmong(present, rolling, also).map(look));
+      const looks = await Promise.all(
+        selectMembersToAsk(present, rolling, newMembers).map(readView),
+      );
       const decision = await decide({ present, looks });
       if (decision !== undefined) return decision;
       const now = Date.now();
       if (now > deadline) return undefined;
-      if (now > heal) {
-        heal = now + healInterval;
-        const lostBy = (look: MembersView) =>
+      if (now > nextRepairAt) {
+        nextRepairAt = now + healInterval;
+        const missingFrom = (view: MembersView) =>
           present.filter(
-            (one) => one.isRunning && one.name !== look.viewer && misses(look, one.name),
+            (member) =>
+              member.isRunning && member.name !== view.viewer && misses(view, member.name),
           );
-        await Promise.all(looks.map((one) => joinFew(one.view, lostBy(one).map(gossipEndpoint))));
+        await Promise.all(
+          looks.map((result) => joinFew(result.view, missingFrom(result).map(gossipEndpoint))),
+        );
       }
       await pause(pollInterval);
     }
   } finally {
-    // The next step checks other members; connections to all that were ever new would pile up.
+    // The next step checks other members; otherwise connections to every replaced member would pile up.
     await closeViews();
   }
 }
 
-type Present = Awaited<ReturnType<typeof presentMembers>>[number];
+interface Present extends PresentMember {
+  readonly view: View;
+}
 
-async function presentMembers({ labels, seed, host, engines }: Rolling) {
+async function presentMembers({ labels, seed, host, engines }: Rolling): Promise<Present[]> {
   const containers = (await onEach(engines, () => listOwnContainers(labels))).flat();
-  const present = agentsAmong(containers).map((found) => {
-    const { name, isRunning, address = "" } = found;
-    const known = [host, seed].find((one) => one?.name === name);
-    return { name, isRunning, address, view: viewThrough(found), ...known };
+  const present = agentsAmong(containers).map((container) => {
+    const { name, isRunning, address = "" } = container;
+    const identity = [host, seed].find((member) => member?.name === name);
+    return { name, isRunning, address, view: viewThrough(container), ...identity };
   });
   const hasProcess = host !== undefined && livingAgent(host.dir) !== undefined;
   return hasProcess ? [...present, { ...host, isRunning: true }] : present;
 }
 
-function askedAmong(
+function selectMembersToAsk(
   present: readonly Present[],
   { seed, host }: Rolling,
-  also: readonly string[],
+  newMembers: readonly string[],
 ): Present[] {
   const running = present.filter(({ isRunning }) => isRunning);
   const isJoiner = ({ name }: Present) => name !== seed.name && name !== host?.name;
-  const isNew = ({ name }: Present) => also.includes(name);
+  const isNew = ({ name }: Present) => newMembers.includes(name);
   const asked = new Set([
-    ...running.filter((one) => !isJoiner(one)),
-    ...running.filter((one) => isJoiner(one) && !isNew(one)).slice(0, witnesses),
-    ...running.filter(isNew).slice(0, mostNew),
+    ...running.filter((member) => !isJoiner(member)),
+    ...running.filter((member) => isJoiner(member) && !isNew(member)).slice(0, witnessCount),
+    ...running.filter(isNew).slice(0, maxNewMembers),
   ]);
   return [...asked];
 }
 
-async function look({ name, view }: Present) {
+async function readView({ name, view }: Present) {
   const members = await membersSeenBy(view, viewTimeout).catch(() => undefined);
   return { view, viewer: name, seen: members && byName(members) };
 }

@@ -1,4 +1,4 @@
-/** Compares the entries that a stack needs with the limits of the kernel's neighbour table, before anything is created. */
+/** Preflight check that the kernel's neighbour table is large enough for a stack. */
 import { isEngineHere } from "../../docker/engineInfo.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { assignment, byUsage, setAdvice } from "../../host/advice.ts";
@@ -19,57 +19,58 @@ import {
 import { canSetLimits, readLedger, readLimits } from "./limits.ts";
 
 /**
- * @returns faults in the form of {@link findSingleEngineErrors}, warnings, and the generation of the stack's claim; that is undefined
- *   if there is none, or the table is too small for it.
+ * @returns preflight errors in the format of `findSingleEngineErrors`, warnings, and the generation of the stack's
+ *   claim. The generation is undefined if there is no claim, or if the table is too small.
  */
 export async function checkNeighbourTable(settings: ClusterSettings, labels: Labels) {
   const { groups, tuneKernel } = settings;
   const agents = agentsOnHost(groups);
-  const own = wantedEntries(agents);
+  const neededEntries = wantedEntries(agents);
   const limits = (await isEngineHere()) ? await readLimits() : undefined;
   if (limits === undefined) {
     return {
-      errors: tuneKernel ? [unreachable()] : [],
-      warnings: own > defaultLimits.gc_thresh3 ? [maybeTooSmall(agents)] : [],
+      errors: tuneKernel ? [cannotTuneError()] : [],
+      warnings: neededEntries > defaultLimits.gc_thresh3 ? [maybeTooSmall(agents)] : [],
       generation: undefined,
     };
   }
   const claimant = claimantOf(labels);
   const [ledger, containers] = await Promise.all([readLedger(), listContainers({})]);
-  const others = totalDemand(ledger?.claims ?? {}, demandOf(containers), claimant);
+  const otherEntries = totalDemand(ledger?.claims ?? {}, demandOf(containers), claimant);
   const canSet = await canSetLimits();
-  const isEnough = own + others <= limits.gc_thresh3;
+  const isEnough = neededEntries + otherEntries <= limits.gc_thresh3;
   const isRefused = !isEnough && !(tuneKernel && canSet);
   // A user who is not allowed to record a claim does not need one.
-  const claimed = ledger?.claims[claimant]?.generation ?? (canSet ? undefined : "none");
+  const claimGeneration = ledger?.claims[claimant]?.generation ?? (canSet ? undefined : "none");
   return {
-    errors: isRefused ? [tooSmall(agents, others, limits, tuneKernel)] : [],
+    errors: isRefused ? [tooSmall(agents, otherEntries, limits, tuneKernel)] : [],
     warnings: [],
-    generation: isEnough ? claimed : undefined,
+    generation: isEnough ? claimGeneration : undefined,
   };
 }
 
-const unreachable = () =>
+const cannotTuneError = () =>
   "tuneKernel is true, but the kernel's neighbour table cannot be changed from here, for example in a container; " +
   setAdvice("tuneKernel", false);
 
-/** The fault that refuses a stack if the others on the host need so many entries, with the commands that enlarge the table. */
+/** The preflight error for a table that is too small for the host's stacks, with the commands that enlarge it. */
 export function tooSmall(
   agents: number,
-  others: number,
-  present: Thresholds,
+  otherEntries: number,
+  currentLimits: Thresholds,
   tuneKernel: boolean,
 ): string {
-  const own = wantedEntries(agents);
-  const more = others > 0 ? `, in addition to the ${others} of its other stacks` : "";
-  const way = tuneKernel
+  const neededEntries = wantedEntries(agents);
+  const othersNote =
+    otherEntries > 0 ? `, in addition to the ${otherEntries} of its other stacks` : "";
+  const advice = tuneKernel
     ? "tuneKernel is true, but only root can enlarge it. Run this as root, or enlarge the table yourself:"
     : `${byUsage("Run", "Set")} ${assignment("tuneKernel", true)}, which enlarges it until the stack is destroyed, or ` +
       "enlarge it yourself:";
-  const command = sysctlCommand(raisedFor(own + others, present));
+  const command = sysctlCommand(raisedFor(neededEntries + otherEntries, currentLimits));
   return (
-    `the kernel's neighbour table holds ${present.gc_thresh3} entries, but the ${agents} agents on this host ` +
-    `need ${own}${more}; without them packets are dropped, and members flap. ${way}\n` +
+    `the kernel's neighbour table holds ${currentLimits.gc_thresh3} entries, but the ${agents} agents on this host ` +
+    `need ${neededEntries}${othersNote}; without them packets are dropped, and members flap. ${advice}\n` +
     `      ${command}\n` +
     "    or, to keep the setting after a reboot:\n" +
     `      ${command} | sudo tee /etc/sysctl.d/60-serf-neighbours.conf`
@@ -78,11 +79,11 @@ export function tooSmall(
 
 /** The warning if the host's kernel cannot be inspected from here, so that only the defaults are known. */
 export function maybeTooSmall(agents: number): string {
-  const own = wantedEntries(agents);
+  const neededEntries = wantedEntries(agents);
   return (
-    `The ${agents} agents on the engine's host need ${own} entries in its kernel's neighbour table, which holds ` +
+    `The ${agents} agents on the engine's host need ${neededEntries} entries in its kernel's neighbour table, which holds ` +
     `${defaultLimits.gc_thresh3} by default. This machine cannot see whether it was enlarged; if members flap, run there:\n` +
-    `  ${sysctlCommand(raisedFor(own, defaultLimits))}`
+    `  ${sysctlCommand(raisedFor(neededEntries, defaultLimits))}`
   );
 }
 

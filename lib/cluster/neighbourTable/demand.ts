@@ -1,4 +1,4 @@
-/** How large the kernel's neighbour table must be. All containers and the host share it, whatever their network namespace. */
+/** The required size of the kernel's neighbour table, which the host and all network namespaces share. */
 import { projectLabel, roleLabel, stackLabel, stateLabel } from "../../naming/labels.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 
@@ -34,31 +34,35 @@ export function demandOf(containers: readonly FoundContainer[]): Demand {
     ["seed", "joiner"].includes(labels[roleLabel] ?? "");
   const stacks = Map.groupBy(containers.filter(isAgent), ({ labels }) => claimantOf(labels));
   return Object.fromEntries(
-    [...stacks].map(([one, { length }]) => [one, wantedEntries(length + 1)]),
+    [...stacks].map(([claimant, { length }]) => [claimant, wantedEntries(length + 1)]),
   );
 }
 
 /** The kernel's defaults. */
 export const defaultLimits: Thresholds = { gc_thresh1: 128, gc_thresh2: 512, gc_thresh3: 1024 };
 
-/** The entries that all stacks need, except for one. If a claim and the containers differ, the larger number counts. */
+/** The entries needed by all stacks but `except`. If a claim and the containers differ, the larger number counts. */
 export function totalDemand(
   claims: Readonly<Record<string, { readonly entries: number }>>,
   running: Demand,
   except?: string,
 ): number {
-  const claimants = Object.keys({ ...claims, ...running }).filter((one) => one !== except);
-  const entries = claimants.map((one) => Math.max(claims[one]?.entries ?? 0, running[one] ?? 0));
-  return entries.reduce((sum, one) => sum + one, 0);
+  const claimants = Object.keys({ ...claims, ...running }).filter(
+    (claimant) => claimant !== except,
+  );
+  const entries = claimants.map((claimant) =>
+    Math.max(claims[claimant]?.entries ?? 0, running[claimant] ?? 0),
+  );
+  return entries.reduce((sum, count) => sum + count, 0);
 }
 
-/** Limits for this many entries, none lower than the present ones, in the ratio of the kernel's defaults. */
-export function raisedFor(entries: number, present: Thresholds): Thresholds {
-  if (entries <= present.gc_thresh3) return present;
-  const kept = 2 ** Math.ceil(Math.log2(entries));
+/** Limits for this many entries, in the ratio of the kernel's defaults and never below the current limits. */
+export function raisedFor(entries: number, current: Thresholds): Thresholds {
+  if (entries <= current.gc_thresh3) return current;
+  const minRetained = 2 ** Math.ceil(Math.log2(entries));
   return {
-    gc_thresh1: Math.max(present.gc_thresh1, kept),
-    gc_thresh2: Math.max(present.gc_thresh2, 4 * kept),
-    gc_thresh3: Math.max(present.gc_thresh3, 8 * kept),
+    gc_thresh1: Math.max(current.gc_thresh1, minRetained),
+    gc_thresh2: Math.max(current.gc_thresh2, 4 * minRetained),
+    gc_thresh3: Math.max(current.gc_thresh3, 8 * minRetained),
   };
 }

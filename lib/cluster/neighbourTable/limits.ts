@@ -21,25 +21,25 @@ export interface NeighbourTableInput extends Claim {
   readonly labels: Labels;
 }
 
-const folder = "/proc/sys/net/ipv4/neigh/default";
+const sysctlFolder = "/proc/sys/net/ipv4/neigh/default";
 
 /** Shared by all clones on this host. A reboot empties the folder, or at least changes the boot ID. */
 const ledgerFile = "/run/serf-cluster-neighbours.json";
 
-/** The present limits; undefined if this is not Linux, or the network namespace lacks them. */
+/** The current limits; undefined if this is not Linux, or the network namespace lacks them. */
 export async function readLimits(): Promise<Thresholds | undefined> {
-  if (!existsSync(`${folder}/gc_thresh3`)) return undefined;
+  if (!existsSync(`${sysctlFolder}/gc_thresh3`)) return undefined;
   const entries = thresholdNames.map(async (name) => [
     name,
-    Number(await readFile(`${folder}/${name}`, "utf8")),
+    Number(await readFile(`${sysctlFolder}/${name}`, "utf8")),
   ]);
   return Object.fromEntries(await Promise.all(entries)) as Thresholds;
 }
 
 export async function canSetLimits(): Promise<boolean> {
-  const written = [`${folder}/gc_thresh3`, "/run"];
-  const found = await Promise.allSettled(written.map((path) => access(path, constants.W_OK)));
-  return found.every(({ status }) => status === "fulfilled");
+  const paths = [`${sysctlFolder}/gc_thresh3`, "/run"];
+  const results = await Promise.allSettled(paths.map((path) => access(path, constants.W_OK)));
+  return results.every(({ status }) => status === "fulfilled");
 }
 
 /** The claims since the last boot; undefined if there are none. */
@@ -53,17 +53,17 @@ export async function readLedger(): Promise<Ledger | undefined> {
 /** Records a claim, and raises the limits if they are too low. Fails if this user cannot do that. */
 export async function claimEntries(claimant: string, claim: Claim): Promise<void> {
   if (!(await canSetLimits())) {
-    if (claim.entries <= (await presentLimits()).gc_thresh3) return;
+    if (claim.entries <= (await requireLimits()).gc_thresh3) return;
     throw new Error(`Only root can change ${sysctlPrefix}gc_thresh3; run this as root.`);
   }
   await withLock(`${ledgerFile}.lock`, async () => {
-    const present = await presentLimits();
-    const place = { boot: await bootId(), claimant, claim };
+    const current = await requireLimits();
+    const request = { boot: await bootId(), claimant, claim };
     const running = demandOf(await listContainers({}));
-    const { ledger, limits } = claimTable(await readLedger(), present, place, running);
+    const { ledger, limits } = claimTable(await readLedger(), current, request, running);
     // The ledger comes first, so that an interrupted run leaves no unknown value behind.
     await writeLedger(ledger);
-    await setLimits(limits, present);
+    await setLimits(limits, current);
   });
 }
 
@@ -80,30 +80,30 @@ export async function releaseEntries(claimant: string): Promise<void> {
   await withLock(`${ledgerFile}.lock`, async () => {
     const ledger = await readLedger();
     if (ledger === undefined) return;
-    const present = await presentLimits();
+    const current = await requireLimits();
     const running = demandOf(await listContainers({}));
-    const released = releaseTable(ledger, present, claimant, running);
-    await setLimits(released.limits, present);
+    const released = releaseTable(ledger, current, claimant, running);
+    await setLimits(released.limits, current);
     await writeLedger(released.ledger);
     for (const name of released.foreign) {
       tell(
-        `${sysctlPrefix}${name} is ${present[name]}, which was not set by this project, so it is kept.`,
+        `${sysctlPrefix}${name} is ${current[name]}, which was not set by this project, so it is kept.`,
       );
     }
   });
 }
 
-async function presentLimits(): Promise<Thresholds> {
+async function requireLimits(): Promise<Thresholds> {
   const limits = await readLimits();
-  if (limits === undefined) throw new Error(`${folder} is missing.`);
+  if (limits === undefined) throw new Error(`${sysctlFolder} is missing.`);
   return limits;
 }
 
-async function setLimits(limits: Thresholds, present: Thresholds): Promise<void> {
+async function setLimits(limits: Thresholds, current: Thresholds): Promise<void> {
   for (const name of thresholdNames) {
-    if (limits[name] === present[name]) continue;
-    await writeFile(`${folder}/${name}`, String(limits[name]));
-    tell(`${sysctlPrefix}${name}: ${present[name]} → ${limits[name]}`);
+    if (limits[name] === current[name]) continue;
+    await writeFile(`${sysctlFolder}/${name}`, String(limits[name]));
+    tell(`${sysctlPrefix}${name}: ${current[name]} → ${limits[name]}`);
   }
 }
 
@@ -119,20 +119,20 @@ async function bootId(): Promise<string> {
   return (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
 }
 
-/** Which stacks have claimed a larger table, and its previous limits: the last stack on the host restores them. */
+/** Records which stacks claimed a larger table, and the original limits, which the last stack on the host restores. */
 export interface Ledger {
   /** The kernel's boot ID. After a reboot the kernel has its defaults again, and the ledger is void. */
   readonly boot: string;
   /** The limits to restore in the end. */
   readonly before: Thresholds;
-  /** All values that this project has set. Any other value was set by somebody else, and is left alone. */
+  /** All values that this project has set. Any other value was set externally, and is left alone. */
   readonly set: Readonly<Record<ThresholdName, readonly number[]>>;
   readonly claims: Readonly<Record<string, Claim>>;
 }
 
 interface Claim {
   readonly entries: number;
-  /** A new generation has the limits checked again. See `lib/cluster/observe/generations.ts`. */
+  /** A new generation triggers a check of the limits. See `lib/cluster/observe/generations.ts`. */
   readonly generation: string;
 }
 
@@ -143,44 +143,46 @@ interface Claim {
  */
 export function claimTable(
   ledger: Ledger = emptyLedger,
-  present: Thresholds,
+  current: Thresholds,
   { boot, claimant, claim }: { boot: string; claimant: string; claim: Claim },
   running: Demand,
 ) {
   const claims = { ...ledger.claims, [claimant]: claim };
-  const limits = raisedFor(totalDemand(claims, running), present);
-  const isOurs = (name: ThresholdName) => ledger.set[name].includes(present[name]);
-  const before = eachLimit((name) => (isOurs(name) ? ledger.before : present)[name]);
-  return { ledger: { boot, before, set: noted(ledger, before, limits), claims }, limits };
+  const limits = raisedFor(totalDemand(claims, running), current);
+  const isOurs = (name: ThresholdName) => ledger.set[name].includes(current[name]);
+  const before = mapThresholds((name) => (isOurs(name) ? ledger.before : current)[name]);
+  return { ledger: { boot, before, set: recordSetValues(ledger, before, limits), claims }, limits };
 }
 
 /**
  * Removes a claim, and lowers the limits set by this project as far as the remaining stacks allow.
  *
- * @returns the ledger, undefined if it is not needed any more; the limits; and the names of those that somebody else has
- *   changed, which are therefore kept.
+ * @returns the ledger, or undefined if it is no longer needed; the limits; and the names of the limits that were
+ *   changed externally and are therefore kept.
  */
 export function releaseTable(
   ledger: Ledger,
-  present: Thresholds,
+  current: Thresholds,
   claimant: string,
   running: Demand,
 ) {
   const others = Object.entries(ledger.claims).filter(([other]) => other !== claimant);
   const claims = Object.fromEntries(others);
-  const wanted = totalDemand(claims, running);
-  const needed = raisedFor(wanted, ledger.before);
-  const isOurs = (name: ThresholdName) => ledger.set[name].includes(present[name]);
-  const limits = eachLimit((name) =>
-    isOurs(name) ? Math.min(present[name], needed[name]) : present[name],
+  const totalEntries = totalDemand(claims, running);
+  const neededLimits = raisedFor(totalEntries, ledger.before);
+  const isOurs = (name: ThresholdName) => ledger.set[name].includes(current[name]);
+  const limits = mapThresholds((name) =>
+    isOurs(name) ? Math.min(current[name], neededLimits[name]) : current[name],
   );
-  const isDone = others.length === 0 && wanted <= ledger.before.gc_thresh3;
+  const isDone = others.length === 0 && totalEntries <= ledger.before.gc_thresh3;
   return {
-    ledger: isDone ? undefined : { ...ledger, set: noted(ledger, ledger.before, limits), claims },
+    ledger: isDone
+      ? undefined
+      : { ...ledger, set: recordSetValues(ledger, ledger.before, limits), claims },
     limits,
     foreign: thresholdNames.filter(
       (name) =>
-        ledger.set[name].length > 0 && !isOurs(name) && present[name] !== ledger.before[name],
+        ledger.set[name].length > 0 && !isOurs(name) && current[name] !== ledger.before[name],
     ),
   };
 }
@@ -192,14 +194,14 @@ const emptyLedger: Ledger = {
   claims: {},
 };
 
-function noted({ set }: Ledger, before: Thresholds, limits: Thresholds): Ledger["set"] {
-  return eachLimit((name) => {
+function recordSetValues({ set }: Ledger, before: Thresholds, limits: Thresholds): Ledger["set"] {
+  return mapThresholds((name) => {
     const value = limits[name];
     return value === before[name] || set[name].includes(value) ? set[name] : [...set[name], value];
   });
 }
 
-function eachLimit<T>(work: (name: ThresholdName) => T) {
-  const limits = thresholdNames.map((name) => [name, work(name)]);
+function mapThresholds<T>(valueFor: (name: ThresholdName) => T) {
+  const limits = thresholdNames.map((name) => [name, valueFor(name)]);
   return Object.fromEntries(limits) as Record<ThresholdName, T>;
 }

@@ -1,4 +1,4 @@
-/** The steps of a destroy that no provider does. Delete commands run them, so they hold under plain `pulumi destroy`. */
+/** The destroy steps that no provider performs. Delete commands run them, so they work with plain `pulumi destroy`. */
 import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
 import {
   findContainers,
@@ -28,9 +28,9 @@ export interface TeardownInput {
   readonly labels: Labels;
   /** Default: the stack has one engine. */
   readonly engines?: readonly NamedEngine[];
-  /** Whether the volume with the agents' data stays. Default: older states do not say, so it may. */
+  /** Whether the agents' data volume is retained. Default: true, since older states do not record the setting. */
   readonly retainData?: boolean;
-  /** The Pulumi stack that has the cluster. Default: the one in the labels. */
+  /** The Pulumi stack that contains the cluster. Default: the stack named in the labels. */
   readonly pulumiStack?: string;
 }
 
@@ -42,17 +42,17 @@ export async function refuseBlockingContainers(input: TeardownInput): Promise<vo
   const { labels, engines = [], pulumiStack = labels[stackLabel] } = input;
   const guests = (await onEach(engines, () => guestsOnThisEngine(input))).flat();
   if (guests.length === 0) return;
-  // A program may have containers of its own on the network. Pulumi deletes them later in the same destroy.
+  // A Pulumi program may have its own containers on the network. Pulumi deletes them later in the same destroy.
   const state = await exportedState(pulumiStack);
   const blocking = guests.filter(({ id }) => !state?.includes(id));
   if (blocking.length === 0) return;
-  const list = blocking.map(({ advice }) => `  - ${advice}\n`).join("");
+  const adviceList = blocking.map(({ advice }) => `  - ${advice}\n`).join("");
   if (state === undefined) {
-    tell(`Unless Pulumi manages these containers, the destroy is going to fail:\n${list}`);
+    tell(`Unless Pulumi manages these containers, the destroy is going to fail:\n${adviceList}`);
     return;
   }
   throw new UserError(
-    `The cluster was not removed, since other containers use its network or its volumes:\n${list}` +
+    `The cluster was not removed, since other containers use its network or its volumes:\n${adviceList}` +
       "Then run `pulumi destroy` again.",
   );
 }
@@ -62,10 +62,11 @@ async function guestsOnThisEngine({ labels, retainData = true }: TeardownInput) 
   const { config, data } = volumesOn(names.volumes, currentEngine()?.name);
   const removedVolumes = [config, ...(retainData ? [] : [data])];
   const [networks, volumes] = await Promise.all([listNetworks(), listVolumes()]);
-  const ownNames = (found: readonly FoundVolume[]) => own(found, labels).map(({ name }) => name);
+  const ownedNames = (objects: readonly FoundVolume[]) =>
+    filterOwned(objects, labels).map(({ name }) => name);
   const removed = {
-    networks: ownNames(networks),
-    volumes: ownNames(volumes).filter((name) => removedVolumes.includes(name)),
+    networks: ownedNames(networks),
+    volumes: ownedNames(volumes).filter((name) => removedVolumes.includes(name)),
   };
   return await blockingGuests(removed, labels, "is removed with the stack");
 }
@@ -88,17 +89,17 @@ export async function dissolveReaders(
   const readers = new Set((await findContainers({ volume: [volume] })).map(({ id }) => id));
   const agents = await agentContainers(labels);
   const leaving = agents.filter(({ id }) => readers.has(id));
-  // Otherwise an `up` is taking an engine out, or has moved the members to other volumes.
+  // Otherwise an `up` is removing an engine, or has moved the members to other volumes.
   const isDestroy =
     volume === namesOf(labels[projectLabel], labels[stackLabel]).volumes.config &&
     leaving.length === agents.length;
-  // An older state has no earlier step that does this, and neither has one whose first `up` failed.
+  // Older states, and states whose first `up` failed, have no earlier step that prepares the destroy.
   if (isDestroy) await prepareDestroy({ labels });
   await removeContainers(leaving);
   if (isDestroy) await removeDisposableContainers(labels);
 }
 
-/** As {@link dissolveReaders}, on all engines. Only the states of formats 1 and 2 call it. */
+/** Like {@link dissolveReaders}, on all engines. Only called by states of formats 1 and 2. */
 export async function dissolveCluster(
   { labels, engines = [] }: TeardownInput,
   prepareDestroy: PrepareDestroy,
@@ -108,18 +109,19 @@ export async function dissolveCluster(
 }
 
 /**
- * Removes the containers and networks that still carry this state's identity after Pulumi has deleted all that it knows.
- * The next state has another identity, and would refuse to start beside them.
+ * Removes the containers and networks that still carry this state's identity after Pulumi has deleted every recorded
+ * resource. The next state has a different identity, and would refuse to deploy while they exist.
  */
 export async function removeUnrecorded({ labels, engines = [] }: TeardownInput): Promise<void> {
-  // Without an identity nothing proves whose they are.
+  // Without an identity, ownership cannot be proven.
   if (labels[stateLabel] === undefined) return;
   const agents = await onEach(engines, () => agentContainers(labels));
   // An `up` deletes this step as well, if the members become services or an older version of the program runs.
   if (agents.flat().some(({ isRunning }) => isRunning)) return;
   await onEach(engines, () => removeDisposableContainers(labels));
   await onEngine(engines[0], async () => {
-    for (const { id } of own(await listNetworks(), labels)) await removeIfExists(`/networks/${id}`);
+    for (const { id } of filterOwned(await listNetworks(), labels))
+      await removeIfExists(`/networks/${id}`);
   });
 }
 
@@ -131,7 +133,7 @@ async function removeDisposableContainers(labels: Labels): Promise<void> {
   await removeContainers(containers.filter(isOfProgram).filter(isDisposable));
 }
 
-function own<T extends FoundVolume>(objects: readonly T[], labels: Labels): T[] {
+function filterOwned<T extends FoundVolume>(objects: readonly T[], labels: Labels): T[] {
   const keys = [projectLabel, stackLabel, stateLabel] as const;
   return objects.filter((object) => keys.every((key) => object.labels[key] === labels[key]));
 }
