@@ -1,4 +1,4 @@
-/** What a preview does to the apps; each a sentence. */
+/** Describes the effect of a preview on the apps, in sentences. */
 import { entryOf } from "../apps/dataGuard.ts";
 import { irreversibleNote } from "../apps/releaseOutcome.ts";
 import { unreleasedIn } from "../apps/unreleased.ts";
@@ -30,7 +30,7 @@ import {
 import { membersOf } from "./services.ts";
 
 interface InstanceChange {
-  /** `renew`: with volumes, or with `stopFirst`, two cannot run at the same time. */
+  /** `renew`: the old instance stops before the new one starts, because it has volumes or `stopFirst`. */
   readonly action: Action | "renew" | undefined;
   readonly count: number;
   readonly role: string | undefined;
@@ -41,8 +41,8 @@ interface InstanceChange {
   readonly hasData?: boolean;
 }
 
-/** What happens to instances, by what is done to their containers. */
-const fates = [
+/** The singular and plural wording for each action on an instance's container. */
+const actionPhrases = [
   ["create", "starts", "start"],
   ["replace", "is replaced by a new one that answers", "are replaced by new ones that answer"],
   ["renew", "stops before a new one starts", "end before new ones start"],
@@ -50,8 +50,9 @@ const fates = [
 ] as const;
 
 /**
- * The steps as the site experiences them. After a failed `up` the state has containers that never served. To Pulumi they
- * are unchanged, but the next release switches to them, from the containers that are still waiting for their deletion.
+ * The steps relative to the release that is serving. After a failed `up`, the state has containers that never served.
+ * Pulumi considers them unchanged, but the next release switches traffic to them from the containers that are still
+ * pending deletion.
  */
 export function stepsSinceRelease(preview: Preview): PreviewStep[] {
   const { steps = [] } = preview;
@@ -86,60 +87,65 @@ function labelsOf(step: PreviewStep): ReadonlyMap<string, string> {
 export function appNotes(steps: readonly PreviewStep[]): string[] {
   const changes = steps.flatMap(instancesIn);
   const apps = changes.filter(({ role }) => role === appRole);
-  const sentences = [...Map.groupBy(apps, ({ group }) => group)].flatMap(([group, own]) => {
-    const parts = fates.flatMap(([action, one, many]) => {
-      const such = own.filter((app) => app.action === action);
-      const count = such.reduce((sum, app) => sum + app.count, 0);
-      if (count === 0) return [];
-      return [count === 1 ? `1 instance ${one}` : `${count} instances ${many}`];
-    });
-    if (parts.length === 0) return [];
-    const version = own.map((app) => app.version).find(Boolean) ?? "";
-    const isPrepared = changes.some(
-      ({ action, role, ...other }) =>
-        role === releaseRole &&
-        other.group === group &&
-        (action === "create" || action === "replace"),
-    );
-    const first = isPrepared ? ", after its command `release`" : "";
-    const hasData = own.some((app) => app.hasData && app.count > 0);
-    return [
-      `The app of ${group}: ${parts.join(", ")}${version}${first}.`,
-      ...(hasData ? [irreversibleNote(group)] : []),
-    ];
-  });
+  const sentences = [...Map.groupBy(apps, ({ group }) => group)].flatMap(
+    ([group, groupChanges]) => {
+      const parts = actionPhrases.flatMap(([action, singular, plural]) => {
+        const matching = groupChanges.filter((app) => app.action === action);
+        const count = matching.reduce((sum, app) => sum + app.count, 0);
+        if (count === 0) return [];
+        return [count === 1 ? `1 instance ${singular}` : `${count} instances ${plural}`];
+      });
+      if (parts.length === 0) return [];
+      const version = groupChanges.map((app) => app.version).find(Boolean) ?? "";
+      const runsRelease = changes.some(
+        ({ action, role, ...other }) =>
+          role === releaseRole &&
+          other.group === group &&
+          (action === "create" || action === "replace"),
+      );
+      const releaseClause = runsRelease ? ", after its command `release`" : "";
+      const hasData = groupChanges.some((app) => app.hasData && app.count > 0);
+      return [
+        `The app of ${group}: ${parts.join(", ")}${version}${releaseClause}.`,
+        ...(hasData ? [irreversibleNote(group)] : []),
+      ];
+    },
+  );
   return [...sentences, ...balancerNotes(changes)];
 }
 
-/** What takes the site off, or lets an app start without its data; each a sentence. */
+/** Warns of changes that take the site down or start an app without its data. */
 export function siteWarnings(steps: readonly PreviewStep[], isUnderMaintenance = false): string[] {
   const balancers = steps
     .flatMap(instancesIn)
     .filter(({ count, role, group }) => count > 0 && group === balancerGroup && role !== portRole);
-  const isTakenOut = balancers.length > 0 && balancers.every(({ action }) => action === "delete");
+  const isRemoved = balancers.length > 0 && balancers.every(({ action }) => action === "delete");
   return [
-    ...(isTakenOut ? ["The balancer is removed: the site goes down."] : []),
-    ...(isUnderMaintenance && balancers.length > 0 && !isTakenOut
+    ...(isRemoved ? ["The balancer is removed: the site goes down."] : []),
+    ...(isUnderMaintenance && balancers.length > 0 && !isRemoved
       ? ["Every request gets the maintenance page while `balancer.maintenance` is true."]
       : []),
-    ...new Set(steps.flatMap(leftData)),
+    ...new Set(steps.flatMap(abandonedDataWarnings)),
   ];
 }
 
-/** The folders whose data an app leaves in another volume, or on another engine. */
-function leftData(step: PreviewStep): string[] {
+/** Warns of folders whose data stays behind in another volume or on another Docker engine. */
+function abandonedDataWarnings(step: PreviewStep): string[] {
   const { urn, op, oldState, newState } = step;
   if (partsOf(urn).type !== containerType || op !== "replace") return [];
   const labels = labelsOf(step);
   if (![appRole, jobRole].includes(labels.get(roleLabel) ?? "")) return [];
-  const former = labelsIn(oldState?.inputs?.["labels"]).get(engineLabel);
-  const isMoved = former !== undefined && !isHidden(former) && former !== labels.get(engineLabel);
+  const previousEngine = labelsIn(oldState?.inputs?.["labels"]).get(engineLabel);
+  const isMoved =
+    previousEngine !== undefined &&
+    !isHidden(previousEngine) &&
+    previousEngine !== labels.get(engineLabel);
   const volumes = new Map(volumesIn(newState));
   return volumesIn(oldState).flatMap(([path, name]) => {
     const next = volumes.get(path);
     if (next === undefined || [next, name, path].some(isHidden)) return [];
     if (next === name && !isMoved) return [];
-    const where = isMoved ? `on the engine ${former}` : `in the volume ${name}`;
+    const where = isMoved ? `on the engine ${previousEngine}` : `in the volume ${name}`;
     return [
       `The app of ${groupOf(step, labels)} starts without its data in ${path}, which stays ${where}.`,
     ];
@@ -160,23 +166,23 @@ function volumesIn(state: PreviewStep["oldState"]): [string, string][] {
     .map(({ containerPath, volumeName }) => [String(containerPath), String(volumeName)]);
 }
 
-/** What happens to the balancers, and to the containers that hold the host's ports for several of them. */
+/** Describes what happens to the balancers and, if there are several, to their port proxies. */
 function balancerNotes(changes: readonly InstanceChange[]): string[] {
-  const own = changes.filter(({ group }) => group === balancerGroup);
-  const ports = own.filter(({ role }) => role === portRole);
+  const balancerChanges = changes.filter(({ group }) => group === balancerGroup);
+  const portProxies = balancerChanges.filter(({ role }) => role === portRole);
   // All members have volumes.
-  const areReplaced = (some: readonly InstanceChange[]) =>
-    some.some(({ action }) => action === "replace" || action === "renew");
-  const notes = areReplaced(ports)
+  const areReplaced = (candidates: readonly InstanceChange[]) =>
+    candidates.some(({ action }) => action === "replace" || action === "renew");
+  const notes = areReplaced(portProxies)
     ? ["The ports of the balancers are reopened: requests fail for a second or two."]
     : [];
-  if (!areReplaced(own.filter((one) => !ports.includes(one)))) return notes;
-  if (ports.length === 0) {
+  if (!areReplaced(balancerChanges.filter((change) => !portProxies.includes(change)))) return notes;
+  if (portProxies.length === 0) {
     return ["The balancer is replaced: for a second or two it takes no requests."];
   }
   return [
     ...notes,
-    ports.every(({ action }) => action === "create" || action === "delete")
+    portProxies.every(({ action }) => action === "create" || action === "delete")
       ? "The ports of the balancer change hands, since `balancer.count` has changed: for up to ten seconds it takes no requests."
       : "The balancers are replaced one after the other, and no request fails.",
   ];
@@ -188,20 +194,37 @@ function instancesIn(step: PreviewStep): InstanceChange[] {
   const states = [step.oldState?.inputs, step.newState && inputsOf(step)];
   const [before, after] = states.map((inputs) => labelsIn(inputs?.["labels"]));
   const labels = after!.size > 0 ? after! : before!;
-  const [old, fresh] = [before, after].map((one) => one!.get(appLabel));
-  const isOtherVersion = old && fresh && old !== fresh && ![old, fresh].some(isHidden);
-  const version = isOtherVersion ? `, from ${old} to ${fresh}` : "";
-  const [had, has] = states.map((inputs) => Number(membersOf(inputs))) as [number, number];
+  const [oldVersion, newVersion] = [before, after].map((stateLabels) => stateLabels!.get(appLabel));
+  const isOtherVersion =
+    oldVersion &&
+    newVersion &&
+    oldVersion !== newVersion &&
+    ![oldVersion, newVersion].some(isHidden);
+  const version = isOtherVersion ? `, from ${oldVersion} to ${newVersion}` : "";
+  const [countBefore, countAfter] = states.map((inputs) => Number(membersOf(inputs))) as [
+    number,
+    number,
+  ];
   const action = actionOf(step);
   const change = { role: labels.get(roleLabel), group: groupOf(step, labels), version };
-  if (action !== "replace") return [{ ...change, action, count: action === "delete" ? had : has }];
+  if (action !== "replace")
+    return [{ ...change, action, count: action === "delete" ? countBefore : countAfter }];
   // A shared volume lets the old and the new container run side by side.
   const hasData = volumesIn(step.oldState).some(
     ([, name]) => !entryOf(name, change.group).isShared,
   );
   const isRenewed = labels.has(stopFirstLabel) || hasData;
   return [
-    { ...change, hasData, action: isRenewed ? "renew" : action, count: Math.min(had, has) },
-    { ...change, action: has > had ? "create" : "delete", count: Math.abs(has - had) },
+    {
+      ...change,
+      hasData,
+      action: isRenewed ? "renew" : action,
+      count: Math.min(countBefore, countAfter),
+    },
+    {
+      ...change,
+      action: countAfter > countBefore ? "create" : "delete",
+      count: Math.abs(countAfter - countBefore),
+    },
   ];
 }

@@ -26,18 +26,18 @@ interface ReviewedStack {
   readonly maxUnavailable: number | undefined;
   /** Whether the balancer answers every request with its maintenance page. Default: no. */
   readonly isUnderMaintenance?: boolean;
-  /** What breaks a policy. Default: nothing. */
+  /** Policy violations. Default: none. */
   readonly violations?: readonly PolicyViolation[];
 }
 
-/** GitHub takes 65,536 characters for a comment; some are left for who posts it. */
+/** GitHub allows 65,536 characters in a comment; the rest is left for the workflow that posts it. */
 export const maxCharacters = 60_000;
 
 /** The review as Markdown, never longer than {@link maxCharacters}. */
-export function markdownReview(preview: Preview, of: ReviewedStack): string {
-  const { verdict, warnings, notes, table, counts, lines } = reviewOf(preview, of);
+export function markdownReview(preview: Preview, reviewed: ReviewedStack): string {
+  const { verdict, warnings, notes, table, counts, lines } = reviewOf(preview, reviewed);
   const head = [
-    `### Stack \`${of.stack}\``,
+    `### Stack \`${reviewed.stack}\``,
     `**${inertLine(verdict)}**`,
     ...warnings.map((text) => `> [!CAUTION]\n> ${inertLine(text)}`),
     ...notes.map(inertLine),
@@ -55,10 +55,10 @@ export function markdownReview(preview: Preview, of: ReviewedStack): string {
 }
 
 /** The review for a terminal, without the list of all changes. */
-export function textReview(preview: Preview, of: ReviewedStack): string {
-  const { verdict, warnings, notes, table, counts } = reviewOf(preview, of);
+export function textReview(preview: Preview, reviewed: ReviewedStack): string {
+  const { verdict, warnings, notes, table, counts } = reviewOf(preview, reviewed);
   const [heading = [], ...rows] = table;
-  const capitals = heading.map((one) => one.toUpperCase());
+  const capitals = heading.map((title) => title.toUpperCase());
   return [
     verdict,
     ...warnings.map((text) => `CAUTION: ${text}`),
@@ -68,8 +68,8 @@ export function textReview(preview: Preview, of: ReviewedStack): string {
   ].join("\n");
 }
 
-export function failedReview(preview: Preview | undefined, said: string, stack: string): string {
-  const reason = reasonOf(preview, said).slice(0, maxCharacters / 2);
+export function failedReview(preview: Preview | undefined, output: string, stack: string): string {
+  const reason = reasonOf(preview, output).slice(0, maxCharacters / 2);
   return [
     `### Stack \`${stack}\``,
     "**The preview failed, so nothing is known of what an `up` would change.**",
@@ -101,7 +101,7 @@ function reviewOf(
   };
 }
 
-/** What is done to a resource: how it is counted, and how its line begins in the list. */
+/** For each action, its wording in the counts and the sign that begins its line in the diff. */
 const actions: Readonly<Record<Action, readonly [counted: string, sign: string]>> = {
   create: ["to create", "+"],
   replace: ["to replace", "!"],
@@ -119,7 +119,7 @@ function countsOf(steps: readonly PreviewStep[]): string {
   return `Resources: ${counts.join(", ") || "none"}.`;
 }
 
-/** A line for each change, with the values of properties that are short and no secret. */
+/** A line for each change, with the property values that are short and not secret. */
 function linesOf(steps: readonly PreviewStep[]): string[] {
   return steps.filter(isResource).flatMap((step) => {
     const action = actionOf(step) ?? "same";
@@ -129,18 +129,20 @@ function linesOf(steps: readonly PreviewStep[]): string[] {
     if (action === "create" || action === "delete") return [head];
     return [
       head,
-      ...changedProperties(step).map((property) => `!     ${property}${values(step, property)}`),
+      ...changedProperties(step).map(
+        (property) => `!     ${property}${valueChange(step, property)}`,
+      ),
     ];
   });
 }
 
-function values({ oldState, newState }: PreviewStep, property: string): string {
-  const both = [oldState, newState].map((state) => state?.inputs?.[property]);
-  const shown = both.map((value) => (value === unknownText ? "(known after up)" : value));
+function valueChange({ oldState, newState }: PreviewStep, property: string): string {
+  const oldAndNew = [oldState, newState].map((state) => state?.inputs?.[property]);
+  const shown = oldAndNew.map((value) => (value === unknownText ? "(known after up)" : value));
   return shown.every(isReadable) ? `: ${shown.join(" → ")}` : "";
 }
 
-/** Whether a value can be read at a glance, and is no secret, in whose place Pulumi prints `[secret]`. */
+/** Whether a value is short enough to read at a glance and is not a secret, which Pulumi prints as `[secret]`. */
 function isReadable(value: unknown): boolean {
   const isPlain = ["string", "number", "boolean"].includes(typeof value);
   return isPlain && String(value).length <= 80 && !/\[secret\]|[\n`]/.test(String(value));

@@ -15,30 +15,32 @@ import {
   type PreviewStep,
 } from "./preview.ts";
 
-/** `returns`: it is down, and is recreated. `reloads`: its agent takes over other tags, handlers or join addresses. */
-type Fate = "joins" | "leaves" | "returns" | "restarts" | "reloads" | "stays";
+/**
+ * `returns`: the member is down and is recreated. `reloads`: its agent applies new tags, handlers or join addresses.
+ */
+type MemberOutcome = "joins" | "leaves" | "returns" | "restarts" | "reloads" | "stays";
 
 export interface MemberChange {
   readonly name: string;
   readonly role: "seed" | "joiner" | "host";
-  readonly fate: Fate;
-  /** The properties for which it is replaced, and how it has drifted; none where it is not replaced. */
+  readonly fate: MemberOutcome;
+  /** The properties and the drift that cause the replacement; empty if the member is not replaced. */
   readonly reasons: readonly string[];
-  /** Whether it is one of several balancers, and is replaced when another one serves again. Default: it is not. */
+  /** Whether the member is a balancer that is replaced only after another balancer serves again. Default: false. */
   readonly isNext?: boolean;
 }
 
-/** @param drift how members that run have drifted, by name; see {@link driftIn}. */
+/** @param drift how running members have drifted, by name; see `driftIn`. */
 export function memberChanges(
   steps: readonly PreviewStep[],
   drift: ReadonlyMap<string, string>,
 ): MemberChange[] {
   const reloaded = reloadedGroups(steps);
-  const starter = steps.find(({ urn }) => urn.endsWith(`${hostAgentType}$${commandType}::host`));
-  const isProcessChanged = starter === undefined || actionOf(starter) !== "same";
+  const startStep = steps.find(({ urn }) => urn.endsWith(`${hostAgentType}$${commandType}::host`));
+  const isProcessChanged = startStep === undefined || actionOf(startStep) !== "same";
   const changes = steps.flatMap((step) => {
-    const change = hostProcess(step, isProcessChanged) ?? memberChange(step, reloaded);
-    return change === undefined ? [] : [repaired(change, step, drift)];
+    const change = hostProcessChange(step, isProcessChanged) ?? memberChange(step, reloaded);
+    return change === undefined ? [] : [withDrift(change, step, drift)];
   });
   const ranks = ["seed", "joiner", "host"];
   changes.sort(
@@ -46,7 +48,7 @@ export function memberChanges(
   );
   const balancers = new Set(steps.flatMap(balancerIn));
   const replaced = changes.filter(({ name, fate }) => fate === "restarts" && balancers.has(name));
-  return changes.map((one) => ({ ...one, isNext: replaced.indexOf(one) > 0 }));
+  return changes.map((change) => ({ ...change, isNext: replaced.indexOf(change) > 0 }));
 }
 
 function balancerIn(step: PreviewStep): string[] {
@@ -59,22 +61,22 @@ function memberChange(step: PreviewStep, reloaded: ReadonlySet<string>): MemberC
   const labels = labelsIn(inputsOf(step)["labels"]);
   const role = labels.get(roleLabel);
   if (role !== "seed" && role !== "joiner" && role !== "host") return undefined;
-  const fate = fateOf(step, reloaded.has(labels.get(groupLabel) ?? "") ? "reloads" : "stays");
+  const fate = outcomeOf(step, reloaded.has(labels.get(groupLabel) ?? "") ? "reloads" : "stays");
   const reasons = fate === "restarts" ? changedProperties(step) : [];
   return fate && { name: engineNameOf(step), role, fate, reasons };
 }
 
-function fateOf(step: PreviewStep, untouched: Fate): Fate | undefined {
-  const fates = { create: "joins", delete: "leaves", replace: "restarts" } as const;
+function outcomeOf(step: PreviewStep, inPlaceOutcome: MemberOutcome): MemberOutcome | undefined {
+  const outcomes = { create: "joins", delete: "leaves", replace: "restarts" } as const;
   const action = actionOf(step);
-  return action === "update" || action === "same" ? untouched : action && fates[action];
+  return action === "update" || action === "same" ? inPlaceOutcome : action && outcomes[action];
 }
 
 /**
- * Adds the drift to what is replaced for it. The program then declares another generation; unless it has said how the
- * member has drifted, the member does not run.
+ * Adds the drift to the reasons of a member that is replaced because of it, which shows as a new generation. If the
+ * Pulumi program did not report how the member drifted, the member is not running.
  */
-function repaired(
+function withDrift(
   change: MemberChange,
   { oldState, newState }: PreviewStep,
   drift: ReadonlyMap<string, string>,
@@ -82,25 +84,32 @@ function repaired(
   const [before, after] = [oldState, newState].map((state) => generationIn(state?.inputs));
   const isRepaired = change.fate === "restarts" && before !== undefined && before !== after;
   if (!isRepaired) return change;
-  const how = drift.get(change.name) ?? "not running";
-  const isDown = how === "not running" || how === describeEdits([agentDrift.silent]);
-  // In these two the program keeps the generation.
-  const others = change.reasons.filter((reason) => reason !== "labels" && reason !== "generation");
-  return { ...change, fate: isDown ? "returns" : "restarts", reasons: [...others, how] };
+  const driftReason = drift.get(change.name) ?? "not running";
+  const isDown =
+    driftReason === "not running" || driftReason === describeEdits([agentDrift.silent]);
+  // These two properties hold the generation.
+  const otherReasons = change.reasons.filter(
+    (reason) => reason !== "labels" && reason !== "generation",
+  );
+  return {
+    ...change,
+    fate: isDown ? "returns" : "restarts",
+    reasons: [...otherReasons, driftReason],
+  };
 }
 
 function generationIn(inputs: Readonly<Record<string, unknown>> = {}): unknown {
   return inputs["generation"] ?? labelsIn(inputs["labels"]).get(generationLabel);
 }
 
-/** What the host's agent takes over while it runs; anything else restarts its process. */
-const conduct = ["tags", "join", "isFirst", "labels", "timeout"];
+/** The inputs that the host agent reloads while running; any other change restarts its process. */
+const reloadableInputs = ["tags", "join", "isFirst", "labels", "timeout"];
 
 /**
- * The component has the inputs in plain text, but after a failed `up` they are those that the process did not get. The
- * command that starts the process knows whether anything changes.
+ * The component has the inputs in plain text, but after a failed `up` the process may not have received them. The step
+ * of the command that starts the process shows whether anything changes.
  */
-function hostProcess(step: PreviewStep, isProcessChanged: boolean): MemberChange | undefined {
+function hostProcessChange(step: PreviewStep, isProcessChanged: boolean): MemberChange | undefined {
   if (partsOf(step.urn).type !== hostAgentType) return undefined;
   const before = step.oldState?.inputs ?? {};
   const inputs = step.newState?.inputs ?? before;
@@ -108,35 +117,38 @@ function hostProcess(step: PreviewStep, isProcessChanged: boolean): MemberChange
     (key) => JSON.stringify(before[key]) !== JSON.stringify(inputs[key]),
   );
   const isChanged = isProcessChanged && actionOf(step) === "update" && differing.length > 0;
-  const reasons = isChanged ? differing.filter((key) => !conduct.includes(key)) : [];
-  const untouched = reasons.length > 0 ? "restarts" : isChanged ? "reloads" : "stays";
-  const fate = fateOf(step, untouched);
+  const reasons = isChanged ? differing.filter((key) => !reloadableInputs.includes(key)) : [];
+  const outcomeWithoutRestart = isChanged ? "reloads" : "stays";
+  const inPlaceOutcome = reasons.length > 0 ? "restarts" : outcomeWithoutRestart;
+  const fate = outcomeOf(step, inPlaceOutcome);
   return fate && { name: engineNameOf(step), role: "host", fate, reasons: reasons.sort() };
 }
 
-/** The groups of agents in containers whose configuration is written again with other content. */
+/** The groups of container agents whose configuration is rewritten with different content. */
 function reloadedGroups(steps: readonly PreviewStep[]): ReadonlySet<string> {
   const groups = steps.flatMap((step) => {
     if (actionOf(step) !== "update") return [];
-    const former = groupConfigsIn(step.oldState?.inputs);
-    const fleets = [...groupConfigsIn(step.newState?.inputs)];
-    const other = fleets.filter(
-      ([group, fleet]) => ![undefined, fleet].includes(former.get(group)),
+    const previous = groupConfigsIn(step.oldState?.inputs);
+    const groupConfigs = [...groupConfigsIn(step.newState?.inputs)];
+    const changed = groupConfigs.filter(
+      ([group, config]) => ![undefined, config].includes(previous.get(group)),
     );
-    return other.map(([group]) => group);
+    return changed.map(([group]) => group);
   });
   return new Set(groups);
 }
 
-/** What configurations a command writes, by the group of agents; none for any other resource. */
+/** The configurations that a command writes, by group; empty for any other resource. */
 function groupConfigsIn(
   inputs: Readonly<Record<string, unknown>> = {},
 ): ReadonlyMap<string, string> {
   const environment = inputs["environment"] as Readonly<Record<string, unknown>> | undefined;
   // In a preview it may be a secret, or unknown.
-  const written = parseJson(String(environment?.["SERF_CONFIGURATIONS"]));
-  const { fleets = [] } = (written ?? {}) as { readonly fleets?: { group: string }[] };
-  return new Map(fleets.map((fleet) => [fleet.group, JSON.stringify(fleet)]));
+  const configurations = parseJson(String(environment?.["SERF_CONFIGURATIONS"]));
+  const { fleets: groupConfigs = [] } = (configurations ?? {}) as {
+    readonly fleets?: { group: string }[];
+  };
+  return new Map(groupConfigs.map((config) => [config.group, JSON.stringify(config)]));
 }
 
 /**
@@ -149,19 +161,21 @@ export function rolloutSteps(
   changes: readonly MemberChange[],
   maxUnavailable: number | undefined,
 ): MemberChange[][] {
-  const of = (fate: Fate) => changes.filter((one) => one.fate === fate && !one.isNext);
-  const restarting = (role: string) => of("restarts").filter((one) => one.role === role);
-  const joining = [...of("joins"), ...of("returns")];
-  const next = changes.filter(({ isNext }) => isNext).map((one) => [one]);
+  const withOutcome = (fate: MemberOutcome) =>
+    changes.filter((change) => change.fate === fate && !change.isNext);
+  const restarting = (role: string) =>
+    withOutcome("restarts").filter((change) => change.role === role);
+  const joining = [...withOutcome("joins"), ...withOutcome("returns")];
+  const next = changes.filter(({ isNext }) => isNext).map((change) => [change]);
   const rollout =
     maxUnavailable === undefined
-      ? [[...joining, ...of("restarts")], ...next, of("leaves")]
+      ? [[...joining, ...withOutcome("restarts")], ...next, withOutcome("leaves")]
       : [
           joining,
           ...inBatches([...restarting("joiner"), ...restarting("seed")], maxUnavailable),
           ...next,
           ...inBatches(restarting("host"), maxUnavailable),
-          ...inBatches(inLeavingOrder(of("leaves")), maxUnavailable),
+          ...inBatches(inLeavingOrder(withOutcome("leaves")), maxUnavailable),
         ];
   return rollout.filter(({ length }) => length > 0);
 }

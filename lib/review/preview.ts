@@ -1,4 +1,4 @@
-/** What a review needs of a preview: what Pulumi prints, the pull request, and what policies say. */
+/** The inputs of a review: Pulumi's preview output, the pull request and the policy violations. */
 import { readFileSync } from "node:fs";
 import { compareNames } from "../serf/members.ts";
 import { type RecordedResource, unknownText } from "../naming/resourceTypes.ts";
@@ -18,21 +18,21 @@ export interface Preview {
   readonly diagnostics?: readonly { readonly message?: string; readonly severity?: string }[];
 }
 
-/** Reads what the command has printed, with what Pulumi may print before it. Undefined: there is no preview in it. */
+/** Parses the command's output, skipping any text before the JSON. Undefined if the output has no preview. */
 export function parsePreview(text: string): Preview | undefined {
   return parseJson(text.slice(text.indexOf("{"))) as Preview | undefined;
 }
 
 type Inputs = Readonly<Record<string, unknown>>;
 
-/** What Pulumi prints in the place of a value that is unknown or secret, whatever its type. */
+/** Whether a value is Pulumi's placeholder for an unknown or secret value of any type. */
 export function isHidden(value: unknown): boolean {
   return value === unknownText || value === "[secret]";
 }
 
 /**
- * The inputs that a resource is going to have, or had if it is deleted. What the preview hides of them is taken from the
- * state, where a name or a label is the same in most cases.
+ * The inputs that a resource will have, or had if it is deleted. Inputs that the preview hides are taken from the
+ * state, because names and labels rarely change.
  */
 export function inputsOf({ oldState, newState }: PreviewStep): Inputs {
   const before = oldState?.inputs ?? {};
@@ -56,9 +56,9 @@ const actions = ["create", "update", "replace", "delete", "same"] as const;
 
 export type Action = (typeof actions)[number];
 
-/** Undefined for what changes nothing by itself, such as a read, and for the second half of a replacement. */
+/** Undefined for a step that changes nothing by itself, such as a read, and for the second half of a replacement. */
 export function actionOf({ op }: PreviewStep): Action | undefined {
-  return actions.find((one) => one === op);
+  return actions.find((action) => action === op);
 }
 
 /** The type without its parents, and the name. */
@@ -72,7 +72,7 @@ export function changedProperties({ detailedDiff, diffReasons }: PreviewStep): s
   return [...new Set(paths.map((path) => path.replace(/[.[].*/s, "")))].sort();
 }
 
-/** The paths of the properties that differ, as deep as Pulumi says. */
+/** The paths of the properties that differ, in as much detail as Pulumi reports. */
 export function changedPaths({ detailedDiff, diffReasons }: PreviewStep): string[] {
   const paths = Object.keys(detailedDiff ?? {}).filter(isProperty);
   return paths.length > 0 ? paths : (diffReasons ?? []).filter(isProperty);
@@ -83,17 +83,17 @@ function isProperty(path: string): boolean {
   return !path.startsWith("__");
 }
 
-/** Components change with what they hold. */
+/** Components are left out, because they change with their children. */
 export function isResource({ urn }: PreviewStep): boolean {
   return !/^(pulumi|serf):/.test(partsOf(urn).type);
 }
 
-/** The errors of a preview that failed, or what else it has said. Neither begins with `error:`. */
-export function reasonOf(preview: Preview | undefined, said: string): string {
+/** The errors of a failed preview, or else its other output, without the `error:` prefix. */
+export function reasonOf(preview: Preview | undefined, output: string): string {
   const messages = (preview?.diagnostics ?? [])
     .filter(({ severity }) => severity === "error")
     .map(({ message = "" }) => withoutLabel(message));
-  return messages.join("\n") || withoutLabel(said);
+  return messages.join("\n") || withoutLabel(output);
 }
 
 function withoutLabel(message: string): string {
@@ -103,7 +103,7 @@ function withoutLabel(message: string): string {
 /** The pull request whose change is previewed. */
 export interface ProposedChange {
   readonly pullRequest: number;
-  /** Its last commit. */
+  /** The pull request's head commit. */
   readonly commit: string;
 }
 
@@ -121,16 +121,22 @@ export function proposedChange(env: NodeJS.ProcessEnv): ProposedChange | undefin
   return { pullRequest: pull.number, commit: pull.head.sha };
 }
 
-// What policies say of a preview.
+// Policy violations in a preview.
 
-export type PolicyViolation = ReturnType<typeof violationsIn>[number];
+export interface PolicyViolation {
+  readonly policy: string;
+  readonly isMandatory: boolean;
+  /** Undefined for the stack as a whole. */
+  readonly resource: string | undefined;
+  readonly message: string;
+}
 
 type PolicyEvent = Readonly<Record<"policyName" | "enforcementLevel" | "message", string>> & {
   readonly resourceUrn?: string;
 };
 
-/** @param log that of Pulumi's events: what `pulumi preview --json` prints has no violations. */
-export function violationsIn(log: string) {
+/** @param log Pulumi's event log: the output of `pulumi preview --json` has no violations. */
+export function violationsIn(log: string): PolicyViolation[] {
   const violations = log.split("\n").flatMap((line) => {
     if (!line.includes('"policyEvent"')) return [];
     const { policyEvent } = JSON.parse(line) as { readonly policyEvent?: PolicyEvent };
@@ -142,7 +148,6 @@ export function violationsIn(log: string) {
     return {
       policy: policyName,
       isMandatory: enforcementLevel === "mandatory",
-      // Undefined: the stack as a whole.
       resource: isStack ? undefined : name,
       message: reported.join(" ") || description!,
     };
@@ -158,34 +163,36 @@ export function refusal(violations: readonly PolicyViolation[]): string {
   return policies.length === 0 ? "" : `Refused by policy: ${[...new Set(policies)].join(", ")}. `;
 }
 
-/** Whether a preview failed for nothing but policies, so that it can be reviewed. */
+/** Whether a preview failed only because of policy violations, so that it can still be reviewed. */
 export function isRefusedOnly(
   { diagnostics = [] }: Preview,
   violations: readonly PolicyViolation[],
 ): boolean {
   const errors = diagnostics.filter(({ severity }) => severity === "error");
-  // For a refusal Pulumi says nothing else in the preview itself.
+  // For a policy violation, the preview itself has no other error message.
   return (
     refusal(violations) !== "" &&
     errors.every(({ message }) => message?.trim() === "error: preview failed")
   );
 }
 
-/** More resources than these are counted and not named. */
-const mostNamed = 3;
+/** Resources beyond this number are counted instead of named. */
+const maxNamedResources = 3;
 
-/** More sentences than these are counted and not said. */
-const mostSentences = 20;
+/** Sentences beyond this number are counted instead of shown. */
+const maxSentences = 20;
 
 /** A sentence for each policy and what it reports, with the resources. */
 export function policySentences(violations: readonly PolicyViolation[]): string[] {
   const groups = Map.groupBy(violations, ({ policy, message }) => `${policy} ${message}`);
-  const hidden = groups.size - mostSentences;
-  const sentences = [...groups.values()].slice(0, mostSentences).map((group) => {
+  const hidden = groups.size - maxSentences;
+  const sentences = [...groups.values()].slice(0, maxSentences).map((group) => {
     const { policy, message } = group[0]!;
     const names = group.flatMap(({ resource }) => resource ?? []);
-    const more = names.length > mostNamed ? ` and ${names.length - mostNamed} more` : "";
-    const where = names.length === 0 ? "" : ` (${names.slice(0, mostNamed).join(", ")}${more})`;
+    const more =
+      names.length > maxNamedResources ? ` and ${names.length - maxNamedResources} more` : "";
+    const where =
+      names.length === 0 ? "" : ` (${names.slice(0, maxNamedResources).join(", ")}${more})`;
     return `${policy}${where}: ${message}`;
   });
   return hidden > 0 ? [...sentences, `… and ${hidden} more`] : sentences;

@@ -15,11 +15,20 @@ import { getsOtherKeys, lostData, type Summary, tableOf } from "./verdict.ts";
 const onEachNode = "one on each node";
 
 /** How many members a service has; a preview does not know how many nodes there are. */
-type Members = number | typeof onEachNode;
+type MemberCount = number | typeof onEachNode;
 
-type ServiceChange = NonNullable<ReturnType<typeof serviceChange>>;
+interface ServiceChange {
+  readonly name: string;
+  /** Like `after`, 0 if the service does not exist. */
+  readonly before: MemberCount;
+  readonly after: MemberCount;
+  readonly fate: "created" | "deleted" | "recreated" | "restarted" | "updated" | "untouched";
+  /** How many tasks Swarm replaces at once; undefined: all. */
+  readonly parallelism: number | undefined;
+  readonly reasons: string[];
+}
 
-/** Each service of members before or after the change, by name; none if they are not run by Swarm. */
+/** The change to each member service, sorted by name; empty if the members are not run by Swarm. */
 export function serviceChanges(steps: readonly PreviewStep[]): ServiceChange[] {
   const changes = steps.flatMap((step) => serviceChange(step) ?? []);
   return changes.sort((a, b) => compareNames(a.name, b.name));
@@ -29,18 +38,18 @@ function isScaled({ fate, before, after }: ServiceChange): boolean {
   return (fate === "updated" || fate === "restarted") && before !== after;
 }
 
-/** What is done to a service of members; undefined for anything else. */
-function serviceChange(step: PreviewStep) {
+/** The change to a member service; undefined for any other resource. */
+function serviceChange(step: PreviewStep): ServiceChange | undefined {
   const action = actionOf(step);
   if (partsOf(step.urn).type !== serviceType || action === undefined) return undefined;
   const after = step.newState && inputsOf(step);
   const before = action === "same" ? after : step.oldState?.inputs;
   if (labelsIn(inputsOf(step)["labels"]).get(roleLabel) === appRole) return undefined;
   const paths = action === "same" ? [] : changedPaths(step);
-  // What Swarm compares with a running task; the rest of a service concerns later tasks only.
+  // Swarm compares these properties with running tasks; the others affect only later tasks.
   const causes = paths.filter((path) => /^(taskSpec|endpointSpec)\b/.test(path));
   const { parallelism } = (after?.["updateConfig"] ?? {}) as { readonly parallelism?: unknown };
-  const fates = {
+  const outcomes = {
     create: "created",
     delete: "deleted",
     replace: "recreated",
@@ -50,24 +59,23 @@ function serviceChange(step: PreviewStep) {
   } as const;
   return {
     name: engineNameOf(step),
-    // 0 where there is no such service.
     before: membersOf(before),
     after: membersOf(after),
-    fate: fates[action],
-    // How many of its tasks Swarm replaces at once, for which 0 is no limit; undefined: all.
+    fate: outcomes[action],
+    // To Swarm, 0 means no limit.
     parallelism: (typeof parallelism === "number" && parallelism) || undefined,
     reasons: reasonsOf(causes.length > 0 ? causes : paths),
   };
 }
 
 /** How many tasks a service has. A container is one. */
-export function membersOf(inputs: Readonly<Record<string, unknown>> | undefined): Members {
+export function membersOf(inputs: Readonly<Record<string, unknown>> | undefined): MemberCount {
   if (inputs?.["mode"] === undefined) return inputs === undefined ? 0 : 1;
   const { replicated } = inputs["mode"] as { readonly replicated?: { readonly replicas: unknown } };
   return typeof replicated?.replicas === "number" ? replicated.replicas : onEachNode;
 }
 
-/** Parts of a path that say nothing. */
+/** Path segments that carry no information. */
 const wrappers = ["taskSpec", "containerSpec", "resources", "mode", "replicated"];
 
 /** For example `image` for `taskSpec.containerSpec.image`. */
@@ -86,7 +94,9 @@ export function serviceSummary(steps: readonly PreviewStep[]): Summary | undefin
   const rows = changes.flatMap((change) => {
     const { name, before, after, fate, reasons } = change;
     const members = before === after ? String(after) : `${before} → ${after}`;
-    return fate === "untouched" ? [] : [[name, members, happening(change), reasons.join(", ")]];
+    return fate === "untouched"
+      ? []
+      : [[name, members, describeChange(change), reasons.join(", ")]];
   });
   const rotates = steps.some((step) => getsOtherKeys(step, "key-rotation"));
   return {
@@ -99,7 +109,7 @@ export function serviceSummary(steps: readonly PreviewStep[]): Summary | undefin
   };
 }
 
-function happening(change: ServiceChange): string {
+function describeChange(change: ServiceChange): string {
   const replaced = `its tasks are replaced, ${paceOf([change])}`;
   if (isScaled(change)) return change.fate === "restarted" ? `is scaled, ${replaced}` : "is scaled";
   return {
@@ -112,28 +122,33 @@ function happening(change: ServiceChange): string {
   }[change.fate];
 }
 
-/** More services than these are counted and not named. */
-const mostNamed = 3;
+/** If more services than this change, they are counted instead of named. */
+const maxNamedServices = 3;
 
 function serviceVerdict(changes: readonly ServiceChange[]): string {
-  const of = (fate: ServiceChange["fate"]) => changes.filter((change) => change.fate === fate);
-  const restarted = [...Map.groupBy(of("restarted"), ({ parallelism }) => parallelism).values()];
-  const changed = of("updated").filter((change) => !isScaled(change));
+  const withOutcome = (fate: ServiceChange["fate"]) =>
+    changes.filter((change) => change.fate === fate);
+  const restarted = [
+    ...Map.groupBy(withOutcome("restarted"), ({ parallelism }) => parallelism).values(),
+  ];
+  const changed = withOutcome("updated").filter((change) => !isScaled(change));
   const parts = [
-    ...comings(of("created"), "created"),
-    ...comings(of("deleted"), "deleted"),
-    ...does(of("recreated"), "taken down and created again"),
-    ...restarted.map((some) => `the tasks of ${subject(some)} are replaced, ${paceOf(some)}`),
-    ...scalings(changes.filter(isScaled)),
-    ...does(changed, "updated"),
+    ...lifecycleClauses(withOutcome("created"), "created"),
+    ...lifecycleClauses(withOutcome("deleted"), "deleted"),
+    ...passiveClause(withOutcome("recreated"), "taken down and created again"),
+    ...restarted.map((batch) => `the tasks of ${subject(batch)} are replaced, ${paceOf(batch)}`),
+    ...scalingClauses(changes.filter(isScaled)),
+    ...passiveClause(changed, "updated"),
   ];
   if (parts.length === 0) return "No service is touched.";
-  const isCalm = of("recreated").length + restarted.length === 0;
+  const restartsNothing = withOutcome("recreated").length + restarted.length === 0;
   const rest = [
-    ...(of("untouched").length > 0 ? ["no other service is touched"] : []),
-    ...(isCalm && of("created").length < changes.length ? ["nobody is restarted"] : []),
+    ...(withOutcome("untouched").length > 0 ? ["no other service is touched"] : []),
+    ...(restartsNothing && withOutcome("created").length < changes.length
+      ? ["nobody is restarted"]
+      : []),
   ];
-  return sentence([...parts, ...rest].join("; "));
+  return toSentence([...parts, ...rest].join("; "));
 }
 
 function paceOf([first, ...more]: readonly ServiceChange[]): string {
@@ -141,7 +156,7 @@ function paceOf([first, ...more]: readonly ServiceChange[]): string {
   return `at most ${first.parallelism} at a time${more.length > 0 ? " in each" : ""}`;
 }
 
-/** What takes many members down or ends the stack; each a sentence. */
+/** Warns of changes that take many members down or remove the stack. */
 function serviceWarnings(changes: readonly ServiceChange[]): string[] {
   const deleted = changes.filter(({ fate }) => fate === "deleted");
   const staying = changes.filter(({ fate }) => fate !== "created" && fate !== "deleted");
@@ -150,34 +165,37 @@ function serviceWarnings(changes: readonly ServiceChange[]): string[] {
       fate === "recreated" || (fate === "restarted" && parallelism === undefined),
   );
   const several = down.filter(({ before }) => before !== 1);
-  const whose = down.length === staying.length ? "" : ` of ${subject(several)}`;
+  const ofServices = down.length === staying.length ? "" : ` of ${subject(several)}`;
   const advice = several.some(({ fate }) => fate === "restarted")
     ? " `maxUnavailable` lets Swarm replace them a few at a time."
     : "";
   return [
     ...(deleted.length === changes.length
       ? ["All services are deleted: the cluster is removed."]
-      : comings(deleted, "deleted").map(sentence)),
-    ...(several.length > 0 ? [`All members${whose} are down at the same time.${advice}`] : []),
+      : lifecycleClauses(deleted, "deleted").map(toSentence)),
+    ...(several.length > 0 ? [`All members${ofServices} are down at the same time.${advice}`] : []),
   ];
 }
 
-function comings(changes: readonly ServiceChange[], verb: "created" | "deleted"): string[] {
-  const groups = changes.length > mostNamed ? [changes] : changes.map((change) => [change]);
-  return groups.flatMap((some) => {
-    const counts = some.map(({ before, after }) => (verb === "created" ? after : before));
+function lifecycleClauses(
+  changes: readonly ServiceChange[],
+  verb: "created" | "deleted",
+): string[] {
+  const groups = changes.length > maxNamedServices ? [changes] : changes.map((change) => [change]);
+  return groups.flatMap((batch) => {
+    const counts = batch.map(({ before, after }) => (verb === "created" ? after : before));
     const total = totalOf(counts);
     const members = total === 0 ? [] : [`${total} ${total === 1 ? "member" : "members"}`];
     if (counts.includes(onEachNode)) members.push(onEachNode);
-    return does(some, `${verb} with ${members.join(" and ")}`);
+    return passiveClause(batch, `${verb} with ${members.join(" and ")}`);
   });
 }
 
-function totalOf(counts: readonly Members[]): number {
-  return counts.filter((one) => one !== onEachNode).reduce((sum, one) => sum + one, 0);
+function totalOf(counts: readonly MemberCount[]): number {
+  return counts.filter((count) => count !== onEachNode).reduce((sum, count) => sum + count, 0);
 }
 
-function does(changes: readonly ServiceChange[], verb: string): string[] {
+function passiveClause(changes: readonly ServiceChange[], verb: string): string[] {
   if (changes.length === 0) return [];
   return [`${subject(changes)} ${changes.length === 1 ? "is" : "are"} ${verb}`];
 }
@@ -186,8 +204,8 @@ function subject(changes: readonly ServiceChange[]): string {
   return changes.length === 1 ? `service ${changes[0]!.name}` : `${changes.length} services`;
 }
 
-function scalings(changes: readonly ServiceChange[]): string[] {
-  if (changes.length > mostNamed) {
+function scalingClauses(changes: readonly ServiceChange[]): string[] {
+  if (changes.length > maxNamedServices) {
     const before = totalOf(changes.map((change) => change.before));
     const after = totalOf(changes.map((change) => change.after));
     return [`${subject(changes)} are scaled from ${before} to ${after} members in all`];
@@ -197,6 +215,6 @@ function scalings(changes: readonly ServiceChange[]): string[] {
   );
 }
 
-function sentence(clause: string): string {
+function toSentence(clause: string): string {
   return `${clause.slice(0, 1).toUpperCase()}${clause.slice(1)}.`;
 }

@@ -1,4 +1,4 @@
-/** What a review says at its top, the worst first, and how it says that of members in containers. */
+/** The summary at the top of a review, most severe first, and its wording for members in containers. */
 import { commandType, networkType, volumeType } from "../naming/resourceTypes.ts";
 import { driftIn } from "../cluster/observe/observedCluster.ts";
 import { type MemberChange, memberChanges, rolloutSteps } from "./members.ts";
@@ -12,19 +12,26 @@ import {
   type PreviewStep,
 } from "./preview.ts";
 
-export type Summary = ReturnType<typeof memberSummary>;
-
-/** More rows than these are counted and not listed. */
-const mostRows = 100;
-
-export function tableOf(heading: string[], rows: readonly string[][]): string[][] {
-  const hidden = rows.length - mostRows;
-  if (hidden <= 0) return [heading, ...rows];
-  const more = heading.map((_, column) => (column === 0 ? `… and ${hidden} more` : ""));
-  return [heading, ...rows.slice(0, mostRows), more];
+export interface Summary {
+  readonly verdict: string;
+  readonly warnings: string[];
+  readonly notes: string[];
+  readonly table: string[][];
 }
 
-const fates: Readonly<Record<MemberChange["fate"], readonly [one: string, many: string]>> = {
+/** Rows beyond this number are counted instead of listed. */
+const maxRows = 100;
+
+export function tableOf(heading: string[], rows: readonly string[][]): string[][] {
+  const hidden = rows.length - maxRows;
+  if (hidden <= 0) return [heading, ...rows];
+  const more = heading.map((_, column) => (column === 0 ? `… and ${hidden} more` : ""));
+  return [heading, ...rows.slice(0, maxRows), more];
+}
+
+const outcomePhrases: Readonly<
+  Record<MemberChange["fate"], readonly [singular: string, plural: string]>
+> = {
   joins: ["joins", "join"],
   leaves: ["leaves", "leave"],
   returns: ["is recreated", "are recreated"],
@@ -34,20 +41,20 @@ const fates: Readonly<Record<MemberChange["fate"], readonly [one: string, many: 
 };
 
 /** @param maxUnavailable how many members a change may take down at once; undefined: all. */
-export function memberSummary(preview: Preview, maxUnavailable: number | undefined) {
+export function memberSummary(preview: Preview, maxUnavailable: number | undefined): Summary {
   const { steps = [] } = preview;
   const drift = driftIn(messagesOf(preview));
   const changes = memberChanges(steps, drift);
   const rollout = rolloutSteps(changes, maxUnavailable);
   const row = ({ name, fate, reasons }: MemberChange, when: string) => {
     const why = reasons.filter((reason) => reason !== "labels");
-    return [name, fates[fate][0], when, why.join(", ")];
+    return [name, outcomePhrases[fate][0], when, why.join(", ")];
   };
   const rows = [
     ...rollout.flatMap((members, index) =>
       members.map((member) => row(member, rollout.length > 1 ? `step ${index + 1}` : "at once")),
     ),
-    ...changes.filter(({ fate }) => fate === "reloads").map((one) => row(one, "as it runs")),
+    ...changes.filter(({ fate }) => fate === "reloads").map((change) => row(change, "as it runs")),
   ];
   const rotates = steps.some(
     (step) =>
@@ -56,7 +63,7 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
   );
   return {
     verdict: verdict(changes, maxUnavailable),
-    warnings: [...steps.flatMap(lostData), ...downtime(steps, changes, maxUnavailable)],
+    warnings: [...steps.flatMap(lostData), ...downtimeWarnings(steps, changes, maxUnavailable)],
     notes: rotates ? ["The gossip key rotates; no member leaves for that."] : [],
     table: tableOf(["member", "what happens", "when", "why"], rows),
   };
@@ -64,27 +71,27 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
 
 function verdict(changes: readonly MemberChange[], maxUnavailable: number | undefined): string {
   if (changes.length === 0) return "There are no members.";
-  const of = (fate: string) => changes.filter((change) => change.fate === fate);
-  const parts = Object.entries(fates).flatMap(([fate, [one, many]]) => {
-    const { length: count } = of(fate);
+  const withOutcome = (fate: string) => changes.filter((change) => change.fate === fate);
+  const parts = Object.entries(outcomePhrases).flatMap(([fate, [singular, plural]]) => {
+    const { length: count } = withOutcome(fate);
     if (count === 0 || fate === "stays") return [];
     const isDown = fate === "returns";
     return count === 1
-      ? [`1 member ${isDown ? "that is down " : ""}${one}`]
-      : [`${count} members ${isDown ? "that are down " : ""}${many}`];
+      ? [`1 member ${isDown ? "that is down " : ""}${singular}`]
+      : [`${count} members ${isDown ? "that are down " : ""}${plural}`];
   });
   if (parts.length === 0) return "No member is touched.";
-  if (of("stays").length > 0) parts.push("no other member is touched");
-  const running = changes.length - of("joins").length;
-  const atOnce = of("restarts").filter(({ isNext }) => !isNext).length;
+  if (withOutcome("stays").length > 0) parts.push("no other member is touched");
+  const running = changes.length - withOutcome("joins").length;
+  const atOnce = withOutcome("restarts").filter(({ isNext }) => !isNext).length;
   const down = Math.min(atOnce, maxUnavailable ?? atOnce);
-  const are = down === 1 ? "is" : "are";
-  const pace = down === 0 ? "" : `; at most ${down} of ${running} ${are} down at a time`;
+  const verb = down === 1 ? "is" : "are";
+  const pace = down === 0 ? "" : `; at most ${down} of ${running} ${verb} down at a time`;
   return `${parts.join(", ")}${pace}.`;
 }
 
-/** What takes all members down or ends the stack, as a sentence. */
-function downtime(
+/** Warns of a change that takes all members down or removes the stack. */
+function downtimeWarnings(
   steps: readonly PreviewStep[],
   changes: readonly MemberChange[],
   maxUnavailable: number | undefined,
@@ -99,27 +106,27 @@ function downtime(
     running.every(({ fate, isNext }) => fate !== "stays" && fate !== "reloads" && !isNext);
   if (!isAllDown || maxUnavailable !== undefined) return [];
   // All members need the network, whatever maxUnavailable says.
-  const advice = steps.some(isOtherNetwork)
+  const advice = steps.some(replacesNetwork)
     ? ""
     : " `maxUnavailable` lets them be replaced a few at a time.";
   return [`All ${running.length} members are down at the same time.${advice}`];
 }
 
-function isOtherNetwork(step: PreviewStep): boolean {
+function replacesNetwork(step: PreviewStep): boolean {
   return partsOf(step.urn).type === networkType && actionOf(step) === "replace";
 }
 
-/** What loses the agents' data or the network. */
+/** Warns of a step that deletes data or replaces the network. */
 export function lostData(step: PreviewStep): string[] {
   const { urn, oldState } = step;
   const name = engineNameOf({ op: step.op, urn, ...(oldState && { oldState }) });
-  if (isOtherNetwork(step)) return [`The network ${name} is replaced, and every member with it.`];
+  if (replacesNetwork(step)) return [`The network ${name} is replaced, and every member with it.`];
   const isGone = ["delete", "replace"].includes(actionOf(step) ?? "");
   if (!isGone || partsOf(urn).type !== volumeType || oldState?.retainOnDelete) return [];
-  const isOfApp = urn.includes("serf:cluster:App$");
-  if (!isOfApp && !name.endsWith("-data")) return [];
-  const whose = isOfApp ? "of an app" : "that the agents keep";
-  return [`The volume ${name} is deleted, with the data ${whose}.`];
+  const isAppVolume = urn.includes("serf:cluster:App$");
+  if (!isAppVolume && !name.endsWith("-data")) return [];
+  const dataOwner = isAppVolume ? "of an app" : "that the agents keep";
+  return [`The volume ${name} is deleted, with the data ${dataOwner}.`];
 }
 
 function isCommand({ urn }: PreviewStep, wanted: string): boolean {
@@ -127,7 +134,7 @@ function isCommand({ urn }: PreviewStep, wanted: string): boolean {
   return type === commandType && name === wanted;
 }
 
-/** Whether the command with this name runs again with other keys, which it reads from standard input. */
+/** Whether the named command runs again with different keys, which it reads from standard input. */
 export function getsOtherKeys(step: PreviewStep, name: string): boolean {
   return (
     isCommand(step, name) &&

@@ -36,8 +36,8 @@ export class Generations {
   }
 
   ofContainer(name: string): string {
-    const isGood = recreationReasons(this.#found.drifted?.get(name)).length === 0;
-    const found = isGood ? this.#running(name) : undefined;
+    const isIntact = recreationReasons(this.#found.drifted?.get(name)).length === 0;
+    const found = isIntact ? this.#running(name) : undefined;
     return this.next(this.recorded.containers.get(name), labelledGeneration(found));
   }
 
@@ -62,8 +62,8 @@ export class Generations {
   /** The generation of the process limits, which can be changed while a container runs. */
   get ofProcessLimits(): string {
     const edits = [...(this.#found.drifted?.values() ?? [])].flat();
-    const isGood = recreationReasons(edits).length === edits.length;
-    return this.keptIf(this.recorded.processLimits, isGood);
+    const isIntact = recreationReasons(edits).length === edits.length;
+    return this.keptIf(this.recorded.processLimits, isIntact);
   }
 
   get ofFormation(): string {
@@ -76,39 +76,45 @@ export class Generations {
     return this.next(this.recorded.hostProcess, found);
   }
 
-  /** Of the configurations, keys and membership that the members share. Those that will be recreated need not be alive. */
+  /**
+   * The generation of the shared configurations, keys and membership. Members that will be recreated need not be alive.
+   */
   ofCluster(expected: readonly ExpectedMember[], secrets: Secrets): string {
     const { cluster, tags } = this.recorded;
     const { host, inventory, members, files } = this.#found;
     if (!members || !files || !hasSecrets(this.#found, secrets)) return this.keptIf(cluster, false);
-    const isThere = ({ name }: ExpectedMember) =>
+    const isCurrent = ({ name }: ExpectedMember) =>
       name === host?.name
         ? host.generation === this.ofHostProcess
         : labelledGeneration(this.#running(name)) === this.ofContainer(name);
     // If only the desired tags differ, nothing is wrong with the cluster.
     const tagged = expected
-      .filter(isThere)
-      .map((one) => ({ ...one, tags: tags.get(one.name) ?? one.tags }));
-    const faults = compareMembers(tagged, members).filter(({ fault }) => fault !== "unexpected");
+      .filter(isCurrent)
+      .map((member) => ({ ...member, tags: tags.get(member.name) ?? member.tags }));
+    const differences = compareMembers(tagged, members).filter(
+      ({ fault }) => fault !== "unexpected",
+    );
     // Members that were removed from the configuration leave in this deployment, so they are not unexpected.
     const known = [...expected, ...agentsThatRun(inventory?.containers ?? [])];
-    const isIntact = faults.length + unexpectedAmong(members, known).length === 0;
+    const isIntact = differences.length + unexpectedAmong(members, known).length === 0;
     return this.next(cluster, isIntact ? sealedGeneration(files) : undefined);
   }
 
   ofNetwork(name: string): string {
-    const found = this.#found.inventory?.networks.find((one) => one.name === name);
+    const found = this.#found.inventory?.networks.find((network) => network.name === name);
     return this.next(this.recorded.networks.get(name), labelledGeneration(found));
   }
 
   /**
-   * The ID of a network that a Swarm's services use, but which the state has lost. A refresh by Pulumi drops what it
-   * cannot read, and no other network can have that name.
+   * The ID of a network that Swarm services use but that is missing from the state. `pulumi refresh` drops resources
+   * that it cannot read, and a second network cannot have the same name.
    */
   lostNetwork(name: string): string | undefined {
     const { networks, ids } = this.recorded;
     if (networks.has(name)) return undefined;
-    return this.#found.inventory?.networks.find((one) => one.name === name && ids.has(one.id))?.id;
+    return this.#found.inventory?.networks.find(
+      (network) => network.name === name && ids.has(network.id),
+    )?.id;
   }
 
   ofImage(name: string): string {
@@ -119,28 +125,29 @@ export class Generations {
   /** Undefined for a volume without a generation, which was not created by this project and is used as it is. */
   ofVolume(name: string): string | undefined {
     const recorded = this.recorded.volumes.get(name);
-    if (this.isOffline) return recorded === "" ? undefined : (recorded ?? first);
+    if (this.isOffline) return recorded === "" ? undefined : (recorded ?? firstGeneration);
     if (this.#found.inventory?.foreign.volumes.includes(name)) return undefined;
-    const found = this.#found.inventory?.volumes.find((one) => one.name === name);
+    const found = this.#found.inventory?.volumes.find((volume) => volume.name === name);
     // A volume left by an earlier stack keeps its label, whatever generation is declared.
-    if (recorded === undefined) return found === undefined ? first : labelledGeneration(found);
+    if (recorded === undefined)
+      return found === undefined ? firstGeneration : labelledGeneration(found);
     return this.next(recorded, labelledGeneration(found));
   }
 
   #running(name: string): FoundContainer | undefined {
-    const found = this.#found.inventory?.containers.find((one) => one.name === name);
+    const found = this.#found.inventory?.containers.find((container) => container.name === name);
     return found?.isRunning ? found : undefined;
   }
 
   /** The recorded generation if the object is intact, else the next one. */
-  keptIf(recorded: string | undefined, isGood: boolean): string {
-    return this.next(recorded, isGood ? recorded : undefined);
+  keptIf(recorded: string | undefined, isIntact: boolean): string {
+    return this.next(recorded, isIntact ? recorded : undefined);
   }
 
-  /** @param found that of the object if it exists and has no fault. */
+  /** @param found the object's generation, if the object exists and has not drifted. */
   next(recorded: string | undefined, found: string | undefined): string {
-    if (recorded === undefined) return first;
-    if (this.isOffline || found === recorded) return recorded || first;
+    if (recorded === undefined) return firstGeneration;
+    if (this.isOffline || found === recorded) return recorded || firstGeneration;
     return String(Number(recorded) + 1);
   }
 }
@@ -151,7 +158,7 @@ export function recreationReasons(edits: readonly Edit[] = []): Edit[] {
 }
 
 /** The generation of an object that is created for the first time. */
-const first = "1";
+const firstGeneration = "1";
 
 export function labelledGeneration(
   found: { readonly labels: FoundLabels } | undefined,

@@ -1,4 +1,4 @@
-/** What engines have of the stacks with one name, whatever state they belong to. */
+/** Finds and removes the Docker objects of all stacks with a given name, whichever state they belong to. */
 import { chosenEngine } from "../../docker/context.ts";
 import type { FoundContainer, FoundImage, FoundNetwork, FoundVolume } from "../../docker/found.ts";
 import { clientArguments } from "../../docker/host.ts";
@@ -28,11 +28,11 @@ export interface DockerObjects {
   readonly volumes: readonly FoundVolume[];
   readonly images: readonly FoundImage[];
   readonly swarm: readonly SwarmObject[];
-  /** The engines on which they are; empty if the stack has only one. */
+  /** The Docker engines that have the objects; empty if the stack has only one engine. */
   readonly engines: readonly NamedEngine[];
 }
 
-/** @param labels without a state's identity: those of all states. */
+/** @param labels without a state identity, they match the objects of all states. */
 export async function readObjects(
   labels: Labels,
   engines: readonly NamedEngine[],
@@ -47,38 +47,38 @@ export async function readObjects(
     containers: containers.filter(isOfProgram),
     networks: networks.filter(isOurs),
     volumes: volumes.filter(isOurs),
-    images: images.flatMap((one) => stackImage(one, labels) ?? []),
+    images: images.flatMap((image) => stackImage(image, labels) ?? []),
     swarm,
     engines,
   };
 }
 
 export function selectObjects(
-  things: DockerObjects,
+  objects: DockerObjects,
   isWanted: (found: Labelled) => boolean,
 ): DockerObjects {
   return {
-    containers: things.containers.filter(isWanted),
-    networks: things.networks.filter(isWanted),
-    volumes: things.volumes.filter(({ name, labels }) => isWanted({ id: name, labels })),
-    images: things.images.filter(isWanted),
-    swarm: things.swarm.filter(isWanted),
-    engines: things.engines,
+    containers: objects.containers.filter(isWanted),
+    networks: objects.networks.filter(isWanted),
+    volumes: objects.volumes.filter(({ name, labels }) => isWanted({ id: name, labels })),
+    images: objects.images.filter(isWanted),
+    swarm: objects.swarm.filter(isWanted),
+    engines: objects.engines,
   };
 }
 
 export function withoutVolumes(
-  things: DockerObjects,
+  objects: DockerObjects,
   isLeftOut: (name: string) => boolean,
 ): DockerObjects {
-  return { ...things, volumes: things.volumes.filter(({ name }) => !isLeftOut(name)) };
+  return { ...objects, volumes: objects.volumes.filter(({ name }) => !isLeftOut(name)) };
 }
 
 export function statesWith({ containers, networks, volumes, images, swarm }: DockerObjects) {
   return statesOf([...containers, ...networks, ...volumes, ...images, ...swarm]);
 }
 
-/** One line per thing, for messages. */
+/** One line per object, for messages. */
 export function describeObjects({
   containers,
   networks,
@@ -95,17 +95,19 @@ export function describeObjects({
   ];
 }
 
-/** Removes things of a stack. Who calls it has proven that they belong to the current state, or has asked. */
-export async function removeObjects(labels: Labels, things: DockerObjects): Promise<void> {
-  const { containers, networks, volumes, images, engines } = things;
+/**
+ * Removes a stack's objects. The caller must have verified that they belong to the current state, or asked the user.
+ */
+export async function removeObjects(labels: Labels, objects: DockerObjects): Promise<void> {
+  const { containers, networks, volumes, images, engines } = objects;
   await onEach(engines, async () => {
-    const here = currentEngine()?.name;
-    await removeContainers(containers.filter(({ engine }) => engine?.name === here));
+    const engineName = currentEngine()?.name;
+    await removeContainers(containers.filter(({ engine }) => engine?.name === engineName));
   });
   const { network } = namesOf(labels[projectLabel], labels[stackLabel]);
-  await removeFromSwarm({ network, labels }, things.swarm);
+  await removeFromSwarm({ network, labels }, objects.swarm);
   for (const { id } of networks) await removeIfExists(`/networks/${id}`);
-  // By name: an image that somebody has given another name stays under that name.
+  // Remove images by name, so that an image that a user has also tagged survives under the other tag.
   const names = images.flatMap(({ id, names }) => (names.length > 0 ? names : [id]));
   await onEach(engines, async () => {
     for (const { name } of volumes) await removeIfExists(`/volumes/${name}`);
@@ -113,37 +115,45 @@ export async function removeObjects(labels: Labels, things: DockerObjects): Prom
   });
 }
 
-/** The states that have something on an engine. */
+/** The states that own the given Docker objects. */
 export function statesOf(
   objects: readonly (Pick<FoundVolume, "labels"> & Pick<FoundNetwork, "created">)[],
-) {
+): FoundState[] {
   const states = Map.groupBy(objects, ({ labels }) => labels[stateLabel]);
-  return [...states].map(([identity, own]) => {
-    const labelled = (label: string) => own.map(({ labels }) => labels[label]).find(Boolean);
-    const times = own.flatMap(({ created }) => created ?? []);
+  return [...states].map(([identity, stateObjects]) => {
+    const findLabel = (label: string) =>
+      stateObjects.map(({ labels }) => labels[label]).find(Boolean);
+    const times = stateObjects.flatMap(({ created }) => created ?? []);
     return {
-      /** Undefined for what was created before there were identities. */
       identity,
-      /** Who brought the stack up first; undefined if that does not show, as of the others. */
-      owner: labelled(ownerLabel) ?? labelled(creatorLabel),
-      /** The backend that has the state. */
-      backend: labelled(backendLabel),
-      /** When its oldest object was created, in milliseconds. */
+      owner: findLabel(ownerLabel) ?? findLabel(creatorLabel),
+      backend: findLabel(backendLabel),
       since: times.length === 0 ? undefined : Math.min(...times),
     };
   });
 }
 
-type StateThere = ReturnType<typeof statesOf>[number];
+interface FoundState {
+  /** Undefined for objects that were created before states had identities. */
+  readonly identity: string | undefined;
+  /** Who first deployed the stack. Like the following fields, undefined if the objects do not record it. */
+  readonly owner: string | undefined;
+  /** The backend that has the state. */
+  readonly backend: string | undefined;
+  /** When its oldest object was created, in milliseconds. */
+  readonly since: number | undefined;
+}
 
-/** A stack by who has it, as part of a sentence: `the stack dev of anna, created …, with its state in …`. */
-export function whose(stack: string, { owner, backend, since }: StateThere): string {
-  const minute = "2026-12-31T23:59".length;
+/** Describes a stack and its owner, as part of a sentence: `the stack dev of anna, created …, with its state in …`. */
+export function whose(stack: string, { owner, backend, since }: FoundState): string {
+  const lengthToMinute = "2026-12-31T23:59".length;
   return [
     `the stack ${stack}${owner === undefined ? "" : ` of ${owner}`}`,
     ...(since === undefined
       ? []
-      : [`created ${new Date(since).toISOString().slice(0, minute).replace("T", " ")} UTC`]),
+      : [
+          `created ${new Date(since).toISOString().slice(0, lengthToMinute).replace("T", " ")} UTC`,
+        ]),
     ...(backend === undefined ? [] : [`with its state in ${backendAddress(backend)}`]),
   ].join(", ");
 }
@@ -151,8 +161,8 @@ export function whose(stack: string, { owner, backend, since }: StateThere): str
 // The volumes of apps. Their data outlives the app and the stack, until somebody removes it by name.
 
 /**
- * Whether a volume of a stack is an app's, by its name `PREFIX-GROUP-INDEX-VOLUME`. In no other name that a stack gives is
- * a number between dashes. The index is 0 for a volume that all instances share.
+ * Whether a stack's volume belongs to an app, judging by the name `PREFIX-GROUP-INDEX-VOLUME`. No other name in a stack
+ * has a number between dashes. The index is 0 for a volume that all instances share.
  */
 export function isAppVolume(labels: Labels, name: string): boolean {
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
@@ -160,14 +170,14 @@ export function isAppVolume(labels: Labels, name: string): boolean {
 }
 
 /**
- * The volumes of apps that earlier states of a stack have left: its next state uses them. While another state has something
- * that runs, they are that one's, and there are none.
+ * The app volumes left by earlier states of a stack, which the next state reuses. Empty while another state still has
+ * containers, networks or services, because the volumes then belong to that state.
  *
- * @param things of all states of the stack.
- * @param labels of the current state.
+ * @param objects the objects of all states of the stack.
+ * @param labels the labels of the current state.
  */
-export function inheritedVolumes(things: DockerObjects, labels: Labels): FoundVolume[] {
-  const others = selectObjects(things, (found) => found.labels[stateLabel] !== labels[stateLabel]);
+export function inheritedVolumes(objects: DockerObjects, labels: Labels): FoundVolume[] {
+  const others = selectObjects(objects, (found) => found.labels[stateLabel] !== labels[stateLabel]);
   const { containers, networks, volumes, swarm } = others;
   const services = swarm.filter(({ kind }) => kind === "service");
   if (containers.length + networks.length + services.length > 0) return [];
@@ -176,10 +186,10 @@ export function inheritedVolumes(things: DockerObjects, labels: Labels): FoundVo
 
 /** Says which volumes are kept, and how to delete them: a sentence for each stack and engine that has some. */
 export function keptNotes(volumes: readonly FoundVolume[]): string[] {
-  const byPlace = Map.groupBy(volumes, ({ engine, labels }) =>
+  const byEngineAndStack = Map.groupBy(volumes, ({ engine, labels }) =>
     [engine?.name, labels[stackLabel]].join(),
   );
-  return [...byPlace.values()].map((kept) => {
+  return [...byEngineAndStack.values()].map((kept) => {
     const names = kept.map(({ name }) => name);
     const { engine = chosenEngine(), labels } = kept[0]!;
     const client = ["docker", ...(engine === undefined ? [] : clientArguments(engine))];
@@ -191,7 +201,7 @@ export function keptNotes(volumes: readonly FoundVolume[]): string[] {
   });
 }
 
-/** The names of the volumes that these containers have. */
+/** The names of the volumes that these containers mount. */
 export function mountedBy(containers: readonly FoundContainer[]): Set<string> {
   return new Set(containers.flatMap(({ volumes = {} }) => Object.values(volumes)));
 }

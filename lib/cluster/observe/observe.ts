@@ -1,4 +1,4 @@
-/** Looks at a running cluster, without changing anything, for faults that the engine's inventory does not show. */
+/** Inspects a running cluster, read-only, for drift that the Docker engine's inventory does not show. */
 import { readFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { configFolder, keyringPath, ownKeyringPath, withoutGuests } from "../../serf/config.ts";
@@ -16,13 +16,13 @@ import { type HostView, membersSeenBy } from "../membership/views.ts";
 import { openWithFiles } from "../../serf/open.ts";
 import { agentDrift, type ObservedCluster } from "./observedCluster.ts";
 
-/** What is known of a cluster that is looked at. */
+/** What is known about the cluster before it is inspected. */
 interface KnownCluster {
-  /** The host's agent, where that is a process. */
+  /** The host agent, if it runs as a process. */
   readonly host: HostView;
   /** Returns a container's inputs; undefined if it is unknown, or the container will be replaced anyway. */
-  readonly expectedFor: (found: FoundContainer) => ContainerInputs | undefined;
-  /** The names of agents that are let in. Default: none. */
+  readonly expectedFor: (container: FoundContainer) => ContainerInputs | undefined;
+  /** The names of external agents that may join. Default: none. */
   readonly guests?: readonly string[] | undefined;
 }
 
@@ -30,27 +30,28 @@ interface KnownCluster {
 const answerTimeout = 3000;
 
 /** How many agents are asked before the cluster counts as not answering. */
-const tries = 3;
+const maxAgentsQueried = 3;
 
 /** How many requests are sent to the engine at once. */
-const atOnce = 16;
+const maxConcurrentRequests = 16;
 
-/** @throws EngineError when the engine does not answer. An agent that does not answer is part of what is found. */
+/** @throws EngineError if the Docker engine does not respond. An unresponsive agent is reported as drift instead. */
 export async function observeCluster(
   inventory: Inventory,
   { host, expectedFor, guests = [] }: KnownCluster,
 ): Promise<ObservedCluster> {
   const { containers } = inventory;
   const agents = agentsThatRun(containers);
-  const [drifted, first] = await Promise.all([
+  const [drifted, firstView] = await Promise.all([
     editedContainers(agents, expectedFor),
-    answerOf(agents, ownView),
+    firstResponse(agents, readAgentView),
   ]);
   // An agent without a network still sees all members alive: it cannot send probes, so none of them fails.
   const isCutOff = ({ name }: { readonly name: string }) =>
     drifted.get(name)?.some(({ what }) => what === "networks") ?? false;
   const connected = agents.filter((agent) => !isCutOff(agent));
-  const view = first && isCutOff(first) ? await answerOf(connected, ownView) : first;
+  const view =
+    firstView && isCutOff(firstView) ? await firstResponse(connected, readAgentView) : firstView;
   const members = view && withoutGuests(await confirmedMembers(view, agents), guests);
   const files = await filesOf(containers, view);
   const seen = byName(view?.members ?? []);
@@ -58,21 +59,22 @@ export async function observeCluster(
   // Only members that the others do not see have to be asked themselves.
   const lost = agents.filter((agent) => !isAlive(agent));
   const keys = new Map<string, readonly string[] | undefined>();
-  await forEachParallel(lost, atOnce, async (agent) => {
-    const own = await ownView(agent).catch(() => undefined);
-    keys.set(agent.name, own?.keys);
+  await forEachParallel(lost, maxConcurrentRequests, async (agent) => {
+    const agentView = await readAgentView(agent).catch(() => undefined);
+    keys.set(agent.name, agentView?.keys);
   });
   for (const { name } of agents.filter(isAlive)) keys.set(name, view!.keys);
   // If all agents use another key, it is one cluster whose key has to rotate. If some agents are cut off, those
   // with another key can never rejoin.
   const common = lost.length === 0 ? undefined : commonKeys(files, [...keys.values()]);
-  const add = (name: string, fault: Edit) =>
-    drifted.set(name, [...(drifted.get(name) ?? []), fault]);
-  for (const [name, found] of keys) {
-    if (found === undefined) add(name, agentDrift.silent);
-    else if (common?.includes(found[0] ?? "") === false) add(name, agentDrift.otherKey);
+  const addDrift = (name: string, drift: Edit) =>
+    drifted.set(name, [...(drifted.get(name) ?? []), drift]);
+  for (const [name, agentKeys] of keys) {
+    if (agentKeys === undefined) addDrift(name, agentDrift.silent);
+    else if (common?.includes(agentKeys[0] ?? "") === false) addDrift(name, agentDrift.otherKey);
   }
-  for (const name of invaded(members ?? [], agents)) add(name, agentDrift.invaded);
+  for (const name of containersWithExtraAgent(members ?? [], agents))
+    addDrift(name, agentDrift.invaded);
   return {
     inventory,
     drifted,
@@ -83,33 +85,48 @@ export async function observeCluster(
   };
 }
 
-/** The files in the configuration volume. Of several engines each has one: then those that are not intact, if there are any. */
+/**
+ * The files in the configuration volume. Each Docker engine has its own copy; a damaged copy is returned in preference.
+ */
 async function filesOf(
   containers: readonly FoundContainer[],
-  view: Awaited<ReturnType<typeof ownView>> | undefined,
+  view: AgentView | undefined,
 ): Promise<ReadonlyMap<string, string> | undefined> {
   const byEngine = Map.groupBy(containers, ({ engine }) => engine?.name);
   const found = await Promise.all(
-    [...byEngine].map(async ([name, there]) =>
+    [...byEngine].map(async ([name, engineContainers]) =>
       view !== undefined && view.engine?.name === name
         ? view.files
-        : await answerOf(there, ({ id, engine }) => onEngine(engine, () => readFiles(id))),
+        : await firstResponse(engineContainers, ({ id, engine }) =>
+            onEngine(engine, () => readFiles(id)),
+          ),
     ),
   );
   const readable = found.filter((files) => files !== undefined);
   return readable.find((files) => sealedGeneration(files) === undefined) ?? readable[0];
 }
 
-/** Of a few: those that do not answer are asked again with the members that nobody sees. */
-function answerOf<T>(
+/**
+ * Queries only a few containers. Unresponsive agents are queried again later if the cluster does not see them alive.
+ */
+function firstResponse<T>(
   containers: readonly FoundContainer[],
   ask: (container: FoundContainer) => Promise<T>,
 ): Promise<T | undefined> {
-  return firstAnswer(containers.slice(0, tries), ask).catch(() => undefined);
+  return firstAnswer(containers.slice(0, maxAgentsQueried), ask).catch(() => undefined);
+}
+
+interface AgentView {
+  readonly name: string;
+  readonly engine: FoundContainer["engine"];
+  readonly members: readonly Member[];
+  readonly keys: readonly string[];
+  /** The configuration files on the agent's Docker engine, by name. */
+  readonly files: ReadonlyMap<string, string>;
 }
 
 /** An agent's view, keys and configuration files. */
-async function ownView({ name, engine }: FoundContainer) {
+async function readAgentView({ name, engine }: FoundContainer): Promise<AgentView> {
   const paths = [configFolder, ownKeyringPath];
   const { rpc, files } = await onEngine(engine, () =>
     openWithFiles(name, paths, { timeout: answerTimeout }),
@@ -123,7 +140,6 @@ async function ownView({ name, engine }: FoundContainer) {
       engine,
       members: await rpc.members(),
       keys: keysIn(keyring),
-      /** Those on its engine, by name. */
       files: new Map(configs.map(([path, content]) => [basename(path), content])),
     };
   } finally {
@@ -131,24 +147,27 @@ async function ownView({ name, engine }: FoundContainer) {
   }
 }
 
-/** The members as an agent sees them; whether those that it takes for failed have left, another one is asked. */
+/** The members as an agent sees them. A second agent confirms whether members that appear failed have in fact left. */
 async function confirmedMembers(
-  { name, members }: Awaited<ReturnType<typeof ownView>>,
+  { name, members }: AgentView,
   agents: readonly FoundContainer[],
 ): Promise<readonly Member[]> {
   if (!unexpectedAmong(members, agents).some(({ status }) => status === "failed")) return members;
   const others = agents.filter((agent) => agent.name !== name);
-  const second = await answerOf(others, ownView);
-  return withDepartures(members, second?.members ?? []);
+  const secondView = await firstResponse(others, readAgentView);
+  return withDepartures(members, secondView?.members ?? []);
 }
 
 /** The containers in which another agent runs besides the container's own, found by their addresses. */
-function invaded(members: readonly Member[], agents: readonly FoundContainer[]): string[] {
+function containersWithExtraAgent(
+  members: readonly Member[],
+  agents: readonly FoundContainer[],
+): string[] {
   const alive = members.filter(({ status }) => status === "alive");
   const foreign = unexpectedAmong(alive, agents);
-  const own = alive.filter((member) => !foreign.includes(member));
+  const ownMembers = alive.filter((member) => !foreign.includes(member));
   const isShared = (member: Member) => foreign.some(({ address }) => address === member.address);
-  return own.filter(isShared).map(({ name }) => name);
+  return ownMembers.filter(isShared).map(({ name }) => name);
 }
 
 /** The keys of a cluster that has split: those in the written keyring if it is intact, else the most common one. */
@@ -161,8 +180,8 @@ function commonKeys(
   }
   const inUse = found.flatMap((keys) => keys?.[0] ?? []);
   const groups = [...Map.groupBy(inUse, (key) => key).values()];
-  const [most = []] = groups.sort((a, b) => b.length - a.length);
-  return most.slice(0, 1);
+  const [mostCommon = []] = groups.sort((a, b) => b.length - a.length);
+  return mostCommon.slice(0, 1);
 }
 
 /** @param common default: any key is accepted. */
@@ -176,11 +195,11 @@ async function observeHost(
   if (agent === undefined) return undefined;
   const keys = keysIn(await readFile(agentFiles(dir).keyring, "utf8").catch(() => undefined));
   const hasCommonKey = common === undefined || keys.some((key) => common.includes(key));
-  const faults: Edit[] = [];
-  if (isOfAnotherFolder(dir)) faults.push(agentDrift.otherFolder);
-  else if (!hasCommonKey) faults.push(agentDrift.otherKey);
+  const drift: Edit[] = [];
+  if (isOfAnotherFolder(dir)) drift.push(agentDrift.otherFolder);
+  else if (!hasCommonKey) drift.push(agentDrift.otherKey);
   else if (!isAlive) {
-    await membersSeenBy(view, answerTimeout).catch(() => faults.push(agentDrift.silent));
+    await membersSeenBy(view, answerTimeout).catch(() => drift.push(agentDrift.silent));
   }
-  return { name, generation: agent.generation, faults };
+  return { name, generation: agent.generation, faults: drift };
 }

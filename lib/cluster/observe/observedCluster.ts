@@ -6,10 +6,10 @@ import type { Edit } from "../containers/edits.ts";
 import type { Inventory } from "../../docker/found.ts";
 import type { Secrets } from "../membership/configurations.ts";
 
-/** What there is of a cluster: on its engines, and as its agents see it. */
+/** The observed state of a cluster: its Docker objects, and what its agents report. */
 export interface ObservedCluster {
   readonly inventory: Inventory;
-  /** The faults of running containers, by name. Default: there are none. */
+  /** The drift of running containers, by name. Default: none. */
   readonly drifted?: ReadonlyMap<string, readonly Edit[]>;
   /** The members as the first agent that answers sees them. Default: none answers. */
   readonly members?: readonly Member[] | undefined;
@@ -17,17 +17,19 @@ export interface ObservedCluster {
   readonly keys?: readonly string[];
   /** The files in the configuration volume. Default: no container has the volume. */
   readonly files?: ReadonlyMap<string, string> | undefined;
-  /** The host's agent, with the generation recorded at its start. Default: it is no running process. */
+  /** The host agent, with the generation recorded at its start. Default: no host agent process is running. */
   readonly host?:
     | { readonly name: string; readonly generation: string; readonly faults: readonly Edit[] }
     | undefined;
-  /** The generation of the claim on the kernel's neighbour table. Default: there is none, or the table is too small for it. */
+  /**
+   * The generation of the claim on the kernel's neighbour table. Default: there is no claim, or the table is too small.
+   */
   readonly table?: string | undefined;
   /** Whether the members of a Swarm's services see each other. Default: the members are not services, or are new. */
   readonly hasFormed?: boolean | undefined;
 }
 
-/** The faults of an agent, as opposed to those of its container. */
+/** The ways in which an agent, as opposed to its container, can drift. */
 export const agentDrift = {
   silent: { what: "agent", made: "answering", found: "not answering" },
   otherKey: { what: "gossip key", made: "the cluster's", found: "another" },
@@ -40,7 +42,7 @@ export function describeEdits(edits: readonly Edit[]): string {
   return edits.map(({ what, made, found }) => `${what} is ${found} instead of ${made}`).join("; ");
 }
 
-/** What a preview says of a member that runs and will be recreated; {@link driftIn} reads it. */
+/** The preview message for a running member that will be recreated; {@link driftIn} parses it. */
 export function recreationNote(name: string, reasons: readonly Edit[]): string {
   return `${name} will be recreated: ${describeEdits(reasons)}`;
 }

@@ -10,10 +10,18 @@ import { listContainers, listNetworks, listVolumes } from "../../docker/inventor
 import { parseJson } from "../../host/json.ts";
 import { withLock } from "../../host/lock.mjs";
 import { startTimeOf } from "../../host/startTime.mjs";
-import { noUsedAddresses, type UsedAddresses, subnetPool, type Allocation, together } from "../../settings/allocate.ts";
+import {
+  noUsedAddresses,
+  type UsedAddresses,
+  subnetPool,
+  type Allocation,
+  together,
+} from "../../settings/allocate.ts";
 import { readProcNet } from "../../host/procNet.ts";
 
-/** What others than the owner use, according to the engine and, if it is on this Linux host, to the kernel. */
+/**
+ * The subnets and ports that others use, according to the Docker engine and, if it is on this Linux host, the kernel.
+ */
 export async function readUsedAddresses(owner: Owner): Promise<UsedAddresses> {
   const [containers, networks, volumes, host] = await Promise.all([
     listContainers({}),
@@ -24,39 +32,39 @@ export async function readUsedAddresses(owner: Owner): Promise<UsedAddresses> {
   return usedAddressesIn({ containers, networks, volumes, host }, owner);
 }
 
-/** @param found everything on the engine, and what its host's kernel says. */
+/** @param found all objects on the Docker engine, and the addresses that its host's kernel reports. */
 export function usedAddressesIn(
   found: Pick<Inventory, "containers" | "networks" | "volumes"> & { readonly host: UsedAddresses },
   owner: Owner,
 ): UsedAddresses {
-  const isOther = (one: Labelled) => !owns(owner, one);
-  const published = found.containers.filter(isOther).flatMap((one) => one.published);
-  // Ports of stacks that are stopped, and those on the loopback of another host, show in no other way.
-  const leased = found.volumes
-    .filter(({ name, labels }) => isOther({ id: name, labels }))
+  const isForeign = (object: Labelled) => !owns(owner, object);
+  const published = found.containers.filter(isForeign).flatMap((container) => container.published);
+  // Only the ownership records reveal the ports of stopped stacks, and ports on the loopback address of another host.
+  const recordedPorts = found.volumes
+    .filter(({ name, labels }) => isForeign({ id: name, labels }))
     .flatMap(({ labels }) => labels[portsLabel] ?? []);
   return {
     subnets: [
-      ...found.networks.filter(isOther).flatMap(({ subnets }) => subnets),
+      ...found.networks.filter(isForeign).flatMap(({ subnets }) => subnets),
       // A route to a network that contains the whole pool, such as the default route, leaves nothing to choose.
-      ...found.host.subnets.filter((one) => prefixOf(one) > prefixOf(subnetPool)),
+      ...found.host.subnets.filter((subnet) => prefixOf(subnet) > prefixOf(subnetPool)),
     ],
     ports: new Set([
-      ...published.map((one) => Number(/:(\d+)\/\w+$/.exec(one)?.[1])),
-      ...leased.flatMap((ports) => ports.split(",").map(Number)),
+      ...published.map((binding) => Number(/:(\d+)\/\w+$/.exec(binding)?.[1])),
+      ...recordedPorts.flatMap((ports) => ports.split(",").map(Number)),
       ...found.host.ports,
     ]),
   };
 }
 
-// Keeps stacks that are brought up on this machine at the same moment from choosing the same. A choice is reserved
-// until its process ends; by then the engine has the network and the containers.
+// Reservations keep stacks that are deployed concurrently on one machine from choosing the same subnet or ports. A
+// reservation lasts until its process exits; by then the Docker engine has the network and the containers.
 
 /** In the user's cache, which all clones of a user share. */
-const reservations = "serf-cluster/reservations";
+const reservationsPath = "serf-cluster/reservations";
 
 /** How many choices this process has reserved: a program can have several clusters. */
-let reserved = 0;
+let reservationCount = 0;
 
 interface Reservation {
   readonly born: string | undefined;
@@ -64,39 +72,42 @@ interface Reservation {
   readonly ports: readonly number[];
 }
 
-/** Reserves a choice, which is made knowing what others have reserved. Only one process at a time chooses. */
+/** Calls `choose` with the existing reservations and reserves its result. Only one process chooses at a time. */
 export async function reserve<Choice extends Allocation>(
   choose: (reserved: UsedAddresses) => Promise<Choice>,
-  folder = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), reservations),
+  folder = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), reservationsPath),
 ): Promise<Choice> {
   try {
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await access(folder, constants.W_OK);
   } catch {
-    // A folder that cannot be written to is no reason to refuse the stack; the engine refuses what is taken.
+    // An unwritable folder should not fail the deployment: Docker still rejects a subnet or port that is in use.
     return await choose(noUsedAddresses);
   }
   return await withLock(
     join(folder, "lock"),
     async () => {
-      const choice = await choose(await reservedIn(folder));
+      const choice = await choose(await readReservations(folder));
       const { subnet, gossipPort, rpcPort } = choice;
       const born = startTimeOf(process.pid);
-      const own: Reservation = { born, subnet: subnet.cidr, ports: [gossipPort, rpcPort] };
-      await writeFile(join(folder, `${process.pid}-${++reserved}.json`), JSON.stringify(own));
+      const reservation: Reservation = { born, subnet: subnet.cidr, ports: [gossipPort, rpcPort] };
+      await writeFile(
+        join(folder, `${process.pid}-${++reservationCount}.json`),
+        JSON.stringify(reservation),
+      );
       return choice;
     },
     { isQuiet: true },
   );
 }
 
-/** The reservations of running processes. Those of others are removed. */
-async function reservedIn(folder: string): Promise<UsedAddresses> {
-  const all = (await readdir(folder)).filter((name) => name.endsWith(".json"));
-  const taken = all.map(async (name): Promise<UsedAddresses> => {
+/** The reservations of running processes. Stale reservations are removed. */
+async function readReservations(folder: string): Promise<UsedAddresses> {
+  const fileNames = (await readdir(folder)).filter((name) => name.endsWith(".json"));
+  const taken = fileNames.map(async (name): Promise<UsedAddresses> => {
     const pid = Number.parseInt(name);
     const text = await readFile(join(folder, name), "utf8").catch(() => "");
-    // A full disk or a crash may have left it incomplete.
+    // A full disk or a crash may have left the file incomplete.
     const reservation = parseJson(text) as Reservation | undefined;
     if (reservation && startTimeOf(pid) === reservation.born) {
       return { subnets: [reservation.subnet], ports: new Set(reservation.ports) };

@@ -15,11 +15,11 @@ import { type DockerObjects, selectObjects } from "./leftovers.ts";
 type Found = Labelled & Partial<Pick<SwarmObject, "kind" | "created"> & { readonly state: string }>;
 
 /**
- * Volumes are reused, except for the ownership record, whose labels may be outdated. So is the network of Swarm services, which
- * a refresh may have dropped from the state.
+ * Volumes are left out because they are reused, except for the ownership record, whose labels may be outdated. The
+ * network of Swarm services, which a refresh may have dropped from the state, is reused too.
  *
- * @param isDestroy otherwise workloads that have run are spared, also those that the state no longer lists because they are about
- *   to be deleted: their successors take over from them first.
+ * @param isDestroy if false, workloads that have been started are spared, including those that the state no longer
+ *   lists because they are pending deletion: their successors must take over first.
  */
 export function findUnrecorded(
   owner: Owner,

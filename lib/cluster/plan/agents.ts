@@ -26,7 +26,7 @@ import { type PlacedMember, placeMembers, type RecordedPlacement } from "./membe
 export interface PlannedMember
   extends PlacedMember, Partial<Pick<MemberExtension, "displaces" | "whyNotReady">> {
   readonly tags: GroupConfig["tags"];
-  /** What its container is created from, or what the host's agent is started with if that is a process. */
+  /** The spec of the member's container, or the start options of a host agent that runs as a process. */
   readonly container: AgentContainer;
 }
 
@@ -36,11 +36,11 @@ export interface Agents extends JoinPlan {
   readonly seed: PlannedMember;
   readonly joiners: readonly PlannedMember[];
   readonly hosts: readonly PlannedMember[];
-  /** Whether the agent of the only engine's host is a process. All other members run in containers. */
+  /** Whether the host agent of a single-engine stack runs as a process. All other members run in containers. */
   readonly isHostProcess: boolean;
   /** The members that must be alive at the end of an `up`. */
   readonly expected: readonly ExpectedMember[];
-  /** The agents that are asked for the members: the seed, the last joiner and the last host's. */
+  /** The agents that are queried for the member list: the seed, the last joiner and the last host agent. */
   readonly views: readonly [View, ...View[]];
 }
 
@@ -78,24 +78,27 @@ export function planAgents(input: MemberPlanInput, recorded: RecordedPlacement):
     host,
     ...(certPath !== undefined && { certPath }),
   }));
-  const isSpread = engines.length > 0;
-  const isHostProcess = !isSpread && settings.hostAgentIn === "process";
+  const hasSeveralEngines = engines.length > 0;
+  const isHostProcess = !hasSeveralEngines && settings.hostAgentIn === "process";
   const plan = memberPlanner(input);
 
   const { publishAddress: address, gossipPort: port, hostAgentPort, rpcPort } = settings;
-  const seed = plan(placed.seed, isSpread ? {} : { publish: { address, port } });
+  const seed = plan(placed.seed, hasSeveralEngines ? {} : { publish: { address, port } });
   const groups = Map.groupBy(placed.joiners, ({ group }) => group);
   const joiners = [...groups].flatMap(([group, members]) =>
     members.map((member, index) => {
-      const { container = {}, ...others } = extension.groups.get(group)?.member?.(index) ?? {};
-      return { ...plan(member, container), ...others };
+      const { container = {}, ...extensionFields } =
+        extension.groups.get(group)?.member?.(index) ?? {};
+      return { ...plan(member, container), ...extensionFields };
     }),
   );
-  const onHost = isSpread ? {} : { network: hostNetwork, port: hostAgentPort, rpcPort };
-  const hosts = placed.hosts.map((host) => plan(host, onHost));
+  const hostOverrides = hasSeveralEngines
+    ? {}
+    : { network: hostNetwork, port: hostAgentPort, rpcPort };
+  const hosts = placed.hosts.map((host) => plan(host, hostOverrides));
   const viewOf = ({ name, engine }: PlannedMember) => {
-    const named = engines.find((candidate) => candidate.name === engine);
-    return viewThrough({ name, ...(named && { engine: named }) });
+    const namedEngine = engines.find((candidate) => candidate.name === engine);
+    return viewThrough({ name, ...(namedEngine && { engine: namedEngine }) });
   };
   return {
     engines,
@@ -129,7 +132,7 @@ function memberPlanner({ settings, names, fallbacks, extension }: MemberPlanInpu
       extension.groups.get(name)?.image ?? serfImage({ ...settings, ...image }),
     ]),
   );
-  return (member: PlacedMember, own: Partial<AgentContainer>): PlannedMember => {
+  return (member: PlacedMember, overrides: Partial<AgentContainer>): PlannedMember => {
     const group = groups.find(({ name }) => name === member.group);
     const image = images.get(member.group) ?? mainImage;
     const groupTags = { ...group?.tags, ...extension.groups.get(member.group)?.tags };
@@ -145,7 +148,7 @@ function memberPlanner({ settings, names, fallbacks, extension }: MemberPlanInpu
         volumes: volumesOn(names.volumes, member.engine),
         limits: settings.limits,
         profile: settings.profile,
-        ...own,
+        ...overrides,
       },
     };
   };

@@ -1,4 +1,4 @@
-/** How a layer, such as the apps, adds to the cluster without the cluster knowing it. */
+/** The interface through which a layer, such as the apps, extends the cluster without the cluster depending on it. */
 import type { ContainerLimits } from "../../docker/limits.ts";
 import type { AgentContainer, PublishedPort } from "../containers/description.ts";
 
@@ -6,7 +6,7 @@ export interface ClusterExtension {
   /** By the name of the group. */
   readonly groups: ReadonlyMap<string, GroupExtension>;
   readonly images: readonly DerivedImage[];
-  /** The names of further bridge networks. */
+  /** The names of additional bridge networks. */
   readonly networks: readonly string[];
   /** The names of the layer's containers, which must be free on the engine. */
   readonly containerNames: readonly string[];
@@ -14,13 +14,13 @@ export interface ClusterExtension {
 
 /** What differs for the members of one group. */
 export interface GroupExtension {
-  /** Default: none beside the group's own. */
+  /** Additional tags. Default: none. */
   readonly tags?: Readonly<Record<string, string>>;
   /** The `ref` of a {@link DerivedImage}. Default: the group's Serf image. */
   readonly image?: string;
-  /** Describes the member with an index from 0, where members are containers. Default: like any other. */
+  /** Describes the member at a zero-based index, if members are containers. Default: an ordinary member. */
   readonly member?: (index: number) => MemberExtension;
-  /** Where members are the tasks of a Swarm service. Default: like any other. */
+  /** Applies if members are the tasks of a Swarm service. Default: an ordinary service. */
   readonly service?: ServiceExtension;
 }
 
@@ -42,13 +42,13 @@ export interface ServiceExtension {
   readonly command: readonly string[];
   readonly limits: ContainerLimits;
   readonly ports: readonly PublishedPort[];
-  /** Files beside the agent's configuration. The ID becomes a part of the resource's name. */
+  /** Files next to the agent's configuration. The ID becomes part of the resource name. */
   readonly configs: readonly {
     readonly id: string;
     readonly file: string;
     readonly content: string;
   }[];
-  /** What the state shows of the extension among the component's inputs. */
+  /** The extension's part of the component's inputs in the state. */
   readonly inputs: object;
 }
 

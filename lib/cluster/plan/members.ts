@@ -15,15 +15,18 @@ export interface PlacedMember {
   readonly group: string;
   /** The name of its engine; undefined if the stack has only one. */
   readonly engine?: string | undefined;
-  /** Members with the same turn leave one after the other. Undefined: it leaves when it is taken out. */
+  /**
+   * The rollout slot: members that share a slot leave one after the other. Undefined: the member leaves when it is
+   * deleted.
+   */
   readonly turn?: number | undefined;
 }
 
-/** What the state says of the members' containers, by name. */
+/** The placement of the member containers as recorded in the state, by container name. */
 export interface RecordedPlacement {
   readonly addresses: ReadonlyMap<string, string>;
   readonly engines: ReadonlyMap<string, Partial<NamedEngine>>;
-  /** The joiners that leave in turn, by the names of their resources. */
+  /** The resource names of the joiners that have a graceful-leave resource. */
   readonly departures: ReadonlySet<string>;
 }
 
@@ -54,7 +57,7 @@ export function placeMembers(
   });
   const names = [...hosts, ...joiners].map(({ name }) => name);
   const addresses = assignAddresses(names, subnet, recorded.addresses);
-  const placeOf = <T extends { readonly name: string }>(member: T) => ({
+  const withAddress = <T extends { readonly name: string }>(member: T) => ({
     ...member,
     address: addresses.get(member.name)!,
   });
@@ -70,13 +73,13 @@ export function placeMembers(
     seed: { name: seed, id: nameOf("seed"), group: "seed", address: subnet.seed, engine },
     /** Group by group, each group in index order. */
     joiners: joiners.map((joiner, index): PlacedMember => {
-      // Who has a departure keeps it: Pulumi would let the member leave if it deleted that alone.
-      const isInTurn = maxUnavailable !== undefined || departures.has(joiner.id);
-      const turn = isInTurn ? index % (maxUnavailable ?? Infinity) : undefined;
-      return { ...placeOf(joiner), turn };
+      // A joiner keeps its graceful-leave resource: deleting only that resource would make the member leave.
+      const hasRolloutSlot = maxUnavailable !== undefined || departures.has(joiner.id);
+      const turn = hasRolloutSlot ? index % (maxUnavailable ?? Infinity) : undefined;
+      return { ...withAddress(joiner), turn };
     }),
     /** In the order of the engines. */
-    hosts: hostAgent && engines.length === 0 ? [onlyHost] : hosts.map(placeOf),
+    hosts: hostAgent && engines.length === 0 ? [onlyHost] : hosts.map(withAddress),
   };
 }
 
@@ -92,39 +95,39 @@ export function assignAddresses(
   subnet: SubnetPlan,
   found: ReadonlyMap<string, string>,
 ): Map<string, string> {
-  const holders = addressOwnersIn(subnet, found);
-  const kept = new Map([...holders].map(([index, name]) => [name, index]));
+  const owners = addressOwnersIn(subnet, found);
+  const kept = new Map([...owners].map(([index, name]) => [name, index]));
   let last = 0;
   const nextFree = () => {
     do last++;
-    while (holders.has(last));
+    while (owners.has(last));
     return last;
   };
   return new Map(names.map((name) => [name, addressOfIndex(subnet, kept.get(name) ?? nextFree())]));
 }
 
 /**
- * Fixed addresses for other containers than members, from the end of the members' range. One for which no address is free is left
- * out, and gets one from Docker.
+ * Assigns fixed addresses to containers that are not members, from the end of the members' range. If no address is
+ * free, the container is left out and Docker assigns its address.
  *
- * @param found the addresses that are taken, by the names of their containers.
+ * @param found the addresses in use, by container name.
  */
 export function addressesFromTop(
   names: readonly string[],
   subnet: SubnetPlan,
   found: ReadonlyMap<string, string>,
 ): Map<string, string> {
-  const holders = addressOwnersIn(subnet, found);
+  const owners = addressOwnersIn(subnet, found);
   let free = subnet.capacity;
-  for (const name of names.filter((name) => ![...holders.values()].includes(name))) {
-    while (holders.has(free)) free--;
-    if (free > 0) holders.set(free, name);
+  for (const name of names.filter((name) => ![...owners.values()].includes(name))) {
+    while (owners.has(free)) free--;
+    if (free > 0) owners.set(free, name);
   }
-  const own = [...holders].filter(([, name]) => names.includes(name));
-  return new Map(own.map(([index, name]) => [name, addressOfIndex(subnet, index)]));
+  const assigned = [...owners].filter(([, name]) => names.includes(name));
+  return new Map(assigned.map(([index, name]) => [name, addressOfIndex(subnet, index)]));
 }
 
-/** Says that the new members, apart from the seed, do not fit beside those that leave. */
+/** Returns an error if the subnet cannot hold the new members, apart from the seed, in addition to the leaving ones. */
 export function subnetFullError(
   members: readonly { readonly name: string }[],
   subnet: SubnetPlan,
@@ -142,17 +145,17 @@ export function subnetFullError(
   );
 }
 
-/** Who has which address, by its index. */
+/** Container names by address index. */
 function addressOwnersIn(
   subnet: SubnetPlan,
   found: ReadonlyMap<string, string>,
 ): Map<number, string> {
-  const holders = new Map<number, string>();
+  const owners = new Map<number, string>();
   for (const [name, address] of found) {
     const index = indexOfAddress(subnet, address);
-    if (index !== undefined && !holders.has(index)) holders.set(index, name);
+    if (index !== undefined && !owners.has(index)) owners.set(index, name);
   }
-  return holders;
+  return owners;
 }
 
 /**
@@ -172,13 +175,13 @@ export function spread(
   for (const group of groups) {
     const allowed = enginesFor(group, engines);
     for (const name of group.joiners) {
-      const former = recorded.get(name);
-      const present = former && presentEngine(former, engines);
-      if (present && allowed.includes(present)) placed.set(name, present.name);
+      const previous = recorded.get(name);
+      const configured = previous && findConfiguredEngine(previous, engines);
+      if (configured && allowed.includes(configured)) placed.set(name, configured.name);
     }
   }
   for (const group of groups) {
-    for (const name of group.joiners.filter((one) => !placed.has(one))) {
+    for (const name of group.joiners.filter((joiner) => !placed.has(joiner))) {
       const [emptiest] = enginesFor(group, engines).toSorted(
         (a, b) =>
           load(a, group.joiners) - load(b, group.joiners) ||
@@ -191,11 +194,11 @@ export function spread(
 }
 
 /**
- * The engines with data of joiners, by the joiners' names, so that one which comes back finds it: after `npm stop` the state does
- * not say where it was.
+ * The Docker engines that hold joiners' data, by joiner name, so that a recreated joiner finds its data: after `npm
+ * stop` the state no longer records where it ran.
  *
- * @param prefix what the names of the stack's members and of their apps' volumes begin with.
- * @param resourcePrefix what follows in the names of these volumes, except for that with the certificates.
+ * @param prefix the name prefix of the stack's members and of their app volumes.
+ * @param resourcePrefix follows `prefix` in the names of these volumes, except for the certificate volume.
  */
 export function enginesWithData(
   volumes: readonly FoundVolume[],
@@ -208,31 +211,33 @@ export function enginesWithData(
   return new Map(
     oldestFirst.flatMap(({ name, engine }) => {
       const joiner = joinerIn(name, `${prefix}-${resourcePrefix}`) ?? joinerIn(name, `${prefix}-`);
-      const isOwn = joiner !== undefined && engine !== undefined;
-      return isOwn ? [[`${prefix}-${joiner}`, engine] as const] : [];
+      const isJoinerVolume = joiner !== undefined && engine !== undefined;
+      return isJoinerVolume ? [[`${prefix}-${joiner}`, engine] as const] : [];
     }),
   );
 }
 
-/** Finds an earlier engine among those that are configured now. The only one of a stack has become the first of several. */
-function presentEngine(
+/**
+ * Finds a recorded engine among the configured ones. The engine of a single-engine stack becomes the first of several.
+ */
+function findConfiguredEngine(
   { name, host }: Partial<NamedEngine>,
   engines: readonly Engine[],
 ): Engine | undefined {
-  if (name !== undefined) return engines.find((one) => one.name === name);
-  return engines.find((one) => one.host === host) ?? engines[0];
+  if (name !== undefined) return engines.find((engine) => engine.name === name);
+  return engines.find((engine) => engine.host === host) ?? engines[0];
 }
 
 /**
- * Says that an engine has got another name. Pulumi would take it for another one, and fail when it removes the former
- * one's image, which members there use.
+ * Returns an error if a Docker engine was renamed. Pulumi would treat it as a new engine, and fail to remove the
+ * previous engine's image, which the members there still use.
  */
 export function renamedEngineError(
   engines: readonly NamedEngine[],
-  former: readonly NamedEngine[],
+  previous: readonly NamedEngine[],
 ): string | undefined {
   for (const { name, host } of engines) {
-    const known = former.find((one) => one.host === host);
+    const known = previous.find((engine) => engine.host === host);
     if (known === undefined || known.name === name) continue;
     return (
       `engines has the name ${name} for ${host}, but what the stack has there is named after ${known.name}; give that ` +

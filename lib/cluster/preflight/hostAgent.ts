@@ -11,7 +11,7 @@ import { portError, takenPort, tryTcp, tryUdp, useOfSwarm } from "./ports.ts";
 
 /** Where the agents will run. */
 export interface AgentEngine {
-  /** Whether the engine's host is this one. The ports of another cannot be tested from here. */
+  /** Whether the Docker engine runs on this machine. The ports of a remote host cannot be tested from here. */
   readonly isHere: boolean;
   readonly engine: EngineFacts;
 }
@@ -19,45 +19,48 @@ export interface AgentEngine {
 export async function hostAgentErrors(
   settings: ClusterSettings,
   names: Names,
-  own: readonly FoundContainer[],
+  ownContainers: readonly FoundContainer[],
   { isHere, engine }: AgentEngine,
 ): Promise<string[]> {
   if (!settings.hostAgent) return [];
-  const agents = await findAgents({ ...agentIn(names.hostAgentDir), token: () => tokenIn(own) });
+  const agents = await findAgents({
+    ...agentIn(names.hostAgentDir),
+    token: () => tokenIn(ownContainers),
+  });
   const isUp =
     agents.some(({ belonging }) => belonging === "own") ||
-    own.some(({ name, isRunning }) => name === names.host && isRunning);
+    ownContainers.some(({ name, isRunning }) => name === names.host && isRunning);
   const { hostAgentIn, hostAgentPort, rpcPort } = settings;
-  const isTaken = isHere ? await isPortTaken(settings, own, isUp) : !isUp;
-  const holder =
-    useOfSwarm(hostAgentPort, engine) ?? (isHere ? processAt(settings, agents) : undefined);
+  const isTaken = isHere ? await isPortTaken(settings, ownContainers, isUp) : !isUp;
+  const portUser =
+    useOfSwarm(hostAgentPort, engine) ?? (isHere ? describePortUser(settings, agents) : undefined);
   const code = isHere && !isUp ? await tryTcp("127.0.0.1", rpcPort) : undefined;
-  const other = isHere ? `${assignment("hostAgentIn", "process")} or ` : "";
+  const processAdvice = isHere ? `${assignment("hostAgentIn", "process")} or ` : "";
   return [
     !isHere &&
       !isUp &&
-      (await isProcessThere(settings, names, own)) &&
+      (await hasRemoteAgentProcess(settings, names, ownContainers)) &&
       "the host's agent is a process on the engine's host, where only a command on that machine can end it; " +
         `${setAdvice("hostAgentIn", "container")} and ${upCommand()} there, then continue here`,
     hostAgentIn === "container" &&
       engine.remapsUsers &&
       "the engine remaps the users of containers (userns-remap), so it refuses containers on the host's own " +
-        `network, which the host's agent needs; ${byUsage("run", "set")} ${other}${assignment("hostAgent", false)}`,
-    isTaken && holder && portError("hostAgentPort", hostAgentPort, holder),
+        `network, which the host's agent needs; ${byUsage("run", "set")} ${processAdvice}${assignment("hostAgent", false)}`,
+    isTaken && portUser && portError("hostAgentPort", hostAgentPort, portUser),
     code && takenPort("rpcPort", "127.0.0.1", rpcPort, code),
-  ].filter((obstacle) => typeof obstacle === "string");
+  ].filter((error) => typeof error === "string");
 }
 
 /**
- * Whether the host's agent runs on another machine although no container has it. That machine's ports can be tested from a
- * member, and it must still listen: the others take an agent that was just removed for alive.
+ * Whether the host agent runs as a process on a remote host. Its port is probed from a member, because the other
+ * members still report an agent that was just removed as alive.
  */
-async function isProcessThere(
+async function hasRemoteAgentProcess(
   { hostAgentPort: port, subnet }: ClusterSettings,
   names: Names,
-  own: readonly FoundContainer[],
+  ownContainers: readonly FoundContainer[],
 ): Promise<boolean> {
-  const [member] = agentsThatRun(own);
+  const [member] = agentsThatRun(ownContainers);
   if (member === undefined) return false;
   const members = await membersSeenBy(viewThrough(member), 3000).catch(() => []);
   if (!members.some(({ name, status }) => name === names.host && status === "alive")) return false;
@@ -69,14 +72,14 @@ async function isProcessThere(
 /** An unused loopback address: a port is taken there only if a process listens on all addresses. */
 const anyLoopback = "127.79.46.1";
 
-/** Whether others have the port of the host's agent, which listens on the gateway's address only. */
+/** Whether another process uses the port of the host agent, which listens only on the gateway address. */
 async function isPortTaken(
   { hostAgentPort: port, subnet }: ClusterSettings,
-  own: readonly FoundContainer[],
+  ownContainers: readonly FoundContainer[],
   isUp: boolean,
 ): Promise<boolean> {
   // A port that the seed publishes on all addresses is freed when the seed is replaced.
-  const isOwn = own.some(({ published }) => published.includes(`0.0.0.0:${port}/tcp`));
+  const isOwn = ownContainers.some(({ published }) => published.includes(`0.0.0.0:${port}/tcp`));
   const addresses = [...(isOwn ? [] : [anyLoopback]), ...(isOwn || isUp ? [] : [subnet.gateway])];
   const codes = await Promise.all(
     addresses.flatMap((address) => [tryTcp(address, port), tryUdp(address, port)]),
@@ -84,8 +87,8 @@ async function isPortTaken(
   return codes.includes("EADDRINUSE");
 }
 
-/** Which process has the port of the host's agent, as the rest of a sentence. */
-function processAt(
+/** Describes the process that uses the host agent's port, as the end of a sentence. */
+function describePortUser(
   { hostAgentPort: port, subnet: { gateway } }: ClusterSettings,
   agents: readonly RunningAgent[],
 ): string {

@@ -9,14 +9,14 @@ import { chooseOther } from "../../settings/rules.ts";
 
 /** @returns the error's code, or undefined if the port is free. */
 export function tryTcp(address: string, port: number): Promise<string | undefined> {
-  return faultOf(createServer().listen({ host: address, port, exclusive: true }));
+  return bindErrorOf(createServer().listen({ host: address, port, exclusive: true }));
 }
 
 export function tryUdp(address: string, port: number): Promise<string | undefined> {
-  return faultOf(createSocket("udp4").bind({ address, port, exclusive: true }));
+  return bindErrorOf(createSocket("udp4").bind({ address, port, exclusive: true }));
 }
 
-async function faultOf(socket: Server | Socket): Promise<string | undefined> {
+async function bindErrorOf(socket: Server | Socket): Promise<string | undefined> {
   try {
     await once(socket, "listening");
     return undefined;
@@ -29,34 +29,41 @@ async function faultOf(socket: Server | Socket): Promise<string | undefined> {
 }
 
 /**
- * Tests a port that the engine is to publish. What the stack's own containers have of it, perhaps at another address, they
- * give back before the new ones take it.
+ * Tests a port that Docker will publish. The stack's own containers release the port, on whichever address, before
+ * their replacements bind it.
  */
 export async function tryPublishing(
-  own: readonly Pick<FoundContainer, "published">[],
+  ownContainers: readonly Pick<FoundContainer, "published">[],
   address: string,
   port: number,
   attempt = tryTcp,
 ): Promise<string | undefined> {
-  const published = own.flatMap((container) => container.published);
-  const isOwn = (at: string) => published.includes(`${at}:${port}/tcp`);
-  // While one address has the port, nobody can take it at all of them.
-  const isSplit =
-    everywhere.includes(address) && published.some((at) => at.endsWith(`:${port}/tcp`));
-  const all = Object.values(networkInterfaces()).flatMap((interfaces = []) => interfaces);
-  const ownAddresses = all.filter(({ family }) => family === "IPv4").map((one) => one.address);
-  for (const at of isSplit ? ownAddresses : [address]) {
-    const code = await attempt(at, port);
-    const isFree = code === undefined || (code === "EADDRINUSE" && [at, ...everywhere].some(isOwn));
-    // The engine may take ports that this user may not.
+  const published = ownContainers.flatMap((container) => container.published);
+  const isOwn = (bindAddress: string) => published.includes(`${bindAddress}:${port}/tcp`);
+  // While the port is bound on one address, it cannot be bound on the wildcard address.
+  const testsEachAddress =
+    wildcardAddresses.includes(address) &&
+    published.some((binding) => binding.endsWith(`:${port}/tcp`));
+  const interfaceAddresses = Object.values(networkInterfaces()).flatMap(
+    (interfaces = []) => interfaces,
+  );
+  const hostAddresses = interfaceAddresses
+    .filter(({ family }) => family === "IPv4")
+    .map((info) => info.address);
+  for (const candidate of testsEachAddress ? hostAddresses : [address]) {
+    const code = await attempt(candidate, port);
+    const isFree =
+      code === undefined ||
+      (code === "EADDRINUSE" && [candidate, ...wildcardAddresses].some(isOwn));
+    // The Docker engine can bind privileged ports that this user cannot.
     if (!isFree && code !== "EACCES") return code;
   }
   return undefined;
 }
 
-const everywhere = ["0.0.0.0", "::"];
+const wildcardAddresses = ["0.0.0.0", "::"];
 
-/** Why the engine itself listens on a port, as a Swarm node does for other nodes; as the rest of a sentence. */
+/** Explains why the Docker engine itself listens on a port, as a Swarm node does, as the end of a sentence. */
 export function useOfSwarm(port: number, { isSwarmNode }: EngineFacts): string | undefined {
   // Like Serf, Swarm gossips with memberlist, on memberlist's default port.
   return isSwarmNode && port === gossipPort

@@ -1,4 +1,4 @@
-/** Finds obstacles to a stack on several engines, or of services, before anything is created. */
+/** Preflight checks for a stack on several Docker engines or with Swarm services, run before anything is created. */
 import { pingEngine } from "../../docker/api.ts";
 import { chosenEngine } from "../../docker/context.ts";
 import { isEngineHere } from "../../docker/engineInfo.ts";
@@ -23,7 +23,7 @@ import { placementErrors } from "../swarm/plan.ts";
 import { guestErrors, subnetErrors, type WantedStack } from "./singleEngine.ts";
 import { foreignNetworks, nameConflicts, otherStates } from "./takenNames.ts";
 
-/** Lists the obstacles as `findSingleEngineErrors` does. */
+/** Lists the preflight errors in the same form as `findSingleEngineErrors`. */
 export async function findSeveralEnginesErrors(
   wanted: WantedStack,
   inventory: Inventory,
@@ -31,15 +31,18 @@ export async function findSeveralEnginesErrors(
 ): Promise<string[]> {
   const { settings, names, owner, agents } = wanted;
   const { engines } = settings;
-  const places = await onEach(engines, swarmMembership);
-  const nodes = places[0]!.ControlAvailable ? (await listNodes()).map(({ id }) => id) : [];
-  const faults = swarmErrors(settings, places, nodes);
-  if (faults.length > 0) return faults;
+  const memberships = await onEach(engines, swarmMembership);
+  const nodes = memberships[0]!.ControlAvailable ? (await listNodes()).map(({ id }) => id) : [];
+  const membershipErrors = swarmErrors(settings, memberships, nodes);
+  if (membershipErrors.length > 0) return membershipErrors;
   const { foreign, networks } = inventory;
   const containers = [...containersOf(agents).keys()];
   const volumes = engines.flatMap(({ name }) => Object.values(volumesOn(names.volumes, name)));
-  const others = otherStates(owner.labels, inventory.namesakes, [...containers, names.network]);
-  if (others.length > 0) return others;
+  const stateErrors = otherStates(owner.labels, inventory.namesakes, [
+    ...containers,
+    names.network,
+  ]);
+  if (stateErrors.length > 0) return stateErrors;
   const guests = await onEach(engines, () => guestErrors(wanted, inventory));
   const where = "one of the engines";
   return [
@@ -55,18 +58,18 @@ export async function findSeveralEnginesErrors(
 /** @param nodes the nodes of the first engine's Swarm. */
 export function swarmErrors(
   { engines }: Pick<ClusterSettings, "engines">,
-  places: readonly SwarmMembership[],
+  memberships: readonly SwarmMembership[],
   nodes: readonly string[],
 ): string[] {
-  const [manager, ...others] = engines;
-  if (!places[0]!.ControlAvailable) {
+  const [manager, ...otherEngines] = engines;
+  if (!memberships[0]!.ControlAvailable) {
     return [
       `the engine ${manager!.name}, the first of engines, is no manager of a Swarm; run \`docker swarm init\` there, ` +
         "and the command that it prints on each other host, or name a manager first",
     ];
   }
-  return others
-    .filter((_, index) => !nodes.includes(places[index + 1]!.NodeID ?? ""))
+  return otherEngines
+    .filter((_, index) => !nodes.includes(memberships[index + 1]!.NodeID ?? ""))
     .map(
       ({ name }) =>
         `the engine ${name} is not in the Swarm of ${manager!.name}; run on its host the command that ` +
@@ -88,66 +91,66 @@ export async function findSwarmErrors(
           "that it prints on each other host",
     ];
   }
-  const others = otherStates(owner.labels, inventory.namesakes, [names.network]);
-  if (others.length > 0) return others;
+  const stateErrors = otherStates(owner.labels, inventory.namesakes, [names.network]);
+  if (stateErrors.length > 0) return stateErrors;
   const found = (await listInSwarm("service")).filter((service) => !owns(owner, service));
   const foreign = found.map(({ name }) => name);
-  const own = services.map(({ name }) => name);
+  const serviceNames = services.map(({ name }) => name);
   const { networks } = inventory;
   return [
     ...placementErrors(services, await listNodes()),
-    ...nameConflicts("the Swarm", "service", own, foreign),
+    ...nameConflicts("the Swarm", "service", serviceNames, foreign),
     ...nameConflicts("the engine", "network", [names.network], foreignNetworks(owner, networks)),
     ...subnetErrors(wanted, networks, await isEngineHere()),
     ...(await guestErrors(wanted, inventory)),
   ];
 }
 
-/** Milliseconds in which it must answer. */
-const answerTime = 5000;
+/** Milliseconds within which a previous Docker engine must respond. */
+const pingTimeout = 5000;
 
-/** Whether a state that names this machine's engine may be that of a cluster behind the same socket of another machine. */
+/** Whether a state that names a local socket may describe a cluster on another machine with the same socket path. */
 export function mayBeElsewhere(host: string, env: NodeJS.ProcessEnv): boolean {
   return /^(unix|npipe):/.test(host) && isShared(env);
 }
 
-/** Whether the engine has anything of what a state lists. */
+/** Whether the Docker engine has any of the objects that a state lists. */
 export function hasAnyOf(
   ids: ReadonlySet<string>,
   { containers, networks, volumes }: OwnObjects,
 ): boolean {
-  const things = [...containers, ...networks].map(({ id }) => id);
-  return [...things, ...volumes.map(({ name }) => name)].some((id) => ids.has(id));
+  const objectIds = [...containers, ...networks].map(({ id }) => id);
+  return [...objectIds, ...volumes.map(({ name }) => name)].some((id) => ids.has(id));
 }
 
 type OwnObjects = Pick<Inventory, "containers" | "networks" | "volumes">;
 
 /**
- * Looks at the engine on which the stack was brought up, if this process uses another one. The same engine can have
- * several addresses, so what the present one has is compared first.
+ * Inspects the Docker engine to which the stack was deployed, if this process uses a different one. An engine can have
+ * several addresses, so the objects on the current engine are compared first.
  */
 export async function checkPreviousEngine(
-  { engineHost: former, ids }: Pick<RecordedState, "engineHost" | "ids">,
+  { engineHost: previous, ids }: Pick<RecordedState, "engineHost" | "ids">,
   inventory: OwnObjects,
 ): Promise<Findings> {
-  if (former === undefined || ids.size === 0) return nothing;
-  if (former.host === (chosenEngine()?.host ?? defaultHost)) {
-    if (!mayBeElsewhere(former.host, process.env) || hasAnyOf(ids, inventory)) return nothing;
+  if (previous === undefined || ids.size === 0) return noFindings;
+  if (previous.host === (chosenEngine()?.host ?? defaultHost)) {
+    if (!mayBeElsewhere(previous.host, process.env) || hasAnyOf(ids, inventory)) return noFindings;
     const warning =
-      `The state lists a cluster on the engine ${former.host}, but this machine's has nothing of it, so everything is recreated here. ` +
+      `The state lists a cluster on the engine ${previous.host}, but this machine's has nothing of it, so everything is recreated here. ` +
       "If it runs on another machine, it keeps running there unnoticed: run this there, or name that engine in dockerHost.";
     return { errors: [], warnings: [warning] };
   }
-  if (inventory.networks.some(({ id }) => ids.has(id))) return nothing;
-  const obstacle =
-    `the cluster runs on the engine ${former.host}, and would keep running there unnoticed; to move it, let dockerHost name ` +
+  if (inventory.networks.some(({ id }) => ids.has(id))) return noFindings;
+  const error =
+    `the cluster runs on the engine ${previous.host}, and would keep running there unnoticed; to move it, let dockerHost name ` +
     `that engine again, run ${destroyCommand()}, and only then name the new one`;
-  return await refuseIfThere(former, ids, listNetworks, obstacle);
+  return await refuseIfStillDeployed(previous, ids, listNetworks, error);
 }
 
 /**
- * Looks for the containers of a state on the engines that have their names now. On another machine Pulumi would take them for
- * deleted, and make them anew without their data.
+ * Checks that the recorded containers are on the engines that now have the recorded names. If a name points to another
+ * machine, Pulumi would consider the containers deleted and recreate them without their data.
  */
 export async function checkPreviousEngines(
   { engines }: Pick<ClusterSettings, "engines">,
@@ -155,24 +158,29 @@ export async function checkPreviousEngines(
   containers: readonly Pick<FoundContainer, "id" | "engine">[],
 ): Promise<Findings> {
   const { engineHost, engineHosts, ids } = recorded;
-  const places = [...recorded.engines.values()];
-  // The only engine that a stack had has no name in the state, and goes on as the first of several.
-  const only = engineHosts.length === 0 && engineHost && { name: engines[0]!.name, ...engineHost };
+  const recordedEngines = [...recorded.engines.values()];
+  // The engine of a single-engine stack has no name in the state, and becomes the first of several.
+  const singleEngine = engineHosts.length === 0 &&
+    engineHost && { name: engines[0]!.name, ...engineHost };
   const found = containers.filter(({ id }) => ids.has(id));
-  const findings = (only ? [only] : engineHosts).map(async ({ name, ...former }) => {
-    const present = engines.find((one) => one.name === name);
-    const hadAny = places.some((place) => place.name === (only ? undefined : name));
-    const hasAny = found.some(({ engine }) => engine?.name === name);
-    if (present === undefined || !hadAny || hasAny) return nothing;
-    const other = only ? found[0]?.engine : undefined;
-    const obstacle = only
-      ? `the cluster runs on the engine ${other?.name ?? former.host}, so engines has to begin with that one`
-      : `engines has ${present.host} for ${name}, but what the stack has on ${name} is on ${former.host}; give the new ` +
-        "engine another name";
-    if (other !== undefined) return { errors: [obstacle], warnings: [] };
-    if (present.host === former.host) return nothing;
-    return await refuseIfThere(former, ids, () => listContainers({}), obstacle);
-  });
+  const findings = (singleEngine ? [singleEngine] : engineHosts).map(
+    async ({ name, ...previous }) => {
+      const configured = engines.find((engine) => engine.name === name);
+      const hadContainers = recordedEngines.some(
+        (engine) => engine.name === (singleEngine ? undefined : name),
+      );
+      const hasContainers = found.some(({ engine }) => engine?.name === name);
+      if (configured === undefined || !hadContainers || hasContainers) return noFindings;
+      const actualEngine = singleEngine ? found[0]?.engine : undefined;
+      const error = singleEngine
+        ? `the cluster runs on the engine ${actualEngine?.name ?? previous.host}, so engines has to begin with that one`
+        : `engines has ${configured.host} for ${name}, but what the stack has on ${name} is on ${previous.host}; give the new ` +
+          "engine another name";
+      if (actualEngine !== undefined) return { errors: [error], warnings: [] };
+      if (configured.host === previous.host) return noFindings;
+      return await refuseIfStillDeployed(previous, ids, () => listContainers({}), error);
+    },
+  );
   const all = await Promise.all(findings);
   return {
     errors: all.flatMap(({ errors }) => errors),
@@ -185,23 +193,23 @@ interface Findings {
   readonly warnings: readonly string[];
 }
 
-const nothing: Findings = { errors: [], warnings: [] };
+const noFindings: Findings = { errors: [], warnings: [] };
 
-async function refuseIfThere(
-  former: EngineHost,
+async function refuseIfStillDeployed(
+  previous: EngineHost,
   ids: ReadonlySet<string>,
   list: () => Promise<readonly { readonly id: string }[]>,
-  obstacle: string,
+  error: string,
 ): Promise<Findings> {
   try {
-    const found = await onEngine({ name: former.host, ...former }, async () => {
-      await pingEngine(answerTime);
+    const found = await onEngine({ name: previous.host, ...previous }, async () => {
+      await pingEngine(pingTimeout);
       return await list();
     });
-    return found.some(({ id }) => ids.has(id)) ? { errors: [obstacle], warnings: [] } : nothing;
+    return found.some(({ id }) => ids.has(id)) ? { errors: [error], warnings: [] } : noFindings;
   } catch {
     const warning =
-      `The stack was on the engine ${former.host}, which does not answer. What it has there is not removed, and runs ` +
+      `The stack was on the engine ${previous.host}, which does not answer. What it has there is not removed, and runs ` +
       "on if that engine does.";
     return { errors: [], warnings: [warning] };
   }

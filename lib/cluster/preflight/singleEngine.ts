@@ -1,4 +1,4 @@
-/** Finds obstacles to a stack on the engine and the host, before anything is created. */
+/** Preflight checks of the Docker engine and its host, run before anything is created. */
 import { networkInterfaces } from "node:os";
 import { engineFacts, isEngineHere } from "../../docker/engineInfo.ts";
 import type { FoundContainer, FoundNetwork, Inventory } from "../../docker/found.ts";
@@ -16,7 +16,7 @@ import { type AgentEngine, hostAgentErrors } from "./hostAgent.ts";
 import { portError, takenPort, tryPublishing, tryUdp, useOfSwarm } from "./ports.ts";
 import { containerNames, otherStates, takenNames } from "./takenNames.ts";
 
-/** A stack that is about to be brought up, with what its state says. */
+/** A stack that is about to be deployed, with its recorded state. */
 export interface WantedStack extends MemberPlanInput {
   readonly owner: Owner;
   readonly agents: Agents;
@@ -26,8 +26,8 @@ export interface WantedStack extends MemberPlanInput {
 }
 
 /**
- * Lists the obstacles as sentences that name the setting; empty if there are none. What the stack itself already
- * uses is not an obstacle.
+ * Lists the preflight errors as sentences that name the setting; empty if there are none. Names, subnets and ports that
+ * the stack itself already uses are not errors.
  */
 export async function findSingleEngineErrors(
   wanted: WantedStack,
@@ -35,24 +35,24 @@ export async function findSingleEngineErrors(
   layerErrors: readonly string[],
 ): Promise<string[]> {
   const { settings, names, owner, agents } = wanted;
-  const own = [...containerNames(wanted), names.network];
-  const others = otherStates(owner.labels, inventory.namesakes, own);
-  if (others.length > 0) return others;
-  const place = { isHere: await isEngineHere(), engine: await engineFacts() };
+  const wantedNames = [...containerNames(wanted), names.network];
+  const stateErrors = otherStates(owner.labels, inventory.namesakes, wantedNames);
+  if (stateErrors.length > 0) return stateErrors;
+  const agentEngine = { isHere: await isEngineHere(), engine: await engineFacts() };
   const { containers } = inventory;
   const images = [...containersOf(agents).values()].map(({ image }) => image);
   return [
     ...takenNames(wanted, { ...inventory, wantedImages: images }),
-    ...subnetErrors(wanted, inventory.networks, place.isHere),
+    ...subnetErrors(wanted, inventory.networks, agentEngine.isHere),
     ...rollingErrors(settings, names, inventory),
     ...(await guestErrors(wanted, inventory)),
-    ...(await gossipPortErrors(settings, containers, place)),
-    ...(await hostAgentErrors(settings, names, containers, place)),
+    ...(await gossipPortErrors(settings, containers, agentEngine)),
+    ...(await hostAgentErrors(settings, names, containers, agentEngine)),
     ...layerErrors,
   ];
 }
 
-/** @param isHere whether the engine's host is this one. */
+/** @param isHere whether the Docker engine runs on this machine. */
 export function subnetErrors(
   { settings, owner }: Pick<WantedStack, "settings" | "owner">,
   networks: readonly FoundNetwork[],
@@ -86,7 +86,7 @@ function rollingErrors(
 ): string[] {
   if (maxUnavailable === undefined || !containers.some(({ isRunning }) => isRunning)) return [];
   return networks
-    .filter((one) => one.name === names.network && one.subnets.join() !== subnet.cidr)
+    .filter((network) => network.name === names.network && network.subnets.join() !== subnet.cidr)
     .map(
       ({ subnets }) =>
         `subnet is ${subnet.cidr}, but the cluster runs in ${subnets.join()}, and changing the network takes ` +
@@ -97,17 +97,17 @@ function rollingErrors(
 
 async function gossipPortErrors(
   { publishAddress: address, gossipPort: port }: ClusterSettings,
-  own: readonly FoundContainer[],
+  ownContainers: readonly FoundContainer[],
   { isHere, engine }: AgentEngine,
 ): Promise<string[]> {
   // While the engine keeps restarting the seed's container, it holds its ports only part of the time.
-  if (own.some(({ state }) => state === "restarting")) return [];
-  const use = useOfSwarm(port, engine);
-  const bySwarm = use && portError("gossipPort", port, use);
-  if (!isHere) return bySwarm === undefined ? [] : [bySwarm];
+  if (ownContainers.some(({ state }) => state === "restarting")) return [];
+  const swarmUse = useOfSwarm(port, engine);
+  const swarmError = swarmUse && portError("gossipPort", port, swarmUse);
+  if (!isHere) return swarmError === undefined ? [] : [swarmError];
   const [tcp, udp] = await Promise.all([
-    tryPublishing(own, address, port),
-    tryPublishing(own, address, port, tryUdp),
+    tryPublishing(ownContainers, address, port),
+    tryPublishing(ownContainers, address, port, tryUdp),
   ]);
   const code = tcp ?? udp;
   if (code === undefined) return [];
@@ -116,7 +116,7 @@ async function gossipPortErrors(
       `publishAddress is ${address}, which is not an address of this host; set it to one of them`,
     ];
   }
-  return [bySwarm ?? takenPort("gossipPort", address, port, code, tcp ? "TCP" : "UDP")];
+  return [swarmError ?? takenPort("gossipPort", address, port, code, tcp ? "TCP" : "UDP")];
 }
 
 export function describePreflightErrors(errors: readonly string[]): string {
@@ -124,21 +124,21 @@ export function describePreflightErrors(errors: readonly string[]): string {
   return others.length === 0
     ? `The ${byUsage("stack", "cluster")} cannot be brought up here: ${only}`
     : `The ${byUsage("stack", "cluster")} cannot be brought up here, for ${errors.length} reasons:\n` +
-        errors.map((obstacle) => `  - ${obstacle}`).join("\n");
+        errors.map((error) => `  - ${error}`).join("\n");
 }
 
 /**
- * Finds containers of others on the network or a volume that this `up` replaces. It would remove all members first, and
- * then fail. Otherwise such containers are no obstacle.
+ * Finds foreign containers that use the network or a volume that this `up` replaces. The `up` would remove all members
+ * and then fail. Foreign containers are allowed otherwise.
  */
 export async function guestErrors(wanted: WantedStack, inventory: Inventory): Promise<string[]> {
   const { networks, volumes } = replacedObjects(wanted, inventory);
   const { labels } = wanted.owner;
   const successor = `by one with subnet ${wanted.settings.subnet.cidr}`;
-  const fate = "has to be replaced";
+  const reason = "has to be replaced";
   const guests = await Promise.all([
-    guestConflicts({ networks, volumes: [] }, labels, `${fate} ${successor}`),
-    guestConflicts({ networks: [], volumes }, labels, fate),
+    guestConflicts({ networks, volumes: [] }, labels, `${reason} ${successor}`),
+    guestConflicts({ networks: [], volumes }, labels, reason),
   ]);
   return guests.flat();
 }
@@ -148,20 +148,20 @@ export function replacedObjects(
   { settings, names, recorded }: Pick<WantedStack, "settings" | "names" | "recorded">,
   inventory: Inventory,
 ): RemovedObjects {
-  const state = new Generations(recorded, { inventory });
+  const generations = new Generations(recorded, { inventory });
   const isRenewed = (before: string | undefined, now: string | undefined) =>
     before !== undefined && before !== now;
   return {
     networks: inventory.networks
       .filter(({ name }) => name === names.network && recorded.networks.has(name))
       .filter(
-        (one) =>
-          one.subnets.join() !== settings.subnet.cidr ||
-          isRenewed(recorded.networks.get(one.name), state.ofNetwork(one.name)),
+        (network) =>
+          network.subnets.join() !== settings.subnet.cidr ||
+          isRenewed(recorded.networks.get(network.name), generations.ofNetwork(network.name)),
       )
       .map(({ name }) => name),
     volumes: inventory.volumes
-      .filter(({ name }) => isRenewed(recorded.volumes.get(name), state.ofVolume(name)))
+      .filter(({ name }) => isRenewed(recorded.volumes.get(name), generations.ofVolume(name)))
       .map(({ name }) => name),
   };
 }

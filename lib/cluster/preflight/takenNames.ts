@@ -42,20 +42,20 @@ export function takenNames(
   ];
 }
 
-/** Says of each wanted name that others have it, and what to do about that, other than renaming the stack. */
+/** Reports each wanted name that a foreign object has, with a remedy other than renaming the stack. */
 export function nameConflicts(
   where: string,
   kind: string,
   wanted: readonly string[],
   found: readonly string[],
-  adviceOn = (name: string) => `remove it with \`docker ${kind} rm ${name}\``,
+  adviceFor = (name: string) => `remove it with \`docker ${kind} rm ${name}\``,
 ): string[] {
   return wanted
     .filter((name) => found.includes(name))
     .map(
       (name) =>
         `${where} has ${kind === "image" ? "an" : "a"} ${kind} named ${name} that does not belong to this stack, which ` +
-        `needs the name; ${adviceOn(name)}, or give the stack another name`,
+        `needs the name; ${adviceFor(name)}, or give the stack another name`,
     );
 }
 
@@ -73,24 +73,26 @@ export function containerNames({ settings, names, extension }: WantedNames): str
   ];
 }
 
-/** Says who has a stack with this one's name, if that has a wanted name. All other obstacles would only follow from it. */
+/**
+ * Reports other states of a stack with this name that use a wanted name. Any other error would only be a consequence.
+ */
 export function otherStates(
   { [stackLabel]: stack }: Labels,
   { containers, networks, volumes }: Namesakes,
   wanted: readonly string[],
 ): string[] {
-  const taking = [...containers, ...networks].filter(({ name }) => wanted.includes(name));
-  const identities = new Set(taking.map(({ labels }) => labels[stateLabel]));
+  const conflicting = [...containers, ...networks].filter(({ name }) => wanted.includes(name));
+  const identities = new Set(conflicting.map(({ labels }) => labels[stateLabel]));
   return statesOf([...containers, ...networks, ...volumes])
     .filter(({ identity }) => identities.has(identity))
     .map((state) => {
-      const way =
+      const sharingAdvice =
         state.backend === undefined ? "" : `to work on that one, ${wayToShare(state.backend)}; or `;
       const found = `the engine has ${whose(stack, state)}, which is not the current state`;
       return byUsage(
-        `${found}; ${way}give yours another name, \`npm start -- --stack NAME\`, or, if that state is lost, remove what it ` +
+        `${found}; ${sharingAdvice}give yours another name, \`npm start -- --stack NAME\`, or, if that state is lost, remove what it ` +
           `has here with \`npm stop -- --stack ${stack}\``,
-        `${found}: perhaps it is a stack or a cluster whose name differs from yours only in signs such as _ and -; ${way}give ` +
+        `${found}: perhaps it is a stack or a cluster whose name differs from yours only in signs such as _ and -; ${sharingAdvice}give ` +
           "yours another name, or, if that state is lost, remove what it has here by hand",
       );
     });

@@ -23,20 +23,22 @@ export interface Container {
 }
 
 /**
- * The containers' addresses on the cluster's network, by container name. First those that were given to a container: one that
- * could not start, because another has its address, is recorded with it as well.
+ * The containers' addresses on the cluster network, by container name. Containers that actually received their address
+ * come first: a container that failed to start because its address was in use is recorded with that address too.
  */
 export function addressesIn(containers: readonly Container[]): ReadonlyMap<string, string> {
   const addressOf = ({ networksAdvanced }: Container) => networksAdvanced?.[0]?.ipv4Address;
-  // The provider reads the address from the container once that runs.
-  const given = containers.filter((one) =>
-    one.networkDatas?.some(({ ipAddress }) => ipAddress === addressOf(one)),
+  // The provider reads the address from the container once it is running.
+  const withAssignedAddress = containers.filter((container) =>
+    container.networkDatas?.some(({ ipAddress }) => ipAddress === addressOf(container)),
   );
-  const found = [...given, ...containers].flatMap((one) => {
-    const address = addressOf(one);
-    return one.name !== undefined && address !== undefined ? [[one.name, address] as const] : [];
+  const entries = [...withAssignedAddress, ...containers].flatMap((container) => {
+    const address = addressOf(container);
+    return container.name !== undefined && address !== undefined
+      ? [[container.name, address] as const]
+      : [];
   });
-  return new Map(found);
+  return new Map(entries);
 }
 
 /** The cluster's subnet and ports, as far as they were created. */
@@ -44,22 +46,25 @@ export function allocationIn(ofType: (type: string) => readonly Outputs[]): Reco
   const containers: readonly Container[] = ofType(containerType);
   // A program may have networks of its own within the cluster.
   const [network] = ofType(networkType).filter(
-    (one) => labelIn(one, stackLabel) !== undefined && labelIn(one, roleLabel) !== appRole,
+    (outputs) =>
+      labelIn(outputs, stackLabel) !== undefined && labelIn(outputs, roleLabel) !== appRole,
   );
-  const plans = network?.["ipamConfigs"] as readonly types.output.NetworkIpamConfig[] | undefined;
-  const process = ofType(hostAgentType)[0] as { readonly rpcPort?: number } | undefined;
-  // No other member than the seed publishes its gossip port.
+  const ipamConfigs = network?.["ipamConfigs"] as
+    readonly types.output.NetworkIpamConfig[] | undefined;
+  const hostProcess = ofType(hostAgentType)[0] as { readonly rpcPort?: number } | undefined;
+  // Only the seed publishes its gossip port.
   const published = containers
     .flatMap(({ ports = [] }) => ports)
     .find(({ internal, external }) => internal === gossipPort && external);
   return {
-    subnet: plans?.[0]?.subnet ?? ofType(serviceType).map(subnetOfTasks).find(Boolean),
+    subnet: ipamConfigs?.[0]?.subnet ?? ofType(serviceType).map(subnetOfTasks).find(Boolean),
     gossipPort: published?.external,
-    rpcPort: containers.map(({ envs = [] }) => rpcPortIn(envs)).find(Boolean) ?? process?.rpcPort,
+    rpcPort:
+      containers.map(({ envs = [] }) => rpcPortIn(envs)).find(Boolean) ?? hostProcess?.rpcPort,
   };
 }
 
-/** The subnet of a service's tasks, of which each agent is told; see `describeTask`. Undefined for an app. */
+/** The subnet of a service's tasks, which is passed to each agent; see `describeTask`. Undefined for an app. */
 function subnetOfTasks(outputs: Outputs): string | undefined {
   const { taskSpec } = outputs as { readonly taskSpec?: types.output.ServiceTaskSpec };
   const { args = [], labels = [] } = taskSpec?.containerSpec ?? {};

@@ -1,4 +1,4 @@
-/** What a stack's last `up` made and wrote, which `npm run drift` compares with what there is. */
+/** What a stack's last `up` created and wrote, which `npm run drift` compares with the observed state. */
 import { isAgentRole, releaseRole, roleLabel } from "../../naming/labels.ts";
 import { nameOn } from "../../naming/names.ts";
 import {
@@ -19,68 +19,85 @@ import type { ConfigurationsInput, Secrets } from "../membership/configurations.
 import type { ConvergenceInput } from "../membership/convergence.ts";
 import { decodeSecret } from "./recorded.ts";
 
-export type LastUp = ReturnType<typeof readLastUp>;
+interface RecordedObject {
+  readonly id: string;
+  readonly inputs: Outputs;
+  readonly name: string;
+}
+
+export interface LastUp {
+  /** Excludes the containers that ran an app's `release` command: they have exited and may be gone. */
+  readonly containers: (RecordedObject & { readonly role: string | undefined })[];
+  readonly networks: { readonly id: string; readonly name: string; readonly subnets: string[] }[];
+  readonly volumes: string[];
+  readonly images: string[];
+  /** The inputs of the agents' containers, by container name. */
+  readonly agents: Map<string, ContainerInputs>;
+  /** The host agent, if it runs as a process. */
+  readonly host: Pick<HostAgentInput, "name" | "generation" | "rpcPort"> | undefined;
+  /** The number of the last requested gossip key rotation. */
+  readonly keyRotation: number;
+  /** The members that should be alive; undefined when no `up` has completed. */
+  readonly expected: ConvergenceInput["expected"] | undefined;
+  readonly guests: ConvergenceInput["guests"] | undefined;
+  /** The files written for the agents, with the secrets; undefined when none were written. */
+  readonly storage: (ConfigurationsInput & Secrets) | undefined;
+}
 
 /** @param resources with their inputs, and their secrets in plain text. */
-export function readLastUp(resources: readonly RecordedResource[]) {
-  const all = (type: string) =>
+export function readLastUp(resources: readonly RecordedResource[]): LastUp {
+  const resourcesOfType = (type: string) =>
     resources
-      .filter((one) => one.type === type)
+      .filter((resource) => resource.type === type)
       .map(({ id = "", inputs = {} }) => ({ id, inputs, name: String(inputs["name"]) }));
-  const component = (wanted: string) => resources.find(({ type }) => type === wanted)?.inputs;
-  const command = (name: string) =>
+  const componentInputs = (wanted: string) => resources.find(({ type }) => type === wanted)?.inputs;
+  const commandInputs = (name: string) =>
     resources.find(({ urn }) => urn.endsWith(`${commandType}::${name}`))?.inputs ?? {};
-  const stdinOf = (name: string) => parsed(decodeSecret(command(name)["stdin"]));
+  const stdinOf = (name: string) => parseIfString(decodeSecret(commandInputs(name)["stdin"]));
   const configurations = (name: string) => {
-    const environment = command(name)["environment"] as Outputs | undefined;
-    return parsed(environment?.["SERF_CONFIGURATIONS"]) as ConfigurationsInput | undefined;
+    const environment = commandInputs(name)["environment"] as Outputs | undefined;
+    return parseIfString(environment?.["SERF_CONFIGURATIONS"]) as ConfigurationsInput | undefined;
   };
-  const containers = all(containerType).map((one) => ({
-    ...one,
-    role: labelIn(one.inputs, roleLabel),
+  const containers = resourcesOfType(containerType).map((container) => ({
+    ...container,
+    role: labelIn(container.inputs, roleLabel),
   }));
-  const gate = stdinOf("convergence") as ConvergenceInput | undefined;
-  // Of several engines the first one's files are compared: all have the same.
-  const [first] = gate?.engines ?? [];
-  const written = configurations(nameOn(first, "storage"));
+  const convergence = stdinOf("convergence") as ConvergenceInput | undefined;
+  // All Docker engines have the same files, so only those of the first are compared.
+  const [firstEngine] = convergence?.engines ?? [];
+  const storageConfig = configurations(nameOn(firstEngine, "storage"));
   return {
-    /** Without those that ran the command `release` of an app: they have ended, and may be gone. */
     containers: containers.filter(({ role }) => ![undefined, releaseRole].includes(role)),
-    networks: all(networkType).map(({ id, name, inputs }) => {
-      const plans = (inputs["ipamConfigs"] ?? []) as readonly { readonly subnet: string }[];
-      return { id, name, subnets: plans.map(({ subnet }) => subnet) };
+    networks: resourcesOfType(networkType).map(({ id, name, inputs }) => {
+      const ipamConfigs = (inputs["ipamConfigs"] ?? []) as readonly { readonly subnet: string }[];
+      return { id, name, subnets: ipamConfigs.map(({ subnet }) => subnet) };
     }),
     // A volume's ID is its name.
-    volumes: all(volumeType).map(({ id }) => id),
-    // Those that the docker client has built have triggers.
-    images: all(imageType)
+    volumes: resourcesOfType(volumeType).map(({ id }) => id),
+    // Images that the Docker CLI built have triggers.
+    images: resourcesOfType(imageType)
       .filter(({ inputs }) => inputs["build"] !== undefined || inputs["triggers"] !== undefined)
       .map(({ name }) => name),
-    /** The inputs of the agents' containers, by container name. */
     agents: new Map(
       containers
         .filter(({ role }) => isAgentRole(role))
         .map(({ name, inputs }) => [name, inputs as unknown as ContainerInputs]),
     ),
-    /** The host's agent, where that is a process. */
-    host: component(hostAgentType) as
+    host: componentInputs(hostAgentType) as
       Pick<HostAgentInput, "name" | "generation" | "rpcPort"> | undefined,
-    /** The number of the last rotation of the gossip key that was asked for. */
-    keyRotation: Number(component(clusterSecretsType)?.["keyRotation"] ?? 0),
-    /** The members that should be alive; undefined when no `up` has completed. */
-    expected: gate?.expected,
-    guests: gate?.guests,
-    /** The files written for the agents, with the secrets; undefined when none were written. */
-    storage: written && {
-      ...written,
+    keyRotation: Number(componentInputs(clusterSecretsType)?.["keyRotation"] ?? 0),
+    expected: convergence?.expected,
+    guests: convergence?.guests,
+    storage: storageConfig && {
+      ...storageConfig,
       fleets: ["storage", "joiners", "host-config", "hosts-config"].flatMap(
-        (name) => configurations(nameOn(first, name))?.fleets ?? [],
+        (name) => configurations(nameOn(firstEngine, name))?.fleets ?? [],
       ),
-      ...(stdinOf(nameOn(first, "storage")) as Secrets),
+      ...(stdinOf(nameOn(firstEngine, "storage")) as Secrets),
     },
   };
 }
 
-function parsed(text: unknown): unknown {
+function parseIfString(text: unknown): unknown {
   return typeof text === "string" ? JSON.parse(text) : undefined;
 }

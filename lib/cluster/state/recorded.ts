@@ -1,4 +1,4 @@
-/** What a stack's state says, for the program and for the commands. */
+/** Reads a stack's state, for the Pulumi program and for the CLI commands. */
 import type { types } from "@pulumi/docker";
 import { defaultHost, type EngineHost } from "../../docker/host.ts";
 import type { ImageBuild } from "../../docker/images/build.ts";
@@ -40,128 +40,174 @@ import {
 } from "../../naming/resourceTypes.ts";
 import type { ImageBuilder } from "../../serf/image.ts";
 import type { Member } from "../../serf/members.ts";
+import type { RecordedAllocation } from "../../settings/allocate.ts";
 import type { HostAgentKind } from "../../settings/types.ts";
 import type { SwarmFormationInput } from "../swarm/convergence.ts";
 import { addressesIn, allocationIn, type Container } from "./addresses.ts";
 
-/** With what the name of the provider of one of several engines begins; the engine's name follows. */
+/** The name prefix of a provider in a stack with several Docker engines; the engine's name follows. */
 export const engineProvider = "engine-";
 
 /**
- * The name of the provider of a stack's engine, of several the first one. Its beginning makes Pulumi treat it as a
- * default provider, so that a preview does not list it among the changes.
+ * The name of the provider for a stack's only or first Docker engine. The prefix makes Pulumi treat it as a default
+ * provider, so that a preview does not list it among the changes.
  */
 export const defaultProvider = "default-engine";
 
-/** What a stack's state says. An empty one belongs to a stack that has not been deployed yet. */
-export type RecordedState = ReturnType<typeof readRecordedState>;
+/** What a stack's state records. The state is empty if the stack has not been deployed yet. */
+export interface RecordedState {
+  /** The names of the project and the stack when it was deployed; undefined if nothing is deployed. */
+  readonly project: string | undefined;
+  readonly stack: string | undefined;
+  /**
+   * The state identity in the labels of the deployed objects. If nothing is deployed, the provider's ID, which a
+   * Pulumi program cannot read from its state.
+   */
+  readonly identity: string | undefined;
+  /** Whether the state has the provider whose ID is its identity. */
+  readonly hasProvider: boolean;
+  /** Whether the state has more resources than Pulumi keeps for an empty stack. */
+  readonly hasResources: boolean;
+  readonly hasServices: boolean;
+  /** The Docker IDs of all deployed objects; see {@link idsIn}. */
+  readonly ids: Set<string>;
+  /** All of the cluster's resources, with their secrets decoded, from which layers read what they recorded. */
+  readonly resources: NamedResource[];
+  /** The names of the command resources. */
+  readonly commands: Set<string>;
+  readonly containers: ReadonlyMap<string, string>;
+  /** By container name. */
+  readonly containerIds: ReadonlyMap<string, string | undefined>;
+  /** The hashes of the containers' descriptions, by container name. */
+  readonly specs: ReadonlyMap<string, string | undefined>;
+  readonly networks: ReadonlyMap<string, string>;
+  /** Volumes from an earlier state have an empty generation. */
+  readonly volumes: ReadonlyMap<string, string>;
+  /** By name and tag. A refresh drops a missing image, but not the command that built it, which must run again. */
+  readonly images: Map<string, string>;
+  readonly addresses: ReadonlyMap<string, string>;
+  /** The containers' Docker engines, by container name. The engine of a single-engine stack has no name. */
+  readonly engines: ReadonlyMap<string, Partial<NamedEngine>>;
+  /** The resource names of the joiners that have a graceful-leave resource. */
+  readonly departures: Set<string>;
+  /** The Docker engine to which the stack was deployed; undefined if it was not deployed. */
+  readonly engineHost: EngineHost | undefined;
+  /** The Docker engines that have objects of the stack, if the stack has several. */
+  readonly engineHosts: NamedEngine[];
+  /** The names of the engines that pulled the stack's image: all but the first. */
+  readonly pulledOn: Set<string>;
+  readonly allocation: RecordedAllocation;
+  readonly owner: string | undefined;
+  readonly backend: string | undefined;
+  /** The members' tags, by member name, as of the last `up`. */
+  readonly tags: Map<string, Member["tags"]>;
+  /** The generations of components. `cluster` covers the configurations and keys that the members share. */
+  readonly cluster: string | undefined;
+  readonly processLimits: string | undefined;
+  readonly hostProcess: string | undefined;
+  readonly neighbourTable: string | undefined;
+  /** The input of the convergence check for Swarm services; undefined if the members are not services. */
+  readonly formation: SwarmFormationInput | undefined;
+  /** The registry credentials that are set on services, by resource name. */
+  readonly logins: Map<string, unknown>;
+  /** `host:port` at which the host reaches the seed. */
+  readonly endpoint: string | undefined;
+  readonly hostAgentIn: HostAgentKind | undefined;
+  readonly builder: ImageBuilder | undefined;
+  /** The fallback base images, if the image was built on a host that cannot reach a registry. */
+  readonly fallbacks: {
+    readonly builderImage: string | undefined;
+    readonly runtimeImage: string | undefined;
+  };
+}
 
-export function readRecordedState(all: readonly RecordedResource[]) {
-  // Pulumi tells a program only these.
-  const resources = all.filter((one) => !one.delete).map(namedResource);
+export function readRecordedState(allResources: readonly RecordedResource[]): RecordedState {
+  // Pulumi hides resources that are pending deletion from a program.
+  const resources = allResources.filter((resource) => !resource.delete).map(namedResource);
   const ofType = (type: string) =>
-    resources.filter((one) => one.type === type).map(({ outputs }) => outputs);
-  const isThere = (type: string) => ofType(type).length > 0;
-  const component = (type: string, output: string) => {
+    resources.filter((resource) => resource.type === type).map(({ outputs }) => outputs);
+  const hasType = (type: string) => ofType(type).length > 0;
+  const componentOutput = (type: string, output: string) => {
     const value = ofType(type)[0]?.[output];
     return typeof value === "string" ? value : undefined;
   };
-  /** By the names on the engine. Empty for an object without one, which was imported or existed before the stack. */
+  /** Generations by Docker name. Empty for an object without a generation, which was imported or predates the stack. */
   const generations = (type: string, isOurs: (outputs: Outputs) => boolean = () => true) =>
-    byName(ofType(type), (one) => (isOurs(one) && generationOf(one)) || "");
+    byName(ofType(type), (outputs) => (isOurs(outputs) && generationOf(outputs)) || "");
   const builtImages = (commandInputs(resources, /:Command::.*-build$/) as ImageBuild[]).map(
     ({ image, labels }) => [image, labels[generationLabel] ?? ""] as const,
   );
-  // A volume with data may be that of an earlier state, whose labels it keeps. The one with the lease never is.
-  const own = resources.filter(
+  // A data volume may come from an earlier state and keep its labels. The volume with the ownership record never does.
+  const currentResources = resources.filter(
     ({ type, outputs }) => type !== volumeType || labelIn(outputs, ownerLabel) !== undefined,
   );
-  const labelled = (label: string) =>
-    own.map(({ outputs }) => labelIn(outputs, label)).find(Boolean);
-  const stack = labelled(stackLabel);
+  const findLabel = (label: string) =>
+    currentResources.map(({ outputs }) => labelIn(outputs, label)).find(Boolean);
+  const stack = findLabel(stackLabel);
   const provider = resources.find(({ name }) => name === defaultProvider);
-  const identity = stack === undefined ? provider?.id : labelled(stateLabel);
+  const identity = stack === undefined ? provider?.id : findLabel(stateLabel);
   const engineHost = provider && hostIn(provider.outputs);
   const engineHosts = resources.flatMap(engineIn);
   const hasPulled = (engine: NamedEngine) =>
     resources.some(
-      // That of a group may have this name as well, but is part of a component.
+      // A group's image may have the same name, but is part of a component.
       ({ type, name, urn }) =>
         type === imageType && name === nameOn(engine, "image") && !urn.includes(serfImageType),
     );
   const containers: readonly (Container & Outputs)[] = ofType(containerType);
   const members = (ofType(convergenceType)[0]?.["members"] ?? []) as readonly Partial<Member>[];
-  const hostContainer = isThere(hostContainerType) ? "container" : undefined;
-  const hostAgentIn: HostAgentKind | undefined = isThere(hostAgentType) ? "process" : hostContainer;
+  const hostContainer = hasType(hostContainerType) ? "container" : undefined;
+  const hostAgentIn: HostAgentKind | undefined = hasType(hostAgentType) ? "process" : hostContainer;
   return {
-    /** The names of the project and the stack when it was deployed; undefined if nothing is deployed. */
-    project: labelled(projectLabel),
+    project: findLabel(projectLabel),
     stack,
-    /** As what is deployed carries it. If nothing is: the provider's ID, which a program does not learn from its state. */
     identity,
-    /** Whether the state has the provider whose ID is its identity. */
     hasProvider: provider !== undefined,
-    /** Whether it has more than what Pulumi keeps of an empty stack. */
-    hasResources: all.some(({ type }) => /^(docker|command):/.test(type)),
-    hasServices: isThere(swarmLeaseType),
-    /** The IDs on the engine of everything that is deployed; see `idsIn`. */
-    ids: new Set(all.flatMap(idsIn)),
-    /** All of the cluster's resources, with their secrets decoded, for what a layer has recorded. */
+    hasResources: allResources.some(({ type }) => /^(docker|command):/.test(type)),
+    hasServices: hasType(swarmLeaseType),
+    ids: new Set(allResources.flatMap(idsIn)),
     resources,
-    /** The names of the command resources. */
     commands: new Set(resources.flatMap(({ type, name }) => (type === commandType ? name : []))),
     containers: generations(containerType),
-    /** By container name. */
     containerIds: byName(containers, ({ id }) => id as string | undefined),
-    /** The hashes of the containers' descriptions, by container name. */
     specs: byName(containers, (container) => labelIn(container, specLabel)),
     networks: generations(networkType),
-    /** Those of an earlier state have none. */
-    volumes: generations(volumeType, (one) => (labelIn(one, stateLabel) ?? identity) === identity),
-    /** By name and tag. A refresh drops an image that is gone, but not the command that has built it and must run again. */
+    volumes: generations(
+      volumeType,
+      (outputs) => (labelIn(outputs, stateLabel) ?? identity) === identity,
+    ),
     images: new Map([...builtImages, ...generations(imageType)]),
     addresses: addressesIn(containers),
-    /** The containers' engines, by container name. The only one of a stack has no name. */
     engines: byName(containers, (container): Partial<NamedEngine> => {
       const name = labelIn(container, engineLabel);
       if (name === undefined) return { ...engineHost };
-      return engineHosts.find((one) => one.name === name) ?? { name };
+      return engineHosts.find((engine) => engine.name === name) ?? { name };
     }),
-    /** The joiners that leave in turn, by the names of their resources. */
     departures: new Set(resources.flatMap(({ name }) => leavingJoinerOf(name) ?? [])),
-    /** The engine on which the stack was brought up; undefined if it was not. */
     engineHost,
-    /** Those that have something of the stack, if it has several. */
     engineHosts,
-    /** The names of those that have pulled the stack's image: all but the first. */
     pulledOn: new Set(engineHosts.filter(hasPulled).map(({ name }) => name)),
     allocation: allocationIn(ofType),
-    owner: labelled(ownerLabel),
-    backend: labelled(backendLabel),
-    /** The members' tags, by member name, as of the last `up`. */
+    owner: findLabel(ownerLabel),
+    backend: findLabel(backendLabel),
     tags: new Map(members.map(({ name = "", tags = {} }) => [name, tags])),
-    /** The generations of components; the first is that of what the members share, their configurations and keys. */
-    cluster: component(storageType, "generation"),
-    processLimits: component(processLimitsType, "generation"),
-    hostProcess: component(hostAgentType, "generation"),
-    neighbourTable: component(neighbourTableType, "generation"),
-    /** What the gate of a Swarm's services waited for; undefined if the members are not services. */
+    cluster: componentOutput(storageType, "generation"),
+    processLimits: componentOutput(processLimitsType, "generation"),
+    hostProcess: componentOutput(hostAgentType, "generation"),
+    neighbourTable: componentOutput(neighbourTableType, "generation"),
     formation: commandInputs(resources, /:Command::formation$/)[0] as
       SwarmFormationInput | undefined,
-    /** The logins to registries that services have themselves, by the names of their resources. */
     logins: new Map(
       resources
         .filter(({ type, outputs }) => type === serviceType && outputs["auth"])
         .map(({ name, outputs }) => [name, outputs["auth"]]),
     ),
-    /** `host:port` at which the host reaches the seed. */
-    endpoint: component(seedType, "endpoint"),
+    endpoint: componentOutput(seedType, "endpoint"),
     hostAgentIn,
-    builder: component(serfImageType, "builder") as ImageBuilder | undefined,
-    /** The stand-ins for the base images, if the image was built on a host that reaches no registry. */
+    builder: componentOutput(serfImageType, "builder") as ImageBuilder | undefined,
     fallbacks: {
-      builderImage: component(serfImageType, "standInBuilder"),
-      runtimeImage: component(serfImageType, "standInRuntime"),
+      builderImage: componentOutput(serfImageType, "standInBuilder"),
+      runtimeImage: componentOutput(serfImageType, "standInRuntime"),
     },
   };
 }
@@ -173,7 +219,7 @@ export function commandInputs(resources: readonly RecordedResource[], command: R
   );
 }
 
-/** What is a state's own: under the name that the stack had when it was brought up. */
+/** The owner of a state's objects, under the name that the stack had when it was deployed. */
 export function recordedOwner(
   { project, stack }: { readonly project: string; readonly stack: string },
   recorded: Pick<RecordedState, "stack" | "identity" | "ids">,
@@ -182,20 +228,25 @@ export function recordedOwner(
   return { labels, recorded: recorded.ids };
 }
 
-type NamedResource = ReturnType<typeof namedResource>;
+interface NamedResource extends RecordedResource {
+  readonly outputs: Outputs;
+  readonly name: string;
+}
 
-function namedResource(resource: RecordedResource) {
-  const all = Object.entries(resource.outputs ?? {}).map(([key, value]) => [
+function namedResource(resource: RecordedResource): NamedResource {
+  const entries = Object.entries(resource.outputs ?? {}).map(([key, value]) => [
     key,
     decodeSecret(value),
   ]);
-  // Of what was imported, the provider has not read everything, and the state has null for the rest.
-  const read = all.filter(([, value]) => value !== null);
-  const outputs = Object.fromEntries(read) as Outputs;
+  // The provider does not read every property of an imported resource; the state has null for the rest.
+  const knownEntries = entries.filter(([, value]) => value !== null);
+  const outputs = Object.fromEntries(knownEntries) as Outputs;
   return { ...resource, outputs, name: nameIn(resource.urn) };
 }
 
-/** An exported state has the text of a secret within an object, or only what it is encrypted to, which says nothing here. */
+/**
+ * An exported state wraps a secret in an object, with either its plaintext or its ciphertext. Ciphertext yields null.
+ */
 export function decodeSecret(value: unknown): unknown {
   const { [signatureKey]: signature, plaintext = "null" } = (value ?? {}) as Outputs;
   return signature === secretSignature ? (JSON.parse(String(plaintext)) as unknown) : value;
@@ -212,15 +263,18 @@ function engineIn({ type, name, outputs }: NamedResource): NamedEngine[] {
   return [{ name: name.slice(engineProvider.length), ...hostIn(outputs) }];
 }
 
-/** The state does not name the engine of Docker's own default. */
+/** The state omits the host if it is Docker's default. */
 function hostIn(provider: Outputs): EngineHost {
   const { host = defaultHost, certPath } = provider as Partial<EngineHost>;
   return { host, ...(certPath && { certPath }) };
 }
 
-function byName<T>(all: readonly Outputs[], read: (outputs: Outputs) => T): ReadonlyMap<string, T> {
-  const named = all.filter(({ name }) => typeof name === "string");
-  return new Map(named.map((one) => [one["name"] as string, read(one)]));
+function byName<T>(
+  resources: readonly Outputs[],
+  read: (outputs: Outputs) => T,
+): ReadonlyMap<string, T> {
+  const named = resources.filter(({ name }) => typeof name === "string");
+  return new Map(named.map((outputs) => [outputs["name"] as string, read(outputs)]));
 }
 
 /** In the state, an image built by the docker client has its generation in a trigger instead of a label. */
@@ -235,12 +289,13 @@ function generationOf(outputs: Outputs): string | undefined {
 }
 
 /**
- * The ID of a thing on the engine; of a service also those of the networks, secrets and configurations that it uses, which
+ * The ID of a Docker object. For a service, also the IDs of the networks, secrets and configs that it uses, which
  * Pulumi drops from the state when it cannot read them.
  */
 function idsIn({ type, id, outputs = {} }: RecordedResource): string[] {
   if (!type.startsWith("docker:")) return [];
-  // Commands read the state without its passphrase: something secret in it makes one text of it all.
+  // CLI commands read the state without its passphrase. If `taskSpec` contains a secret, all of it is one opaque
+  // string.
   const { taskSpec } = outputs as { taskSpec?: Partial<types.output.ServiceTaskSpec> };
   const { networksAdvanceds, containerSpec } = taskSpec ?? {};
   return [
@@ -248,5 +303,5 @@ function idsIn({ type, id, outputs = {} }: RecordedResource): string[] {
     ...(networksAdvanceds ?? []).map((network) => network.id),
     ...(containerSpec?.secrets ?? []).map(({ secretId }) => secretId),
     ...(containerSpec?.configs ?? []).map(({ configId }) => configId),
-  ].filter((one) => typeof one === "string");
+  ].filter((value) => typeof value === "string");
 }

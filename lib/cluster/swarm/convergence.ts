@@ -1,4 +1,4 @@
-/** The gate of members that are services: an `up` ends when Swarm's tasks have formed a cluster. */
+/** The convergence check for Swarm services: an `up` finishes when the tasks have formed a cluster. */
 import type { Profile } from "../../serf/config.ts";
 import type { Member } from "../../serf/members.ts";
 import { placeOf } from "../../naming/names.ts";
@@ -41,10 +41,10 @@ export interface SwarmObservation extends SwarmComparison {
 }
 
 /**
- * Looks once. A Swarm without a leader does not answer for some seconds.
+ * Inspects the Swarm once. A Swarm without a leader does not respond for a few seconds.
  *
- * @param findViews finds the agents that are asked. Default: those on this engine.
- * @param deletesOthers whether Pulumi is about to delete all other services, whose members may still be there. Default: no.
+ * @param findViews finds the agents to query. Default: the agents on this Docker engine.
+ * @param deletesOthers whether Pulumi is about to delete all other services, whose members may remain. Default: false.
  */
 export async function observeSwarm(
   input: SwarmTasksInput,
@@ -56,14 +56,22 @@ export async function observeSwarm(
     const compared = compareSwarm(input.services, swarm);
     const { expected, paused, undeclared } = compared;
     const leaving = new Set(deletesOthers ? undeclared : []);
-    const isKept = ({ name, fault }: Difference) => fault === "wrong tags" && paused.includes(name);
-    const look = async (view: View): Promise<ViewState> => {
+    const isStaleTagOnPausedNode = ({ name, fault }: Difference) =>
+      fault === "wrong tags" && paused.includes(name);
+    const readViewState = async (view: View): Promise<ViewState> => {
       const state = await viewStateOf(view, expected, viewTimeout);
       const members = state.members.filter(({ name }) => !leaving.has(name));
-      const differences = state.differences.filter((one) => !leaving.has(one.name) && !isKept(one));
+      const differences = state.differences.filter(
+        (difference) => !leaving.has(difference.name) && !isStaleTagOnPausedNode(difference),
+      );
       return { ...state, members, differences };
     };
-    return { ...compared, swarm, views: await Promise.all(views.map(look)), error: undefined };
+    return {
+      ...compared,
+      swarm,
+      views: await Promise.all(views.map(readViewState)),
+      error: undefined,
+    };
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     const swarm = { services: [], tasks: [], nodes: [] };
@@ -72,8 +80,8 @@ export async function observeSwarm(
 }
 
 /** Whether every service runs what was declared, and the agents see exactly its members. */
-function isDone(situation: SwarmObservation): boolean {
-  return isSettled(situation) && situation.views.length > 0 && hasFormed(situation.views);
+function hasConverged(observation: SwarmObservation): boolean {
+  return isSettled(observation) && observation.views.length > 0 && hasFormed(observation.views);
 }
 
 /** Whether every service runs what was declared. */
@@ -81,101 +89,106 @@ function isSettled({ pending, refused, error }: SwarmObservation): boolean {
   return error === undefined && pending.length + refused.length === 0;
 }
 
-/** Whether Swarm has set a service back, and is done with all others. */
+/** Whether Swarm has rolled back a service and finished with all others. */
 function isRefused({ pending, refused }: SwarmObservation): boolean {
   return refused.length > 0 && pending.length === 0;
 }
 
 export interface SwarmFormationInput extends SwarmTasksInput {
   readonly profile: Profile;
-  /** Not used: a change makes Pulumi wait again. */
+  /** Not read; a change makes Pulumi run the check again. */
   readonly incarnations: readonly string[];
-  /** The same, for members that do not see each other although nothing has changed. */
+  /** Likewise; changes when members do not see each other although the configuration is unchanged. */
   readonly generation: string;
 }
 
 /** The members, and the agent on this engine that sees them. */
-export type SwarmFormationResult = Awaited<ReturnType<typeof waitForFormation>>;
+export interface SwarmFormationResult {
+  readonly view: View;
+  readonly members: Member[];
+}
 
 /** Milliseconds between two checks. */
 const pollInterval = 300;
 
 /**
- * Milliseconds in which the tasks of services that were set back must see all others. Of these the new seed and the new
- * agents of the hosts may know only each other, and what the gate does not merge stays apart until the next `up`.
+ * Milliseconds within which the tasks of rolled-back services must see all other members. The new seed and the new host
+ * agents may know only each other, and a partition that this check does not merge lasts until the next `up`.
  */
-const settingBack = 30_000;
+const rollbackTimeout = 30_000;
 
 /**
- * Waits until every service runs what was declared and the agents on this engine see exactly the members that Swarm's
- * tasks should be. Members that have failed, or whose place another task has taken, are then removed from the cluster's
- * member list: their names never come back. Those that left are listed by Serf for a day.
+ * Waits until every service runs what was declared and the agents on this Docker engine see exactly the members that
+ * correspond to Swarm's tasks. Members that have failed, or whose slot another task has taken, are then removed from
+ * the member list, because their names are never reused. Serf lists members that left for a day.
  *
- * @throws Error with what is missing and the reasons of Swarm when it sets a service back, and at the deadline.
+ * @throws Error with what is missing and Swarm's reasons, if Swarm rolls back a service or the deadline passes.
  */
-export async function waitForFormation(input: SwarmFormationInput) {
+export async function waitForFormation(input: SwarmFormationInput): Promise<SwarmFormationResult> {
   const deadline = Date.now() + input.timeout * 1000;
-  let heal = Date.now() + healInterval;
-  let unusedNames: number | undefined;
+  let nextHeal = Date.now() + healInterval;
+  let rollbackDeadline: number | undefined;
   for (;;) {
     // Pulumi deletes what is no longer declared at the end.
-    const last = await observeSwarm(input, localViews, true);
-    if (isDone(last)) {
-      const [state] = last.views as readonly [ViewState];
-      await prune(state, last);
+    const observation = await observeSwarm(input, localViews, true);
+    if (hasConverged(observation)) {
+      const [state] = observation.views as readonly [ViewState];
+      await prune(state, observation);
       const members = state.members.filter(({ status }) => status === "alive");
       return { view: state.view, members };
     }
-    if (isRefused(last)) {
-      unusedNames ??= Date.now() + settingBack;
-      const isBlind = (view: ViewState) => view.error !== undefined || missingFrom(view).length > 0;
-      const isWhole = last.views.length > 0 && !last.views.some(isBlind);
-      if (isWhole || Date.now() > unusedNames) return await giveUp(input, last);
+    if (isRefused(observation)) {
+      rollbackDeadline ??= Date.now() + rollbackTimeout;
+      const isIncomplete = (view: ViewState) =>
+        view.error !== undefined || missingFrom(view).length > 0;
+      const isComplete = observation.views.length > 0 && !observation.views.some(isIncomplete);
+      if (isComplete || Date.now() > rollbackDeadline)
+        return await throwNotConverged(input, observation);
     }
-    if (Date.now() > deadline) return await giveUp(input, last);
-    if (Date.now() > heal) {
-      heal = Date.now() + healInterval;
-      await Promise.all(last.views.map((view) => joinMissing(view, last.expected)));
+    if (Date.now() > deadline) return await throwNotConverged(input, observation);
+    if (Date.now() > nextHeal) {
+      nextHeal = Date.now() + healInterval;
+      await Promise.all(observation.views.map((view) => joinMissing(view, observation.expected)));
     }
     await pause(pollInterval);
   }
 }
 
-/** Waits until every service runs what was declared, whatever its agents see. Errors as of {@link waitForFormation}. */
+/** Waits until every service runs what was declared, whatever its agents see. Throws like {@link waitForFormation}. */
 export async function waitForTasks(input: SwarmTasksInput): Promise<SwarmObservation> {
-  const isClear = (found: SwarmObservation) => isSettled(found) || isRefused(found);
-  const last = await pollUntil(isClear, input.timeout * 1000, () =>
+  const isDecided = (current: SwarmObservation) => isSettled(current) || isRefused(current);
+  const observation = await pollUntil(isDecided, input.timeout * 1000, () =>
     observeSwarm(input, () => Promise.resolve([])),
   );
-  return isSettled(last) ? last : await giveUp(input, last);
+  return isSettled(observation) ? observation : await throwNotConverged(input, observation);
 }
 
-/** Milliseconds in which a cluster must be seen whole: on a busy host agents are late, and suspect each other. */
-const patience = 10_000;
+/** Milliseconds to wait for a complete cluster: on a busy host, agents respond late and suspect each other. */
+const formationGrace = 10_000;
 
-/** Whether the cluster is whole, now or shortly after. */
+/** Whether the cluster is complete, now or within {@link formationGrace}. */
 export async function isFormed(input: SwarmTasksInput): Promise<boolean> {
-  return isDone(await pollUntil(isDone, patience, () => observeSwarm(input)));
+  return hasConverged(await pollUntil(hasConverged, formationGrace, () => observeSwarm(input)));
 }
 
-/** Milliseconds in which members must have left, and be forgotten. */
-const pruning = 15_000;
+/** Milliseconds within which members must have left and been removed from the member list. */
+const pruneTimeout = 15_000;
 
-/** Waits for those that are leaving, and removes those that failed or whose place another has taken. */
+/** Waits for leaving members, and removes members that failed or whose slot another task has taken. */
 async function prune({ view, members }: ViewState, { expected }: SwarmObservation): Promise<void> {
   const names = new Set(expected.map(({ name }) => name));
-  const places = new Set(expected.map(placeOf));
+  const slots = new Set(expected.map(placeOf));
   const isLeaving = ({ name, status }: Member) => status === "leaving" && !names.has(name);
   const isLost = (member: Member) =>
     (member.status === "failed" && !names.has(member.name)) ||
-    (member.status === "left" && places.has(placeOf(member)));
-  const deadline = Date.now() + pruning;
-  const asked = new Set<string>();
+    (member.status === "left" && slots.has(placeOf(member)));
+  const deadline = Date.now() + pruneTimeout;
+  const pruned = new Set<string>();
   for (let seen = members; Date.now() < deadline;) {
     const lost = seen.filter(isLost);
     for (const { name } of lost) {
-      if (asked.has(name)) continue;
-      asked.add(name);
+      if (pruned.has(name)) continue;
+      pruned.add(name);
       void ask(view, (agent) => agent.forget(name)).catch(() => undefined);
     }
     if (lost.length === 0 && !seen.some(isLeaving)) return;
@@ -184,10 +197,13 @@ async function prune({ view, members }: ViewState, { expected }: SwarmObservatio
   }
 }
 
-/** Says why a Swarm has not done what was declared. */
-async function giveUp({ timeout }: SwarmTasksInput, last: SwarmObservation): Promise<never> {
-  const logs = await logsOf([...last.refused, ...last.pending]);
-  const { refused, pending, views, error } = last;
+/** Throws an error that explains why the Swarm has not converged. */
+async function throwNotConverged(
+  { timeout }: SwarmTasksInput,
+  observation: SwarmObservation,
+): Promise<never> {
+  const logs = await logsOf([...observation.refused, ...observation.pending]);
+  const { refused, pending, views, error } = observation;
   if (refused.length > 0) {
     const rows = refused.map(({ service, fault }) => [service, fault]);
     const table = formatTable([["SERVICE", "REASON"], ...rows]);
@@ -195,10 +211,10 @@ async function giveUp({ timeout }: SwarmTasksInput, last: SwarmObservation): Pro
   }
   const rows = [
     ...pending.map(({ service, fault }) => [service, "-", fault]),
-    ...views.flatMap(({ view, differences, error: silence }) =>
-      silence === undefined
+    ...views.flatMap(({ view, differences, error: viewError }) =>
+      viewError === undefined
         ? differences.map(({ name, fault }) => [name, view.name, fault])
-        : [[view.name, "-", `no answer: ${silence.replace(/\n.*/s, "")}`]],
+        : [[view.name, "-", `no answer: ${viewError.replace(/\n.*/s, "")}`]],
     ),
     ...(views.length === 0 ? [["-", "-", "this engine runs no agent of the stack"]] : []),
   ];
@@ -209,10 +225,10 @@ async function giveUp({ timeout }: SwarmTasksInput, last: SwarmObservation): Pro
   );
 }
 
-/** The ends of failed tasks' logs, to be appended to an error. */
-async function logsOf(faults: readonly ServiceFailure[]): Promise<string> {
+/** The log tails of failed tasks, to append to an error. */
+async function logsOf(failures: readonly ServiceFailure[]): Promise<string> {
   // If many fail, it is usually for the same reason.
-  const failed = faults.filter(({ task }) => task !== undefined).slice(0, 2);
+  const failed = failures.filter(({ task }) => task !== undefined).slice(0, 2);
   const logs = failed.map(async ({ service, task }) => {
     const log = await taskLog(task!, 10);
     return log === "" ? "" : `\nThe log of a failed task of ${service} ends:\n${quoted(log)}`;

@@ -1,4 +1,4 @@
-/** The description of a service's tasks, from which the Pulumi resource is made. */
+/** The description of a service's tasks, from which the Pulumi resource is created. */
 import {
   agentUser,
   configFile,
@@ -11,7 +11,7 @@ import { groupLabel, type Labels, roleLabel } from "../../naming/labels.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { constraintsOf, type PlannedService } from "./plan.ts";
 
-/** The file with the token that RPC clients must send, which is a secret of its own. */
+/** The file with the token that RPC clients must send. It is a separate Swarm secret. */
 export const rpcConfigFile = "rpc.json";
 
 /** The folder for the agent's data, its keyring and its temporary files, in memory. The image has no such folder. */
@@ -20,11 +20,16 @@ const agentFolder = "/serf";
 /** Where the agent keeps its keyring in {@link agentFolder}; see docker/task. */
 export const taskKeyringPath = `${agentFolder}/keyring`;
 
-/** A file that Swarm puts into a task's container, readable for the agent alone. */
-export type TaskFile = ReturnType<typeof taskFile>;
+/** A file that Swarm mounts in a task's container, readable only by the agent. */
+export interface TaskFile {
+  readonly fileName: string;
+  readonly fileUid: string;
+  readonly fileGid: string;
+  readonly fileMode: number;
+}
 
-/** @param file its name in the folder of configurations. */
-export function taskFile(file: string) {
+/** @param file the file's name in the configuration folder. */
+export function taskFile(file: string): TaskFile {
   const owner = String(agentUser);
   return { fileName: `${configFolder}/${file}`, fileUid: owner, fileGid: owner, fileMode: 0o400 };
 }
@@ -43,13 +48,13 @@ export interface TaskSettings extends Pick<
   readonly subnet: string;
 }
 
-/** Where Swarm fills in a value that is left out, it is given here: a refresh would find it changed otherwise. */
+/** Values that Swarm would default are set explicitly, because a refresh would otherwise report them as changed. */
 export function describeTask(service: PlannedService, settings: TaskSettings) {
   const { labels, subnet, profile, maxUnavailable } = settings;
   const { extension } = service;
   const limits = extension?.limits ?? settings.limits;
-  const processors = String(Math.ceil(limits.cpus));
-  const changes = {
+  const cpuCount = String(Math.ceil(limits.cpus));
+  const updatePolicy = {
     // While its task is down, a node's ports are closed.
     parallelism: extension ? 1 : (maxUnavailable ?? 0),
     order: "stop-first",
@@ -59,7 +64,7 @@ export function describeTask(service: PlannedService, settings: TaskSettings) {
   };
   return {
     command: [...(extension?.command ?? ["/usr/local/bin/task"])],
-    arguments: [service.group, subnet, processors, ...profileArguments(profile)],
+    arguments: [service.group, subnet, cpuCount, ...profileArguments(profile)],
     // The only variable; docker/task says why.
     environment: {
       SERF_TASK: "{{.Task.Name}} {{.Task.Slot}} {{.Node.Hostname}} {{.Task.ID}}",
@@ -74,19 +79,19 @@ export function describeTask(service: PlannedService, settings: TaskSettings) {
     logDriver: { name: logging.driver, options: logging.options },
     constraints: constraintsOf(service),
     healthcheck: healthcheckOf(service, maxUnavailable),
-    update: { ...changes, failureAction: "rollback" },
-    rollback: { ...changes, failureAction: "pause" },
+    update: { ...updatePolicy, failureAction: "rollback" },
+    rollback: { ...updatePolicy, failureAction: "pause" },
   };
 }
 
 /**
- * How Swarm finds out that a task works. In a rolling update it must see another member before the next task is
- * replaced. The names of unhealthy tasks are not resolved, so the seed need not see anybody: the others would wait for
- * its name while it waits for them. Where all tasks are replaced at once, running a program in each container every
- * few seconds is not worth its processor time.
+ * The health check of a task. In a rolling update, a task must see another member before the next task is replaced. The
+ * seed is exempt: Swarm does not resolve the names of unhealthy tasks, so the others would wait for the seed's name
+ * while the seed waits for them. If all tasks are replaced at once, running a command in each container every few
+ * seconds is not worth the CPU time.
  */
 function healthcheckOf({ role }: PlannedService, maxUnavailable: number | undefined) {
-  // Stated as well: the provider would keep a check that is no longer declared.
+  // Disabled explicitly: the provider would keep a health check that is no longer declared.
   if (maxUnavailable === undefined) {
     return { tests: ["NONE"], interval: "0s", timeout: "0s", retries: 0, startPeriod: "0s" };
   }

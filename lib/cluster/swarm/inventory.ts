@@ -1,4 +1,4 @@
-/** What a stack has in its engine's Swarm, found by its labels. */
+/** Finds and removes a stack's Swarm objects by their labels. */
 import type { FoundLabels } from "../../docker/found.ts";
 import { type RegistryLogin, withLogin } from "../../docker/images/logins.ts";
 import { listContainers } from "../../docker/inventory.ts";
@@ -17,7 +17,7 @@ import { docker, pollUntil } from "../../host/run.ts";
 import { type Labels, ownerLabel, projectLabel } from "../../naming/labels.ts";
 import { project } from "../../naming/names.ts";
 
-/** The things with all these labels; none if the engine is not a manager. */
+/** The Swarm objects with all these labels; none if the Docker engine is not a manager. */
 export async function objectsInSwarm(
   labels: FoundLabels,
   kinds: readonly SwarmObject["kind"][] = ["service", "secret", "configuration"],
@@ -28,7 +28,7 @@ export async function objectsInSwarm(
   return (await Promise.all(kinds.map((kind) => listInSwarm(kind, labels)))).flat();
 }
 
-/** The labels of the leases of all stacks of services; empty if the engine is not a manager. */
+/** The labels of the ownership records of all Swarm service stacks; empty if the Docker engine is not a manager. */
 export async function listSwarmLeases(): Promise<FoundLabels[]> {
   const configurations = await objectsInSwarm({ [projectLabel]: project }, ["configuration"]);
   return configurations
@@ -38,15 +38,15 @@ export async function listSwarmLeases(): Promise<FoundLabels[]> {
 
 export async function removeFromSwarm(
   part: SwarmPart,
-  things: readonly SwarmObject[],
+  objects: readonly SwarmObject[],
 ): Promise<void> {
-  const services = things.filter(({ kind }) => kind === "service");
+  const services = objects.filter(({ kind }) => kind === "service");
   await removeEach(services);
-  // A task that still ends would keep its secrets. If other services go on, so do their tasks.
+  // A task that is still stopping keeps its secrets in use. If other services remain, their tasks keep running.
   if (services.length > 0 && (await listInSwarm("service", part.labels)).length === 0) {
     await waitForRemoval(part);
   }
-  await removeEach(things.filter(({ kind }) => kind !== "service"));
+  await removeEach(objects.filter(({ kind }) => kind !== "service"));
 }
 
 export interface SwarmLoginInput {
@@ -55,8 +55,8 @@ export interface SwarmLoginInput {
 }
 
 /**
- * Gives a login to services. Swarm keeps the one that came with their last change, and needs it whenever it starts a task on a
- * node without the image. No task is replaced for it.
+ * Passes registry credentials to services, without replacing tasks. Swarm keeps the credentials of a service's last
+ * update, and needs them whenever it starts a task on a node without the image.
  */
 export async function passLogin({ labels, login }: SwarmLoginInput): Promise<void> {
   const services = await listInSwarm("service", labels);
@@ -68,30 +68,30 @@ export async function passLogin({ labels, login }: SwarmLoginInput): Promise<voi
   });
 }
 
-/** Milliseconds until the nodes must be clean: an agent's grace, and the rest for a busy or slow node. */
-const limit = 90_000;
+/** Milliseconds until the nodes must be clean: an agent's stop grace period, plus a margin for a busy or slow node. */
+const removalTimeout = 90_000;
 
-/** Waits until no node of the Swarm has anything of a stack's services, which have been deleted. */
+/** Waits until no Swarm node has anything left of a stack's deleted services. */
 export async function waitForRemoval(input: SwarmPart): Promise<void> {
-  const left = await pollUntil(
+  const remaining = await pollUntil(
     ({ length }) => length === 0,
-    limit,
-    () => whatIsLeft(input),
+    removalTimeout,
+    () => listRemaining(input),
   );
-  if (left.length === 0) return;
+  if (remaining.length === 0) return;
   throw new Error(
-    `The services are deleted, but after ${limit / 1000} s these are left:\n${left.join("\n")}\n` +
+    `The services are deleted, but after ${removalTimeout / 1000} s these are left:\n${remaining.join("\n")}\n` +
       "If a node is lost, remove it from the Swarm with `docker node rm --force NODE`, then run this again.",
   );
 }
 
-/** The states in which a task has ended. */
-const over = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
+/** The terminal states of a task. */
+const terminalStates = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
 
 /** One line for each task, container or node that is not clean yet. */
-async function whatIsLeft({ network, labels }: SwarmPart): Promise<string[]> {
+async function listRemaining({ network, labels }: SwarmPart): Promise<string[]> {
   const path = `/networks/${network}?verbose=true`;
-  const [{ tasks }, containers, found] = await Promise.all([
+  const [{ tasks }, containers, networkDetails] = await Promise.all([
     readSwarm({ network, labels }),
     listContainers({ ...labels }),
     requestIfExists({ method: "GET", path }) as Promise<
@@ -100,11 +100,13 @@ async function whatIsLeft({ network, labels }: SwarmPart): Promise<string[]> {
   ]);
   return [
     ...tasks.flatMap(({ id, node, state }) =>
-      node === undefined || over.includes(state) ? [] : [`task ${id} on ${node.name}, ${state}`],
+      node === undefined || terminalStates.includes(state)
+        ? []
+        : [`task ${id} on ${node.name}, ${state}`],
     ),
     ...containers.map(({ name }) => `container ${name}`),
-    // The other nodes that have it, by their names; a node gives it up with the last task.
-    ...Object.keys(found?.Services ?? {})
+    // The names of other nodes that still have the network; a node releases it with its last task.
+    ...Object.keys(networkDetails?.Services ?? {})
       .filter((name) => name !== "")
       .map((name) => `the network ${network} on ${name}`),
   ];

@@ -10,7 +10,7 @@ import type { PlannedService } from "./plan.ts";
 export interface DeclaredService extends Pick<PlannedService, "name" | "group" | "replicas"> {
   /** The tags that all its members have. */
   readonly tags: Readonly<Record<string, string>>;
-  /** The hash of what its tasks are. */
+  /** The hash of the task spec. */
   readonly spec: string;
 }
 
@@ -22,48 +22,65 @@ export interface ServiceFailure {
   readonly task?: string;
 }
 
-export type SwarmComparison = ReturnType<typeof compareSwarm>;
+export interface SwarmComparison {
+  readonly expected: ExpectedMember[];
+  /** The names of members on paused nodes. Swarm does not update their tasks, so their tags can be outdated. */
+  readonly paused: string[];
+  /** The names of members whose services are not declared. */
+  readonly undeclared: string[];
+  /** Services that have not converged yet. */
+  readonly pending: ServiceFailure[];
+  /** Services that Swarm has rolled back, or is about to. Waiting does not help. */
+  readonly refused: ServiceFailure[];
+}
 
 export function compareSwarm(
   declared: readonly DeclaredService[],
   { services, tasks, nodes }: Swarm,
-) {
-  // Only there Swarm starts tasks of global services.
-  const ready = nodes.filter((one) => one.availability === "active" && one.state === "ready");
+): SwarmComparison {
+  // Swarm starts tasks of global services only on these nodes.
+  const readyNodes = nodes.filter(
+    (node) => node.availability === "active" && node.state === "ready",
+  );
   const expected: ExpectedMember[] = [];
   const paused: string[] = [];
   const pending: ServiceFailure[] = [];
   const refused: ServiceFailure[] = [];
-  for (const one of declared) {
-    const service = services.find(({ name }) => name === one.name);
+  for (const declaration of declared) {
+    const service = services.find(({ name }) => name === declaration.name);
     if (service === undefined) {
-      pending.push({ service: one.name, fault: "Swarm has no such service" });
+      pending.push({ service: declaration.name, fault: "Swarm has no such service" });
       continue;
     }
-    const own = tasks.filter((task) => task.service === service.id);
-    const running = own.filter(({ isWanted, isRunning }) => isWanted && isRunning);
-    const members = running.flatMap((task) => memberOf(task, one) ?? []);
-    const kept = one.replicas === undefined ? running.filter(isOnPaused) : [];
+    const serviceTasks = tasks.filter((task) => task.service === service.id);
+    const running = serviceTasks.filter(({ isWanted, isRunning }) => isWanted && isRunning);
+    const members = running.flatMap((task) => memberOf(task, declaration) ?? []);
+    const pausedTasks = declaration.replicas === undefined ? running.filter(isOnPaused) : [];
     expected.push(...members);
-    paused.push(...kept.map(({ name }) => name));
-    const wanted = one.replicas ?? ready.length + kept.length;
+    paused.push(...pausedTasks.map(({ name }) => name));
+    const wanted = declaration.replicas ?? readyNodes.length + pausedTasks.length;
     const { State: update = "completed", Message: message = "" } = service.update ?? {};
-    // Swarm says for ever how the last update has ended, also of a service that is now declared as it was before.
+    // Swarm reports the outcome of the last update indefinitely, even if the service is declared as before again.
     const isUpdating = update === "updating" || update === "rollback_started";
-    const isSetBack = update.startsWith("rollback_") && service.labels[specLabel] !== one.spec;
-    const isRefused = update === "paused" || isSetBack;
-    const failed = own
+    const isRolledBack =
+      update.startsWith("rollback_") && service.labels[specLabel] !== declaration.spec;
+    const isRefused = update === "paused" || isRolledBack;
+    const lastFailedTask = serviceTasks
       .filter(({ fault }) => fault)
       .toSorted((a, b) => a.since.localeCompare(b.since))
       .at(-1);
     const withReason = (text: string): ServiceFailure =>
-      failed === undefined
-        ? { service: one.name, fault: text }
-        : { service: one.name, fault: `${text}: ${failed.fault!}`, task: failed.id };
+      lastFailedTask === undefined
+        ? { service: declaration.name, fault: text }
+        : {
+            service: declaration.name,
+            fault: `${text}: ${lastFailedTask.fault!}`,
+            task: lastFailedTask.id,
+          };
     const status = `the update is ${update}`;
     if (isRefused) {
       refused.push(withReason(message || update));
-      if (isUpdating) pending.push({ service: one.name, fault: status });
+      if (isUpdating) pending.push({ service: declaration.name, fault: status });
       continue;
     }
     const reasons = [
@@ -73,23 +90,21 @@ export function compareSwarm(
     if (reasons.length > 0) pending.push(withReason(reasons.join(", ")));
   }
   const names = declared.map(({ name }) => name);
-  const others = services.filter(({ name }) => !names.includes(name)).map(({ id }) => id);
+  const undeclaredIds = services.filter(({ name }) => !names.includes(name)).map(({ id }) => id);
   return {
     expected: expected.toSorted((a, b) => compareNames(a.name, b.name)),
-    /** The names of those whose node is paused. Swarm leaves them as they were, so their tags can be former ones. */
     paused,
-    /** The names of members whose services are not declared. */
-    undeclared: tasks.filter(({ service }) => others.includes(service)).map(({ name }) => name),
-    /** Services that are on their way. */
+    undeclared: tasks
+      .filter(({ service }) => undeclaredIds.includes(service))
+      .map(({ name }) => name),
     pending,
-    /** Services that Swarm has set back to what they were, or is about to. Waiting does not change that. */
     refused,
   };
 }
 
 /**
- * Whether a task is on a paused node. There Swarm neither starts nor updates the tasks of a global service, but leaves
- * those that run.
+ * Whether a task is on a paused node, where Swarm neither starts nor updates the tasks of a global service, but keeps
+ * the running ones.
  *
  * Source: `reconcileServices` in https://github.com/moby/swarmkit/blob/master/manager/orchestrator/global/global.go
  */
@@ -104,11 +119,11 @@ function memberOf(
 ): ExpectedMember | undefined {
   if (address === undefined || node === undefined) return undefined;
   // docker/task adds these.
-  const own = { ...(group !== "host" && { slot }), host: node.name, task: id };
-  return { name, address, tags: { ...tags, ...own } };
+  const taskTags = { ...(group !== "host" && { slot }), host: node.name, task: id };
+  return { name, address, tags: { ...tags, ...taskTags } };
 }
 
-/** At most three agents whose views are compared: that of this engine's host first, then others on this engine. */
+/** At most three agents on this Docker engine whose views are compared, the host agent first. */
 export async function localViews(labels: Labels): Promise<View[]> {
   const agents = agentsThatRun(await listContainers({ ...labels }));
   const isHost = ({ labels }: FoundContainer) => labels[roleLabel] === "host";

@@ -26,16 +26,16 @@ export interface PlannedService {
   readonly extension?: ServiceExtension;
 }
 
-/** The handler by which the hosts' agents remove members whose place another task has taken. */
-const pruning: Handler = {
+/** The handler with which the host agents remove members whose slot another task has taken. */
+const pruneHandler: Handler = {
   name: "prune",
   timeout: 60,
   events: ["member-join", "member-failed", "member-leave"],
 };
 
 /**
- * All join the tasks of two services. With the seed's alone, a seed that Swarm starts on another node, because its own
- * is lost, would find nobody to join, and the members that are started with it would form a second cluster.
+ * All agents join the tasks of both the seed service and the host service. Otherwise a seed that Swarm reschedules
+ * after losing its node would have no member to join, and the members that start with it would form a second cluster.
  */
 export function planServices({
   settings,
@@ -45,15 +45,15 @@ export function planServices({
 }: Omit<MemberPlanInput, "nameOf">): PlannedService[] {
   const { tags, handlers } = settings;
   const join = ["seed", "host"].map((group) => `tasks.${serviceName(prefix, group)}`);
-  const conduct = (
+  const reloadableConfig = (
     tags: ReloadableConfig["tags"],
-    more: readonly Handler[] = [],
+    extraHandlers: readonly Handler[] = [],
   ): ReloadableConfig => ({
     tags,
-    eventHandlers: eventHandlers([...handlers, ...more]),
+    eventHandlers: eventHandlers([...handlers, ...extraHandlers]),
     join,
   });
-  const own = (role: "seed" | "host") => ({
+  const builtInService = (role: "seed" | "host") => ({
     name: serviceName(prefix, role),
     group: role,
     role,
@@ -61,8 +61,12 @@ export function planServices({
     on: {},
   });
   return [
-    { ...own("seed"), replicas: 1, conduct: conduct(memberTags("seed", tags)) },
-    { ...own("host"), replicas: undefined, conduct: conduct(memberTags("host", tags), [pruning]) },
+    { ...builtInService("seed"), replicas: 1, conduct: reloadableConfig(memberTags("seed", tags)) },
+    {
+      ...builtInService("host"),
+      replicas: undefined,
+      conduct: reloadableConfig(memberTags("host", tags), [pruneHandler]),
+    },
     ...settings.groups
       .filter(({ count }) => count > 0)
       .map((group): PlannedService => {
@@ -73,7 +77,7 @@ export function planServices({
           role: "joiner",
           replicas: service === undefined ? group.count : undefined,
           image: imageChoice({ ...settings, ...group.image }, fallbacks),
-          conduct: conduct(memberTags(group.name, tags, { ...group.tags, ...moreTags })),
+          conduct: reloadableConfig(memberTags(group.name, tags, { ...group.tags, ...moreTags })),
           on: group.on,
           ...(service && { extension: service }),
         };
@@ -86,16 +90,16 @@ export function constraintsOf({ on }: Pick<PlannedService, "on">): string[] {
   return Object.entries(on).map(([label, value]) => `node.labels.${label}==${value}`);
 }
 
-/** The services that no node may run, as sentences; Swarm itself would wait for such a node without a word. */
+/** Reports the services that no node may run; Swarm itself would silently wait for a matching node. */
 export function placementErrors(
   services: readonly Pick<PlannedService, "group" | "on">[],
   nodes: readonly Pick<SwarmNode, "name" | "labels">[],
 ): string[] {
   // Swarm ignores the case of values.
-  const isOn = (on: PlannedService["on"], labels: SwarmNode["labels"]) =>
+  const hasLabels = (on: PlannedService["on"], labels: SwarmNode["labels"]) =>
     Object.entries(on).every(([key, value]) => labels[key]?.toLowerCase() === value.toLowerCase());
   return services
-    .filter(({ on }) => !nodes.some(({ labels }) => isOn(on, labels)))
+    .filter(({ on }) => !nodes.some(({ labels }) => hasLabels(on, labels)))
     .map(({ group, on }) => {
       const options = Object.entries(on).map(([label, value]) => `--label-add ${label}=${value}`);
       return (
