@@ -27,9 +27,9 @@ import { stackProgram } from "./components/stack/stackProgram.ts";
 import { declareServices } from "./components/swarm/declareServices.ts";
 
 /**
- * A cluster: the image, the seed, the joiners, which join the seed's address, the agent of the host, which joins the seed's
- * published port, and the wait until all are alive. Pulumi runs it as the stack; `SerfCluster` has it declared in other
- * programs.
+ * Declares a cluster: the image, the seed, the joiners (which join the seed's address), the host agent (which joins the
+ * seed's published port) and the convergence check. Pulumi runs this as the stack; `SerfCluster` declares the same
+ * resources in other programs.
  */
 export default stackProgram(createAppsLayer, (plan, appsPlan) => {
   const { agents, change, nameOf, settings } = plan;

@@ -18,7 +18,7 @@ import { declarePreparation } from "./preparation.ts";
 export interface AppArgs {
   /** The app's settings, image, instances and volumes. */
   readonly plan: AppPlan;
-  /** The name of its network. */
+  /** The name of the app's network. */
   readonly network: pulumi.Input<string>;
   /** The stack's Docker engines. */
   readonly engines: StackEngines;
@@ -30,9 +30,11 @@ export interface AppArgs {
   readonly checkedFrom?: string | undefined;
 }
 
-/** The containers of an app, one beside each member of its group. The release starts them and switches traffic to them. */
+/**
+ * The containers of an app, one beside each member of its group. The release starts them and switches traffic to them.
+ */
 export class App extends pulumi.ComponentResource {
-  /** What the release needs to know of the app. */
+  /** The app's part of the release input. */
   readonly released: pulumi.Output<AppRelease>;
   /** The IDs of the instances' containers. */
   readonly containers: readonly pulumi.Output<string>[];
@@ -47,7 +49,7 @@ export class App extends pulumi.ComponentResource {
     );
     const image = declareAppImage(name, plan.image, engines, this);
     const proxies = args.proxies?.byGroup.get(group);
-    // Only a stack on one engine has them.
+    // Only single-engine stacks have shared volumes.
     const shared = plan.sharedVolumes.map((volume) =>
       declareAppVolume(volume, this.#optionsOn(engines[0]!)),
     );
@@ -71,7 +73,7 @@ export class App extends pulumi.ComponentResource {
       container: containers.get(planned)!,
       engine: engineOf(engines, planned).named,
     });
-    // What is undefined is not in the state.
+    // Undefined values are left out of the state.
     this.released = pulumi.output({
       group,
       instances: instances.map((instance) => ({

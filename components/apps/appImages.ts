@@ -10,13 +10,15 @@ import { declarePulledImage, type ImageEngine } from "./pulledImage.ts";
 export interface DeclaredImage {
   /** Returns the image's ID on an engine, by the engine's name. */
   readonly idOn: (engine: string | undefined) => pulumi.Output<string>;
-  /** Whether the cluster has pulled it on all of the engines. Default: no. */
+  /** Whether the cluster pulled the image on all engines. Default: false. */
   readonly isPulled?: pulumi.Output<boolean>;
   /** The resource of an image that was built on the only engine. Default: there is none. */
   readonly built?: pulumi.Resource;
 }
 
-/** Declares an image on the engines that run it. Several engines pull from the registry what the first one has built. */
+/**
+ * Declares an image on the engines that run it. With several engines, the first builds and pushes it, and all pull it.
+ */
 export function declareAppImage(
   name: string,
   plan: AppImagePlan,
@@ -44,7 +46,7 @@ export function declareAppImage(
   return { idOn: (engine) => ids.get(engine)! };
 }
 
-/** @returns what a Swarm's nodes pull: the image by its digest if it has one, so that all of them run the same. */
+/** @returns the reference that Swarm nodes pull: the digest if there is one, so that all nodes run the same image. */
 export function declareServiceImage(
   name: string,
   plan: AppImagePlan,

@@ -22,9 +22,9 @@ import { declareServiceImage } from "./appImages.ts";
 export interface AppServiceArgs {
   /** The app's settings, and how many instances it has. */
   readonly service: PlannedAppService;
-  /** Its image. */
+  /** The app's image. */
   readonly image: AppImagePlan;
-  /** How the manager's engine is reached, which gets the image as well. */
+  /** The connection to the manager's Docker engine, which also gets the image. */
   readonly link: EngineLink;
   /** The name of the service's resource, from which Pulumi makes the service's name. */
   readonly resource: string;
@@ -36,7 +36,7 @@ export interface AppServiceArgs {
   readonly auth?: docker.types.input.ServiceAuth | undefined;
   /** The service's arguments after the last `up`, for a preview without an engine. */
   readonly recordedArguments: readonly string[] | undefined;
-  /** Exists when the first agents run, which send the health checks. */
+  /** Completes when the first agents are running. They send the health checks. */
   readonly running: pulumi.Resource;
   /** Whether the stack has a balancer. */
   readonly hasBalancer: boolean;
@@ -47,16 +47,18 @@ export interface AppServiceArgs {
 }
 
 /**
- * The app of a group as a service of the Swarm, whose tasks run where Swarm puts them.
+ * A group's app as a Swarm service. Swarm schedules its tasks.
  *
- * Each change makes a new service beside the old one, which Pulumi deletes at the end. Swarm's own update would end an
- * instance before its successor answers, even if only the number changes: the provider sends the variables in random
- * order, which Swarm takes for a change.
+ * Each change creates a new service beside the old one, which Pulumi deletes last. Swarm's own update would stop an
+ * instance before its replacement is ready, even if only the replica count changes: the provider sends environment
+ * variables in random order, which Swarm treats as a change.
  */
 export class AppService extends pulumi.ComponentResource {
-  /** Exists once its instances answer. Until then balancers keep the configuration that they have. */
+  /** Completes when the instances are healthy. Until then the balancers keep their current configuration. */
   readonly healthy: pulumi.Resource;
-  /** Waits until the balancers of a whole cluster send it requests, and its former service none. Returns the last step. */
+  /**
+   * Waits until all balancers of the formed cluster have switched traffic to the new service. Returns the last step.
+   */
   readonly serve: (formation: pulumi.Resource) => local.Command;
 
   constructor(name: string, args: AppServiceArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -90,14 +92,14 @@ export class AppService extends pulumi.ComponentResource {
       ])
       .apply((read) => hashOf({ read, task }));
     const entry = task.secretEnvironment && readingEntry(task.secretEnvironment);
-    const behindEntry = async () => {
+    const wrappedCommand = async () => {
       if (isUnitTest()) return [...task.arguments];
-      const known = pulumi.runtime.isDryRun() ? args.recordedArguments : undefined;
-      // The engine of this process has the image as well, under its own name.
+      const recordedArguments = pulumi.runtime.isDryRun() ? args.recordedArguments : undefined;
+      // This process's Docker engine also has the image, under its original name.
       const variables = Object.entries(app.environment).map((variable) => variable.join("="));
-      return [...(await programBehind(image.ref, task.arguments, variables, known))];
+      return [...(await programBehind(image.ref, task.arguments, variables, recordedArguments))];
     };
-    const warn = async () => {
+    const warnOfDataLoss = async () => {
       const [folder] = isUnitTest() ? [] : ((await keptFolders(image.ref)) ?? []);
       if (folder === undefined) return;
       await pulumi.log.warn(
@@ -105,11 +107,11 @@ export class AppService extends pulumi.ComponentResource {
           "nodes in engines instead.",
       );
     };
-    image.reference.apply(warn);
+    image.reference.apply(warnOfDataLoss);
     const service = new docker.Service(
       resource,
       {
-        // Without a name of its own: Pulumi makes a new one from the resource's each time.
+        // No `name`: Pulumi auto-names each new service after the resource.
         labels: [...labelList(task.labels), { label: specLabel, value: spec }],
         ...(auth && { auth }),
         mode: { replicated: { replicas } },
@@ -117,7 +119,7 @@ export class AppService extends pulumi.ComponentResource {
           containerSpec: {
             image: image.reference,
             ...(entry && { commands: entry }),
-            args: entry ? image.reference.apply(behindEntry) : [...task.arguments],
+            args: entry ? image.reference.apply(wrappedCommand) : [...task.arguments],
             env: task.environment,
             ...(task.user !== undefined && { user: task.user }),
             ...(task.init && { init: true }),
@@ -127,7 +129,7 @@ export class AppService extends pulumi.ComponentResource {
             secrets,
             ...(configs.length > 0 && { configs }),
           },
-          // The provider ends when it gets limits that are empty.
+          // The provider crashes on empty limits.
           ...(Object.keys(task.limits).length > 0 && { resources: { limits: task.limits } }),
           restartPolicy: { condition: "any", delay: "1s", window: "0s" },
           networksAdvanceds: [{ id: network.id, aliases: task.aliases }],
@@ -145,8 +147,13 @@ export class AppService extends pulumi.ComponentResource {
 
     const check = checkOf(app);
     const hasBalancer = check !== undefined && args.hasBalancer;
-    /** @param isBalanced whether the balancers are asked instead of its instances. */
-    const wait = (step: string, create: string, isBalanced: boolean, first: pulumi.Resource) => {
+    /** @param isBalanced whether to check the balancers instead of the app's instances. */
+    const declareWait = (
+      step: string,
+      create: string,
+      isBalanced: boolean,
+      dependency: pulumi.Resource,
+    ) => {
       const input = pulumi.all([service.name, spec]).apply(([name, spec]): ServiceTraffic => ({
         group,
         services: [{ name, group, replicas, tags: {}, spec }],
@@ -158,15 +165,15 @@ export class AppService extends pulumi.ComponentResource {
         startTimeout: app.startTimeout,
         stopTimeout: app.stopTimeout,
       }));
-      const options = { parent: this, dependsOn: [service, first] };
+      const options = { parent: this, dependsOn: [service, dependency] };
       return runProgram(`${name}-${step}`, { create, input }, options);
     };
     const healthy = hasBalancer
-      ? wait("trial", "apps try", false, running)
-      : wait("start", "apps serve", false, running);
+      ? declareWait("trial", "apps try", false, running)
+      : declareWait("start", "apps serve", false, running);
     this.healthy = healthy;
     this.serve = (formation) =>
-      hasBalancer ? wait("start", "apps serve", true, formation) : healthy;
+      hasBalancer ? declareWait("start", "apps serve", true, formation) : healthy;
     this.registerOutputs();
   }
 }

@@ -9,7 +9,7 @@ export interface AppVolume {
   readonly resource: docker.Volume;
 }
 
-/** Only the user removes what an app has stored. */
+/** Resource options that retain a volume: only the user may delete an app's data. */
 export const keepsData = { deleteBeforeReplace: true, retainOnDelete: true };
 
 export function declareAppVolume(

@@ -1,4 +1,6 @@
-/** The last step of an `up` with apps. Pulumi runs the release only if its input has changed, but this runs every time. */
+/**
+ * The last step of an `up` with apps. Pulumi runs the release only if its input has changed, but this runs every time.
+ */
 import type { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { checkedInstances } from "../../lib/apps/health.ts";
@@ -9,8 +11,8 @@ import { knownValue } from "../stack/outputValues.ts";
 import { isReadOnlyRun } from "../stack/runMode.ts";
 
 /**
- * Fails unless the declared containers are released, and every app is healthy. Pulumi deletes nothing if the program fails, so the
- * previous containers stay.
+ * Fails unless the declared containers are released, and every app is healthy. Pulumi deletes nothing if the program
+ * fails, so the previous containers stay.
  *
  * @param containers the IDs of all instances.
  */
@@ -38,15 +40,15 @@ export async function verifyRelease(
 /**
  * Fails unless every app that is a service of a Swarm is healthy.
  *
- * @param gates the last command of each app.
- * @param formed known when the cluster has formed.
+ * @param readinessWaits the last command of each app.
+ * @param formed resolves when the cluster has formed.
  */
 export async function verifyServices(
-  gates: readonly local.Command[],
+  readinessWaits: readonly local.Command[],
   formed: pulumi.Output<unknown>,
 ): Promise<void> {
   if (isReadOnlyRun() || (await knownValue(formed)) === undefined) return;
-  const failures = gates.map(async ({ stdin }) => {
+  const failures = readinessWaits.map(async ({ stdin }) => {
     const input = await knownValue(stdin);
     if (input === undefined) return [];
     const service = JSON.parse(input) as ServiceTraffic;

@@ -45,18 +45,18 @@ export function declareAppServices(
       new AppService(nameOf(`${group}-app`), args, after(plan, network.ready, login, ...before)),
     );
   }
-  const all = [...apps.values()];
+  const services = [...apps.values()];
   const certificate = secrets.get(settings.balancer?.tls?.certificate ?? "");
   const balancer = {
     secrets: certificate ? [{ ...certificate, ...taskFile(certificateFile) }] : [],
-    dependsOn: all.map(({ healthy }) => healthy),
+    dependsOn: services.map(({ healthy }) => healthy),
   };
   return {
     groups: new Map(settings.balancer ? [[balancerGroup, balancer]] : []),
     finish: (formation) => ({
-      resources: [userSecrets, ...all],
+      resources: [userSecrets, ...services],
       isDone: verifyServices(
-        all.map((app) => app.serve(formation)),
+        services.map((app) => app.serve(formation)),
         formation.printed,
       ),
     }),
@@ -66,8 +66,8 @@ export function declareAppServices(
 function declareUserSecrets(plan: AppsPlan): UserSecrets | undefined {
   const { groups, balancer, secrets } = plan.settings;
   if (Object.keys(secrets).length === 0) return undefined;
-  const ofApps = groups.flatMap(({ app }) => (app ? secretsOf(app) : []));
-  const used = [...ofApps, balancer?.tls?.certificate].filter((name) => name !== undefined);
+  const appSecrets = groups.flatMap(({ app }) => (app ? secretsOf(app) : []));
+  const used = [...appSecrets, balancer?.tls?.certificate].filter((name) => name !== undefined);
   const args = {
     secrets: new Map(used.map((name) => [name, secrets[name]!])),
     labels: plan.labels,

@@ -22,7 +22,7 @@ import type { AppsPlan } from "./layer.ts";
 import { Release } from "./release.ts";
 import { announceRelease } from "./releaseNotes.ts";
 
-/** @param formed exists when the members are alive, through which the instances are checked. */
+/** @param formed completes when the members are alive. Health checks reach the instances through the members. */
 export function declareApps(
   plan: AppsPlan,
   images: Images,
@@ -31,14 +31,14 @@ export function declareApps(
 ): DeclaredLayer {
   const { nameOf, settings, agents, labels } = plan;
   const volumes = planKeptVolumes(plan);
-  // A component without children would be a change of each stack that has none.
+  // An empty component would show up as a change in every existing stack.
   if (volumes.length > 0)
     new KeptVolumes(nameOf("kept-volumes"), { volumes, engines }, after(plan));
   const proxies = declareGroupProxies(plan, engines);
   const portProxies = declarePortProxies(plan, images, engines, formed);
 
   const balancer = agents.joiners.find(({ group }) => group === balancerGroup);
-  const declare = (groupApp: GroupApp, first?: pulumi.Resource) => {
+  const declare = (groupApp: GroupApp, dependency?: pulumi.Resource) => {
     const { group, app } = groupApp;
     const args = {
       plan: planApp(plan, groupApp),
@@ -46,15 +46,15 @@ export function declareApps(
       engines,
       proxies,
       maxUnavailable: settings.maxUnavailable,
-      // Of the members only the balancer is on the networks of apps.
+      // The balancer is the only member that is attached to app networks.
       checkedFrom: app.network === undefined ? undefined : balancer?.name,
     };
     if (app.schedule === undefined) announceRelease(plan, groupApp, args.plan);
-    return new App(nameOf(`${group}-app`), args, after(plan, first));
+    return new App(nameOf(`${group}-app`), args, after(plan, dependency));
   };
   const jobs = plan.apps.filter(({ app }) => app.schedule !== undefined);
-  const declareJobs = (first?: pulumi.Resource) => {
-    const declared = jobs.map((job) => declare(job, first));
+  const declareJobs = (dependency?: pulumi.Resource) => {
+    const declared = jobs.map((job) => declare(job, dependency));
     return [...declared, declareScheduler(plan, jobs, engines, declared)];
   };
   const apps = plan.apps.filter((app) => !jobs.includes(app)).map((app) => declare(app));
@@ -78,7 +78,7 @@ export function declareApps(
   };
 }
 
-/** The balancers, and what they have to know; undefined if there is none. */
+/** The balancers and their configuration; undefined if the stack has no balancer. */
 function balancingOf({ agents, balancer, settings }: AppsPlan, engines: StackEngines) {
   if (balancer === undefined) return undefined;
   const { guests, secrets, subnet } = settings;

@@ -1,4 +1,4 @@
-/** Takes the arguments of the containers that support the apps from the plan. Each function returns undefined if none is needed. */
+/** Declares the apps' support containers from the plan. Each function returns undefined if no container is needed. */
 import * as pulumi from "@pulumi/pulumi";
 import { portProxyName, proxiedPorts } from "../../lib/apps/balancer/ports.ts";
 import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
@@ -40,13 +40,13 @@ export function declareGroupProxies(
   if (wanted.length === 0) return undefined;
   // Docker allows no fixed addresses on the networks of apps, whose subnets it has chosen itself.
   const onClusterNetwork = wanted.filter(({ groupApp }) => groupApp.app.network === undefined);
-  const ofMembers = [...agents.joiners, ...agents.hosts].map(
+  const memberAddresses = [...agents.joiners, ...agents.hosts].map(
     ({ name, address }) => [name, address] as const,
   );
   const addresses = addressesFromTop(
     onClusterNetwork.map(({ container }) => container.name),
     settings.subnet,
-    new Map([...ofMembers, ...recorded.addresses]),
+    new Map([...memberAddresses, ...recorded.addresses]),
   );
   const proxies = wanted.map(({ groupApp, container }) => ({
     ...container,
@@ -62,7 +62,7 @@ export function declareGroupProxies(
   return new GroupProxies(nameOf("proxies"), args, after(plan));
 }
 
-/** @param formed exists when the balancers do. A single balancer may have had the ports until then. */
+/** @param formed completes when the balancers exist. Until then a single balancer may still publish the ports. */
 export function declarePortProxies(
   plan: AppsPlan,
   images: Images,
@@ -86,12 +86,12 @@ export function declarePortProxies(
   return new PortProxies(nameOf("balancer-ports"), args, after(plan, formed));
 }
 
-/** @param declared the jobs' resources: a scheduler stops before they are removed. */
+/** @param jobResources the scheduler stops before these are removed. */
 export function declareScheduler(
   plan: AppsPlan,
   jobs: readonly GroupApp[],
   engines: StackEngines,
-  declared: readonly pulumi.Resource[],
+  jobResources: readonly pulumi.Resource[],
 ): Scheduler | undefined {
   const startsStranded = plan.settings.startAfterPowerLoss;
   const used = startsStranded ? engines : enginesWith(jobs, engines);
@@ -102,10 +102,10 @@ export function declareScheduler(
     ),
     image: planSupportImage(plan, "clock", "scheduler"),
     startsStranded,
-    // Only the engine can say where its socket is.
+    // Only the Docker engine knows the path of its socket.
     findSocket: plan.generations.isOffline ? undefined : (engine) => onEngine(engine, engineSocket),
   };
-  return new Scheduler(plan.nameOf("clock"), args, after(plan, ...declared));
+  return new Scheduler(plan.nameOf("clock"), args, after(plan, ...jobResources));
 }
 
 function enginesWith(apps: readonly GroupApp[], engines: StackEngines): StackEngine[] {

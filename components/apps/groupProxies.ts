@@ -8,7 +8,7 @@ import { declareAppImage } from "./appImages.ts";
 import { proxyOptions, supportArgs, type SupportContainer } from "./supportContainer.ts";
 
 interface GroupProxy {
-  /** Its ID on the engine. */
+  /** The container's ID. */
   readonly container: pulumi.Output<string>;
   readonly engine: NamedEngine | undefined;
 }
@@ -30,7 +30,7 @@ export interface PlannedProxy extends SupportContainer {
   readonly address: string | undefined;
 }
 
-/** The release starts each proxy, and tells it the instances. */
+/** The group proxies. The release starts each proxy and sends it the list of instances. */
 export class GroupProxies extends pulumi.ComponentResource {
   readonly byGroup: ReadonlyMap<string, readonly GroupProxy[]>;
 

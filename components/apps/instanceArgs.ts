@@ -40,13 +40,13 @@ export interface ContainerContext {
   /** The image's ID. */
   readonly image: pulumi.Output<string>;
   readonly named: NamedEngine | undefined;
-  /** Whether a proxy has the group's name. Otherwise the instances have it. */
+  /** Whether a proxy has the group's DNS name. Otherwise the instances have that name. */
   readonly hasProxy: boolean;
 }
 
-/** What depends on an instance's image. */
+/** The properties of an instance that depend on its image. */
 export interface ImageFacts {
-  /** Whether a container from before releases keeps running, and so keeps its declaration. */
+  /** Whether a container that predates releases keeps running, in which case its declaration must not change. */
   readonly isLegacy: pulumi.Output<boolean>;
   /** The volumes for the folders in which the image keeps data, and which the settings do not name. */
   readonly folders: pulumi.Output<readonly Mount[]>;
@@ -76,11 +76,11 @@ export function imageFactsOf(context: ContainerContext, instance: PlannedInstanc
 }
 
 /**
- * The container of an instance of an app. What the settings leave open is the engine's default, and not the hardening of
- * the agents: ordinary images expect to start as root, with a root file system that they can write to.
+ * The container of an app instance. Unset options use Docker's defaults, not the agents' hardening: ordinary images
+ * expect to start as root, with a writable root file system.
  *
- * It has no name: Pulumi gives it a new one each time, so that the old and the new one can exist at the same moment. Pulumi
- * does not start it either: that is a part of the release, see `lib/apps/release.ts`, or of the clock.
+ * The container is auto-named, so that the old and the new container can coexist. Pulumi does not start it: the release
+ * (see `lib/apps/release.ts`) or the scheduler does.
  */
 export function instanceArgs(
   context: ContainerContext & ShellCheck,
@@ -92,15 +92,18 @@ export function instanceArgs(
   const { group, app } = plan;
   const { schedule } = app;
   const aliases = [ownAlias(instance), hasProxy ? `instances.${group}` : group];
-  // Nothing releases a job. A container whose settings are unchanged is not replaced for the sake of staging.
-  const isDirect = (path: string) =>
+  // Jobs have no release to install staged files. An otherwise unchanged container is not replaced just to stage them.
+  const skipsStaging = (path: string) =>
     schedule !== undefined || (instance.hasSameSettings && instance.recorded!.files.has(path));
-  // Not inside the `apply`, which a preview skips for a new image: a saved plan would lack the dependencies on the volumes.
+  // Not inside the `apply`, which a preview skips for a new image: a saved plan would lack the dependencies on the
+  // volumes.
   const mounts = pulumi
     .all([pulumi.output(volumes.map(({ path, name }) => ({ path, name }))), folders])
     .apply((all) => all.flat());
   const uploadPath = (mounts: readonly Mount[]) => (file: string) =>
-    mounts.some(({ path }) => isInFolder(file, path)) && !isDirect(file) ? stagedPath(file) : file;
+    mounts.some(({ path }) => isInFolder(file, path)) && !skipsStaging(file)
+      ? stagedPath(file)
+      : file;
   return {
     ...commonArgs(context),
     ...(hasAny(app.files) && {
@@ -117,7 +120,7 @@ export function instanceArgs(
     restart: schedule === undefined ? "always" : "no",
     start: isLegacy,
     mustRun: isLegacy,
-    // As a whole: the provider crashes in a preview if only the aliases are unknown.
+    // Resolved as one value: the provider crashes in a preview if only the aliases are unknown.
     networksAdvanced: pulumi
       .all([context.network, isLegacy])
       .apply(([name, isLegacy]) => [
@@ -126,7 +129,9 @@ export function instanceArgs(
   };
 }
 
-/** The container of the command `release` of an app, which the release starts as well. It has no data and no name on the network. */
+/**
+ * The container of an app's `release` command, which the release also starts. It has no volumes and no network alias.
+ */
 export function releaseArgs(
   context: ContainerContext & ShellCheck,
   container: PlannedContainer,
@@ -144,10 +149,10 @@ export function releaseArgs(
   };
 }
 
-/** @param pathOf where an entry of the setting `files` is put. */
+/** @param pathOf returns the upload path for an entry of the setting `files`. */
 function uploadsOf({ app, secretFiles }: AppPlan, pathOf = (path: string) => path) {
   return [
-    // Files, not variables, which everybody sees who may inspect the container.
+    // Secrets are files, because anyone who can inspect the container can read its environment variables.
     ...[...secretFiles].map(([file, text]) => ({ file, content: pulumi.secret(text) })),
     ...readFiles(app).map(({ path, content: contentBase64, isExecutable: executable }) => ({
       file: pathOf(path),
@@ -201,8 +206,8 @@ function ownAlias({ member }: PlannedInstance): string {
 
 /** Before there were releases, the balancer found an instance by a name with its port. */
 function legacyAliases({ app, group }: AppPlan, instance: PlannedInstance): string[] {
-  const own = ownAlias(instance);
-  return [own, ...(app.port === undefined ? [] : [`${app.port}.${own}`]), group];
+  const alias = ownAlias(instance);
+  return [alias, ...(app.port === undefined ? [] : [`${app.port}.${alias}`]), group];
 }
 
 function instanceLabels(plan: AppPlan, instance: PlannedInstance): Record<string, string> {

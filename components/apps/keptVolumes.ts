@@ -7,7 +7,7 @@ import type { StackEngines } from "../cluster/engines.ts";
 import { keepsData } from "./appVolumes.ts";
 
 export interface KeptVolumesArgs {
-  /** The volumes as the state has them. */
+  /** The volumes as recorded in the state. */
   readonly volumes: readonly KeptVolume[];
   /** The stack's Docker engines. */
   readonly engines: StackEngines;

@@ -59,7 +59,7 @@ class AppsLayer implements Layer<AppsPlan> {
   readonly #input: LayerInput;
   readonly #balancer: BalancerPlan | undefined;
   readonly #recordedApps: RecordedApps;
-  // Without an engine these two stay as the state has them.
+  // Without a Docker engine, these two keep their values from the state.
   #releaseRecord: ReleaseRecord;
   #tags: ReadonlyMap<string, ResolvedTag> = new Map();
 

@@ -12,7 +12,7 @@ export interface PortProxiesArgs {
   readonly proxies: readonly (SupportContainer & { readonly port: number })[];
   /** The host's address at which the ports are published. */
   readonly address: string;
-  /** What the names of the balancers begin with. */
+  /** The common prefix of the balancers' names. */
   readonly balancers: string;
   /** The ID of the balancer's image, which has HAProxy. */
   readonly image: pulumi.Input<string>;
@@ -23,8 +23,8 @@ export interface PortProxiesArgs {
 }
 
 /**
- * Holds the host's ports while several balancers are replaced; `images/balancer/port.cfg` says how. A proxy depends only on its port
- * and address, so that no other change interrupts its connections.
+ * Keeps the host's ports open while several balancers are replaced; `images/balancer/port.cfg` says how. A proxy
+ * depends only on its port and address, so that no other change interrupts its connections.
  */
 export class PortProxies extends pulumi.ComponentResource {
   constructor(name: string, args: PortProxiesArgs, opts?: pulumi.ComponentResourceOptions) {

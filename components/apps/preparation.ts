@@ -11,7 +11,7 @@ import type { ContainerContext, ImageFacts } from "./instanceArgs.ts";
 import type { ShellCheck } from "./programArgs.ts";
 
 export interface Preparation extends ShellCheck {
-  /** What the containers must wait for; empty if the stack has no such command yet. */
+  /** The commands that the containers depend on; empty if the stack has no preparation command yet. */
   readonly commands: readonly pulumi.Resource[];
 }
 
@@ -21,7 +21,10 @@ export interface PreparedInstance {
   readonly volumes: readonly AppVolume[];
 }
 
-/** Declares the command that prepares an app's new containers on one engine. It starts no process if there is nothing to do. */
+/**
+ * Declares the command that prepares an app's new containers on one engine. It starts no process if there is nothing to
+ * do.
+ */
 export function declarePreparation(
   name: string,
   { plan, image, named }: ContainerContext,
@@ -31,7 +34,7 @@ export function declarePreparation(
   const mode = plan.preparationOn(named?.name);
   if (mode === "omit") return { commands: [], hasShell: () => Promise.resolve(true) };
   const { app, labels, volumeLabels } = plan;
-  // Pulumi takes the volume of an instance that has moved to another engine for the same one, and creates none there.
+  // When an instance moves to another engine, Pulumi considers its volume unchanged and does not create it there.
   const declared = named === undefined ? [] : instances.flatMap(({ instance }) => instance.volumes);
   const needsShell =
     Object.keys(app.secretEnvironment).length > 0 ||

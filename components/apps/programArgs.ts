@@ -25,7 +25,7 @@ interface ProgramContext extends ShellCheck {
   readonly named: NamedEngine | undefined;
 }
 
-/** The command of a container, behind the shell scripts that it needs; see `lib/apps/entrypoint.ts`. */
+/** A container's command, wrapped in the entrypoint scripts that it needs; see `lib/apps/entrypoint.ts`. */
 export function programArgs(
   context: ProgramContext,
   { spec, recorded, others }: PlannedContainer,
@@ -33,9 +33,10 @@ export function programArgs(
 ) {
   const { image, named } = context;
   const { group, app } = context.plan;
-  const own = command.length > 0 ? [...command] : undefined;
+  const configuredCommand = command.length > 0 ? [...command] : undefined;
   const hasSecrets = Object.keys(app.secretEnvironment).length > 0;
-  if (others.length === 0 && !hasSecrets) return own && { command: own };
+  if (others.length === 0 && !hasSecrets)
+    return configuredCommand && { command: configuredCommand };
   const hasShell = async (image: string) => {
     const isSame = recorded?.image === image && recorded.labels.get(specLabel) === spec;
     if (isSame) return hasSecrets || isWaitingEntry(recorded.entry);
@@ -54,15 +55,17 @@ export function programArgs(
         "the files of its secrets",
     );
   });
-  // Without an engine a preview cannot say more of a new one.
-  const known = pulumi.runtime.isDryRun() ? (recorded?.command ?? command) : undefined;
+  // The fallback for a preview that has no Docker engine to inspect the image.
+  const fallbackCommand = pulumi.runtime.isDryRun() ? (recorded?.command ?? command) : undefined;
   const variables = Object.entries(app.environment).map(([name, value]) => `${name}=${value}`);
   return {
     entrypoints: entry.apply((entry) => (entry.length > 0 ? entry : undefined)),
     command: pulumi.all([image, entry]).apply(async ([image, entry]) => {
-      if (entry.length === 0) return own;
+      if (entry.length === 0) return configuredCommand;
       if (isUnitTest()) return [...command];
-      const program = await onEngine(named, () => programBehind(image, command, variables, known));
+      const program = await onEngine(named, () =>
+        programBehind(image, command, variables, fallbackCommand),
+      );
       return program.map(orUnknown);
     }),
   };

@@ -14,18 +14,18 @@ import { runProgram } from "../stack/runProgram.ts";
 export type ImageEngine = Pick<StackEngine, "named" | "link">;
 
 interface PulledImage {
-  /** On the Docker engine. */
+  /** The image's ID on the Docker engine. */
   readonly id: pulumi.Output<string>;
   /** `repository@digest`; empty if no registry has the image. */
   readonly repoDigest: pulumi.Output<string>;
-  /** Whether the cluster has pulled it, and so may remove it. */
+  /** Whether the cluster pulled the image, and so may remove it. */
   readonly isPulled: pulumi.Output<boolean>;
 }
 
-/** Pulumi takes its marker for an unknown value of any type. */
+/** Pulumi accepts its unknown-value marker for any type. */
 const unknownList = unknownText as unknown as string[];
 
-/** Declares an app's image on one engine. Pulumi looks at a tag again only if the image's `pullTriggers` change. */
+/** Declares an app's image on one engine. Pulumi resolves a tag again only if the image's `pullTriggers` change. */
 export function declarePulledImage(
   name: string,
   { pull: input, login, tagOn }: PulledImagePlan,
@@ -43,7 +43,7 @@ export function declarePulledImage(
   const run = { create: "imagePull", input, ...(hasEnvironment && { environment }) };
   const puller = runProgram(`${resourceName}-pull`, run, { parent });
   const knownTriggers = triggers.length > 0 ? [...triggers] : undefined;
-  // An image that another resource provides may or may not turn out to have moved; a saved plan has to allow both.
+  // If another resource provides the image name, the tag may or may not have moved; a saved plan must allow both.
   const pullTriggers = image === unknownText ? unknownList : knownTriggers;
   const resource = new docker.RemoteImage(
     resourceName,
@@ -51,11 +51,11 @@ export function declarePulledImage(
     { parent, provider: link.providers.docker, dependsOn: puller },
   );
   return {
-    id: resource.imageId.apply((found) =>
-      onEngine(named, () => stableId(reviewed?.id ?? found, deployedId)),
+    id: resource.imageId.apply((imageId) =>
+      onEngine(named, () => stableId(reviewed?.id ?? imageId, deployedId)),
     ),
     repoDigest: resource.repoDigest.apply((digest) => reviewed?.repoDigest ?? digest),
-    // In older states the command has printed nothing.
+    // In older states the command's output is empty.
     isPulled: puller.stdout.apply((printed) =>
       triggers.length > 0 ? triggers.includes(pulledMark) : printed === "true",
     ),

@@ -12,10 +12,11 @@ import { pulumiCommand } from "../../lib/host/pulumiCommand.ts";
 import { throwInputError } from "../stack/inputError.ts";
 
 /**
- * The apps' part of `reconcile`. Only the pulled image shows whether a moved tag names another image for this platform, and Pulumi
- * must know that before it plans. So an `up` pulls the tags that the state has; a preview only asks their registries.
+ * The apps' part of `reconcile`. Only the pulled image shows whether a moved tag names another image for this platform,
+ * and Pulumi must know that before it plans. So an `up` pulls the tags recorded in the state; a preview only queries
+ * their registries.
  *
- * @returns what each tag stands for, by the name of its resource without the cluster's prefix.
+ * @returns the resolved tags, by resource name without the cluster's prefix.
  */
 export async function refreshTags(
   context: ImageContext,

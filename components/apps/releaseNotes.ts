@@ -1,4 +1,4 @@
-/** What the program says about the release of an app that no difference of a resource shows. */
+/** Logs the effects of an app's release that no resource diff shows. */
 import * as pulumi from "@pulumi/pulumi";
 import type { AppPlan } from "../../lib/apps/plan/app.ts";
 import type { AppContext } from "../../lib/apps/plan/context.ts";
@@ -33,7 +33,7 @@ function noteIrreversible(context: AppContext, groupApp: GroupApp): void {
   }
 }
 
-/** Instances from before there were proxies have the group's name themselves, and take its addresses with them. */
+/** Instances that predate group proxies have the group's DNS name, so replacing them changes its addresses. */
 function warnOfNewAddresses(context: AppContext, groupApp: GroupApp, image: AppImagePlan): void {
   const { group, app } = groupApp;
   const instance = groupApp.instances[0]!;

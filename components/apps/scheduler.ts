@@ -13,9 +13,9 @@ export interface SchedulerArgs {
   readonly containers: readonly SupportContainer[];
   /** The image of the Go program in `images/scheduler`. */
   readonly image: BuiltImagePlan;
-  /** Whether it also starts the containers that Docker has left stopped after a power loss. */
+  /** Whether the scheduler also starts the containers that Docker has left stopped after a power loss. */
   readonly startsStranded: boolean;
-  /** Returns the path of an engine's socket on its host. Default: the path in the state stays. */
+  /** Returns the path of an engine's socket on its host. Default: keep the path in the state. */
   readonly findSocket?:
     ((engine: NamedEngine | undefined) => Promise<string | undefined>) | undefined;
 }
@@ -30,10 +30,10 @@ export class Scheduler extends pulumi.ComponentResource {
     const image = declareAppImage(`${name}-image`, args.image, engines, this);
     for (const container of containers) {
       const { named, link } = container.engine;
-      const own = Object.entries(container.labels).map((label) => label.join("="));
+      const stackLabels = Object.entries(container.labels).map((label) => label.join("="));
       const filters = {
-        SERF_JOBS: { label: [...own, `${roleLabel}=${jobRole}`] },
-        ...(startsStranded && { SERF_STRANDED: { label: own, status: ["exited"] } }),
+        SERF_JOBS: { label: [...stackLabels, `${roleLabel}=${jobRole}`] },
+        ...(startsStranded && { SERF_STRANDED: { label: stackLabels, status: ["exited"] } }),
       };
       const source = pulumi.output(findSocket?.(named)).apply((path) => path ?? defaultSocket);
       new docker.Container(

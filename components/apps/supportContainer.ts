@@ -13,14 +13,14 @@ import type { StackPlan } from "../stack/stackPlan.ts";
 import type { ImageEngine } from "./pulledImage.ts";
 
 export interface SupportContainer {
-  /** The name of its resource. */
+  /** The Pulumi resource name. */
   readonly resource: string;
-  /** Its name on the engine. */
+  /** The container's name. */
   readonly name: string;
   readonly engine: ImageEngine;
   /** The stack's labels. */
   readonly labels: Labels;
-  /** A new generation recreates it. */
+  /** A new generation recreates the container. */
   readonly generation: string;
   readonly isRunning: boolean;
 }
@@ -42,7 +42,7 @@ export function planSupportContainer(
   };
 }
 
-/** The arguments that they share, which drop all privileges. */
+/** The arguments shared by all support containers. They drop all privileges. */
 export function supportArgs(
   { name, labels, generation }: SupportContainer,
   role: string,

@@ -12,11 +12,11 @@ import {
 export interface ClusterNetworkArgs {
   /** The network's name on the engine. */
   readonly networkName: string;
-  /** Its complete address plan. */
+  /** The network's complete address plan. */
   readonly subnet: SubnetPlan;
-  /** Whether it spans the engines of a Swarm. Otherwise it is a bridge. */
+  /** Whether the network is an overlay that spans a Swarm's engines. Otherwise it is a bridge. */
   readonly isOverlay: boolean;
-  /** The names of further bridge networks, whose subnets Docker chooses. */
+  /** The names of additional bridge networks, whose subnets Docker chooses. */
   readonly otherNetworks: readonly string[];
   /** The stack's labels. */
   readonly labels: Labels;
@@ -24,9 +24,9 @@ export interface ClusterNetworkArgs {
   readonly generationOf: (network: string) => string;
 }
 
-/** The network that the members share, and the further ones that a layer asks for. */
+/** The network that the members share, and any additional networks that a layer requests. */
 export class ClusterNetwork extends pulumi.ComponentResource {
-  /** Whoever uses the name depends on the further networks as well. */
+  /** A resource that uses this name also depends on the additional networks. */
   readonly networkName: pulumi.Output<string>;
 
   constructor(name: string, args: ClusterNetworkArgs, opts: pulumi.ComponentResourceOptions = {}) {

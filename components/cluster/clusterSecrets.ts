@@ -18,15 +18,15 @@ export class ClusterSecrets extends pulumi.ComponentResource {
     const { keyRotation, gossipKey } = args;
     super(clusterSecretsType, name, { keyRotation }, opts);
 
-    const generate = (what: string, triggers: unknown[]) => {
+    const generate = (secretName: string, triggers: unknown[]) => {
       const run = { create: "secrets", triggers, logging: "none" } as const;
-      const { stdout } = runProgram(`${name}-${what}`, run, {
+      const { stdout } = runProgram(`${name}-${secretName}`, run, {
         parent: this,
         additionalSecretOutputs: ["stdout"],
         // Another command line, for example in a later version of this project, must not generate a new secret.
         ignoreChanges: ["create"],
       });
-      // In a unit test of a program nothing is printed.
+      // Commands have no output in unit tests.
       return pulumi.secret(stdout.apply((text?: string) => text ?? ""));
     };
     this.gossipKey =

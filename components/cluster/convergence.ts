@@ -9,7 +9,7 @@ export interface ConvergenceArgs {
   readonly expected: readonly ExpectedMember[];
   /** Seconds to wait. */
   readonly timeout: number;
-  /** Where and how the members are asked. */
+  /** Which agents are queried, and how. */
   readonly check: ProgramInput<Omit<ConvergenceInput, "expected" | "timeout">>;
   /** The components with the members. Only the command waits for them, so that Pulumi starts it sooner. */
   readonly members: readonly pulumi.Resource[];
@@ -23,7 +23,7 @@ export class Convergence extends ProgramRun {
   constructor(name: string, args: ConvergenceArgs, opts?: pulumi.ComponentResourceOptions) {
     const { expected, timeout } = args;
     const { incarnations, leaving, ...check } = args.check;
-    // Existing states have the keys in this order; another one would run the command again.
+    // Existing states have the keys in this order; another order would run the command again.
     const input: ProgramInput<ConvergenceInput> = {
       expected,
       ...check,

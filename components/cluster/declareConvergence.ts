@@ -9,13 +9,16 @@ import { MemberEvents, type MemberEventsArgs } from "./memberEvents.ts";
 import { ProcessLimits } from "./processLimits.ts";
 
 export interface FormedCluster {
-  /** Exists when the cluster has formed. */
+  /** Completes when the cluster has formed. */
   readonly convergence: Convergence;
-  /** The convergence check, and what runs beside and after it. */
+  /** The convergence check, and the resources that run beside and after it. */
   readonly resources: readonly (pulumi.Resource | undefined)[];
 }
 
-/** Declares the convergence check, the process limits, which are set meanwhile, and the events, which are sent afterwards. */
+/**
+ * Declares the convergence check, the process limits, which are set meanwhile, and the events, which are sent
+ * afterwards.
+ */
 export function declareConvergence(
   plan: StackPlan,
   engines: StackEngines,
@@ -24,9 +27,9 @@ export function declareConvergence(
   host: Members | undefined,
 ): FormedCluster {
   const { nameOf, settings, names, labels, agents, generations } = plan;
-  const isSpread = agents.engines.length > 0;
-  // Existing states have both orders, and another one would be a change.
-  const inOrder = isSpread ? [seed, host, joiners] : [seed, joiners, host];
+  const hasSeveralEngines = agents.engines.length > 0;
+  // Both orders occur in existing states; any other order would show as a change.
+  const inOrder = hasSeveralEngines ? [seed, host, joiners] : [seed, joiners, host];
   const containers = inOrder.flatMap((members) => members?.containers ?? []);
 
   const limits = engines.map(({ named, link }) => {
@@ -36,7 +39,7 @@ export function declareConvergence(
     const args = { containers: ids, generation: generations.ofProcessLimits };
     return new ProcessLimits(nameOn(named, nameOf("process-limits")), args, link);
   });
-  const roster = isSpread
+  const roster = hasSeveralEngines
     ? new EngineRoster(
         nameOf("roster"),
         { engines: agents.engines, labels },
@@ -49,18 +52,18 @@ export function declareConvergence(
     ...(host?.incarnation === undefined ? [] : [host.incarnation]),
     ...engines.map(({ storage }) => storage.files.generation),
   ]);
-  // The process of an earlier configuration may still be a member.
+  // A host agent process from a previous configuration may still be a member.
   const mayHaveOldProcess = host === undefined && plan.cluster.mayHaveProcess;
   const convergence = new Convergence(
     nameOf("convergence"),
     {
       expected: agents.expected,
       timeout: settings.convergenceTimeout,
-      // In the order of existing states, and without empty values, for the same reason.
+      // The key order and the omitted empty values also match existing states.
       check: {
         views: agents.views,
         ...(mayHaveOldProcess && { formerHostDir: names.hostAgentDir }),
-        ...(isSpread && { engines: agents.engines }),
+        ...(hasSeveralEngines && { engines: agents.engines }),
         ...(settings.guests.length > 0 && { guests: settings.guests }),
         network: names.network,
         labels,
@@ -72,8 +75,8 @@ export function declareConvergence(
     },
     plan.engine,
   );
-  const sent = { sender: agents.views[0], members: convergence.members, incarnations };
-  const events = declareEvents(plan, sent, convergence);
+  const eventArgs = { sender: agents.views[0], members: convergence.members, incarnations };
+  const events = declareEvents(plan, eventArgs, convergence);
   return { convergence, resources: [...limits, convergence, events] };
 }
 

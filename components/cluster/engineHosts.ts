@@ -15,11 +15,11 @@ export interface EngineHostsArgs {
 }
 
 /**
- * The agents of the hosts of several engines, each in a container on the cluster's network.
+ * The host agents of a multi-engine stack, each in a container on the cluster's network.
  *
- * When all members are replaced, an engine's joiners come first: a container of the network must always run there.
- * Docker removes an overlay network from an engine with its last container, also while another one is just starting.
- * That one then fails, and its address stays taken in the Swarm.
+ * When all members are replaced, an engine's joiners go first, so that the engine always runs a container on the
+ * network. Docker removes an overlay network from an engine along with its last container, even while another container
+ * is starting. That container then fails, and its address stays allocated in the Swarm.
  */
 export class EngineHosts extends pulumi.ComponentResource implements Members {
   readonly containers: readonly MemberContainer[];

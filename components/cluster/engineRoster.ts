@@ -5,13 +5,16 @@ import type { Labels } from "../../lib/naming/labels.ts";
 import { ProgramRun } from "../stack/runProgram.ts";
 
 export interface EngineRosterArgs {
-  /** The engines that the setting has now. */
+  /** The engines that are currently configured. */
   readonly engines: readonly NamedEngine[];
   /** The stack's labels. */
   readonly labels: Labels;
 }
 
-/** Finds the members on engines that were removed from the setting `engines`. Pulumi deletes them last, so the cluster forms with them. */
+/**
+ * Finds the members on engines that were removed from the setting `engines`. Pulumi deletes them last, so the
+ * convergence check must allow for them.
+ */
 export class EngineRoster extends ProgramRun {
   /** Undefined if there are none. */
   readonly leaving: pulumi.Output<EngineRosterResult["leaving"] | undefined>;

@@ -19,12 +19,15 @@ import { NeighbourTable } from "./neighbourTable.ts";
 import { Storage } from "./storage.ts";
 
 export interface StackEngine {
-  /** Its name and address in the setting `engines`; undefined for the only engine of a stack without that setting. */
+  /**
+   * The engine's name and address in the setting `engines`; undefined for the only engine of a stack without that
+   * setting.
+   */
   readonly named: NamedEngine | undefined;
   readonly link: EngineLink;
   readonly network: ClusterNetwork;
   readonly storage: Storage;
-  /** The members' containers are deleted with it: when a destroy reaches it, they leave all at once. */
+  /** The `deletedWith` target of the members' containers: when a destroy reaches it, all members leave at once. */
   readonly departure: pulumi.Resource;
 }
 
@@ -63,7 +66,7 @@ export function writeJoinConfig(
   return engine.storage.write(nameOn(engine.named, name), files, parent);
 }
 
-/** Declares on each engine the volumes of its members, and their end. */
+/** Declares each engine's volumes, and the command that makes its members leave on destroy. */
 export function declareEngines(
   plan: StackPlan,
   images: Images,
@@ -79,9 +82,9 @@ export function declareEngines(
   const declare = (
     named: NamedEngine | undefined,
     link: EngineLink,
-    more: readonly pulumi.Resource[] = [],
+    dependencies: readonly pulumi.Resource[] = [],
   ): StackEngine => {
-    const needed = [...images.ready, ...more];
+    const needed = [...images.ready, ...dependencies];
     const storage = new Storage(
       nameOn(named, plan.nameOf("storage")),
       {
@@ -99,7 +102,7 @@ export function declareEngines(
     );
     const input = toJson({ labels: plan.labels, volumes: storage.files.volumes });
     const transforms = link.transforms && { transforms: link.transforms };
-    // Not a part of the storage, whose files are written while Docker makes the network.
+    // Not part of `Storage`, whose files are written while Docker creates the network.
     const departure = runProgram(
       nameOn(named, plan.nameOf("departure")),
       { delete: "configurations dissolve", environment: { SERF_CONFIGURATIONS: input } },
@@ -108,17 +111,19 @@ export function declareEngines(
     return { named, link, network, storage, departure };
   };
   const table = declareNeighbourTable(plan, plan.engine);
-  // Before the network is replaced, its members are deleted. A gossip key that changes in the same `up` would rotate through them
-  // meanwhile, so whoever writes it waits. Only the first `up` gains time by not waiting, and has no members yet.
-  const former = generations.recorded.networks.has(plan.names.network) ? [network] : [];
+  // Members are deleted before the network is replaced. A gossip key change in the same `up` would rotate through them
+  // at the same time, so the command that writes the key waits for the network. Only the first `up` saves time by not
+  // waiting, and it has no members yet.
+  const existingNetwork = generations.recorded.networks.has(plan.names.network) ? [network] : [];
   const link = main ? linkTo(main) : plan.engine;
-  // If another one was the first, what it has pulled stays declared: Pulumi would remove the image while members there use it.
+  // If another engine used to be the first, this engine's pulled images stay declared. Otherwise Pulumi would remove
+  // them while members still use them.
   const hasPulled = main && generations.recorded.pulledOn.has(main.name);
   const pulled = hasPulled ? pullImages(plan, main, images, link) : [];
-  const first = declare(main, link, [...former, ...pulled]);
+  const first = declare(main, link, [...existingNetwork, ...pulled]);
   const rest = others.map((engine) => {
     const link = linkTo(engine);
-    // The first engine rotates the gossip key, which only one may do at a time.
+    // The first engine rotates the gossip key, which only one engine may do at a time.
     return declare(engine, link, [...pullImages(plan, engine, images, link), first.storage]);
   });
   return [first, ...rest];

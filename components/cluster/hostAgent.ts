@@ -14,7 +14,7 @@ export interface HostAgentArgs {
   readonly gossipKey: pulumi.Input<string>;
   /** The token for the agent's RPC, a secret. */
   readonly rpcToken: pulumi.Input<string>;
-  /** The agent's place in a rolling change. Default: it is started or restarted at once. */
+  /** The agent's slot in a rolling change. Default: it is started or restarted at once. */
   readonly slot?: RolloutSlot | undefined;
 }
 
@@ -30,7 +30,8 @@ export class HostAgent extends pulumi.ComponentResource implements Members {
     const settings = { ...agent, join, isFirst, rpcPort, labels, timeout, generation };
     super(hostAgentType, name, settings, opts);
 
-    // Pulumi does not record a command that was killed, although its agent may run. This one is recorded before.
+    // Pulumi does not record a command that was killed, although its agent may run. So this cleanup command is recorded
+    // first.
     const identity: Omit<HostAgentIdentity, "rpcToken"> = {
       dir: agent.dir,
       name: agent.name,

@@ -16,7 +16,9 @@ interface HostJoin {
   readonly joiners?: Members;
 }
 
-/** Declares the host's agent in the form that the stack needs; undefined if the host does not join. */
+/**
+ * Declares the host's agent as a process or in containers, as the stack requires; undefined if the host does not join.
+ */
 export function declareHostAgent(
   plan: StackPlan,
   engines: StackEngines,

@@ -12,11 +12,13 @@ export interface HostContainerArgs {
   readonly member: MemberArgs;
   /** The agent's tags, event handlers and RPC port. */
   readonly group: GroupSettings;
-  /** The folder of an agent that ran as a process before, and is stopped first. Default: there never was one. */
+  /** The folder of a previous agent process, which is stopped first. Default: there never was such a process. */
   readonly processDir?: string | undefined;
 }
 
-/** The host's agent in a container, for a Docker engine on another machine, where this program cannot start a process. */
+/**
+ * The host's agent in a container, for a Docker engine on another machine, where this program cannot start a process.
+ */
 export class HostContainer extends pulumi.ComponentResource implements Members {
   readonly incarnation: pulumi.Output<string>;
   readonly containers: readonly MemberContainer[];

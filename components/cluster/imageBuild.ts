@@ -20,8 +20,8 @@ export function declareImageBuild(
   const { source, generation, builder, isCached } = build;
   const { image, context, buildArgs } = source;
   const labels = { ...build.labels, [generationLabel]: generation };
-  // The provider removes images by name, also the replacement of one that was lost. The image depends on the command
-  // that removes it, which is therefore destroyed last, when no container uses the image any more.
+  // The provider removes images by name, which would also remove the replacement of a lost image. So a command removes
+  // the image. The image depends on that command, which is therefore destroyed last, when no container uses the image.
   const dependsOn = [declareImageRemoval(name, image, build.labels, opts), ...baseImages];
   if (builder === "provider") {
     const args = { name: image, keepLocally: true, build: { context, buildArgs, label: labels } };

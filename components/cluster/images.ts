@@ -20,11 +20,11 @@ export interface Images {
   readonly refs: readonly string[];
   /** The images in the registry, by their `ref`; empty if all members run on the engine that builds them. */
   readonly pushed: ReadonlyMap<string, PushedImage>;
-  /** What must exist before a container is created from them. */
+  /** The resources that must exist before a container is created from these images. */
   readonly ready: readonly pulumi.Resource[];
 }
 
-/** Declares the Serf image, one for each group that chooses another, and those that are derived from it. */
+/** Declares the main Serf image, the Serf images of groups with their own image settings, and the derived images. */
 export function declareImages(plan: StackPlan): Images {
   const { nameOf, settings, extension, labels } = plan;
   const main = declareSerfImage(plan, "image", settings);

@@ -21,9 +21,9 @@ export interface JoinersArgs {
 }
 
 export interface JoinerArgs extends MemberArgs {
-  /** Removed joiners with the same number leave one after the other. Default: it leaves at once. */
+  /** Removed joiners with the same number leave one after the other. Default: the joiner leaves at once. */
   readonly leaveQueue?: number | undefined;
-  /** What a command does right before the container is created. Default: nothing. */
+  /** The input of a command that runs right before the container is created. Default: no command runs. */
   readonly preparation?: MemberPreparationInput | undefined;
 }
 

@@ -24,7 +24,7 @@ export interface MemberArgs {
   readonly generation: string;
   /** The container's ID in the state. Default: the state has no container for this member. */
   readonly recordedId?: string | undefined;
-  /** The member's place in a rolling change. Default: it is created or replaced at once. */
+  /** The member's slot in a rolling change. Default: it is created or replaced at once. */
   readonly slot?: RolloutSlot | undefined;
 }
 
@@ -36,7 +36,7 @@ export interface MemberContainer {
 /** A component with members: the seed, the joiners, or the hosts' agents. */
 export interface Members extends pulumi.ComponentResource {
   readonly containers: readonly MemberContainer[];
-  /** Changes whenever the agent of a single-engine stack's host restarts. Only that component has it. */
+  /** Changes whenever the host agent restarts. Only the host agent of a single-engine stack sets this. */
   readonly incarnation?: pulumi.Input<string>;
 }
 

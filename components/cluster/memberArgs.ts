@@ -1,4 +1,4 @@
-/** Takes from the plan what the components with members need, so that they do not have to know the plan. */
+/** Derives the member components' arguments from the plan, so that the components do not depend on the plan. */
 import type * as pulumi from "@pulumi/pulumi";
 import type { MemberPreparationInput } from "../../lib/cluster/containers/preparation.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
@@ -46,7 +46,7 @@ export function joinerArgs(plan: StackPlan, engines: StackEngines, index: number
   };
 }
 
-/** @param firstHost the host's agent, if the other members join that one. */
+/** @param firstHost the host's agent, if the other members join it. */
 export function seedOptions(
   plan: StackPlan,
   [{ link, storage }]: StackEngines,
@@ -55,7 +55,9 @@ export function seedOptions(
   return { ...link, dependsOn: [storage, ...awaited(plan, firstHost)] };
 }
 
-/** With several engines a joiner depends on its own engine only, so that a lost one can be dropped from the state. */
+/**
+ * With several engines a joiner depends on its own engine only, so that a lost engine can be dropped from the state.
+ */
 export function joinersOptions(
   plan: StackPlan,
   engines: StackEngines,

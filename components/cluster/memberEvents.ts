@@ -18,7 +18,7 @@ export class MemberEvents extends ProgramRun {
   constructor(name: string, args: MemberEventsArgs, opts?: pulumi.ComponentResourceOptions) {
     const { events, sender, members, incarnations } = args;
     const input: ProgramInput<MemberEventsInput> = { events, sender, members, incarnations };
-    // Its previous output tells the script for which members it ran last.
+    // The previous output tells the script which members it last ran for.
     const run = { inputs: { events }, create: "memberEvents", input, remembers: true };
     super("serf:cluster:MemberEvents", name, run, opts);
   }

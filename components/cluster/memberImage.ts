@@ -8,7 +8,7 @@ import { declareImageBuild } from "./imageBuild.ts";
 export interface BuiltImage {
   /** The name with the tag, known before the build. */
   readonly ref: string;
-  /** The same, once the image has been built. */
+  /** The same name as an output, which resolves once the image is built. */
   readonly name: pulumi.Output<string>;
   readonly id: pulumi.Output<string>;
 }
@@ -22,9 +22,9 @@ export interface MemberImageArgs {
   readonly baseImages?: readonly pulumi.Resource[];
   /** Starts an agent in the image before anything depends on it. Default: the image is not checked. */
   readonly check?: Omit<ImageCheckInput, "image"> | undefined;
-  /** What the state shows of the component. Default: nothing. */
+  /** The component's inputs in the state. Default: none. */
   readonly inputs?: pulumi.Inputs;
-  /** What the next run reads from the state. It must not depend on the build, which may fail. */
+  /** The outputs that the next run reads from the state. They must not depend on the build, which may fail. */
   readonly outputs: pulumi.Inputs;
 }
 

@@ -13,7 +13,10 @@ export interface NeighbourTableArgs {
   readonly generation: string;
 }
 
-/** Keeps the kernel's neighbour table large enough for all stacks on this host, from before the first agent until the last one is gone. */
+/**
+ * Keeps the kernel's neighbour table large enough for all stacks on this host, from before the first agent until the
+ * last one is gone.
+ */
 export class NeighbourTable extends ProgramRun {
   constructor(name: string, args: NeighbourTableArgs, opts?: pulumi.ComponentResourceOptions) {
     const { labels, entries, generation } = args;

@@ -19,7 +19,9 @@ export interface OwnershipArgs {
   readonly labels: Labels;
 }
 
-/** Records who owns the stack, and for how long, in the labels of an empty volume. Labels change only by replacing their object. */
+/**
+ * Records who owns the stack, and for how long, in the labels of an empty volume. Changing them replaces the volume.
+ */
 export class Ownership extends pulumi.ComponentResource {
   constructor(name: string, args: OwnershipArgs, opts?: pulumi.ComponentResourceOptions) {
     const { record, volume, generation } = args;

@@ -6,18 +6,19 @@ import { protectionType } from "../../lib/naming/resourceTypes.ts";
 import { toJson } from "../stack/runProgram.ts";
 
 export interface ProtectionArgs {
-  /** What the first step of a destroy needs to know. */
+  /** The input of the first step of a destroy. */
   readonly teardown: TeardownInput;
   /** The name of that step's resource. */
   readonly commandName: string;
 }
 
 /**
- * Depends on all other parts of a cluster, so that a destroy begins with it. If it is protected, the destroy fails before anything
- * is deleted. The other resources are not protected themselves, since that would forbid their replacement.
+ * Depends on all other parts of a cluster, so that a destroy begins with it. If it is protected, the destroy fails
+ * before anything is deleted. The other resources are not protected themselves, since that would forbid their
+ * replacement.
  *
- * Its command is the first step of a destroy: it checks that the packages are installed and that no other container is in the way,
- * and it saves data that Docker would delete.
+ * Its command is the first step of a destroy: it checks that the packages are installed and that no other container
+ * blocks the destroy, and it saves data that Docker would delete.
  */
 export class Protection extends pulumi.ComponentResource {
   constructor(name: string, args: ProtectionArgs, opts?: pulumi.ComponentResourceOptions) {

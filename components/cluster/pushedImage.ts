@@ -8,7 +8,7 @@ import type { BuiltImage } from "./memberImage.ts";
 export interface PushedImageArgs {
   /** The image on the engine that has built it. */
   readonly image: BuiltImage;
-  /** Where it is pushed. */
+  /** The registry to push to. */
   readonly registry: Registry;
   /** The stack's labels. */
   readonly labels: Labels;
@@ -16,7 +16,7 @@ export interface PushedImageArgs {
 
 /** An image in the registry from which other engines pull it. It stays there when the stack is destroyed. */
 export class PushedImage extends pulumi.ComponentResource {
-  /** By its digest, so that all nodes run the same. */
+  /** The reference by digest, so that all nodes run the same image. */
   readonly reference: pulumi.Output<string>;
 
   constructor(name: string, args: PushedImageArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -24,7 +24,7 @@ export class PushedImage extends pulumi.ComponentResource {
     const target = inRegistry(registry, image.ref);
     super("serf:swarm:PushedImage", name, { target }, opts);
 
-    // The provider leaves the name on this engine.
+    // The provider does not remove the tag from this engine.
     const removal = declareImageRemoval(name, target, labels, { parent: this });
     const tag = new docker.Tag(
       name,
@@ -37,7 +37,7 @@ export class PushedImage extends pulumi.ComponentResource {
       {
         name: tag.targetImage,
         keepRemotely: true,
-        // Without it the provider asks its own configuration for the registry, and fails if there is none.
+        // Without `authConfig` the provider looks up the registry in its own configuration, and fails if it is missing.
         authConfig: { address, username, password: pulumi.secret(password) },
         triggers: { image: image.id },
       },

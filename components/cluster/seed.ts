@@ -37,7 +37,7 @@ export class Seed extends pulumi.ComponentResource implements Members {
     this.ip = addresses.ip;
     this.endpoint = addresses.endpoint;
     this.containers = [container];
-    // The next `up` reads these from the state, also if the container could not be created.
+    // The next `up` reads these from the state, even if the container could not be created.
     this.registerOutputs({ ...requested });
   }
 }

@@ -20,7 +20,7 @@ export interface StorageArgs {
   readonly secrets: Pick<ClusterSecrets, "gossipKey" | "rpcToken">;
   /** The seed's configuration, which needs no output of another member. */
   readonly seedConfig: GroupConfig;
-  /** What must exist before files can be written, but not before the volumes: the image. */
+  /** The resources, such as the image, that writing files depends on. The volumes do not wait for them. */
   readonly needed: readonly pulumi.Resource[];
   /** The stack's labels. */
   readonly labels: Labels;
@@ -41,9 +41,9 @@ export class Storage extends pulumi.ComponentResource {
     readonly generation: pulumi.Output<string>;
   };
   /**
-   * Writes the configuration file of each group of agents in containers; only the agents' user can read them. They are
-   * no part of a container, and name no single agent: a changed tag, handler or join address recreates no container,
-   * and another member changes no file.
+   * Writes the configuration file of each group of agents in containers; only the agents' user can read them. The files
+   * are not part of a container and name no individual agent, so changing a tag, handler or join address recreates no
+   * container, and adding a member changes no file.
    */
   readonly write: (name: string, files: WrittenFiles, parent: pulumi.Resource) => local.Command;
 

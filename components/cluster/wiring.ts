@@ -1,4 +1,4 @@
-/** Takes the arguments and options of the cluster's simple components from the plan. */
+/** Derives the arguments and options of the cluster's simple components from the plan. */
 import * as pulumi from "@pulumi/pulumi";
 import type { TeardownInput } from "../../lib/cluster/teardown/teardown.ts";
 import { qualifiedStackName } from "../stack/identity.ts";

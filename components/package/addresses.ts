@@ -1,4 +1,4 @@
-/** What a program is told of a cluster, so that it can go on from there. */
+/** Computes the outputs that a program uses to connect its own resources to a cluster. */
 import type { Settings } from "../../lib/settings/types.ts";
 
 /** Where other containers reach the apps, by group: `name:port`, or the name alone if the app has no port. */

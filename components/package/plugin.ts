@@ -1,4 +1,4 @@
-/** Declares the clusters of programs in other languages. The folder `plugin` says how Pulumi runs it, and has their schema. */
+/** The component provider for programs in other languages. The `plugin` folder has its launch settings and schema. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
@@ -11,9 +11,11 @@ const schema = readJson("plugin", "schema.json") as {
 };
 const outputs = Object.keys(schema.resources[clusterType]!.properties);
 
-/** Reads a file of the package, in which this one is three folders deep. */
+/** Reads a JSON file relative to the package root, which is three folders up. */
 function readJson(...path: string[]): object {
-  return JSON.parse(readFileSync(join(import.meta.dirname, "..", "..", "..", ...path), "utf8")) as object;
+  return JSON.parse(
+    readFileSync(join(import.meta.dirname, "..", "..", "..", ...path), "utf8"),
+  ) as object;
 }
 
 function construct(
@@ -24,11 +26,11 @@ function construct(
 ): Promise<pulumi.provider.ConstructResult> {
   if (type !== clusterType) throw new Error(`${type} is unknown; there is ${clusterType}`);
   const cluster = new SerfCluster(name, inputs, options);
-  const own = Object.entries(cluster).filter(([key]) => outputs.includes(key));
-  return Promise.resolve({ urn: cluster.urn, state: Object.fromEntries(own) });
+  const outputEntries = Object.entries(cluster).filter(([key]) => outputs.includes(key));
+  return Promise.resolve({ urn: cluster.urn, state: Object.fromEntries(outputEntries) });
 }
 
-// Not awaited: the SDK loads this file by `require`, which refuses a module that waits.
+// Not awaited: the SDK loads this file with `require`, which rejects modules with top-level await.
 void pulumi.provider.main(
   { version, schema: JSON.stringify({ ...schema, version }), construct },
   process.argv.slice(2),

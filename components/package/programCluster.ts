@@ -26,7 +26,7 @@ export async function programCluster(
 ): Promise<Cluster> {
   const part = namePart(name);
   const resources = await readResources();
-  // Each would remove the members of the other.
+  // Two clusters with the same name would remove each other's members.
   if (claim(`the name ${part}`, name) !== undefined) {
     throw new pulumi.RunError(
       `another cluster of this program is called ${part} on the engine as well; rename one of them.`,
@@ -37,27 +37,26 @@ export async function programCluster(
   await refuseMoved(resource, name, resources);
   const { values: known, sources } = await knownArgs(args);
   const inherited = resource.getProvider(containerType) as docker.Provider | undefined;
-  // What must exist before the cluster, and be destroyed after it: also the provider, since the engine may be on a machine
-  // that the same program creates.
-  const named = (await valueOf(options.dependsOn)) as
+  // The cluster's dependencies include the provider, because the same program may create the Docker engine's machine.
+  const explicitDependencies = (await valueOf(options.dependsOn)) as
     pulumi.Resource | pulumi.Resource[] | undefined;
-  const others = [named ?? [], inherited ?? []].flat();
+  const others = [explicitDependencies ?? [], inherited ?? []].flat();
   await Promise.all(others.map(({ urn }) => valueOf(urn)));
   const needed = [...others, ...sources];
-  // Pulumi itself lets only the component wait for what it depends on, not the resources within.
-  const afterwards: pulumi.ResourceTransform = ({ custom, props, opts }) =>
+  // Pulumi applies `dependsOn` only to the component, not to its children.
+  const addDependencies: pulumi.ResourceTransform = ({ custom, props, opts }) =>
     custom ? { props, opts: pulumi.mergeOptions(opts, { dependsOn: [...needed] }) } : undefined;
   const faults: string[] = [];
   const { gossipKey } = known;
-  const own = {
+  const clusterArgs = {
     ...known,
     gossipKey: gossipKey === unknownText ? undefined : gossipKey,
     ...(known["secrets"] !== undefined && { secrets: namedSecrets(known) }),
   };
-  const given = configurationOf(own, (fault) => faults.push(fault));
-  // These arguments precede Pulumi's options, which a cluster may have inherited.
-  const isNamed = Boolean(given["dockerHost"]) || configuredEngines(given).length > 0;
-  const values = { ...(isNamed ? {} : await engineOf(inherited)), ...given };
+  const configured = configurationOf(clusterArgs, (error) => faults.push(error));
+  // These arguments take precedence over Pulumi's options, which a cluster may have inherited.
+  const isNamed = Boolean(configured["dockerHost"]) || configuredEngines(configured).length > 0;
+  const values = { ...(isNamed ? {} : await engineOf(inherited)), ...configured };
   const provider = isNamed ? undefined : inherited;
   return {
     project: namePart(pulumi.getProject()),
@@ -66,13 +65,13 @@ export async function programCluster(
     mayHaveProcess: false,
     options: {
       parent: resource,
-      // What is protected can neither be replaced nor taken out; see `protection.ts`.
+      // Protected resources can be neither replaced nor deleted; see `components/cluster/protection.ts`.
       protect: false,
-      ...(needed.length > 0 && { transforms: [afterwards] }),
+      ...(needed.length > 0 && { transforms: [addDependencies] }),
     },
     provider,
     ...(provider && (await clientSettings(provider))),
-    // What is inherited from its parents is there as well. Missing in the SDK's types.
+    // `__protect` includes the value inherited from parents. It is missing from the SDK's types.
     isProtected: (resource as unknown as { readonly __protect?: boolean }).__protect ?? false,
     ownResources: (all) => ownResources(all, name, part),
     gossipKey: args.gossipKey === undefined ? undefined : pulumi.output(args.gossipKey),
@@ -81,7 +80,7 @@ export async function programCluster(
   };
 }
 
-/** The docker client gets the logins from us, but reads how to use SSH only from the user's settings. */
+/** Reads the provider's logins, which are passed to the docker client. The client uses only the user's SSH settings. */
 async function clientSettings(
   provider: docker.Provider,
 ): Promise<Pick<Cluster, "logins" | "adviceOnEngine">> {
@@ -91,7 +90,9 @@ async function clientSettings(
   const logins = (typeof auth === "string" ? JSON.parse(auth) : []) as Partial<RegistryLogin>[];
   const hasOptions = typeof ssh === "string" && ssh !== "[]";
   return {
-    logins: logins.filter((one): one is RegistryLogin => Boolean(one.username && one.password)),
+    logins: logins.filter((login): login is RegistryLogin =>
+      Boolean(login.username && login.password),
+    ),
     adviceOnEngine: hasOptions
       ? `The provider's sshOpts are ${ssh}; the docker client, which builds the images, does not get them, so put the ` +
         "same into ~/.ssh/config."
@@ -105,7 +106,10 @@ interface SecretArgs {
   readonly balancer?: { readonly tls?: { readonly certificate?: string } };
 }
 
-/** SDKs of other languages make one output of all, of which a preview knows no names: then those that are asked for. */
+/**
+ * SDKs of other languages pass all secrets as one output, whose keys a preview does not know. In that case, returns the
+ * secrets that the apps and the balancer refer to.
+ */
 function namedSecrets({ secrets = {}, groups = {}, balancer }: SecretArgs) {
   if (!Object.hasOwn(secrets, unknownText)) return secrets;
   const names = Object.values(groups).flatMap(({ app }) => [
@@ -124,11 +128,11 @@ async function engineOf(provider: docker.Provider | undefined): Promise<Record<s
   }
   const [host, certPath] = await Promise.all([valueOf(provider.host), valueOf(provider.certPath)]);
   if (host !== unknown) return engineSettings(host, certPath);
-  // To a preview, what is not set is unknown as well. The state tells the two apart.
-  const own = await valueOf(provider.urn);
-  const recorded = (await readResources()).find(({ urn }) => urn === own);
-  const { host: former, certPath: path } = recorded?.outputs ?? {};
-  return engineSettings(recorded ? former : offlineEngine, path);
+  // In a preview an unset host is unknown too. The state distinguishes the two cases.
+  const providerUrn = await valueOf(provider.urn);
+  const recorded = (await readResources()).find(({ urn }) => urn === providerUrn);
+  const { host: recordedHost, certPath: path } = recorded?.outputs ?? {};
+  return engineSettings(recorded ? recordedHost : offlineEngine, path);
 }
 
 function engineSettings(host: unknown, certPath?: unknown): Record<string, string> {
@@ -139,30 +143,31 @@ function engineSettings(host: unknown, certPath?: unknown): Record<string, strin
 }
 
 /**
- * Waits for the outputs among the arguments, and returns the resources that they came from as well. What a preview does
- * not know yet is {@link unknownText}, which Pulumi shows as unknown wherever it ends up.
+ * Resolves the outputs among the arguments, and also returns the resources that they came from. Values that a preview
+ * does not know yet become {@link unknownText}, which Pulumi shows as unknown wherever it is used.
  *
- * @throws pulumi.RunError for an output that must be a plain value, and for a secret that would not stay one.
+ * @throws pulumi.RunError for an output that must be a plain value, and for a secret that would be stored in plain
+ *   text.
  */
 export async function knownArgs(args: Readonly<Record<string, unknown>>) {
   const sources = new Set<pulumi.Resource>();
-  const values = (await known(args, [])) as Readonly<Record<string, unknown>>;
+  const values = (await resolveValue(args, [])) as Readonly<Record<string, unknown>>;
   return { values, sources: [...sources] };
 
-  async function known(value: unknown, path: readonly string[]): Promise<unknown> {
+  async function resolveValue(value: unknown, path: readonly string[]): Promise<unknown> {
     if (pulumi.isUnknown(value)) return unknownValues[inputAt(path) ?? "string"];
     if (pulumi.Output.isInstance(value) || value instanceof Promise) {
-      const output = pulumi.output(value) as Internals;
-      await refuse(output, path);
+      const output = pulumi.output(value) as OutputInternals;
+      await validateOutput(output, path);
       for (const resource of await output.allResources()) sources.add(resource);
-      return await known(await output.promise(true), path);
+      return await resolveValue(await output.promise(true), path);
     }
     if (pulumi.Resource.isInstance(value)) {
       throw new pulumi.RunError(`${path.join(".")} is a resource, allowed is one of its outputs.`);
     }
     if (typeof value !== "object" || value === null) return value;
     const parts = Object.entries(value).map(
-      async ([key, part]) => [key, await known(part, [...path, key])] as const,
+      async ([key, part]) => [key, await resolveValue(part, [...path, key])] as const,
     );
     const all = await Promise.all(parts);
     return Array.isArray(value) ? all.map(([, part]) => part) : Object.fromEntries(all);
@@ -176,12 +181,15 @@ const unknownValues = {
 };
 
 /** Missing in the SDK's types. */
-type Internals = pulumi.Output<unknown> & {
+type OutputInternals = pulumi.Output<unknown> & {
   readonly allResources: () => Promise<Set<pulumi.Resource>>;
   readonly promise: (withUnknowns: boolean) => Promise<unknown>;
 };
 
-async function refuse(output: pulumi.Output<unknown>, path: readonly string[]): Promise<void> {
+async function validateOutput(
+  output: pulumi.Output<unknown>,
+  path: readonly string[],
+): Promise<void> {
   const name = path.join(".");
   if (inputAt(path) === undefined) {
     throw new pulumi.RunError(
@@ -197,15 +205,16 @@ async function refuse(output: pulumi.Output<unknown>, path: readonly string[]): 
   }
 }
 
-/** The oldest that has what this package uses; docs/programs.md names it as well. */
-const oldest = [22, 12] as const;
+/** The minimum Node.js version for this package; docs/programs.md states it too. */
+const minNodeVersion = [22, 12] as const;
 
-/** @throws pulumi.RunError if a program runs with an older Node.js, of which npm only warns. */
+/** @throws pulumi.RunError if a program runs with an older Node.js, which npm only warns about. */
 export function refuseOldNode(version = process.versions.node): void {
   const [major = 0, minor = 0] = version.split(".").map(Number);
-  if (major > oldest[0] || (major === oldest[0] && minor >= oldest[1])) return;
+  if (major > minNodeVersion[0] || (major === minNodeVersion[0] && minor >= minNodeVersion[1]))
+    return;
   throw new pulumi.RunError(
-    `serf-cluster needs Node.js ${oldest.join(".")} or newer, but the program runs with ${version}. Install a newer one, ` +
+    `serf-cluster needs Node.js ${minNodeVersion.join(".")} or newer, but the program runs with ${version}. Install a newer one, ` +
       "or put it first on the PATH.",
   );
 }

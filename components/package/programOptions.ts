@@ -1,4 +1,4 @@
-/** Pulumi's options of a cluster in another program, as far as they could do harm. docs/programs.md has them all. */
+/** Rejects the resource options that would harm a cluster in another program. docs/programs.md lists all options. */
 import * as pulumi from "@pulumi/pulumi";
 import { namePart } from "../../lib/naming/names.ts";
 import { nameIn, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
@@ -7,7 +7,7 @@ import { valueOf } from "../stack/outputValues.ts";
 
 /**
  * The options of a cluster, to which `retainOnDelete` is added when the cluster inherits it from a parent. Only
- * Pulumi's engine knows that, and tells it to transforms.
+ * Pulumi's engine knows the inherited value, and passes it to transforms.
  */
 export function withInherited(
   type: string,
@@ -15,16 +15,16 @@ export function withInherited(
 ): pulumi.ComponentResourceOptions {
   // A transform is called for each resource in the cluster as well.
   if (options.parent === undefined) return options;
-  const all = { ...options };
+  const merged = { ...options };
   const inherit: pulumi.ResourceTransform = (resource) => {
-    if (resource.type === type && resource.opts.retainOnDelete) all.retainOnDelete = true;
+    if (resource.type === type && resource.opts.retainOnDelete) merged.retainOnDelete = true;
     return undefined;
   };
-  all.transforms = [...(options.transforms ?? []), inherit];
-  return all;
+  merged.transforms = [...(options.transforms ?? []), inherit];
+  return merged;
 }
 
-/** @param options those that {@link withInherited} has returned, after the cluster is registered. */
+/** @param options the result of {@link withInherited}, after the cluster has been registered. */
 export function refuseOptions(options: pulumi.ComponentResourceOptions): void {
   if (options.retainOnDelete === true) {
     throw new pulumi.RunError(
@@ -42,27 +42,31 @@ export function refuseOptions(options: pulumi.ComponentResourceOptions): void {
   }
 }
 
-/** Refuses a cluster with another URN than in the state: Pulumi would recreate everything beside the old. */
+/** Rejects a cluster whose URN differs from the state's: Pulumi would recreate everything beside the old resources. */
 export async function refuseMoved(
   resource: pulumi.Resource,
   name: string,
   resources: readonly RecordedResource[],
 ): Promise<void> {
-  const known = clustersIn(resources);
+  const recordedUrns = clustersIn(resources);
   const urn = (await valueOf(resource.urn)) as string;
-  if (known.includes(urn)) return;
+  if (recordedUrns.includes(urn)) return;
   // Missing in the SDK's types.
   const { __aliases } = resource as unknown as { readonly __aliases?: readonly unknown[] };
   const aliases = await Promise.all((__aliases ?? []).map(valueOf));
-  const renamed = known.find((one) => aliases.includes(one) && nameIn(one) !== name);
+  const renamed = recordedUrns.find(
+    (recordedUrn) => aliases.includes(recordedUrn) && nameIn(recordedUrn) !== name,
+  );
   if (renamed !== undefined) {
-    const former = nameIn(renamed);
+    const previousName = nameIn(renamed);
     throw new pulumi.RunError(
-      `it was called ${former} when it was brought up, and everything that it has on the engine still has that name. ` +
-        `Call it ${former} again, or run \`pulumi destroy\` first.`,
+      `it was called ${previousName} when it was brought up, and everything that it has on the engine still has that name. ` +
+        `Call it ${previousName} again, or run \`pulumi destroy\` first.`,
     );
   }
-  const moved = known.find((one) => namePart(nameIn(one)) === namePart(name));
+  const moved = recordedUrns.find(
+    (recordedUrn) => namePart(nameIn(recordedUrn)) === namePart(name),
+  );
   if (moved !== undefined && !aliases.includes(moved)) {
     throw new pulumi.RunError(
       `it has another parent than when it was brought up, and Pulumi would recreate everything. Add the option ` +

@@ -55,16 +55,21 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
   readonly seed: pulumi.Output<SerfSeed>;
   /** The name of the cluster's Docker network, for containers of your own. */
   readonly network: pulumi.Output<string>;
-  /** Where containers on that network reach the apps, by group: `name:port`, or the name alone if the app has no port. */
+  /**
+   * Where containers on that network reach the apps, by group: `name:port`, or the name alone if the app has no port.
+   */
   readonly apps: pulumi.Output<Readonly<Record<string, string>>>;
   /** Where clients reach the balancer; undefined if there is none. */
   readonly balancer: pulumi.Output<SerfBalancerAddress | undefined>;
   readonly #name: string;
   readonly #hasEngines: boolean;
   #provider: docker.Provider | undefined;
-  /** Resolves when the cluster is declared. The other outputs wait for its apps, which may need a container on the network. */
+  /**
+   * Resolves when the cluster is declared. The other outputs wait for its apps, which may need a container on the
+   * network.
+   */
   readonly #declared = Promise.withResolvers<Pick<Outputs, "network">>();
-  /** What {@link provider} is told of the engine, once the cluster has been planned. */
+  /** The Docker engine that {@link provider} is configured with; set once the cluster has been planned. */
   #engine: EngineHost | undefined;
 
   /**
@@ -76,7 +81,7 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
     refuseOldNode();
     const { gossipKey, registryPassword, secrets = {}, ...others } = args;
     // For programs in other languages the SDK makes one output of the whole map.
-    const texts = pulumi.Output.isInstance(secrets)
+    const secretValues = pulumi.Output.isInstance(secrets)
       ? pulumi.secret(secrets)
       : Object.fromEntries(
           Object.entries(secrets).map(([key, text]) => [key, pulumi.secret(text)] as const),
@@ -90,11 +95,11 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
         ...(registryPassword !== undefined && {
           registryPassword: pulumi.secret(registryPassword),
         }),
-        ...(Object.keys(secrets).length > 0 && { secrets: texts }),
+        ...(Object.keys(secrets).length > 0 && { secrets: secretValues }),
       },
       withInherited(clusterType, opts),
     );
-    // One by one: whatever uses the network must not wait until the members are known.
+    // Separate outputs, so that resources that use the network do not wait until the members are known.
     const outputs = this.getData();
     this.members = pulumi.output(outputs.then(({ members }) => members));
     this.groups = pulumi.output(outputs.then(({ groups }) => groups));
@@ -108,8 +113,8 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
   }
 
   /**
-   * The Docker provider for containers of your own on the cluster's engine, of several the first: the one that the cluster has
-   * got, or else one that is declared when you first ask for it.
+   * The Docker provider for your own containers on the cluster's engine (the first, if there are several). This is the
+   * provider passed to the cluster, or else one that is declared on first access.
    */
   get provider(): docker.Provider {
     if (!this.#hasEngines) {
@@ -119,21 +124,21 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
   }
 
   #declareProvider(): docker.Provider {
-    const told = this.#declared.promise.then(() =>
+    const engineArgs = this.#declared.promise.then(() =>
       this.#engine ? providerArgs(this.#engine) : {},
     );
-    const { host, certPath, context } = pulumi.output(told);
+    const { host, certPath, context } = pulumi.output(engineArgs);
     const args = { host, certPath, context };
     return new docker.Provider(`${this.#name}-provider`, args, { parent: this });
   }
 
-  /** @internal Pulumi calls it with what the constructor passes on. */
+  /** @internal Pulumi calls this with the arguments that the constructor passes to `super`. */
   protected override async initialize(
     args: SerfClusterArgs,
     options: pulumi.ComponentResourceOptions = {},
     name: string,
   ): Promise<Outputs> {
-    // Otherwise the program would end while the engine is asked, before anything is declared.
+    // Otherwise the program would exit while waiting for the Docker engine, before anything is declared.
     const finish = pulumi.runtime.rpcKeepAlive();
     try {
       const planned = await programCluster(this, name, options, { ...args });
@@ -163,11 +168,11 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
       });
     } catch (error) {
       if (!pulumi.RunError.isInstance(error)) throw error;
-      // Pulumi shows it for the whole program, which may have several clusters.
-      const fault = new pulumi.RunError(`SerfCluster ${name}: ${printable(error.message)}`);
-      // If the program itself has ended by now, Pulumi shows the stack trace of any error that has one.
-      fault.stack = fault.message;
-      throw fault;
+      // Pulumi reports the error for the whole program, which may have several clusters.
+      const namedError = new pulumi.RunError(`SerfCluster ${name}: ${printable(error.message)}`);
+      // If the program itself has already finished, Pulumi shows the stack trace of any error that has one.
+      namedError.stack = namedError.message;
+      throw namedError;
     } finally {
       finish();
     }

@@ -4,8 +4,8 @@ import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 
 /**
  * Chooses between the pinned base images and the fallback images that setup builds without a registry. The npm scripts
- * pass their choice in variables. Under plain Pulumi a stack keeps what it was built from,
- * since other base images would replace every member, and a new stack takes the fallback images if the engine has them.
+ * pass their choice in variables. Under plain Pulumi a stack keeps its base images, since other base images would
+ * replace every member, and a new stack takes the fallback images if the engine has them.
  */
 export async function chooseBaseImages(recorded: RecordedState): Promise<FallbackImages> {
   const previous = recorded.builder === undefined ? undefined : recorded.fallbacks;

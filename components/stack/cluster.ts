@@ -7,12 +7,15 @@ import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { configuredEngine } from "../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../lib/settings/stackFile.ts";
 
-/** Names, labels, resources, settings, state and engine follow from it alone, so that a stack can have several. */
+/**
+ * One cluster of a program. It alone determines names, labels, resources, settings, state and Docker engine, so that a
+ * stack can have several clusters.
+ */
 export interface Cluster {
-  /** The first two parts of its names on the engine, and the values of the labels `serf.project` and `serf.stack`. */
+  /** The first two parts of Docker object names, and the values of the labels `serf.project` and `serf.stack`. */
   readonly project: string;
   readonly stack: string;
-  /** What the names of its resources in the Pulumi stack begin with. */
+  /** The prefix of the cluster's Pulumi resource names. */
   readonly resourcePrefix: string;
   /** Whether the host's agent may be a process, or have been one. */
   readonly mayHaveProcess: boolean;
@@ -21,26 +24,26 @@ export interface Cluster {
     readonly protect?: boolean;
     readonly transforms?: pulumi.ResourceTransform[];
   };
-  /** The provider that the program has chosen for its resources. Default: one of its own. */
+  /** The provider that the program has chosen for the cluster's resources. Default: the cluster declares its own. */
   readonly provider?: docker.Provider | undefined;
   /** The logins to registries that this provider has. Default: none; the docker client's are used. */
   readonly logins?: readonly RegistryLogin[] | undefined;
-  /** What to do if the engine does not answer, as a sentence. Default: nothing in particular. */
+  /** A sentence of advice for when the Docker engine is unreachable. Default: none. */
   readonly adviceOnEngine?: string | undefined;
   readonly isProtected: boolean;
   /** The gossip key, if another resource may provide it. Default: that of the configuration. */
   readonly gossipKey?: pulumi.Output<string> | undefined;
-  /** What has been set, not validated yet. */
+  /** The raw configuration, not yet validated. */
   readonly configuration: {
     /** By key, in the form in which Pulumi passes them to a program. Unset keys are absent. */
     readonly values: Readonly<Record<string, string>>;
     readonly isSecret: (key: string) => boolean;
-    /** What is wrong with it as a whole, as sentences. */
+    /** Validation errors about the configuration as a whole, as sentences. */
     readonly faults: readonly string[];
   };
-  /** Picks its resources from those of the Pulumi stack, and gives them their names without the prefix. */
+  /** Selects the cluster's resources from the Pulumi stack, and strips the prefix from their names. */
   readonly ownResources: (resources: readonly RecordedResource[]) => readonly RecordedResource[];
-  /** The engine that its settings name; of several, the first. Default: the docker client's. */
+  /** The configured Docker engine (the first, if there are several). Default: the docker client's. */
   readonly engine: EngineHost | undefined;
 }
 
@@ -74,16 +77,16 @@ export function stackCluster(): Cluster {
 
 const claims = new WeakMap<object, Map<string, string>>();
 
-/** Claims what only one cluster in a run of a program can have, or returns who has it already. */
+/** Claims something that only one cluster per program run can have. Returns the existing owner, if any. */
 export function claim(
-  what: string,
+  key: string,
   owner: string,
   run: object | undefined = pulumi.runtime.getStackResource(),
 ): string | undefined {
   if (run === undefined) return undefined;
-  const known = claims.get(run) ?? new Map<string, string>();
-  claims.set(run, known);
-  const other = known.get(what);
-  if (other === undefined) known.set(what, owner);
-  return other;
+  const owners = claims.get(run) ?? new Map<string, string>();
+  claims.set(run, owners);
+  const existingOwner = owners.get(key);
+  if (existingOwner === undefined) owners.set(key, owner);
+  return existingOwner;
 }

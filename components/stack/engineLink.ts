@@ -21,23 +21,29 @@ export interface EngineLink {
 
 /**
  * The docker client's engine, if Pulumi's provider would choose a different one: it reads the environment differently.
- * Otherwise the engine need not be named, unless the cluster's settings do.
+ * Otherwise the engine need not be named, unless the cluster's settings name it.
  */
 export function engineToName(): EngineHost | undefined {
   const { DOCKER_HOST, DOCKER_CERT_PATH, DOCKER_CONTEXT } = process.env;
-  const ofProvider = [DOCKER_HOST || defaultHost, DOCKER_CERT_PATH || "", DOCKER_CONTEXT || ""];
+  const providerDefaults = [
+    DOCKER_HOST || defaultHost,
+    DOCKER_CERT_PATH || "",
+    DOCKER_CONTEXT || "",
+  ];
   const { host, certPath } = chosenEngine() ?? { host: defaultHost };
-  return isDeepStrictEqual(ofProvider, [host, certPath ?? "", ""]) ? undefined : { host, certPath };
+  return isDeepStrictEqual(providerDefaults, [host, certPath ?? "", ""])
+    ? undefined
+    : { host, certPath };
 }
 
 /**
- * What builds the images for this process's engine; `declareImageBuild` explains why there are two ways. With a proxy
- * it is the docker client, which passes the proxy settings on; as inputs of the provider's build they would be in the
- * state. Once the client has built an image it stays the builder: a proxy that one machine has and another has not must
- * not replace the image.
+ * Chooses what builds images for this process's engine; `declareImageBuild` explains why there are two builders. Behind
+ * a proxy the docker client builds, because it passes the proxy settings on; as inputs of the provider's build they
+ * would be stored in the state. Once the client has built an image it stays the builder, so that a proxy on only some
+ * machines does not replace the image.
  *
- * @param recorded what built the image last; it is kept if the engine does not answer.
- * @param named the engine, if the provider has to be told.
+ * @param recorded the previous builder, which is kept if the Docker engine is unreachable.
+ * @param named the Docker engine, if the provider must be configured with it.
  */
 export function imageBuilder(
   recorded: ImageBuilder | undefined,
@@ -50,8 +56,8 @@ export function imageBuilder(
 }
 
 /**
- * Whether a preview that contacts no engine can name the configured one all the same: for `ssh://` the provider makes
- * no connection when it is configured. A plan that is saved in such a preview fits the `up` on the engine.
+ * Whether an offline preview can still give the provider the configured engine: for `ssh://` the provider does not
+ * connect when it is configured. A plan saved by such a preview is valid for the real `up`.
  */
 export function canNameEngineOffline({
   dockerHost,
@@ -62,11 +68,11 @@ export function canNameEngineOffline({
 }
 
 /**
- * @param isOffline whether this is a preview that must name no engine.
+ * @param isOffline whether this is an offline preview, whose provider must not point to a real engine.
  * @param engines if there are several, their addresses are always in the configuration.
- * @param registry that from which the engine pulls images. Default: it pulls none.
- * @param provider the name of its provider. One of several engines has no default one: a member that moves to another
- *   engine must be replaced.
+ * @param registry the registry from which the engine pulls images. Default: none.
+ * @param provider the provider's resource name. Multi-engine stacks do not use default providers, because a member that
+ *   moves to another engine must be replaced.
  */
 export function linkEngine(
   { resourcePrefix, options }: Cluster,
@@ -87,17 +93,24 @@ export function linkEngine(
   const withEnvironment: pulumi.ResourceTransform = ({ type, props, opts }) => {
     if (type !== commandType) return undefined;
     type Variables = Readonly<Record<string, string>>;
-    // An output if a part of it is a secret.
-    const { environment: own } = props as { environment?: Variables | pulumi.Output<Variables> };
+    // The environment is an output if it contains a secret.
+    const { environment: commandEnvironment } = props as {
+      environment?: Variables | pulumi.Output<Variables>;
+    };
     if (!isHidden) {
-      const all = pulumi.Output.isInstance(own)
-        ? own.apply((own) => ({ ...environment, ...own }))
-        : { ...environment, ...own };
+      const all = pulumi.Output.isInstance(commandEnvironment)
+        ? commandEnvironment.apply((commandEnvironment) => ({
+            ...environment,
+            ...commandEnvironment,
+          }))
+        : { ...environment, ...commandEnvironment };
       return { props: { ...props, environment: all }, opts };
     }
     // Pulumi cannot restore a single variable where no environment is declared.
     const keys = Object.keys(engineEnvironment({ host: offlineEngine }));
-    const ignoreChanges = own ? keys.map((key) => `environment.${key}`) : ["environment"];
+    const ignoreChanges = commandEnvironment
+      ? keys.map((key) => `environment.${key}`)
+      : ["environment"];
     return { props, opts: { ...opts, ignoreChanges } };
   };
   return { ...link, transforms: [...(options.transforms ?? []), withEnvironment] };
@@ -113,18 +126,21 @@ function loginArgs({ user: username, password, address }: Registry): docker.Prov
   return { registryAuth: [{ address, username, password: pulumi.secret(password!) }] };
 }
 
-/** How the cluster's resources reach its Docker engine; of several, the first. */
+/** How the cluster's resources reach its Docker engine (the first, if there are several). */
 export interface EngineChoice {
   /** The options of all components with resources on the engine. */
   readonly engine: EngineLink;
-  /** Whether this is a preview that must name no engine. */
+  /** Whether this is an offline preview, whose provider must not point to a real engine. */
   readonly isHidden: boolean;
   /** The engine that the provider is configured with; undefined if the provider finds it by itself. */
   readonly providerEngine: EngineHost | undefined;
   readonly builder: ImageBuilder;
 }
 
-/** @returns also the cluster's own provider, whose ID is the state's identity, even if the program has given it another one. */
+/**
+ * @returns also the cluster's own provider, whose ID is the state's identity, even if the program has given it another
+ *   one.
+ */
 export function chooseEngine(
   cluster: Cluster,
   settings: ClusterSettings,
@@ -136,9 +152,9 @@ export function chooseEngine(
   const registry = settings.swarm === "services" ? registryOf(settings) : undefined;
   const link = linkEngine(cluster, named, isHidden, settings.engines, registry);
   // The program's provider may know more than the address, for example logins to registries.
-  const given = isReached || isUnitTest() ? cluster.provider : undefined;
+  const inherited = isReached || isUnitTest() ? cluster.provider : undefined;
   const choice = {
-    engine: given === undefined ? link : { ...link, providers: { docker: given } },
+    engine: inherited === undefined ? link : { ...link, providers: { docker: inherited } },
     isHidden,
     providerEngine: isHidden ? { host: offlineEngine } : named,
     builder: imageBuilder(recorded.builder, isReached, named),

@@ -5,18 +5,22 @@ import { stateLabel, type Owner } from "../../lib/naming/labels.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
 import { backendName, isSameBackend } from "../../lib/host/backend.ts";
 import { pause } from "../../lib/host/run.ts";
-import { type RecordedState, readRecordedState, recordedOwner } from "../../lib/cluster/state/recorded.ts";
+import {
+  type RecordedState,
+  readRecordedState,
+  recordedOwner,
+} from "../../lib/cluster/state/recorded.ts";
 import type { Cluster } from "./cluster.ts";
 import { isUnitTest } from "./runMode.ts";
 
-/** As {@link recordedOwner}, also of a stack that has nothing yet. */
+/** Like {@link recordedOwner}, but also works for a stack that has no resources yet. */
 export async function ownerOf(
   cluster: Cluster,
   provider: docker.Provider,
   recorded: RecordedState,
 ): Promise<Owner> {
   if (recorded.stack !== undefined) return recordedOwner(cluster, recorded);
-  // In a preview Pulumi gives no ID to a new provider, and its value for unknown properties stands for it.
+  // A new provider has no ID in a preview, so Pulumi's unknown-value marker is used instead.
   const isUnknown = pulumi.runtime.isDryRun() && !recorded.hasProvider;
   const identity = isUnknown
     ? pulumi.runtime.unknownValue
@@ -24,7 +28,9 @@ export async function ownerOf(
   return recordedOwner(cluster, { ...recorded, identity });
 }
 
-/** The present one, since a state can move. A stack whose lease named none when it was created keeps it so. */
+/**
+ * Returns the current backend, since a state can move. An ownership record created without a backend never gets one.
+ */
 export function backendOf(
   { labels }: Pick<Owner, "labels">,
   { stack, backend }: Pick<RecordedState, "stack" | "backend">,
@@ -34,8 +40,8 @@ export function backendOf(
   // A plan that is made on one machine must fit the `up` on another.
   const { unknownValue } = pulumi.runtime;
   if (labels[stateLabel] === unknownValue) return unknownValue;
-  const present = backendName(env);
-  return backend !== undefined && isSameBackend(backend, present) ? backend : present;
+  const current = backendName(env);
+  return backend !== undefined && isSameBackend(backend, current) ? backend : current;
 }
 
 /** @throws pulumi.RunError if the stack or its project has been renamed, which changes nothing on the engine. */
@@ -51,10 +57,10 @@ export async function readState(cluster: Cluster): Promise<RecordedState> {
     );
   }
   if (project !== cluster.project) {
-    const former = [pulumi.getOrganization(), project, stack].join("/");
+    const previousName = [pulumi.getOrganization(), project, stack].join("/");
     throw new pulumi.RunError(
       `The project was called ${project} when the stack ${stack} was brought up, and everything that it created still ` +
-        `has that name. Rename it back with \`pulumi stack rename ${former}\`, and write \`name: ${project}\` into ` +
+        `has that name. Rename it back with \`pulumi stack rename ${previousName}\`, and write \`name: ${project}\` into ` +
         "Pulumi.yaml, or run `pulumi destroy` first.",
     );
   }
@@ -70,18 +76,18 @@ export function qualifiedStackName(): string {
   return [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
 }
 
-const tries = 50;
+const maxAttempts = 50;
 
 /**
- * The resources in the stack's state. While other resources of the program are made, Pulumi writes it, and a backend of
- * files has an incomplete one for a moment.
+ * Reads the resources in the stack's state. Retries, because Pulumi rewrites the state while it creates the program's
+ * other resources, and a file backend is briefly incomplete.
  *
  * Source: https://github.com/pulumi/pulumi/blob/v3.259.0/pkg/resource/deploy/builtins.go
  */
 export async function readResources(): Promise<RecordedResource[]> {
   if (isUnitTest()) return [];
   const stackName = qualifiedStackName();
-  for (let left = tries; ; left--) {
+  for (let attemptsLeft = maxAttempts; ; attemptsLeft--) {
     try {
       const token = "pulumi:pulumi:readStackResourceOutputs";
       const { outputs = {} } = (await pulumi.runtime.invoke(token, { stackName })) as {
@@ -89,7 +95,7 @@ export async function readResources(): Promise<RecordedResource[]> {
       };
       return Object.entries(outputs).map(([urn, resource]) => ({ urn, ...resource }));
     } catch (error) {
-      if (left === 1 || !/checkpoint/.test((error as Error).message)) throw error;
+      if (attemptsLeft === 1 || !/checkpoint/.test((error as Error).message)) throw error;
       await pause(100);
     }
   }

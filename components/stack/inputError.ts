@@ -2,10 +2,10 @@ import * as pulumi from "@pulumi/pulumi";
 import { UserError } from "../../lib/host/errors.ts";
 import { printable } from "../../lib/host/printable.ts";
 
-/** Pulumi reports each error object once, so all that fails for the same reason shares one. */
+/** Pulumi reports each error object once, so failures with the same message share one object. */
 const errors = new Map<string, pulumi.RunError>();
 
-/** An error that Pulumi prints once, in the reader's terms, and without a stack trace or a prefix. */
+/** An error that Pulumi prints once, made printable, and without a stack trace or a prefix. */
 export function runError(text: string): pulumi.RunError {
   const message = printable(text);
   if (!errors.has(message)) {

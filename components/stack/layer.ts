@@ -1,4 +1,4 @@
-/** How something is built on top of the cluster. `index.ts` names the layer; nothing else in the cluster knows it. */
+/** The interface for building on top of the cluster. Only `index.ts` knows the concrete layer. */
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import type { Agents, MemberPlanInput } from "../../lib/cluster/plan/agents.ts";
 import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
@@ -14,7 +14,7 @@ export interface LayerInput extends Omit<MemberPlanInput, "extension"> {
   readonly settings: Settings;
   readonly owner: Owner;
   readonly recorded: RecordedState;
-  /** Whether the Docker engines answer. Only a preview continues without them. */
+  /** Whether the Docker engines are reachable. Only a preview continues without them. */
   readonly isReached: boolean;
 }
 

@@ -34,7 +34,7 @@ export async function loadSettings(
 ): Promise<SettingsSource> {
   const { values } = cluster.configuration;
   const { isReached, facts } = await readFacts(cluster, recorded).catch(throwForUser);
-  const hasChoice = allocated.some(
+  const hasUnallocated = allocated.some(
     (key) => (values[key] || auto) === auto && recorded.allocation[key] === undefined,
   );
   const parse = (taken?: UsedAddresses) => {
@@ -44,7 +44,7 @@ export async function loadSettings(
       return throwForUser(error);
     }
   };
-  return { isReached, needsAddresses: hasChoice && isReached, parse };
+  return { isReached, needsAddresses: hasUnallocated && isReached, parse };
 }
 
 /** Pulumi prints a `RunError` without a stack trace. */
@@ -58,7 +58,7 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
   const engine = chosenEngine();
   const engines = configuredEngines(values);
   const isReached = !isUnitTest() && (await reachesEngines(cluster, engines));
-  // Where users keep the passphrase of the state and the keys to the engines, if they have chosen that themselves.
+  // The user's own files with the state's passphrase and the engines' TLS keys, if configured.
   const passphrase = process.env["PULUMI_CONFIG_PASSPHRASE_FILE"];
   const secretFiles = [
     ...(passphrase ? [passphrase] : []),
@@ -91,9 +91,9 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
 function sizeOf(path: string): number | "folder" | undefined {
   const file = expandHome(path);
   if (!existsSync(file)) return undefined;
-  const found = statSync(file);
-  if (found.isDirectory()) return "folder";
-  return found.isFile() ? found.size : undefined;
+  const stats = statSync(file);
+  if (stats.isDirectory()) return "folder";
+  return stats.isFile() ? stats.size : undefined;
 }
 
 async function reachesEngines(cluster: Cluster, engines: readonly Engine[]): Promise<boolean> {

@@ -25,7 +25,7 @@ import { type NamedEngine, onEach, removedFrom } from "../../lib/docker/scope.ts
 import type { SwarmObject } from "../../lib/docker/swarm.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 
-/** @param advice a sentence that ends the message if the engine does not answer, with which an `up` fails. */
+/** @param advice a sentence appended to the error if the Docker engine is unreachable, which fails an `up`. */
 export async function reachesEngine(
   configured: EngineHost | undefined,
   advice?: string,
@@ -44,10 +44,10 @@ export async function reachesEngine(
         : { source: "dockerHost", host: configured.host };
     const reason =
       advice === undefined ? error.message : `${error.message.replace(/\.?$/, ".")} ${advice}`;
-    const fault = `${source} is ${host}, but no Docker engine answers there: ${reason}`;
-    if (!isPreview) throw new pulumi.RunError(fault);
+    const message = `${source} is ${host}, but no Docker engine answers there: ${reason}`;
+    if (!isPreview) throw new pulumi.RunError(message);
     await pulumi.log.warn(
-      `${fault}\nThe configuration is compared with the state alone; this preview does not show drift on the ` +
+      `${message}\nThe configuration is compared with the state alone; this preview does not show drift on the ` +
         "engine.",
     );
     return false;
@@ -61,7 +61,7 @@ export async function listAllVolumes(engines: readonly NamedEngine[]): Promise<F
 
 type ObservedStack = Pick<WantedStack, "settings" | "owner" | "recorded">;
 
-/** The engines that the state still has, but the setting `engines` does not. */
+/** The engines that are still in the state, but no longer in the setting `engines`. */
 export function enginesBeingRemoved({ settings, recorded }: ObservedStack): NamedEngine[] {
   return settings.engines.length === 0 ? [] : removedFrom(recorded.engineHosts, settings.engines);
 }
@@ -112,8 +112,8 @@ async function observeContainers(
     },
   });
   const { drifted = [], host } = observed;
-  const ofHost = host === undefined ? [] : [[host.name, host.faults] as const];
-  for (const [name, edits] of [...drifted, ...ofHost]) {
+  const hostDrift = host === undefined ? [] : [[host.name, host.faults] as const];
+  for (const [name, edits] of [...drifted, ...hostDrift]) {
     if (edits.length === 0) continue;
     const reasons = recreationReasons(edits);
     void pulumi.log.info(

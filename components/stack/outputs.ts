@@ -5,7 +5,7 @@ type MemberAddress = Pick<Member, "name" | "address">;
 
 export interface MemberOutput {
   readonly name: string;
-  /** Its address on the cluster's network. */
+  /** The member's address on the cluster's network. */
   readonly ip: string;
 }
 
@@ -25,24 +25,24 @@ export interface StackOutputs {
   readonly seed: pulumi.Input<Readonly<Record<"name" | "ip" | "endpoint", pulumi.Input<string>>>>;
   /** In index order. */
   readonly joiners: pulumi.Input<readonly MemberOutput[]>;
-  /** The agent of the engine's host; of several, that of the first. Null if the hosts do not join. */
+  /** The host agent (of the first engine, if there are several). Null if the hosts do not join. */
   readonly host: pulumi.Input<MemberAddress> | null;
   /** The members as the cluster saw them at the end of the last `up`. */
   readonly members: pulumi.Output<readonly Member[]>;
 }
 
-/** What a cluster that has been declared tells the program. */
+/** The result of declaring a cluster. */
 export interface DeclaredCluster {
   readonly outputs: StackOutputs;
-  /** The name of its network, which exists once the name is known. */
+  /** The name of the cluster's network; resolves once the network exists. */
   readonly network: pulumi.Output<string>;
-  /** Resolves when nothing of it waits for its turn any more. */
+  /** Resolves when no resource of the cluster is waiting for its rollout slot any more. */
   readonly isDone?: Promise<unknown>;
 }
 
 /** What a layer has declared on top of the cluster. */
 export interface DeclaredLayer {
-  /** A destroy checks its guards before it deletes any of them. */
+  /** A destroy runs its safety checks before it deletes any of these resources. */
   readonly resources: readonly (pulumi.Resource | undefined)[];
   /** Rejects if the layer is not healthy at the end of the `up`. */
   readonly isDone: Promise<void>;

@@ -34,8 +34,8 @@ export interface Plans<LayerPlan> {
 }
 
 /**
- * Reads the state, loads the settings, observes the engines, and plans from these three. If the engine does not answer, a preview
- * plans from the first two.
+ * Reads the state, loads the settings, observes the engines, and plans from these three. If the Docker engine is
+ * unreachable, a preview plans from the first two.
  *
  * @throws pulumi.RunError with every error of the configuration, or with every preflight error.
  */
@@ -72,7 +72,7 @@ export async function planStack<LayerPlan>(
   return { cluster: plan, layer: layer.plan(plan, observed) };
 }
 
-/** @param volumes those of all engines. A joiner that comes back returns to the engine with its data. */
+/** @param volumes the volumes of all engines. A joiner that is added again returns to the engine that has its data. */
 function planMembers(
   input: LayerInput,
   extension: ClusterExtension,

@@ -1,4 +1,7 @@
-/** Refuses a port that two clusters of one program want. The engine cannot tell: the port is free until the first one is created. */
+/**
+ * Refuses a port that two clusters of one program want. Docker cannot detect the conflict: the port is free until the
+ * first cluster is created.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
 import { claim, type Cluster } from "./cluster.ts";
@@ -11,7 +14,7 @@ export function claimPorts(
   ports: readonly { readonly setting: string; readonly port: number }[],
   run?: object,
 ): void {
-  // To a preview all machines that do not exist yet are the same.
+  // In a preview, all machines that do not exist yet have the same placeholder address.
   if (engine?.host === offlineEngine) return;
   for (const { setting, port } of ports) {
     const name = resourcePrefix.slice(0, -1);

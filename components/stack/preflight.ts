@@ -54,7 +54,7 @@ export async function checkEngines(
 }
 
 /**
- * Refuses all that conflicts with the stack on its engines and on this host, in one error.
+ * Reports all conflicts with the stack, on its engines and on this host, in one error.
  *
  * @returns the generation of the stack's claim on the neighbour table, which this check has read.
  */

@@ -1,6 +1,6 @@
 /**
- * All that the program changes without a resource, because it must happen before Pulumi plans. Only an `up` does it, while it holds
- * the backend's lock. A preview lists what the `up` would do, and a refresh does nothing.
+ * The changes that the program makes outside of resources, because they must happen before Pulumi plans. Only an `up`
+ * makes them, while it holds the backend's lock. A preview lists them, and a refresh does nothing.
  */
 import * as pulumi from "@pulumi/pulumi";
 import { describeObjects } from "../../lib/cluster/observe/leftovers.ts";
@@ -40,8 +40,8 @@ export async function reconcile(
 }
 
 /**
- * Completes the settings with a free subnet and free ports where they are `auto`. An `up` reserves its choice in a file on this
- * machine, so that another one that starts at the same moment chooses differently.
+ * Completes the settings with a free subnet and free ports where they are `auto`. An `up` reserves its choice in a file
+ * on this machine, so that another `up` that starts at the same moment chooses differently.
  */
 export async function reserveAddresses(source: SettingsSource, owner: Owner): Promise<Settings> {
   const { needsAddresses, parse } = source;

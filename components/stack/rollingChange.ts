@@ -29,21 +29,21 @@ import type { ClusterSettings } from "../../lib/settings/types.ts";
 /** A container that the engine has restarted this often is considered failed. */
 const maxRestarts = 3;
 
-/** A member's place in a rolling change. */
+/** A member's slot in a rolling change. */
 export interface RolloutSlot {
   /** Resolves when the member may be replaced; undefined if it does not have to wait. */
   readonly turn: Promise<void> | undefined;
   /**
-   * Tells the rolling change when Pulumi is done with the member, and whether Pulumi has changed it. A refresh, a destroy
-   * and `--target` run the program as well, but leave members as they are.
+   * Tells the rolling change when Pulumi is done with the member, and whether Pulumi has changed it. A refresh, a
+   * destroy and `--target` run the program as well, but leave members as they are.
    */
   readonly report: (isChanged: Promise<boolean>) => void;
 }
 
 /**
  * Decides when each member is replaced, while the deployment is running. A member that has to wait has an input that is
- * not resolved yet, so Pulumi's engine does not see the resource. If a step fails, the program ends with its error, and
- * Pulumi does not touch the members that are still waiting.
+ * not resolved yet, so Pulumi's engine does not see the resource. If a step fails, the program exits with that error,
+ * and Pulumi does not touch the members that are still waiting.
  */
 export class RollingChange {
   readonly #rolling: Rolling;
@@ -51,7 +51,7 @@ export class RollingChange {
   readonly #readinessChecks: ReadonlyMap<string, ReadinessCheck>;
   /** Resolve when a member may be taken down. */
   readonly #turns: ReadonlyMap<string, PromiseWithResolvers<void>>;
-  /** Resolve to what {@link RolloutSlot.report} was told. */
+  /** Resolve to the value passed to {@link RolloutSlot.report}. */
   readonly #reports: ReadonlyMap<string, PromiseWithResolvers<boolean>>;
 
   /** @param readinessChecks by member. */
@@ -85,18 +85,18 @@ export class RollingChange {
     const wanted = this.#turns.size;
     if (wanted === 0) return;
     if (fresh.length > 0) {
-      // The new members are not responsible for those that are down now.
+      // Members that are already down do not count against the new members.
       const down = (await watch(this.#rolling, [], downMembers)) ?? [];
-      await this.#step(await this.#changedAmong(fresh), down, { wanted, changed: 0 });
+      await this.#verifyStep(await this.#changedAmong(fresh), down, { wanted, changed: 0 });
     }
     let changed = 0;
     for (const stage of replaced) {
       const waiting = new Set(stage);
       while (waiting.size > 0) {
-        const { batch, down } = await this.#awaitRoom([...waiting]);
+        const { batch, down } = await this.#awaitNextBatch([...waiting]);
         for (const name of batch) this.#turns.get(name)!.resolve();
         const names = await this.#changedAmong(batch);
-        await this.#step(names, down, { wanted, changed });
+        await this.#verifyStep(names, down, { wanted, changed });
         for (const name of batch) waiting.delete(name);
         if (names.length === 0) continue;
         changed += names.length;
@@ -112,11 +112,11 @@ export class RollingChange {
     return names.filter((_, index) => reports[index]);
   }
 
-  async #awaitRoom(waiting: readonly string[]) {
+  async #awaitNextBatch(waiting: readonly string[]) {
     let down: readonly string[] = [];
-    const batch = await watch(this.#rolling, [], (scene) => {
-      down = downMembers(scene);
-      const next = nextBatch(waiting, scene, this.#rolling);
+    const batch = await watch(this.#rolling, [], (observed) => {
+      down = downMembers(observed);
+      const next = nextBatch(waiting, observed, this.#rolling);
       return next.length === 0 ? undefined : next;
     });
     if (batch !== undefined) return { batch, down };
@@ -126,7 +126,7 @@ export class RollingChange {
     );
   }
 
-  async #step(
+  async #verifyStep(
     names: readonly string[],
     down: readonly string[],
     progress: { readonly wanted: number; readonly changed: number },
@@ -134,18 +134,18 @@ export class RollingChange {
     if (names.length === 0) return;
     const { serial, engines } = this.#rolling;
     let last: StepState = { faults: new Map(), lost: [] };
-    const decided = await watch(this.#rolling, names, async (scene) => {
-      last = judgeStep(names, scene, down);
+    const decided = await watch(this.#rolling, names, async (observed) => {
+      last = judgeStep(names, observed, down);
       if (last.faults.size === 0) {
         const replaced = names.filter((name) => serial.includes(name));
         last = { ...last, faults: await this.#readinessFailures(replaced) };
       }
       if (last.faults.size === 0) return last.lost.length === 0 ? last : undefined;
       // A container is on one of the engines; the others do not know it.
-      const ends = await onEach(engines, () =>
+      const crashLoops = await onEach(engines, () =>
         Promise.all([...last.faults.keys()].map(isCrashLooping)),
       );
-      return ends.flat().some(Boolean) ? last : undefined;
+      return crashLoops.flat().some(Boolean) ? last : undefined;
     });
     const { faults, lost } = decided ?? last;
     if (faults.size === 0 && lost.length === 0) return;

@@ -9,7 +9,7 @@ export function isUnitTest(): boolean {
   return "mocks" in (pulumi.runtime.getMonitor() ?? {});
 }
 
-/** Whether nothing outside of the program may be changed: in all but an `up`. */
+/** Whether the program must have no side effects, which is true for everything but an `up`. */
 export function isReadOnlyRun(): boolean {
   return pulumi.runtime.isDryRun() || isUnitTest() || isRefreshOrDestroy();
 }

@@ -5,22 +5,26 @@ import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { knownValue } from "./outputValues.ts";
 
 export interface ProgramArgs {
-  /** What runs on creation and update, and on deletion: a file in `programs`, without the extension, and arguments. */
+  /** The helper script to run on create and update: a file in `programs` without its extension, then any arguments. */
   readonly create?: pulumi.Input<string | undefined>;
+  /** The helper script to run on delete, in the same form. */
   readonly delete?: string;
+  /** Passed to the script as JSON on standard input. */
   readonly input?: pulumi.Input<unknown>;
+  /** Additional environment variables for the script. */
   readonly environment?: Readonly<Record<string, pulumi.Input<string>>> | undefined;
-  /** A change of one of them replaces the resource. */
+  /** Changing any of these values replaces the resource. */
   readonly triggers?: unknown[];
+  /** Whether the script gets its previous run's output in `PULUMI_COMMAND_STDOUT`. Default: false. */
   readonly remembers?: boolean;
-  /** Default: what it writes to its standard error is shown. */
+  /** Which of the script's output Pulumi shows. Default: standard error. */
   readonly logging?: local.Logging;
 }
 
-/** What a program reads; parts of it may come from other resources. */
+/** The input of a helper script. Its properties may be outputs of other resources. */
 export type ProgramInput<T> = { readonly [Key in keyof T]: pulumi.Input<T[Key]> };
 
-/** Declares what no provider can do: a run of one of this project's programs, in the project's folder. */
+/** Declares a command that runs a helper script in the project's folder, for work that no provider can do. */
 export function runProgram(
   name: string,
   args: ProgramArgs,
@@ -42,12 +46,12 @@ export function runProgram(
   );
 }
 
-/** The provider runs nothing for a line that turns out to be undefined, which its types do not say. */
+/** The provider skips a command that resolves to undefined, although its types do not allow that value. */
 function commandLine(program: string | undefined): string {
   return (program && programLine(program))!;
 }
 
-/** Whether a command's last run had this input. It had not if Pulumi has left the command out, for example with `--target`. */
+/** Whether a command's last run had this input. False if Pulumi skipped the command, for example with `--target`. */
 export async function hasRunWith(
   command: local.Command,
   input: pulumi.Input<unknown>,
@@ -55,14 +59,15 @@ export async function hasRunWith(
   return (await knownValue(command.stdin)) === (await knownValue(toJson(input)));
 }
 
-/** What a program has printed; nothing in a unit test of a user's program. */
+/** The standard output of a helper script; undefined in a unit test of a user's program. */
 export type Printed = pulumi.Output<string | undefined>;
 
 interface ProgramRunArgs extends ProgramArgs {
-  /** What the state shows of the component, and what the next `up` reads there. */
+  /** The component's inputs in the state. */
   readonly inputs?: pulumi.Inputs;
+  /** Returns the component's outputs, which the next `up` reads from the state. */
   readonly outputs?: (printed: Printed) => pulumi.Inputs;
-  /** What the run waits for, but not the component, so that Pulumi starts it sooner. */
+  /** Dependencies of the command only, not of the component, so that Pulumi starts the command sooner. */
   readonly first?: pulumi.Resource[];
   readonly ignoreChanges?: string[];
 }

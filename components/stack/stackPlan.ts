@@ -19,12 +19,12 @@ export interface StackPlan extends WantedStack, EngineChoice, BuildContext {
 /** The options of a component on the engine that is created after other resources. */
 export function after(
   { engine }: StackPlan,
-  ...first: readonly (pulumi.Resource | undefined)[]
+  ...dependencies: readonly (pulumi.Resource | undefined)[]
 ): pulumi.ComponentResourceOptions {
-  return { ...engine, dependsOn: first.filter((resource) => resource !== undefined) };
+  return { ...engine, dependsOn: dependencies.filter((resource) => resource !== undefined) };
 }
 
-/** The members for which others wait. In a rolling change nobody does: each is replaced when it has its turn. */
+/** The members that other members depend on. Empty in a rolling change, where rollout slots decide the order. */
 export function awaited<T extends pulumi.Resource>(
   { settings }: StackPlan,
   members: T | undefined,

@@ -17,7 +17,7 @@ export interface AgentSecretsArgs {
 
 /** The gossip key and the RPC token as Swarm secrets, which only the agents' tasks can read. */
 export class AgentSecrets extends pulumi.ComponentResource {
-  /** How a task mounts them. */
+  /** The secrets as a task mounts them. */
   readonly files: readonly SecretFile[];
 
   constructor(name: string, args: AgentSecretsArgs, opts?: pulumi.ComponentResourceOptions) {

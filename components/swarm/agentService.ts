@@ -109,7 +109,7 @@ export class AgentService extends pulumi.ComponentResource {
       },
       {
         parent: this,
-        // Swarm adds the platforms of the image, and `docker service update --force` counts.
+        // Swarm adds the image's platforms, and `docker service update --force` increments `forceUpdate`.
         ignoreChanges: ["taskSpec.placement.platforms", "taskSpec.forceUpdate"],
       },
     );

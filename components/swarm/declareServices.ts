@@ -32,13 +32,13 @@ export interface SwarmBase {
   readonly network: OverlayNetwork;
   /** Undefined if the services need no new login to the registry. */
   readonly login: pulumi.Resource | undefined;
-  /** Exists when the tasks of the seed and of the hosts' agents run. */
+  /** Completes when the tasks of the seed and of the host agents are running. */
   readonly running: pulumi.Resource;
 }
 
 /** What a layer has declared on the base. */
 export interface SwarmLayer {
-  /** The further secrets and dependencies of the joiners' services, by group. */
+  /** The additional secrets and dependencies of the joiners' services, by group. */
   readonly groups: ReadonlyMap<string, ServiceNeeds>;
   /** Declares what follows the formation of the cluster. */
   readonly finish: (formation: Formation) => DeclaredLayer;
@@ -59,8 +59,8 @@ export function declareServices(
   const { engine, extension, generations, labels, nameOf, names, services, settings } = plan;
   const { gossipKey, rpcToken } = secrets;
   const network = declareNetwork(plan, images);
-  // The running members rotate their key before the services get the new secret: a task with only the new key could not talk to
-  // the others otherwise.
+  // The running members rotate their key before the services get the new secret: a task with only the new key could not
+  // talk to the others otherwise.
   const rotation = new KeyRotation(nameOf("key-rotation"), { gossipKey, labels }, engine);
   const keys = new AgentSecrets(
     nameOf("swarm-secrets"),
@@ -84,7 +84,8 @@ export function declareServices(
     return new AgentService(nameOf(group), args, options);
   };
   const first = services.filter(({ role }) => role !== "joiner").map((service) => declare(service));
-  // The joiners wait for these tasks, so that each node pulls the image once, and not for all of its tasks at the same moment.
+  // The joiners wait for these tasks, so that each node pulls the image once, and not for all of its tasks at the same
+  // moment.
   const running = new RunningTasks(
     nameOf("running"),
     { tasks: tasksOf(plan, first) },
@@ -169,7 +170,7 @@ function outputsOf(
         .map(memberOutput),
     ),
     host: pulumi.all([view, members]).apply(([view, all]) => {
-      const { name, address } = all.find((one) => one.name === view.name)!;
+      const { name, address } = all.find((member) => member.name === view.name)!;
       return { name, address };
     }),
     members,

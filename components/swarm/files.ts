@@ -1,4 +1,7 @@
-/** Swarm's secrets and configs. Pulumi names them, so that a new one can be created while services still use the old one. */
+/**
+ * Swarm's secrets and configs. Pulumi names them, so that a new one can be created while services still use the old
+ * one.
+ */
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { labelList, type Labels } from "../../lib/naming/labels.ts";
@@ -13,7 +16,7 @@ export function declareSecret(
   labels: Labels,
   parent: pulumi.Resource,
 ): SwarmSecret {
-  const data = pulumi.output(text).apply((known) => Buffer.from(known).toString("base64"));
+  const data = pulumi.output(text).apply((content) => Buffer.from(content).toString("base64"));
   const args = { data: pulumi.secret(data), labels: labelList(labels) };
   const secret = new docker.Secret(name, args, { parent });
   return { secretId: secret.id, secretName: secret.name };

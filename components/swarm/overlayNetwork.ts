@@ -8,7 +8,7 @@ import { runProgram } from "../stack/runProgram.ts";
 export interface OverlayNetworkArgs {
   /** The network's name in the Swarm. */
   readonly networkName: string;
-  /** Its address plan. */
+  /** The network's address plan. */
   readonly subnet: SubnetPlan;
   /** The stack's labels. */
   readonly labels: Labels;
@@ -23,8 +23,8 @@ export class OverlayNetwork extends pulumi.ComponentResource {
   readonly name: pulumi.Output<string>;
   readonly id: pulumi.Output<string>;
   /**
-   * What services must depend on: it waits, when they have been deleted, until no node has anything of them. Swarm
-   * removes a service at once, and its tasks afterwards.
+   * Services must depend on this resource. On delete it waits until their tasks are gone from all nodes: Swarm removes
+   * a service immediately, but its tasks later.
    */
   readonly ready: pulumi.Resource;
 
@@ -38,7 +38,7 @@ export class OverlayNetwork extends pulumi.ComponentResource {
         name: networkName,
         driver: "overlay",
         attachable: true,
-        // Complete: what Docker adds would count as a change after a refresh.
+        // Fully specified: values that Docker fills in would show as a change after a refresh.
         ipamConfigs: [{ subnet: subnet.cidr, gateway: subnet.gateway }],
         labels: labelList(labels),
       },

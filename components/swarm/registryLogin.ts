@@ -1,6 +1,6 @@
 /**
- * The login with which nodes pull the images of services. As an input of a service it would replace that when it
- * changes, with all of its tasks at once. So services get it from the provider, and a command tells them of a new one.
+ * The login with which nodes pull service images. As a service input, a changed login would replace the service and all
+ * of its tasks at once. So services get the login from the provider, and a command updates it.
  */
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
@@ -11,10 +11,10 @@ import type { StackPlan } from "../stack/stackPlan.ts";
 import { LoginUpdate } from "./loginUpdate.ts";
 
 /**
- * The input `auth` of a service: where the provider cannot know the login, and where an earlier version has set it,
- * until it changes.
+ * The `auth` input of a service. It is set only if the provider cannot know the login, or if an earlier version set it
+ * and the login has not changed since.
  *
- * @param image that of an app. Default: it is in the stack's registry.
+ * @param image an app's image. Default: an image in the stack's registry.
  */
 export function loginOf(
   plan: StackPlan,
@@ -22,13 +22,13 @@ export function loginOf(
   image?: string,
 ): docker.types.input.ServiceAuth | undefined {
   const { user: username, password = "", address } = registryOf(plan.settings);
-  const ofRegistry = (name: string) => loginFor(name, [{ address }]) !== undefined;
-  // The provider would show an input to the registry of any image.
-  if (username === undefined || (image !== undefined && !ofRegistry(image))) return undefined;
-  // It finds its own login by the host in an image's name, which those of Docker Hub need not have.
-  const hasHost = image === undefined || !ofRegistry("");
-  const isKnown = hasHost && plan.cluster.provider === undefined;
-  if (isKnown && !isRecorded(plan, resource)) return undefined;
+  const isInRegistry = (name: string) => loginFor(name, [{ address }]) !== undefined;
+  // The provider would send `auth` to whichever registry hosts the image.
+  if (username === undefined || (image !== undefined && !isInRegistry(image))) return undefined;
+  // The provider looks up its login by the host in the image name, which Docker Hub images may omit.
+  const hasHost = image === undefined || !isInRegistry("");
+  const providerHasLogin = hasHost && plan.cluster.provider === undefined;
+  if (providerHasLogin && !isRecorded(plan, resource)) return undefined;
   return { serverAddress: address, username, password: pulumi.secret(password) };
 }
 
@@ -39,8 +39,8 @@ function isRecorded({ settings, recorded }: StackPlan, resource: string): boolea
 }
 
 /**
- * Gives a new login to the services that have it from the provider, before any of them changes: Swarm would take it for
- * the last change of a service, and not set that back any more if it fails.
+ * Updates the login of the services that get it from the provider, before any service changes. Otherwise Swarm would
+ * treat the login update as a service's latest change, and no longer roll back a failed update.
  */
 export function declareLogin(plan: StackPlan): pulumi.Resource | undefined {
   const { cluster, engine, labels, nameOf, settings } = plan;

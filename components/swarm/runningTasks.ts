@@ -8,8 +8,8 @@ export interface RunningTasksArgs {
 }
 
 /**
- * Waits until the tasks of some services run, and only when those are created. If an update of these services alone were rolled
- * back, their new tasks would form a cluster without the others.
+ * Waits until the tasks of some services are running, but only when the services are first created. If an update of
+ * these services alone were rolled back, their new tasks would form a cluster without the others.
  */
 export class RunningTasks extends ProgramRun {
   constructor(name: string, args: RunningTasksArgs, opts?: pulumi.ComponentResourceOptions) {
