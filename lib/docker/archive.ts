@@ -1,4 +1,4 @@
-/** Reads and writes files of a container, also of one that does not run. Its volumes are included. */
+/** Reads and writes the files of a container, running or not, including its volumes. */
 import { buffer } from "node:stream/consumers";
 import { extract, pack } from "tar-stream";
 import { engine, query } from "./api.ts";
@@ -7,7 +7,7 @@ import { requestIfExists } from "./requests.ts";
 export interface ArchivedFile {
   readonly path: string;
   readonly content: Buffer;
-  /** Default: everybody may read it. */
+  /** Default: world-readable. */
   readonly mode?: number | undefined;
 }
 
@@ -26,7 +26,7 @@ export async function putArchive(container: string, folder: string, body: Buffer
   await engine({ method: "PUT", path, body, timeout });
 }
 
-/** The regular files in an archive. Their paths begin with the name of what was archived. */
+/** The regular files in an archive. Their paths begin with the name of the archived file or folder. */
 export async function filesOfArchive(archive: Buffer | undefined): Promise<ArchivedFile[]> {
   if (archive === undefined) return [];
   const entries = extract();
@@ -40,7 +40,7 @@ export async function filesOfArchive(archive: Buffer | undefined): Promise<Archi
   return files;
 }
 
-/** @param files with paths below the folder. Folders between are created. */
+/** @param files with paths relative to the folder. Missing parent folders are created. */
 export async function putFiles(
   container: string,
   folder: string,

@@ -1,4 +1,4 @@
-/** What the docker clients of this machine can do with the current engine. */
+/** Checks which installed docker clients are compatible with the current engine. */
 import { CommandError, docker, run } from "../host/run.ts";
 import { findExecutables } from "../host/searchPath.ts";
 import { apiVersion } from "./api.ts";
@@ -7,7 +7,7 @@ import { currentEnvironment } from "./scope.ts";
 /** The API version 1.N that the clients 29.0 to 29.2 need. Older and newer ones work with Docker 20.10. */
 const commonApi = 44;
 
-/** The engine's answer to a client, or to buildx, that cannot use its API. */
+/** The engine's error for a client, or buildx, whose API version is too new. */
 const tooNew = /client version \S+ is too new\. Maximum supported API version is ([\d.]+\d)/;
 
 /** Why the docker client cannot use the engine, although this project's own requests succeed. */
@@ -28,8 +28,8 @@ export async function clientError(): Promise<string | undefined> {
 }
 
 /**
- * The first docker client on the `PATH` that can build with BuildKit on this engine. Before version 23 a client can do that by
- * itself, and later ones need the plugin buildx.
+ * The first docker client on the `PATH` that can build with BuildKit on this engine. Clients before version 23 have
+ * built-in support; later clients need the buildx plugin.
  */
 export async function buildKitClient(): Promise<string | undefined> {
   const [, ...others] = findExecutables("docker");
@@ -40,10 +40,10 @@ export async function buildKitClient(): Promise<string | undefined> {
 }
 
 async function hasBuildKit(client: string): Promise<boolean> {
-  const ask = (...args: string[]) =>
+  const runClient = (...args: string[]) =>
     run(client, args, { env: currentEnvironment(), timeout: 30_000 });
-  if (parseInt(await ask("version", "--format", "{{.Client.Version}}")) < 23) return true;
-  if ((await apiVersion()) >= commonApi) return (await ask("buildx", "version")) !== "";
+  if (parseInt(await runClient("version", "--format", "{{.Client.Version}}")) < 23) return true;
+  if ((await apiVersion()) >= commonApi) return (await runClient("buildx", "version")) !== "";
   // buildx 0.31 and 0.32 refuse an older engine, too.
-  return !tooNew.test(await ask("buildx", "inspect", "default"));
+  return !tooNew.test(await runClient("buildx", "inspect", "default"));
 }

@@ -15,24 +15,24 @@ const { Agent, request } = process.getBuiltinModule("node:http");
 export interface EngineConnection {
   readonly begin: (
     options: RequestOptions,
-    answered: (response: IncomingMessage) => void,
+    onResponse: (response: IncomingMessage) => void,
   ) => ClientRequest;
   /** How many requests may be in progress at once. */
   readonly atOnce: number;
 }
 
 /** An SSH server with default settings starts refusing connections when ten are being established. */
-const sshAtOnce = 4;
+const maxSshConnections = 4;
 
 const agent = new Agent({ keepAlive: true });
 
 const connections = new Map<string, EngineConnection>();
 
-/** The connection to the chosen engine; see context.ts. Fails if what is chosen cannot be used. */
+/** The connection to the selected engine; see context.ts. Throws if the selection is invalid. */
 export function connectEngine(): EngineConnection {
   const env = currentEnvironment();
-  const choice = ["HOST", "TLS_VERIFY", "TLS", "CERT_PATH", "CONTEXT", "CONFIG"];
-  const key = choice.map((name) => env[`DOCKER_${name}`] ?? "").join("\n");
+  const variableSuffixes = ["HOST", "TLS_VERIFY", "TLS", "CERT_PATH", "CONTEXT", "CONFIG"];
+  const key = variableSuffixes.map((name) => env[`DOCKER_${name}`] ?? "").join("\n");
   const connection = connections.get(key) ?? connectTo(chosenEngine());
   connections.set(key, connection);
   return connection;
@@ -40,27 +40,31 @@ export function connectEngine(): EngineConnection {
 
 function connectTo({ host, certPath }: EngineHost = { host: defaultHost }) {
   const address = parseEngineHost(host)!;
-  if (address.kind === "unix") return plain({ agent, socketPath: address.path });
+  if (address.kind === "unix") return createConnection({ agent, socketPath: address.path });
   if (address.kind === "ssh") {
-    const secure = new Agent({ keepAlive: true, maxSockets: sshAtOnce });
-    secure.createConnection = () => connectBySsh(address);
-    return { ...plain({ agent: secure, host: "docker" }), atOnce: sshAtOnce };
+    const sshAgent = new Agent({ keepAlive: true, maxSockets: maxSshConnections });
+    sshAgent.createConnection = () => connectBySsh(address);
+    return { ...createConnection({ agent: sshAgent, host: "docker" }), atOnce: maxSshConnections };
   }
-  const place = { host: address.hostname, port: address.port };
-  if (certPath === undefined) return plain({ agent, ...place }, address.base);
-  return throughTls(place, address.base, certPath);
+  const endpoint = { host: address.hostname, port: address.port };
+  if (certPath === undefined) return createConnection({ agent, ...endpoint }, address.base);
+  return createTlsConnection(endpoint, address.base, certPath);
 }
 
 /** @param base precedes the path of each request. Default: empty. */
-function plain(place: RequestOptions, base = "", send = request): EngineConnection {
+function createConnection(endpoint: RequestOptions, base = "", send = request): EngineConnection {
   return {
-    begin: ({ path, ...options }, answered) =>
-      send({ ...place, ...options, path: `${base}${path ?? ""}` }, answered),
+    begin: ({ path, ...options }, onResponse) =>
+      send({ ...endpoint, ...options, path: `${base}${path ?? ""}` }, onResponse),
     atOnce: Infinity,
   };
 }
 
-function throughTls(place: RequestOptions, base: string, certPath: string): EngineConnection {
+function createTlsConnection(
+  endpoint: RequestOptions,
+  base: string,
+  certPath: string,
+): EngineConnection {
   // Unlike the docker client, Pulumi's provider cannot do without a certificate of its own.
   const files = ["ca.pem", "cert.pem", "key.pem"];
   const missing = files.filter((name) => !existsSync(join(certPath, name)));
@@ -75,7 +79,11 @@ function throughTls(place: RequestOptions, base: string, certPath: string): Engi
   }
   const [ca, cert, key] = files.map((name) => readFileSync(join(certPath, name)));
   const { Agent, request } = process.getBuiltinModule("node:https");
-  return plain({ agent: new Agent({ keepAlive: true, ca, cert, key }), ...place }, base, request);
+  return createConnection(
+    { agent: new Agent({ keepAlive: true, ca, cert, key }), ...endpoint },
+    base,
+    request,
+  );
 }
 
 /** A connection that has become the input and output of a program in a container. */
@@ -89,7 +97,7 @@ export interface Answer {
   readonly stream?: EngineStream;
 }
 
-/** Sends one request, with this content if it has a body, and reads the answer. */
+/** Sends one request, with `content` as its body, and reads the response. */
 export function exchange(
   { begin }: EngineConnection,
   options: RequestOptions,

@@ -11,7 +11,7 @@ export interface ChosenEngine extends EngineHost {
   readonly source: string;
 }
 
-/** The variable that says, for messages, what set `DOCKER_HOST`. Default: the user. */
+/** The environment variable that names the origin of `DOCKER_HOST`, for messages. Default: the user set it. */
 export const hostSource = "SERF_DOCKER_HOST_SOURCE";
 
 /**
@@ -22,22 +22,26 @@ export const hostSource = "SERF_DOCKER_HOST_SOURCE";
  * @returns undefined if none is selected, which means the local socket.
  */
 export function chosenEngine(env = currentEnvironment()): ChosenEngine | undefined {
-  const named = env["DOCKER_HOST"];
-  if (!named) {
+  const dockerHost = env["DOCKER_HOST"];
+  if (!dockerHost) {
     const context = env["DOCKER_CONTEXT"] || clientConfig(env).currentContext;
     if (context && context !== "default") return contextEngine(context, clientFolder(env));
   }
   const tlsVariable = ["DOCKER_TLS_VERIFY", "DOCKER_TLS"].find((name) => env[name]);
-  if (!named?.trim()) {
+  if (!dockerHost?.trim()) {
     if (tlsVariable === undefined) return undefined;
     // The docker client's address if TLS is requested without a host.
     return { host: "tcp://localhost:2376", source: tlsVariable, certPath: certFolder(env) };
   }
-  const own = currentEngine();
-  const source = own ? `The engine ${own.name}` : (env[hostSource] ?? "DOCKER_HOST");
-  const address = parseEngineHost(named);
+  const namedEngine = currentEngine();
+  const source = namedEngine
+    ? `The engine ${namedEngine.name}`
+    : (env[hostSource] ?? "DOCKER_HOST");
+  const address = parseEngineHost(dockerHost);
   if (address === undefined) {
-    throw new UserError(`${source} is ${JSON.stringify(named)}, allowed is ${allowedEngineHosts}.`);
+    throw new UserError(
+      `${source} is ${JSON.stringify(dockerHost)}, allowed is ${allowedEngineHosts}.`,
+    );
   }
   const usesTls = tlsVariable !== undefined && address.kind === "tcp";
   const certPath = usesTls ? certFolder(env) : undefined;
@@ -52,7 +56,7 @@ function certFolder(env: NodeJS.ProcessEnv): string {
   return env["DOCKER_CERT_PATH"] || clientFolder(env);
 }
 
-/** The docker client's `config.json`, as far as this project reads it. */
+/** The fields of the docker client's `config.json` that this project reads. */
 interface ClientConfig {
   readonly currentContext?: string;
   readonly auths?: Readonly<
@@ -84,17 +88,17 @@ function contextEngine(name: string, folder: string): ChosenEngine {
   const host = Endpoints?.docker?.Host;
   if (!host) throw new UserError(`The Docker context ${name} names no host; ${advice}.`);
   const address = parseEngineHost(host);
-  const whole = address && formatEngineHost(address);
+  const fullHost = address && formatEngineHost(address);
   // The client does not complete a context's address: without a port it uses HTTP's port 80.
-  if (whole === undefined || host.replace(/\/$/, "") !== whole) {
+  if (fullHost === undefined || host.replace(/\/$/, "") !== fullHost) {
     throw new UserError(
       `The Docker context ${name} names the host ${JSON.stringify(host)}; give it in full with \`docker ` +
-        `context update ${name} --docker host=${whole ?? "HOST"}\`, allowed is ${allowedEngineHosts}.`,
+        `context update ${name} --docker host=${fullHost ?? "HOST"}\`, allowed is ${allowedEngineHosts}.`,
     );
   }
   const certPath = join(folder, "contexts", "tls", id, "docker");
   const hasTls = address?.kind === "tcp" && existsSync(certPath);
-  return { host: whole, source: `the context ${name}`, ...(hasTls && { certPath }) };
+  return { host: fullHost, source: `the context ${name}`, ...(hasTls && { certPath }) };
 }
 
 function readJson(file: string, advice: string): object {

@@ -10,19 +10,19 @@ export interface EngineFacts {
   readonly kernel: string;
   /** For example `Docker Desktop`. */
   readonly system: string;
-  /** Whether it runs rootless, in a network namespace of its own. */
+  /** Whether the engine runs rootless, in its own network namespace. */
   readonly isRootless: boolean;
-  /** Whether it maps the users in containers to other users on the host (`userns-remap`). */
+  /** Whether the engine maps container users to other host users (`userns-remap`). */
   readonly remapsUsers: boolean;
   readonly isSwarmNode: boolean;
-  /** The interface names of its bridge networks, as far as they are known. */
+  /** The known interface names of the engine's bridge networks. */
   readonly bridges: readonly string[];
 }
 
 /**
  * Why a process on this host does not reach the containers of an engine behind a unix socket, as the rest of a sentence
- * that begins with the engine. The socket may belong to an engine in a virtual machine (Docker Desktop), on another machine
- * (a forwarded socket), or in a network namespace of its own (rootless).
+ * that begins with the engine. The socket may belong to an engine in a virtual machine (Docker Desktop), on another
+ * machine (a forwarded socket), or in a network namespace of its own (rootless).
  *
  * @param host this host, and the names of the interfaces in this network namespace.
  * @param hasListener whether a process in this network namespace listens on the socket; undefined: unknown.
@@ -37,38 +37,45 @@ export function whyElsewhere(
     return `runs on another host, ${engine.name} (${engine.system}, kernel ${engine.kernel})`;
   }
   // A bridge named after its network's ID is unique; names such as docker0 exist in every namespace.
-  const unique = engine.bridges.filter((name) => /^br-[0-9a-f]{12}$/.test(name));
-  const bridges = unique.length > 0 ? unique : engine.bridges;
+  const uniqueBridges = engine.bridges.filter((name) => /^br-[0-9a-f]{12}$/.test(name));
+  const bridges = uniqueBridges.length > 0 ? uniqueBridges : engine.bridges;
   const hasBridge = bridges.some((name) => host.interfaces.includes(name));
   const isHere = hasListener !== false && (hasBridge || bridges.length === 0);
   return isHere ? undefined : "runs in another network namespace";
 }
 
-const answers = new Map<string, ReturnType<typeof askEngine>>();
+interface EngineDetails {
+  readonly facts: EngineFacts;
+  /** Milliseconds by which the engine's clock is ahead of this machine's. */
+  readonly clockOffset: number;
+  readonly interfaces: string[];
+}
 
-/** The engine's facts about its host. Each engine is asked once. Errors as of {@link engine}. */
+const detailsByHost = new Map<string, Promise<EngineDetails>>();
+
+/** Information about the engine's host, cached per engine. Throws like {@link engine}. */
 export async function engineFacts(): Promise<EngineFacts> {
-  return (await askOnce()).facts;
+  return (await cachedDetails()).facts;
 }
 
 /** The time on the engine's host in milliseconds. Its clock may differ from this machine's. */
 export async function engineTime(): Promise<number> {
-  const { clockOffset } = await askOnce();
+  const { clockOffset } = await cachedDetails();
   return Date.now() + clockOffset;
 }
 
-function askOnce() {
+function cachedDetails(): Promise<EngineDetails> {
   const host = chosenEngine()?.host ?? defaultHost;
-  const known = answers.get(host) ?? askEngine();
-  answers.set(host, known);
-  return known;
+  const details = detailsByHost.get(host) ?? fetchDetails();
+  detailsByHost.set(host, details);
+  return details;
 }
 
-async function askEngine() {
-  const before = readInterfaces();
+async function fetchDetails(): Promise<EngineDetails> {
+  const interfacesBefore = readInterfaces();
   const filters = query({ filters: { driver: ["bridge"] } });
-  const ask = (path: string) => engine({ method: "GET", path, timeout: 6000 });
-  const [info, networks] = (await Promise.all([ask("/info"), ask(`/networks?${filters}`)])) as [
+  const get = (path: string) => engine({ method: "GET", path, timeout: 6000 });
+  const [info, networks] = (await Promise.all([get("/info"), get(`/networks?${filters}`)])) as [
     Info,
     readonly Network[],
   ];
@@ -85,8 +92,8 @@ async function askEngine() {
     ),
   };
   const clockOffset = Date.parse(info.SystemTime) - Date.now();
-  // Networks come and go meanwhile.
-  return { facts, clockOffset, interfaces: [...before, ...readInterfaces()] };
+  // Networks can be created or removed during the requests.
+  return { facts, clockOffset, interfaces: [...interfacesBefore, ...readInterfaces()] };
 }
 
 interface Info {
@@ -103,18 +110,21 @@ interface Network {
   readonly Options: Readonly<Record<string, string>> | null;
 }
 
-/** The socket of the engine, if that may be on this host. */
+/** The engine's socket, if the engine may be on this host. */
 function localSocket(): string | undefined {
   const address = parseEngineHost(chosenEngine()?.host ?? defaultHost);
   return process.platform === "linux" && address?.kind === "unix" ? address.path : undefined;
 }
 
-/** Why the engine is not on this host or not in its network namespace, as the rest of a sentence, if it answers. */
+/**
+ * Why the engine is outside this host or its network namespace, as the rest of a sentence. Undefined if the engine is
+ * local or does not respond.
+ */
 export async function engineElsewhere(): Promise<string | undefined> {
   try {
     const socket = localSocket();
     if (socket === undefined) return undefined;
-    const { facts, interfaces } = await askOnce();
+    const { facts, interfaces } = await cachedDetails();
     const host = { name: hostname(), kernel: release(), interfaces };
     return whyElsewhere(facts, host, hasListener(socket));
   } catch (error) {
@@ -123,7 +133,10 @@ export async function engineElsewhere(): Promise<string | undefined> {
   }
 }
 
-/** Whether the engine is on this Linux host, in its network namespace. True if it does not answer but may be. */
+/**
+ * Whether the engine is on this Linux host, in its network namespace. Also true for an unresponsive engine behind a
+ * local socket.
+ */
 export async function isEngineHere(): Promise<boolean> {
   return localSocket() !== undefined && (await engineElsewhere()) === undefined;
 }
@@ -132,7 +145,7 @@ function readInterfaces(): string[] {
   return [...readProc("net/dev").matchAll(/^\s*([^\s:]+):/gm)].map(([, name]) => name!);
 }
 
-/** Whether a process in this network namespace listens on a socket; undefined if that cannot be found out. */
+/** Whether a process in this network namespace listens on a socket; undefined if unknown. */
 function hasListener(socket: string): boolean | undefined {
   // The flag 00010000 marks a listening socket.
   const lines = readProc("net/unix").matchAll(/^\S+: \S+ \S+ 00010000 \S+ \S+ +\d+ (\/.*)$/gm);

@@ -1,7 +1,7 @@
 import { Duplex } from "node:stream";
 import { engine, EngineError, upgrade } from "./api.ts";
 
-/** Runs a program in a container, and returns its standard output; the timeout is that of each of the engine's answers. */
+/** Runs a command in a container and returns its standard output. The timeout applies to each API request. */
 export async function execute(
   container: string,
   command: readonly string[],
@@ -29,44 +29,44 @@ export async function containerStream(
   timeout = 10_000,
 ): Promise<Duplex> {
   const { start } = await createExec(container, { Cmd: command, AttachStdin: true }, timeout);
-  const carrier = await upgrade(start);
-  carrier.unref();
+  const socket = await upgrade(start);
+  socket.unref();
   const stream = new Duplex({
     // Output is pushed as it arrives.
     read: () => undefined,
-    write: (chunk, _, done) => void carrier.write(chunk, done),
-    final: (done) => void carrier.end(done),
+    write: (chunk, _, done) => void socket.write(chunk, done),
+    final: (done) => void socket.end(done),
     destroy: (error, done) => {
-      carrier.destroy();
+      socket.destroy();
       done(error);
     },
   });
   let rest: Buffer = Buffer.alloc(0);
-  let complaint = "";
-  carrier.on("data", (chunk: Buffer) => {
-    const found = separate(Buffer.concat([rest, chunk]));
-    rest = found.rest;
-    stream.push(found.stdout);
-    complaint += found.stderr.toString();
+  let errorOutput = "";
+  socket.on("data", (chunk: Buffer) => {
+    const frames = splitFrames(Buffer.concat([rest, chunk]));
+    rest = frames.rest;
+    stream.push(frames.stdout);
+    errorOutput += frames.stderr.toString();
   });
-  carrier.once("error", (error) => stream.destroy(error));
-  carrier.once("end", () => {
-    if (complaint === "") stream.push(null);
-    else stream.destroy(new Error(complaint.trim()));
+  socket.once("error", (error) => stream.destroy(error));
+  socket.once("end", () => {
+    if (errorOutput === "") stream.push(null);
+    else stream.destroy(new Error(errorOutput.trim()));
   });
-  carrier.once("close", () => stream.push(null));
+  socket.once("close", () => stream.push(null));
   return stream;
 }
 
-/** Prepares a program in a container, with its output attached. `start` is the request that starts it. */
+/** Creates an exec instance with its output attached. `start` is the request that starts the instance. */
 async function createExec(
   container: string,
-  program: { readonly Cmd: readonly string[]; readonly AttachStdin?: boolean },
+  execOptions: { readonly Cmd: readonly string[]; readonly AttachStdin?: boolean },
   timeout: number,
 ) {
   const path = `/containers/${container}/exec`;
   const post = { method: "POST", timeout } as const;
-  const body = { ...program, AttachStdout: true, AttachStderr: true };
+  const body = { ...execOptions, AttachStdout: true, AttachStderr: true };
   const { Id: id } = (await engine({ ...post, path, body })) as { readonly Id: string };
   return { id, start: { ...post, path: `/exec/${id}/start`, body: { Detach: false, Tty: false } } };
 }
@@ -88,21 +88,21 @@ export async function containerLog(container: string, lines = 8): Promise<string
 // Source: https://docs.docker.com/reference/api/engine/version/v1.41/#tag/Container/operation/ContainerAttach
 
 /** Separates the streams in complete frames. `rest` is an incomplete frame at the end. */
-function separate(bytes: Buffer) {
+function splitFrames(bytes: Buffer) {
   const contents = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
-  let at = 0;
-  while (at + 8 <= bytes.length) {
-    const end = at + 8 + bytes.readUInt32BE(at + 4);
+  let offset = 0;
+  while (offset + 8 <= bytes.length) {
+    const end = offset + 8 + bytes.readUInt32BE(offset + 4);
     if (end > bytes.length) break;
-    contents[bytes[at] === 2 ? "stderr" : "stdout"].push(bytes.subarray(at + 8, end));
-    at = end;
+    contents[bytes[offset] === 2 ? "stderr" : "stdout"].push(bytes.subarray(offset + 8, end));
+    offset = end;
   }
   const [stdout, stderr] = [Buffer.concat(contents.stdout), Buffer.concat(contents.stderr)];
-  return { stdout, stderr, rest: bytes.subarray(at) };
+  return { stdout, stderr, rest: bytes.subarray(offset) };
 }
 
-/** A program's complete output. It is decoded at the end, since frames can split a character. */
+/** Splits a command's complete output into its streams. Decoding comes last, since frames can split a character. */
 export function demultiplex(output: Buffer): { stdout: string; stderr: string } {
-  const { stdout, stderr } = separate(output);
+  const { stdout, stderr } = splitFrames(output);
   return { stdout: stdout.toString(), stderr: stderr.toString() };
 }

@@ -3,13 +3,13 @@ import type { NamedEngine } from "./scope.ts";
 
 export type FoundLabels = Readonly<Record<string, string>>;
 
-/** A volume, which has what containers and networks have as well. */
+/** A volume. Containers and networks have the same fields. */
 export interface FoundVolume {
   readonly name: string;
   readonly labels: FoundLabels;
-  /** When it was created, in milliseconds of the engine's clock. Default: not needed. */
+  /** The creation time in milliseconds, by the engine's clock. */
   readonly created?: number | undefined;
-  /** Its engine, if the stack has several. Default: not needed. */
+  /** The object's engine, if the stack has several. */
   readonly engine?: NamedEngine | undefined;
 }
 
@@ -18,13 +18,13 @@ export interface FoundContainer extends FoundVolume {
   readonly isRunning: boolean;
   /** The engine's name for its state, for example `exited`. */
   readonly state?: string;
-  /** Its configured address on a network; the first one if there are several. Default: none. */
+  /** The configured address on the first network. Default: none. */
   readonly address?: string | undefined;
-  /** The IDs of its networks. Default: not needed. */
+  /** The IDs of its networks. */
   readonly networks?: readonly string[];
-  /** Its present addresses, by the names of its networks. Default: not needed. */
+  /** The current addresses, by network name. */
   readonly addresses?: Readonly<Record<string, string>>;
-  /** The names of its volumes, by their folders. Default: not needed. */
+  /** The volume names, by mount point. */
   readonly volumes?: Readonly<Record<string, string>>;
   /** The published host addresses, as `address:port/protocol`. */
   readonly published: readonly string[];
@@ -43,14 +43,14 @@ export interface FoundImage {
   readonly labels: FoundLabels;
 }
 
-/** The place of a container on a network. */
+/** A container's endpoint on a network. */
 export interface EngineEndpoint {
   readonly IPAddress: string;
   readonly Aliases?: readonly string[] | null;
   readonly IPAMConfig?: { readonly IPv4Address?: string } | null;
 }
 
-/** A container as the engine itself describes it. */
+/** The result of inspecting a container. */
 export interface InspectedContainer {
   readonly Id: string;
   readonly Name: string;
@@ -64,7 +64,7 @@ export interface InspectedContainer {
     readonly ExitCode: number;
     readonly StartedAt: string;
   };
-  /** How often the engine has restarted it after it ended by itself. */
+  /** How often the engine has restarted the container after it exited. */
   readonly RestartCount: number;
   readonly Config: {
     readonly Image: string;
@@ -107,22 +107,22 @@ export interface InspectedContainer {
   };
 }
 
-/** What belongs to other states of a stack with the same name. */
+/** The objects that belong to other states of a stack with the same name. */
 export type Namesakes = Pick<Inventory, "containers" | "networks" | "volumes">;
 
 /** The objects of a state on the engine, and all networks. */
 export interface Inventory {
   readonly containers: readonly FoundContainer[];
-  /** The names of what does not belong to the stack. */
+  /** The names of the objects that do not belong to the stack. */
   readonly foreign: {
     readonly containers: readonly string[];
     readonly volumes: readonly string[];
-    /** Those of the volumes that a stack with another name has made. */
+    /** The foreign volumes that a stack with another name created. */
     readonly stackVolumes: readonly string[];
     /** With tags. */
     readonly images: readonly string[];
   };
-  /** They are foreign as well. */
+  /** These objects also count as foreign. */
   readonly namesakes: Namesakes;
   readonly networks: readonly FoundNetwork[];
   readonly images: readonly FoundImage[];
@@ -138,5 +138,5 @@ export function agentsThatRun(containers: readonly FoundContainer[]): FoundConta
 export function agentsAmong(containers: readonly FoundContainer[]): FoundContainer[] {
   const rank = ({ labels }: FoundContainer) =>
     agentRoles.findIndex((role) => role === labels[roleLabel]);
-  return containers.filter((found) => rank(found) >= 0).sort((a, b) => rank(a) - rank(b));
+  return containers.filter((container) => rank(container) >= 0).sort((a, b) => rank(a) - rank(b));
 }

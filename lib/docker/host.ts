@@ -28,7 +28,7 @@ export const defaultSocket = "/var/run/docker.sock";
 
 export const defaultHost = `unix://${defaultSocket}`;
 
-/** What {@link parseEngineHost} accepts, for error messages. */
+/** The formats that {@link parseEngineHost} accepts, for error messages. */
 export const allowedEngineHosts =
   "unix:///PATH, tcp://HOST[:PORT] or ssh://[USER@]HOST[:PORT][/SOCKET], with an IPv6 HOST in brackets, or " +
   "empty for the docker client's engine";
@@ -47,31 +47,37 @@ export function parseEngineHost(text: string): EngineAddress | undefined {
     const isPath = rest === "" || (rest.startsWith("/") && !rest.includes("://"));
     return isPath ? { kind: "unix", path: rest || defaultSocket } : undefined;
   }
-  const groups = placePattern.exec(rest)?.groups;
+  const groups = addressPattern.exec(rest)?.groups;
   const { user, v6, name, port, path = "" } = groups ?? {};
   const hostname = v6 ?? name;
-  const number = port ? Number(port) : undefined;
-  const isPort = number === undefined || (number >= 1 && number <= 65535);
-  if (groups === undefined || !isPort) return undefined;
+  const portNumber = port ? Number(port) : undefined;
+  const isValidPort = portNumber === undefined || (portNumber >= 1 && portNumber <= 65535);
+  if (groups === undefined || !isValidPort) return undefined;
   if (scheme === "tcp") {
     // The client would treat a socket's path as an API path of an engine on this machine.
     if (user !== undefined || (hostname === undefined && path !== "")) return undefined;
     const base = path.replace(/\/+$/, "");
-    // Without a port the docker client takes that of an engine without TLS.
-    return { kind: "tcp", hostname: hostname ?? "localhost", port: number ?? 2375, base };
+    // Without a port, the docker client uses the default port for unencrypted connections.
+    return { kind: "tcp", hostname: hostname ?? "localhost", port: portNumber ?? 2375, base };
   }
   if (scheme !== "ssh" || hostname === undefined || /[^\w./@+,-]/.test(path)) return undefined;
   const socket = /[^/]/.test(path) ? path : undefined;
   try {
-    return { kind: "ssh", user: user && decodeURIComponent(user), hostname, port: number, socket };
+    return {
+      kind: "ssh",
+      user: user && decodeURIComponent(user),
+      hostname,
+      port: portNumber,
+      socket,
+    };
   } catch {
     // An invalid percent encoding.
     return undefined;
   }
 }
 
-/** What follows `tcp://` and `ssh://`. */
-const placePattern = new RegExp(
+/** Matches the part after `tcp://` or `ssh://`. */
+const addressPattern = new RegExp(
   String.raw`^(?:(?<user>(?!-|%2[dD])[^\s/@:?#]+)@)?` +
     String.raw`(?:\[(?<v6>[\da-fA-F:.]+)\]|(?<name>[^\s/@:[\]?#%-][^\s/@:[\]?#%]*))?` +
     String.raw`(?::(?<port>\d*))?(?<path>/[^\s?#%]*)?$`,

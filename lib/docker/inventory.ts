@@ -24,86 +24,91 @@ import type {
 } from "./found.ts";
 import { currentEngine, type NamedEngine, onEach, onEngine } from "./scope.ts";
 
-/** Milliseconds in which one of several engines must answer. */
+/** Timeout in milliseconds for pinging one of a stack's engines. */
 export const answerTime = 8000;
 
 /**
- * What there is on all engines of a stack, except networks.
+ * Lists the containers, images and volumes on all engines of a stack.
  *
- * @param labels those that containers and images must have.
+ * @param labels the labels that containers and images must have.
  */
 export async function listAll(engines: readonly NamedEngine[], labels: FoundLabels) {
-  const places = await onEach(engines, () =>
+  const perEngine = await onEach(engines, () =>
     Promise.all([listContainers(labels), listImages(labels), listVolumes()]),
   );
   return {
-    containers: places.flatMap(([found]) => found),
-    images: places.flatMap(([, found]) => found),
-    volumes: places.flatMap(([, , found]) => found),
+    containers: perEngine.flatMap(([containers]) => containers),
+    images: perEngine.flatMap(([, images]) => images),
+    volumes: perEngine.flatMap(([, , volumes]) => volumes),
   };
 }
 
 /**
- * Lists the objects on all engines of a stack, and separates those of a state from all others. Of the networks, those that
- * the first engine knows.
+ * Lists the Docker objects on all engines of a stack, and separates those that a state owns from the rest. Networks are
+ * read from the first engine only.
  */
 export async function readInventories(
   engines: readonly NamedEngine[],
   owner: Owner,
 ): Promise<Inventory> {
-  await Promise.all(engines.map(requireAnswer));
+  await Promise.all(engines.map(requireReachable));
   const [{ containers, images, volumes }, networks] = await Promise.all([
     listAll(engines, {}),
     onEngine(engines[0], listNetworks),
   ]);
 
-  const isOwn = (found: FoundContainer) => owns(owner, found) && isOfProgram(found);
+  const isOwn = (container: FoundContainer) => owns(owner, container) && isOfProgram(container);
   const isOwnVolume = ({ name, labels }: FoundVolume) => owns(owner, { id: name, labels });
   const anyState = labelsOf(owner.labels[projectLabel], owner.labels[stackLabel]);
   const isNamesake = ({ labels }: Pick<FoundVolume, "labels">) => carries(labels, anyState);
   return {
     containers: containers.filter(isOwn),
     networks,
-    images: images.flatMap((found) => stackImage(found, owner.labels) ?? []),
+    images: images.flatMap((image) => stackImage(image, owner.labels) ?? []),
     volumes: volumes.filter(isOwnVolume),
     foreign: {
-      containers: containers.filter((found) => !isOwn(found)).map(({ name }) => name),
-      volumes: volumes.filter((found) => !isOwnVolume(found)).map(({ name }) => name),
+      containers: containers.filter((container) => !isOwn(container)).map(({ name }) => name),
+      volumes: volumes.filter((volume) => !isOwnVolume(volume)).map(({ name }) => name),
       stackVolumes: volumes
-        .filter((one) => one.labels[stackLabel] !== undefined && !isNamesake(one))
+        .filter((volume) => volume.labels[stackLabel] !== undefined && !isNamesake(volume))
         .map(({ name }) => name),
-      // The name of an image says what is in it. So one that another state of the stack left is no obstacle: it is built
-      // again, and the new image gets the name.
-      images: images.flatMap((found) => {
-        const own = stackImage(found, anyState)?.names;
-        return found.names.filter((name) => !own?.includes(name));
+      // An image's name is derived from its content, so an image left by another state of the stack is not a conflict:
+      // the image is rebuilt and the new one takes the name.
+      images: images.flatMap((image) => {
+        const stackNames = stackImage(image, anyState)?.names;
+        return image.names.filter((name) => !stackNames?.includes(name));
       }),
     },
     namesakes: {
-      containers: containers.filter((one) => isNamesake(one) && isOfProgram(one) && !isOwn(one)),
-      networks: networks.filter((one) => isNamesake(one) && !owns(owner, one)),
-      volumes: volumes.filter((one) => isNamesake(one) && !isOwnVolume(one)),
+      containers: containers.filter(
+        (container) => isNamesake(container) && isOfProgram(container) && !isOwn(container),
+      ),
+      networks: networks.filter((network) => isNamesake(network) && !owns(owner, network)),
+      volumes: volumes.filter((volume) => isNamesake(volume) && !isOwnVolume(volume)),
     },
   };
 }
 
-async function requireAnswer(one: NamedEngine): Promise<void> {
-  await onEngine(one, () => pingEngine(answerTime)).catch((error: unknown) => {
+async function requireReachable(target: NamedEngine): Promise<void> {
+  await onEngine(target, () => pingEngine(answerTime)).catch((error: unknown) => {
     throw new UserError(
-      `The engine ${one.name} is ${one.host}, but no Docker engine answers there: ${(error as Error).message}`,
+      `The engine ${target.name} is ${target.host}, but no Docker engine answers there: ${(error as Error).message}`,
     );
   });
 }
 
 /**
- * Whether the program or one of its commands created a container that carries the labels. A user's container that was
- * created from the stack's image inherits them, but has no role. The tasks of services are Swarm's.
+ * Whether the Pulumi program or one of its commands created a labelled container. A user's container created from the
+ * stack's image inherits the labels, but has no role. Service tasks belong to Swarm.
  */
 export function isOfProgram({ labels }: FoundContainer): boolean {
   return labels[roleLabel] !== undefined && labels["com.docker.swarm.task.id"] === undefined;
 }
 
-/** An image of the stack with the names that the stack gave it, which it may have lost. A user may have added others. */
+/**
+ * The image with only the names that the stack gave it, possibly none; undefined if the image is not the stack's. A
+ * user may have added other names.
+ */
 export function stackImage(image: FoundImage, labels: Labels): FoundImage | undefined {
   if (!carries(image.labels, labels)) return undefined;
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
@@ -118,17 +123,17 @@ export function listContainers(labels: FoundLabels): Promise<FoundContainer[]> {
 }
 
 /**
- * The containers that pass all of these filters of the engine.
+ * The containers that match all of these Docker API filters.
  *
- * @param isAll whether those are included that are not running. Default: yes.
+ * @param includeStopped whether to include containers that are not running. Default: true.
  */
 export async function findContainers(
   filters: Readonly<Record<string, readonly string[]>>,
-  isAll = true,
+  includeStopped = true,
 ): Promise<FoundContainer[]> {
-  const path = `/containers/json?${query({ ...(isAll && { all: "1" }), filters })}`;
-  const found = (await engine({ method: "GET", path })) as ApiContainer[];
-  return found.map(({ Id, Names, State, Labels, Ports, NetworkSettings, Created, Mounts }) => ({
+  const path = `/containers/json?${query({ ...(includeStopped && { all: "1" }), filters })}`;
+  const listed = (await engine({ method: "GET", path })) as ApiContainer[];
+  return listed.map(({ Id, Names, State, Labels, Ports, NetworkSettings, Created, Mounts }) => ({
     engine: currentEngine(),
     id: Id,
     name: (Names[0] ?? "").replace(/^\//, ""),
@@ -170,21 +175,21 @@ interface ApiContainer {
   };
 }
 
-/** The containers of a stack's state. A stack from before there were identities has the containers without one. */
+/** The containers of a stack's state. A stack that predates state IDs owns the containers without a state label. */
 export async function listOwnContainers(labels: Labels): Promise<FoundContainer[]> {
-  const found = await listContainers(labels);
-  return found.filter((one) => one.labels[stateLabel] === labels[stateLabel]);
+  const listed = await listContainers(labels);
+  return listed.filter((container) => container.labels[stateLabel] === labels[stateLabel]);
 }
 
 export async function listNetworks(): Promise<FoundNetwork[]> {
-  const found = (await engine({ method: "GET", path: "/networks" })) as {
+  const listed = (await engine({ method: "GET", path: "/networks" })) as {
     readonly Id: string;
     readonly Name: string;
     readonly Labels: FoundLabels | null;
     readonly Created: string;
     readonly IPAM: { readonly Config: readonly { readonly Subnet?: string }[] | null };
   }[];
-  return found.map(({ Id, Name, Labels, Created, IPAM }) => ({
+  return listed.map(({ Id, Name, Labels, Created, IPAM }) => ({
     id: Id,
     name: Name,
     labels: Labels ?? {},
@@ -195,12 +200,12 @@ export async function listNetworks(): Promise<FoundNetwork[]> {
 
 export async function listImages(labels: FoundLabels): Promise<FoundImage[]> {
   const path = `/images/json?${query({ filters: filters(labels) })}`;
-  const found = (await engine({ method: "GET", path })) as {
+  const listed = (await engine({ method: "GET", path })) as {
     readonly Id: string;
     readonly RepoTags: readonly string[] | null;
     readonly Labels: FoundLabels | null;
   }[];
-  return found.map(({ Id, RepoTags, Labels }) => ({
+  return listed.map(({ Id, RepoTags, Labels }) => ({
     id: Id,
     // The engine's name for an image without a name.
     names: (RepoTags ?? []).filter((name) => name !== "<none>:<none>"),
@@ -208,18 +213,18 @@ export async function listImages(labels: FoundLabels): Promise<FoundImage[]> {
   }));
 }
 
-/** @param isUnused whether only those are wanted that no container has, not even a stopped one. */
-export async function listVolumes(isUnused = false): Promise<FoundVolume[]> {
-  const path = `/volumes${isUnused ? `?${query({ filters: { dangling: ["true"] } })}` : ""}`;
-  const { Volumes: found } = (await engine({ method: "GET", path })) as {
+/** @param onlyUnused whether to list only volumes that no container uses, running or stopped. */
+export async function listVolumes(onlyUnused = false): Promise<FoundVolume[]> {
+  const path = `/volumes${onlyUnused ? `?${query({ filters: { dangling: ["true"] } })}` : ""}`;
+  const { Volumes: listed } = (await engine({ method: "GET", path })) as {
     readonly Volumes:
       readonly { Name: string; Labels: FoundLabels | null; CreatedAt?: string }[] | null;
   };
-  return (found ?? []).map(({ Name, Labels, CreatedAt }) => ({
+  return (listed ?? []).map(({ Name, Labels, CreatedAt }) => ({
     engine: currentEngine(),
     name: Name,
     labels: Labels ?? {},
-    // A volume of a plugin may have none.
+    // A plugin's volume may have no creation time.
     created: CreatedAt ? Date.parse(CreatedAt) : undefined,
   }));
 }

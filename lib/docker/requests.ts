@@ -9,12 +9,12 @@ export async function removeIfExists(path: string): Promise<void> {
   await requestIfExists({ method: "DELETE", path, timeout: 60_000 });
 }
 
-/** Sends a request for an object that may have been removed, or is just being removed; that is no error. */
+/** Sends a request, ignoring the error if the object was removed or is being removed. */
 export async function requestIgnoringGone(request: EngineRequest): Promise<void> {
   await requestIfExists({ ...request, timeout: slowRequestTimeout }, [404, 409]);
 }
 
-/** As `engine`, for an object that may not exist: undefined if the engine answers with one of these status codes. */
+/** Like {@link engine}, but returns undefined if the response has one of the `missing` status codes. */
 export async function requestIfExists(request: EngineRequest, missing = [404]): Promise<unknown> {
   try {
     return await engine(request);
@@ -25,17 +25,17 @@ export async function requestIfExists(request: EngineRequest, missing = [404]): 
 }
 
 /**
- * Does work with a new container, which is removed afterwards with its anonymous volumes. It does not run unless the work
- * starts it: the engine gives access to the files of an image or a volume only through a container.
+ * Runs `work` with a temporary container, then removes the container and its anonymous volumes. The container only runs
+ * if `work` starts it: the engine exposes the files of an image or volume only through a container.
  *
- * @param description in the form of the engine's API.
+ * @param spec the body of the engine's create request.
  */
 export async function withContainer<T>(
-  description: object,
+  spec: object,
   work: (container: string) => Promise<T>,
 ): Promise<T> {
   const path = "/containers/create";
-  const { Id: id } = (await engine({ method: "POST", path, body: description })) as { Id: string };
+  const { Id: id } = (await engine({ method: "POST", path, body: spec })) as { Id: string };
   try {
     return await work(id);
   } finally {
@@ -50,16 +50,16 @@ export async function stateOf(container: string) {
 }
 
 /**
- * Stops a container, unless it has ended or is gone, and gives it the time that it asks for.
+ * Stops a container with its own stop timeout. Does nothing if the container has exited or is gone.
  *
- * @param seconds the most that it may ask for.
+ * @param seconds the longest stop timeout that the container may have.
  */
 export async function stopContainer(container: string, seconds: number): Promise<void> {
   const timeout = (seconds + 30) * 1000;
   await requestIfExists({ method: "POST", path: `/containers/${container}/stop`, timeout });
 }
 
-/** Creates a volume with these labels. An existing one keeps its own. */
+/** Creates a volume with these labels. An existing volume keeps its labels. */
 export async function createVolume(
   name: string,
   labels: Readonly<Record<string, string>>,

@@ -3,49 +3,52 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { type EngineHost, engineEnvironment } from "./host.ts";
 
 export interface NamedEngine extends EngineHost {
-  /** Its name in the setting `engines`. */
+  /** The engine's name in the setting `engines`. */
   readonly name: string;
 }
 
-/** The cluster's engine, and the one of several that gets the requests of the current work in its place. */
+/** `main` is the cluster's engine. `one` overrides `main` with one of the cluster's named engines. */
 const scope = new AsyncLocalStorage<{
   main?: EngineHost | undefined;
   one?: NamedEngine | undefined;
 }>();
 
-/** The one of several engines to which the current work is directed. */
+/** The named engine that receives the requests of the current async context. */
 export function currentEngine(): NamedEngine | undefined {
   return scope.getStore()?.one;
 }
 
 /** The environment that selects the current engine, for this process's requests and for docker clients. */
 export function currentEnvironment(): NodeJS.ProcessEnv {
-  const { main, one = main } = scope.getStore() ?? {};
-  return one === undefined ? process.env : { ...process.env, ...engineEnvironment(one) };
+  const { main, one: engine = main } = scope.getStore() ?? {};
+  return engine === undefined ? process.env : { ...process.env, ...engineEnvironment(engine) };
 }
 
-/** Does the work of a cluster with its engine; undefined: that of this process's environment. */
+/** Runs `work` against a cluster's engine. If `main` is undefined, the process environment selects the engine. */
 export function withMainEngine<T>(main: EngineHost | undefined, work: () => T): T {
   return scope.run({ main }, work);
 }
 
-/** Does work with one of a cluster's engines; undefined: its only or first one. Docker clients of the work use it as well. */
-export function onEngine<T>(one: NamedEngine | undefined, work: () => T): T {
-  return scope.run({ main: scope.getStore()?.main, one }, work);
+/**
+ * Runs `work`, including the docker clients that it starts, against one of a cluster's engines. Undefined selects the
+ * only or first engine.
+ */
+export function onEngine<T>(engine: NamedEngine | undefined, work: () => T): T {
+  return scope.run({ main: scope.getStore()?.main, one: engine }, work);
 }
 
-/** Does the work on all engines at the same time, or on the only one of a cluster that has no list of them. */
+/** Runs `work` on all engines concurrently, or on the only engine if the list is empty. */
 export function onEach<T>(engines: readonly NamedEngine[], work: () => Promise<T>): Promise<T[]> {
-  const places = engines.length === 0 ? [undefined] : engines;
-  return Promise.all(places.map((engine) => onEngine(engine, work)));
+  const targets = engines.length === 0 ? [undefined] : engines;
+  return Promise.all(targets.map((engine) => onEngine(engine, work)));
 }
 
-/** The engines that are not listed any more, under another name neither. */
+/** The engines that are no longer listed, not even under another name. */
 export function removedFrom(
-  earlier: readonly NamedEngine[],
+  previous: readonly NamedEngine[],
   engines: readonly NamedEngine[],
 ): NamedEngine[] {
-  return earlier.filter(
-    ({ name, host }) => !engines.some((one) => one.name === name || one.host === host),
+  return previous.filter(
+    ({ name, host }) => !engines.some((engine) => engine.name === name || engine.host === host),
   );
 }

@@ -4,13 +4,14 @@ import { defaultHost, defaultSocket, parseEngineHost } from "./host.ts";
 import { engineFacts, isEngineHere } from "./engineInfo.ts";
 
 /**
- * The path of the engine's socket on the engine's own host, from where a container can mount it. The engine does not report it.
+ * The path of the engine's socket on the engine's own host, from where a container can mount it. The engine does not
+ * report it.
  *
- * @returns undefined for a rootless engine that is reached in a way that does not show the path.
+ * @returns undefined for a rootless engine whose address does not reveal the path.
  */
 export async function engineSocket(): Promise<string | undefined> {
   const path = await socketInAddress();
-  // The same file. Two spellings would replace a container whenever another user deploys.
+  // Both paths are the same file. Two spellings would replace a container whenever another user deploys.
   return path === "/run/docker.sock" ? defaultSocket : path;
 }
 

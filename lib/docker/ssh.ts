@@ -8,33 +8,33 @@ import type { EngineAddress } from "./host.ts";
 
 /**
  * Connects to the engine as the docker client does, with `ssh` and the user's own SSH settings
- * (https://github.com/docker/cli/blob/v28.5.2/cli/connhelper/connhelper.go). Unlike the client, all programs of a
- * run share one SSH connection: establishing one takes up to a second of processor time, and the engine closes an
+ * (https://github.com/docker/cli/blob/v28.5.2/cli/connhelper/connhelper.go). Unlike the client, all processes of a
+ * run share one SSH connection: establishing one takes up to a second of CPU time, and the engine closes an
  * HTTP stream after each command in a container.
  */
 export function connectBySsh(address: SshAddress): Duplex {
-  return childStream("ssh", ["-T", ...sharing(), ...sshCommand(address)]);
+  return childStream("ssh", ["-T", ...multiplexingOptions(), ...sshCommand(address)]);
 }
 
 type SshAddress = Extract<EngineAddress, { kind: "ssh" }>;
 
 export function sshCommand({ hostname, user, port, socket }: SshAddress): string[] {
-  const login = user === undefined ? [] : ["-l", user];
-  const place = port === undefined ? [] : ["-p", String(port)];
+  const userArgs = user === undefined ? [] : ["-l", user];
+  const portArgs = port === undefined ? [] : ["-p", String(port)];
   const engine = socket === undefined ? [] : [`--host=unix://${socket}`];
-  return [...login, ...place, "--", hostname, "docker", ...engine, "system", "dial-stdio"];
+  return [...userArgs, ...portArgs, "--", hostname, "docker", ...engine, "system", "dial-stdio"];
 }
 
-function sharing(): string[] {
+function multiplexingOptions(): string[] {
   // OpenSSH for Windows cannot share connections.
   if (process.platform === "win32") return [];
   const { uid } = userInfo();
   const folder = controlFolder(uid, tmpdir());
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   // If others could create a socket there, they could impersonate the server.
-  const found = lstatSync(folder);
-  if (!found.isDirectory() || found.uid !== uid || (found.mode & 0o077) !== 0) return [];
-  // An idle connection stays open for the next program.
+  const stats = lstatSync(folder);
+  if (!stats.isDirectory() || stats.uid !== uid || (stats.mode & 0o077) !== 0) return [];
+  // An idle connection stays open for the next process.
   const options = ["ControlMaster=auto", `ControlPath=${join(folder, "%C")}`, "ControlPersist=15s"];
   return options.flatMap((option) => ["-o", option]);
 }
@@ -42,14 +42,17 @@ function sharing(): string[] {
 /** The folder for the sockets of shared connections. */
 export function controlFolder(uid: number, temporary: string): string {
   const folder = join(temporary, `serf-ssh-${uid}`);
-  // macOS allows 103 characters for a socket's path, fewer than Linux; ssh uses 41 of them for the connection's name, and
-  // 17 more while it creates the socket.
+  // macOS allows 103 characters for a socket's path, fewer than Linux; ssh uses 41 of them for the connection's name,
+  // and 17 more while it creates the socket.
   return folder.length <= 103 - 41 - 17 ? folder : `/tmp/serf-ssh-${uid}`;
 }
 
-/** A program as a stream, which fails with its standard error. Destroying the stream kills the program. */
+/**
+ * Wraps a child process in a stream. The stream fails with the standard error of the process, and destroying the stream
+ * kills the process.
+ */
 export function childStream(file: string, args: readonly string[]): Duplex {
-  // A separate process group, so that Ctrl-C at the terminal does not kill the program before this process ends it.
+  // A separate process group, so that Ctrl-C at the terminal does not kill the child before this process stops it.
   const child = spawn(file, [...args], { detached: true, windowsHide: true });
   const stream = new Duplex({
     // Output is pushed as it arrives.
@@ -58,36 +61,36 @@ export function childStream(file: string, args: readonly string[]): Duplex {
     write: (chunk, _, done) => void child.stdin.write(chunk, () => done()),
     final: (done) => void child.stdin.end(done),
     destroy: (error, done) => {
-      endGroup(child);
+      killProcessGroup(child);
       done(error);
     },
   });
-  let complaint = "";
+  let errorOutput = "";
   child.stdin.on("error", () => undefined);
   child.stdout.on("data", (data) => stream.push(data));
-  child.stderr.on("data", (text: Buffer) => (complaint += text.toString()));
+  child.stderr.on("data", (text: Buffer) => (errorOutput += text.toString()));
   child.once("error", (error) => stream.destroy(error));
   // Not at the end of the output: the exit status is known only after the program has exited.
   child.once("close", (code, signal) => {
     if (code === 0) stream.push(null);
     else {
-      stream.destroy(new Error(complaint.trim() || `${file} ended with ${code ?? signal ?? ""}`));
+      stream.destroy(new Error(errorOutput.trim() || `${file} ended with ${code ?? signal ?? ""}`));
     }
   });
   // Node.js types the pipes as streams, but they are sockets.
-  const parts = [child, child.stdin, child.stdout, child.stderr] as unknown as Socket[];
-  // What an HTTP agent calls of a socket to keep its connection, or to let this process exit meanwhile.
+  const handles = [child, child.stdin, child.stdout, child.stderr] as unknown as Socket[];
+  // The socket methods that an HTTP agent calls to keep a connection alive without keeping this process running.
   return Object.assign(stream, {
-    ref: () => parts.forEach((part) => part.ref()),
-    unref: () => parts.forEach((part) => part.unref()),
+    ref: () => handles.forEach((handle) => handle.ref()),
+    unref: () => handles.forEach((handle) => handle.unref()),
     setKeepAlive: () => stream,
     setNoDelay: () => stream,
     setTimeout: () => stream,
   });
 }
 
-/** Kills a program and all processes that it started: ssh would wait half a minute for a silent server. */
-function endGroup({ pid, exitCode, signalCode }: ChildProcess): void {
+/** Kills a child process and its descendants: ssh would wait half a minute for an unresponsive server. */
+function killProcessGroup({ pid, exitCode, signalCode }: ChildProcess): void {
   if (pid === undefined || exitCode !== null || signalCode !== null) return;
   try {
     process.kill(-pid);

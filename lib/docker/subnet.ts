@@ -7,10 +7,10 @@ const privateNetworks = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"];
 export const allowedSubnets = `a private IPv4 network in CIDR notation, from /${smallestPrefix} to /${largestPrefix}, for example 172.30.0.0/24`;
 
 /**
- * Plans the addresses of one of the {@link allowedSubnets}. All members have fixed addresses, outside the range from which
- * Docker assigns, so that no other container can take the address of a stopped member.
+ * Plans the addresses of one of the {@link allowedSubnets}. All members have fixed addresses, outside the range from
+ * which Docker assigns, so that no other container can take the address of a stopped member.
  */
-export function planSubnet(cidr: string) {
+export function planSubnet(cidr: string): SubnetPlan | undefined {
   const range = parseCidr(cidr);
   if (!range || range.prefix < smallestPrefix || range.prefix > largestPrefix) return undefined;
   if (!privateNetworks.some((network) => overlaps(cidr, network))) return undefined;
@@ -19,17 +19,23 @@ export function planSubnet(cidr: string) {
   const dynamicSize = size / 8;
   return {
     cidr,
-    /** Of the bridge, and of the host's agent. */
     gateway: formatAddress(base + 1),
     seed: formatAddress(base + 2),
-    /** The last eighth of the subnet, from which Docker assigns addresses to other containers. */
     dynamicRange: `${formatAddress(base + size - dynamicSize)}/${prefix + 3}`,
-    /** How many joiners fit between the seed and the dynamic range. */
     capacity: size - dynamicSize - 3,
   };
 }
 
-export type SubnetPlan = Readonly<NonNullable<ReturnType<typeof planSubnet>>>;
+export interface SubnetPlan {
+  readonly cidr: string;
+  /** The address of the bridge, and of the host's agent. */
+  readonly gateway: string;
+  readonly seed: string;
+  /** The last eighth of the subnet, from which Docker assigns addresses to other containers. */
+  readonly dynamicRange: string;
+  /** How many joiners fit between the seed and the dynamic range. */
+  readonly capacity: number;
+}
 
 /** The address of a joiner. The index starts at 1, and the addresses follow the seed's. */
 export function addressOfIndex(plan: SubnetPlan, index: number): string {
@@ -52,24 +58,24 @@ export function prefixFor(joiners: number, others = 0): number {
 
 /** How many addresses Docker can assign to other containers. */
 export function dynamicCapacity({ dynamicRange }: SubnetPlan): number {
-  // The last one is the subnet's broadcast address.
+  // The last address is the subnet's broadcast address.
   return 2 ** (32 - prefixOf(dynamicRange)) - 1;
 }
 
 /** All subnets with a prefix in a network, in order; the network itself if the prefix is not longer. */
 export function subnetsIn(network: string, prefix: number): string[] {
   const range = parseCidr(network)!;
-  const own = Math.max(prefix, range.prefix);
+  const subnetPrefix = Math.max(prefix, range.prefix);
   return Array.from(
-    { length: 2 ** (own - range.prefix) },
-    (_, index) => `${formatAddress(range.base + index * 2 ** (32 - own))}/${own}`,
+    { length: 2 ** (subnetPrefix - range.prefix) },
+    (_, index) => `${formatAddress(range.base + index * 2 ** (32 - subnetPrefix))}/${subnetPrefix}`,
   );
 }
 
 /** Whether two CIDR ranges overlap. False if either is not IPv4. */
-export function overlaps(one: string, other: string): boolean {
-  const a = parseCidr(one);
-  const b = parseCidr(other);
+export function overlaps(first: string, second: string): boolean {
+  const a = parseCidr(first);
+  const b = parseCidr(second);
   if (a === undefined || b === undefined) return false;
   const size = 2 ** (32 - Math.min(a.prefix, b.prefix));
   return Math.floor(a.base / size) === Math.floor(b.base / size);

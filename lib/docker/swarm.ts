@@ -1,4 +1,4 @@
-/** What a manager of a Swarm says that the Swarm has. */
+/** Reads the state of a Swarm from a manager. */
 import { UserError } from "../host/errors.ts";
 import { pause } from "../host/run.ts";
 import type { Labels } from "../naming/labels.ts";
@@ -10,25 +10,60 @@ import { removeIfExists } from "./requests.ts";
 
 const paths = { service: "/services", secret: "/secrets", configuration: "/configs" } as const;
 
-/** A service, or what services use. */
-export type SwarmObject = Awaited<ReturnType<typeof listInSwarm>>[number];
+/** A service, secret or config. */
+export interface SwarmObject {
+  readonly kind: keyof typeof paths;
+  readonly id: string;
+  readonly name: string;
+  readonly labels: FoundLabels;
+  /** The creation time in milliseconds, by the manager's clock. */
+  readonly created: number;
+  /** The status of a service's last update. Absent if the service was never updated. */
+  readonly update?: { readonly State?: string; readonly Message?: string };
+}
 
-/** A task. It looks like the container that it has on its node, under whose name its member is known. */
-export type SwarmTask = ReturnType<typeof taskFrom>;
+/** A task, in the shape of its container. The Serf member has the name of that container. */
+export interface SwarmTask {
+  readonly id: string;
+  readonly name: string;
+  readonly isRunning: boolean;
+  readonly state: string;
+  readonly labels: FoundLabels;
+  readonly address: string | undefined;
+  readonly published: never[];
+  readonly service: string;
+  readonly slot: string;
+  readonly node: SwarmNode | undefined;
+  readonly isWanted: boolean;
+  readonly fault: string | undefined;
+  readonly since: string;
+}
 
-export type SwarmNode = Awaited<ReturnType<typeof listNodes>>[number];
+export interface SwarmNode {
+  readonly id: string;
+  readonly name: string;
+  /** The labels set with `docker node update --label-add`. */
+  readonly labels: FoundLabels;
+  /** Whether the node accepts tasks: `active`, `pause` or `drain`. */
+  readonly availability: string;
+  readonly state: string;
+}
 
-/** A stack's part of a Swarm, with all nodes. */
-export type Swarm = Awaited<ReturnType<typeof readSwarm>>;
+/** A stack's services and tasks, and all nodes of the Swarm. */
+export interface Swarm {
+  readonly services: SwarmObject[];
+  readonly tasks: SwarmTask[];
+  readonly nodes: SwarmNode[];
+}
 
-/** The stack whose part of a Swarm is meant, by its network and its labels. */
+/** Identifies a stack's objects in a Swarm by the stack's network and labels. */
 export interface SwarmPart {
   readonly network: string;
   readonly labels: Labels;
 }
 
-/** @throws EngineError when the engine does not answer, is no manager, or the Swarm has no leader. */
-export async function readSwarm({ network, labels }: SwarmPart) {
+/** @throws EngineError when the engine does not answer, is not a manager, or the Swarm has no leader. */
+export async function readSwarm({ network, labels }: SwarmPart): Promise<Swarm> {
   const [services, tasks, nodes] = await Promise.all([
     listInSwarm("service", labels),
     list("/tasks", labels) as Promise<readonly ApiTask[]>,
@@ -37,43 +72,42 @@ export async function readSwarm({ network, labels }: SwarmPart) {
   return { services, tasks: tasks.map((task) => taskFrom(task, services, nodes, network)), nodes };
 }
 
-/** @param labels those that are wanted have all of them. Default: all are wanted. */
-export async function listInSwarm(kind: keyof typeof paths, labels: FoundLabels = {}) {
-  const found = (await list(paths[kind], labels)) as {
+/** @param labels only objects with all of these labels are listed. Default: no filter. */
+export async function listInSwarm(
+  kind: keyof typeof paths,
+  labels: FoundLabels = {},
+): Promise<SwarmObject[]> {
+  const listed = (await list(paths[kind], labels)) as {
     readonly ID: string;
     readonly CreatedAt: string;
     readonly Spec: { readonly Name: string; readonly Labels?: FoundLabels | null };
     readonly UpdateStatus?: { readonly State?: string; readonly Message?: string };
   }[];
-  return found.map(({ ID: id, CreatedAt, Spec, UpdateStatus: update }) => ({
+  return listed.map(({ ID: id, CreatedAt, Spec, UpdateStatus: update }) => ({
     kind,
     id,
     name: Spec.Name,
     labels: Spec.Labels ?? {},
-    /** In milliseconds of the manager's clock. */
     created: Date.parse(CreatedAt),
-    /** How the last update of a service stands. Default: there was none. */
     ...(update && { update }),
   }));
 }
 
-export async function removeEach(things: readonly SwarmObject[]): Promise<void> {
-  for (const { kind, id } of things) await removeIfExists(`${paths[kind]}/${id}`);
+export async function removeEach(objects: readonly SwarmObject[]): Promise<void> {
+  for (const { kind, id } of objects) await removeIfExists(`${paths[kind]}/${id}`);
 }
 
-export async function listNodes() {
-  const found = (await list("/nodes")) as {
+export async function listNodes(): Promise<SwarmNode[]> {
+  const listed = (await list("/nodes")) as {
     readonly ID: string;
     readonly Spec: { readonly Availability: string; readonly Labels?: FoundLabels | null };
     readonly Description: { readonly Hostname: string };
     readonly Status: { readonly State: string };
   }[];
-  return found.map(({ ID, Spec, Description, Status }) => ({
+  return listed.map(({ ID, Spec, Description, Status }) => ({
     id: ID,
     name: Description.Hostname,
-    /** Those that `docker node update --label-add` gave it. */
     labels: Spec.Labels ?? {},
-    /** Whether it takes tasks: `active`, `pause` or `drain`. */
     availability: Spec.Availability,
     state: Status.State,
   }));
@@ -85,7 +119,7 @@ async function list(path: string, labels: FoundLabels = {}): Promise<unknown> {
   return await engine({ method: "GET", path: path + filters });
 }
 
-/** A task in the part of the engine's form that is used here. */
+/** The fields of the Docker API's task object that are used here. */
 export interface ApiTask {
   readonly ID: string;
   readonly ServiceID: string;
@@ -111,22 +145,28 @@ export function taskFrom(
   services: readonly SwarmObject[],
   nodes: readonly SwarmNode[],
   network: string,
-) {
+): SwarmTask {
   const { ID: id, ServiceID: service, NodeID, Status, NetworksAttachments } = task;
-  const attached = (NetworksAttachments ?? []).find(({ Network }) => Network.Spec.Name === network);
+  const attachment = (NetworksAttachments ?? []).find(
+    ({ Network }) => Network.Spec.Name === network,
+  );
   // Swarm gives a task of a global service, which has no slot, its node's ID instead.
   const slot = String(task.Slot ?? NodeID);
   return {
     id,
-    name: taskName(services.find((one) => one.id === service)?.name ?? service, slot, id),
+    name: taskName(
+      services.find((candidate) => candidate.id === service)?.name ?? service,
+      slot,
+      id,
+    ),
     isRunning: Status.State === "running",
     state: Status.State,
     labels: task.Spec.ContainerSpec?.Labels ?? {},
-    address: attached?.Addresses?.[0]?.replace(/\/.*/, ""),
+    address: attachment?.Addresses?.[0]?.replace(/\/.*/, ""),
     published: [],
     service,
     slot,
-    node: nodes.find((one) => one.id === NodeID),
+    node: nodes.find((candidate) => candidate.id === NodeID),
     isWanted: task.DesiredState === "running",
     fault: Status.Err,
     since: Status.Timestamp ?? "",
@@ -142,11 +182,11 @@ export async function taskLog(task: string, lines: number): Promise<string> {
   return `${stdout}${stderr}`.trim();
 }
 
-/** The part of an engine in a Swarm, as of `GET /info`. */
+/** An engine's Swarm membership, as reported by `GET /info`. */
 export interface SwarmMembership {
   readonly LocalNodeState: string;
   readonly ControlAvailable: boolean;
-  /** Its ID in the Swarm. Default: it takes part in none. */
+  /** The engine's node ID. Absent if the engine is not in a Swarm. */
   readonly NodeID?: string;
 }
 
@@ -155,12 +195,12 @@ export async function swarmMembership(): Promise<SwarmMembership> {
   return (info as { readonly Swarm: SwarmMembership }).Swarm;
 }
 
-/** Milliseconds in which a Swarm must have a leader. It has none for some seconds when a manager comes back. */
-const election = 60_000;
+/** Milliseconds to wait for a leader. A Swarm has no leader for a few seconds when a manager rejoins. */
+const leaderTimeout = 60_000;
 
-/** Waits until this engine answers for its Swarm, which takes a leader. Without one nobody can tell what the Swarm has. */
+/** Waits until the Swarm has a leader. Without a leader, the Swarm's state cannot be read. */
 export async function requireLeader(): Promise<void> {
-  const deadline = Date.now() + election;
+  const deadline = Date.now() + leaderTimeout;
   for (;;) {
     try {
       await engine({ method: "GET", path: "/nodes" });

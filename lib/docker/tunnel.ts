@@ -1,14 +1,14 @@
 /**
  * TCP connections from inside a container, for addresses that this machine does not reach.
  *
- * The builds of busybox differ in when their `nc` exits and what it reports. So `nc` only connects, and then hands the socket to
- * a script (`-e`). What is sent, and how long to wait, is decided in this process.
+ * The builds of busybox differ in when their `nc` exits and what it reports. So `nc` only connects, and then hands the
+ * socket to a script (`-e`). What is sent, and how long to wait, is decided in this process.
  */
 import type { Duplex } from "node:stream";
 import { containerStream } from "./exec.ts";
 
 export interface Tunnel {
-  /** It ends as soon as either side closes the connection. */
+  /** Ends as soon as either side closes the connection. */
   readonly stream: Duplex;
   /** What the container printed before it connected. */
   readonly head: string;
@@ -26,16 +26,17 @@ export class ConnectionError extends Error {
   override readonly name = "ConnectionError";
 }
 
-const connected = "tunnel: connected\n";
+const connectedMarker = "tunnel: connected\n";
 
-/** Seconds. Without a limit, `nc` would outlive the caller's patience by minutes. */
+/** Seconds. Without a limit, `nc` would keep running for minutes after the caller's timeout. */
 const connectTimeout = 5;
 
 /**
- * Has the socket as standard input and output, and the tunnel as descriptors 8 and 9: some builds of `nc` use 3 and 4
- * themselves. `cat` would copy with `sendfile`, which locks the pipe while it waits for the socket. `kill 0` ends the other direction.
+ * The relay script has the socket as standard input and output, and the tunnel as descriptors 8 and 9: some builds of
+ * `nc` use 3 and 4 themselves. `cat` would copy with `sendfile`, which locks the pipe while it waits for the socket.
+ * `kill 0` ends the other direction.
  */
-const relay = `exec 2> /dev/null; echo "${connected.trim()}" >&9; { dd bs=16k <&8; kill 0; } & dd bs=16k >&9; kill 0`;
+const relay = `exec 2> /dev/null; echo "${connectedMarker.trim()}" >&9; { dd bs=16k <&8; kill 0; } & dd bs=16k >&9; kill 0`;
 
 /** Defines `connect HOST PORT`. An `nc` that knows `-v` gives no reason for a failure without it. */
 const connectFunction = `connect() {
@@ -78,43 +79,43 @@ async function readHead(stream: Duplex): Promise<string> {
   let received = Buffer.alloc(0);
   for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
     received = Buffer.concat([received, chunk as Buffer]);
-    const end = received.indexOf(connected);
+    const end = received.indexOf(connectedMarker);
     if (end < 0) continue;
-    // A server may speak first.
-    stream.unshift(received.subarray(end + connected.length));
+    // The server may already have sent data.
+    stream.unshift(received.subarray(end + connectedMarker.length));
     return received.subarray(0, end).toString();
   }
-  throw new ConnectionError(failureIn(received.toString()));
+  throw new ConnectionError(parseFailureReason(received.toString()));
 }
 
-/** Leaves out what else was printed, which may be secret. */
-function failureIn(printed: string): string {
-  const [, reason = "connection failed"] = /^(?:nc|sh): (?:.*: )?(.+)$/m.exec(printed) ?? [];
+/** Extracts only the reason, because the rest of the output may contain secrets. */
+function parseFailureReason(output: string): string {
+  const [, reason = "connection failed"] = /^(?:nc|sh): (?:.*: )?(.+)$/m.exec(output) ?? [];
   return reason.toLowerCase().replace(/^timed out$/, "connection timed out");
 }
 
 /**
- * Sends a request and closes the tunnel when the answer is complete, the server has closed, or the time is up.
+ * Sends a request and closes the tunnel when the response is complete, the server disconnects, or the timeout expires.
  *
  * @param timeout in milliseconds.
  * @param isComplete default: the answer ends with the connection.
- * @returns what has arrived until then.
+ * @returns the data received so far.
  */
 export async function askThrough(
   stream: Duplex,
   request: string,
   timeout: number,
-  isComplete: (answer: string) => boolean = () => false,
+  isComplete: (response: string) => boolean = () => false,
 ): Promise<string> {
   const timer = setTimeout(() => stream.push(null), timeout);
-  let answer = "";
+  let response = "";
   try {
     stream.write(request);
     for await (const text of stream.setEncoding("utf8")) {
-      answer += text as string;
-      if (isComplete(answer)) break;
+      response += text as string;
+      if (isComplete(response)) break;
     }
-    return answer;
+    return response;
   } finally {
     clearTimeout(timer);
     stream.destroy();

@@ -40,7 +40,7 @@ export interface ReloadableConfig {
   readonly join: readonly string[];
 }
 
-/** The differences of agents that do not run in containers with a network of their own. */
+/** Overrides for agents that do not run in a container with its own network. */
 interface AgentOverrides {
   /** The loopback port of the RPC. Default: {@link rpcPort}. */
   readonly rpcPort?: number | undefined;
@@ -57,17 +57,17 @@ export function configFile(group: string): string {
  * Serf refuses to start if a key is unknown. Another file may have the token that clients must send: {@link rpcConfig}.
  */
 export function groupConfig(
-  conduct: ReloadableConfig,
+  reloadable: ReloadableConfig,
   rpcToken: string | undefined,
-  place: AgentOverrides = {},
+  overrides: AgentOverrides = {},
 ): string {
   return JSON.stringify({
-    ...fixedConfig(place),
+    ...fixedConfig(overrides),
     rpc_auth: rpcToken,
-    tags: conduct.tags,
-    event_handlers: conduct.eventHandlers ?? [],
+    tags: reloadable.tags,
+    event_handlers: reloadable.eventHandlers ?? [],
     // With start_join the agent would exit while the seed is down; with retry_join it keeps trying.
-    retry_join: conduct.join,
+    retry_join: reloadable.join,
   });
 }
 
@@ -109,24 +109,24 @@ export function profileArguments(profile: Profile = "lan"): string[] {
 }
 
 /** Whether a reload is enough to change a running agent from one configuration to the other. */
-export function differsOnlyInReloadable(one: string, other: string): boolean {
-  // What an `ReloadableConfig` sets.
-  const conduct = { tags: null, event_handlers: null, retry_join: null };
-  const fixed = (config: string) => ({ ...(JSON.parse(config) as object), ...conduct });
-  return isDeepStrictEqual(fixed(one), fixed(other));
+export function differsOnlyInReloadable(first: string, second: string): boolean {
+  // The keys that a `ReloadableConfig` sets.
+  const reloadable = { tags: null, event_handlers: null, retry_join: null };
+  const fixed = (config: string) => ({ ...(JSON.parse(config) as object), ...reloadable });
+  return isDeepStrictEqual(fixed(first), fixed(second));
 }
 
 /** The part of the configuration that only a restart of the agent can change. */
-export function fixedConfig(place: AgentOverrides = {}): object {
+export function fixedConfig(overrides: AgentOverrides = {}): object {
   return {
-    rpc_addr: `127.0.0.1:${place.rpcPort ?? rpcPort}`,
+    rpc_addr: `127.0.0.1:${overrides.rpcPort ?? rpcPort}`,
     retry_interval: "1s",
     // `docker stop` sends SIGTERM. Without this, Serf would exit without leaving the cluster.
     leave_on_terminate: true,
-    broadcast_timeout: announcementTime,
+    broadcast_timeout: broadcastTimeout,
     // A restarted agent finds the other members through its snapshot, even if it left the cluster before.
     rejoin_after_leave: true,
-    keyring_file: place.keyringPath ?? ownKeyringPath,
+    keyring_file: overrides.keyringPath ?? ownKeyringPath,
   };
 }
 
@@ -134,14 +134,17 @@ export function fixedConfig(place: AgentOverrides = {}): object {
 export interface GroupConfig extends ReloadableConfig {
   /** A group of joiners, `seed` or `host`. */
   readonly group: string;
-  /** Default: that of a container with a network of its own. */
+  /** Default: the values for a container with its own network. */
   readonly place?: AgentOverrides;
 }
 
 /** A group's configuration before its join address is known. */
 export type GroupSettings = Omit<GroupConfig, "join">;
 
-export function withJoinAddress({ place, ...settings }: GroupSettings, address: string): GroupConfig {
+export function withJoinAddress(
+  { place, ...settings }: GroupSettings,
+  address: string,
+): GroupConfig {
   // The JSON of existing stacks has the keys in this order.
   return { ...settings, join: [address], ...(place && { place }) };
 }
@@ -151,33 +154,38 @@ type Tags = Readonly<Record<string, string>>;
 export const roleTag = "role";
 
 /** @param role `seed`, `host` or the name of a group of joiners. */
-export function memberTags(role: string, common: Tags, own: Tags = {}): Record<string, string> {
-  return { ...common, ...own, [roleTag]: role };
+export function memberTags(
+  role: string,
+  common: Tags,
+  groupTags: Tags = {},
+): Record<string, string> {
+  return { ...common, ...groupTags, [roleTag]: role };
 }
 
 /**
- * How long an agent that leaves may wait until an announcement is sent, first that it will leave, then that it is gone.
- * It ends after 3 s whatever it has sent, and would wait for the first alone for up to 5 s: its queue can lose the
- * message of which it waits to hear that it was sent, when many leave at once (addItem and idGen in memberlist's
- * queue.go). Without the second, the others find out by probing it.
+ * How long a leaving agent waits for each of its two broadcasts: the intent to leave, then the leave itself. The agent
+ * exits after 3 s regardless, and by default would wait up to 5 s for the first broadcast alone: when many agents leave
+ * at once, the queue can lose the message whose confirmation the agent awaits (addItem and idGen in memberlist's
+ * queue.go). Without the second broadcast, the other members only find out by probing.
  */
-const announcementTime = "2s";
+const broadcastTimeout = "2s";
 
 /** Milliseconds after which an agent has left; Serf itself takes up to 3 s. */
 export const leaveTime = 3500;
 
 /**
- * Seconds that an agent has for leaving before it is killed: what Serf takes, and the rest for a busy host. `stopTime` in
- * components/apps/images/balancer/container.go is a part of it.
+ * Seconds that an agent has to leave before it is killed: Serf's own time plus a margin for a busy host. Includes
+ * `stopTime` in components/apps/images/balancer/container.go.
  */
 export const stopGrace = 10;
 
 /**
- * The same for a Swarm's task. Agents leave within seconds, but the provider's delete of a service fails if one of its
- * containers on the manager is not gone by then, and dozens that end at the same moment keep an engine busy. Less than a
- * minute, since a refresh compares it as a text.
+ * {@link stopGrace} for a Swarm task. Agents leave within seconds, but the provider fails to delete a service if one of
+ * its containers on the manager still exists after this time, and dozens of containers stopping at once keep an engine
+ * busy. Less than a minute, since a refresh compares the duration as a string.
  *
- * Source: https://github.com/kreuzwerker/terraform-provider-docker/blob/master/internal/provider/resource_docker_service_funcs.go
+ * Source:
+ * https://github.com/kreuzwerker/terraform-provider-docker/blob/master/internal/provider/resource_docker_service_funcs.go
  */
 export const taskStopGrace = 50;
 
@@ -189,12 +197,12 @@ export const logging = {
 export const allowedGuests =
   "a list of member names, in which * stands for any characters, for example monitor-*";
 
-/** Whether a text can name guests. A lone `*` would let in whoever has the gossip key. */
+/** Whether a value is a valid guest name pattern. A lone `*` would admit anyone who has the gossip key. */
 export function isGuestName(text: unknown): text is string {
   return typeof text === "string" && /^[\w.*-]{1,128}$/.test(text) && /[\w]/.test(text);
 }
 
-/** The members without the agents that users run themselves and that may join; nobody waits for those. */
+/** The members without guests: agents that users run themselves, which may join but are never waited for. */
 export function withoutGuests(members: readonly Member[], guests: readonly string[]): Member[] {
   const names = guests.map((name) => name.replaceAll(".", "\\.").replaceAll("*", ".*"));
   const pattern = new RegExp(`^(${names.join("|")})$`);

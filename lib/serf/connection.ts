@@ -23,7 +23,7 @@ export interface RpcOptions {
 interface Following {
   /** Whether a body follows: `always` means even if the header has an error. Default: no body. */
   readonly body?: "always" | "unless refused";
-  /** Is told each `record` that follows, with a header of its own, and their `end` or `error`. Default: no records. */
+  /** Emits each `record` that follows with its own header, then `end` or `error`. Default: no records. */
   readonly records?: EventEmitter;
 }
 
@@ -54,7 +54,7 @@ export class RpcConnection {
     if (signal?.aborted) abort();
   }
 
-  /** Whether it is unusable: it was closed, the agent closed the connection, or an answer was late. */
+  /** Whether the connection is unusable: either side closed it, or a request timed out. */
   get isOver(): boolean {
     return this.#failure !== undefined;
   }
@@ -75,8 +75,8 @@ export class RpcConnection {
     const answer = Promise.withResolvers<unknown>();
     this.#exchanges.set(seq, { ...following, answer, isAnswered: false });
     this.#stream.write(encodeRequest(command, seq, body));
-    const late = `The ${this.who} did not answer within ${timeout / 1000} s.`;
-    const timer = setTimeout(() => this.fail(late), timeout);
+    const timeoutMessage = `The ${this.who} did not answer within ${timeout / 1000} s.`;
+    const timer = setTimeout(() => this.fail(timeoutMessage), timeout);
     try {
       return await answer.promise;
     } finally {
@@ -85,16 +85,16 @@ export class RpcConnection {
   }
 
   /**
-   * Sends a request whose answer is followed by records. They can all be read before the end or the error that comes after
-   * them. Errors as of {@link request}.
+   * Sends a request whose response is followed by records. All received records can be read before the final end or
+   * error. Throws like {@link request}.
    */
   async follow(command: string, body: object): Promise<AsyncIterable<[record: unknown]>> {
     const records = new EventEmitter();
-    // After a failure that nobody reads any more, an emitter without this would end the process.
+    // Without this listener, an error emitted after the last reader has gone would crash the process.
     records.on("error", () => undefined);
-    const found = on(records, "record", { close: ["end"] });
+    const iterator = on(records, "record", { close: ["end"] });
     await this.request(command, body, { records });
-    return found as AsyncIterable<[unknown]>;
+    return iterator as AsyncIterable<[unknown]>;
   }
 
   /** Closes the connection. Pending requests are rejected, and streams end. */
@@ -108,8 +108,8 @@ export class RpcConnection {
   }
 
   /** Closes the connection after a failure: the next answer could not be assigned to a request. */
-  fail(sentence: string): void {
-    this.#settle(new RpcError(sentence), false);
+  fail(message: string): void {
+    this.#settle(new RpcError(message), false);
     this.#stream.destroy();
   }
 
@@ -120,11 +120,11 @@ export class RpcConnection {
       this.fail(`The ${this.who} closed the connection.`);
     } catch (error) {
       const reason = (error as Error).message.replace(/\.$/, "");
-      const fault =
+      const summary =
         error instanceof TypeError
           ? `The ${this.who} does not speak Serf's RPC`
           : `The connection to the ${this.who} failed`;
-      this.fail(`${fault}: ${reason}.`);
+      this.fail(`${summary}: ${reason}.`);
     }
   }
 
@@ -148,14 +148,14 @@ export class RpcConnection {
     if (records === undefined) this.#exchanges.delete(seq);
   }
 
-  #settle(failure: RpcError, isWanted: boolean): void {
+  #settle(failure: RpcError, isDeliberate: boolean): void {
     if (this.#failure) return;
     this.#failure = failure;
     for (const { answer, records } of this.#exchanges.values()) {
       // Callers that wait for an answer get the rejection; answered requests must not cause an unhandled one.
       answer.promise.catch(() => undefined);
       answer.reject(failure);
-      records?.emit(isWanted ? "end" : "error", failure);
+      records?.emit(isDeliberate ? "end" : "error", failure);
     }
   }
 }

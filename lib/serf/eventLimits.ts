@@ -13,13 +13,13 @@ const [int64, int32, int16] = [9, 5, 3];
 const oneByte = 1;
 
 /**
- * The faults of an event, as sentences. An event without faults can be sent by every agent with the default limits:
+ * The validation errors of an event, as sentences. A valid event can be sent by every agent with the default limits:
  * numbers that grow with the cluster's clock are counted at their maximum length.
  */
 export function eventErrors(event: Content): string[] {
   const message = { LTime: int64, ...contentOf(event), CC: oneByte };
   // Serf's default `user_event_size_limit`.
-  return faultsOf("event", event, oneByte + packedMap(message), 512);
+  return validate("event", event, oneByte + packedMap(message), 512);
 }
 
 /** Like {@link eventErrors}, for a query by the member `from`; its filters count as well. */
@@ -44,7 +44,7 @@ export function queryErrors(query: Query & { readonly from: string }): string[] 
     ...contentOf(query),
   };
   // Serf's default `query_size_limit`.
-  return faultsOf("query", query, oneByte + packedMap(message), 1024);
+  return validate("query", query, oneByte + packedMap(message), 1024);
 }
 
 type Content = Pick<Query, "name" | "payload">;
@@ -63,26 +63,27 @@ function packedMap(fields: Readonly<Record<string, number>>): number {
   return packedList(entries);
 }
 
-function faultsOf(kind: string, { name, payload }: Content, size: number, limit: number): string[] {
-  const faults = [];
+function validate(kind: string, { name, payload }: Content, size: number, limit: number): string[] {
+  const errors = [];
   if (name === "") {
-    faults.push(`The ${kind}'s name is empty, allowed is at least one character.`);
+    errors.push(`The ${kind}'s name is empty, allowed is at least one character.`);
   }
   // The prefix of Serf's own queries. Events must not use it either, to avoid confusion.
   if (name.startsWith("_serf")) {
-    faults.push(`The ${kind}'s name is "${name}", but names that begin with _serf are Serf's own.`);
+    errors.push(`The ${kind}'s name is "${name}", but names that begin with _serf are Serf's own.`);
   }
   if (size > limit) {
-    const own = Buffer.byteLength(name);
-    faults.push(
-      `The ${kind} takes ${size} bytes, Serf allows ${limit}: ${own} for its name, ${payload.length} for its ` +
-        `payload and up to ${size - own - payload.length} that Serf adds.`,
+    const nameBytes = Buffer.byteLength(name);
+    errors.push(
+      `The ${kind} takes ${size} bytes, Serf allows ${limit}: ${nameBytes} for its name, ${payload.length} for its ` +
+        `payload and up to ${size - nameBytes - payload.length} that Serf adds.`,
     );
   }
-  return faults;
+  return errors;
 }
 
-// Lengths in MessagePack as Serf encodes it between agents: in the old format, which has no strings with a length of one byte.
+// Lengths in MessagePack as Serf encodes it between agents: in the old format, which has no strings with a length of
+// one byte.
 // Source: `encodeStringBytes` and `writeContainerLen` in
 // https://github.com/hashicorp/go-msgpack/blob/v2.1.5/codec/msgpack.go
 

@@ -13,9 +13,9 @@ export interface ImageChoice {
 /** The build context of the images. Relative, so that the state contains no path of a particular machine. */
 export const buildContext = ownPath("docker");
 
-/** Fills in the stand-ins for base images that are not set. */
-export function imageChoice(from: ImageChoice, fallbacks: FallbackImages): ImageChoice {
-  const { serfVersion, builderImage, runtimeImage, handlerFolder } = from;
+/** Fills in the fallbacks for base images that are not set. */
+export function imageChoice(choice: ImageChoice, fallbacks: FallbackImages): ImageChoice {
+  const { serfVersion, builderImage, runtimeImage, handlerFolder } = choice;
   return {
     serfVersion,
     ...(handlerFolder !== undefined && { handlerFolder }),

@@ -10,7 +10,7 @@ export function newKey(): string {
   return randomBytes(32).toString("base64");
 }
 
-/** By standard input: other users see a process's arguments, and npm writes them into its log. */
+/** Passes the key on standard input: other users can see the arguments of a process, and npm logs them. */
 function setKeyCommand(): string {
   return `\`openssl rand -base64 32 | ${configCommand("set", "--secret gossipKey")}\``;
 }
@@ -23,7 +23,7 @@ export function missingGossipKeyError(): string {
   return `gossipKey is not set, but requireGossipKey is true, so a key generated with the stack is not allowed${setKeyAdvice()}`;
 }
 
-/** What is wrong with a configured gossip key, as a sentence that never contains the key. */
+/** The validation error of a configured gossip key, as a sentence that never contains the key. */
 export function gossipKeyError(key: string, isSecret: boolean): string | undefined {
   const allowedKeys = `base64 of 16, 24 or 32 bytes${setKeyAdvice()}`;
   const bytes = Buffer.from(key, "base64");
@@ -51,7 +51,10 @@ export function keysIn(file: string | undefined): readonly string[] {
   return Array.isArray(keys) && keys.every((key) => typeof key === "string") ? keys : [];
 }
 
-/** The parts in which configurations are written: `members` has the seed's and the keys, `hosts` that of a host's container. */
+/**
+ * The separately written parts of the configuration volume: `members` has the seed's configuration and the keys,
+ * `hosts` the configuration of a host's container.
+ */
 export type SealedPart = "members" | "joiners" | "hosts";
 
 /** The file in the configuration volume that shows whether the files of a part are unchanged. */
@@ -61,38 +64,39 @@ export function sealFile(part: SealedPart): string {
 
 type Seal = Readonly<{ generation: string; files: readonly string[]; sum: string }>;
 
-/** @param found all files of the volume, by name; `files` are those of the part. */
+/** @param volumeFiles all files of the volume, by name; `files` are those of the part. */
 export function sealOf(
-  found: ReadonlyMap<string, string>,
+  volumeFiles: ReadonlyMap<string, string>,
   files: readonly string[],
   generation: string,
 ): string {
-  return JSON.stringify({ generation, files, sum: sumOf(found, files) });
+  return JSON.stringify({ generation, files, sum: checksumOf(volumeFiles, files) });
 }
 
 /** The generation of all parts; undefined if a file was changed or removed since it was sealed. */
-export function sealedGeneration(found: ReadonlyMap<string, string>): string | undefined {
-  const generation = intactGeneration(found, "members");
-  // Files cannot be deleted from the volume, so a stack whose host left its container keeps an old generation of this part.
+export function sealedGeneration(volumeFiles: ReadonlyMap<string, string>): string | undefined {
+  const generation = intactGeneration(volumeFiles, "members");
+  // Files cannot be deleted from the volume, so a stack whose host left its container keeps an old generation of this
+  // part.
   const isHostsIntact =
-    !found.has(sealFile("hosts")) || intactGeneration(found, "hosts") !== undefined;
-  const isIntact = isHostsIntact && intactGeneration(found, "joiners") === generation;
+    !volumeFiles.has(sealFile("hosts")) || intactGeneration(volumeFiles, "hosts") !== undefined;
+  const isIntact = isHostsIntact && intactGeneration(volumeFiles, "joiners") === generation;
   return isIntact ? generation : undefined;
 }
 
 function intactGeneration(
-  found: ReadonlyMap<string, string>,
+  volumeFiles: ReadonlyMap<string, string>,
   part: SealedPart,
 ): string | undefined {
   try {
-    const seal = JSON.parse(found.get(sealFile(part)) ?? "{}") as Seal;
-    return seal.sum === sumOf(found, seal.files) ? seal.generation : undefined;
+    const seal = JSON.parse(volumeFiles.get(sealFile(part)) ?? "{}") as Seal;
+    return seal.sum === checksumOf(volumeFiles, seal.files) ? seal.generation : undefined;
   } catch {
     return undefined;
   }
 }
 
-function sumOf(found: ReadonlyMap<string, string>, files: readonly string[]): string {
-  const contents = [...files].sort().map((name) => [name, found.get(name) ?? null]);
+function checksumOf(volumeFiles: ReadonlyMap<string, string>, files: readonly string[]): string {
+  const contents = [...files].sort().map((name) => [name, volumeFiles.get(name) ?? null]);
   return createHash("sha256").update(JSON.stringify(contents)).digest("hex");
 }

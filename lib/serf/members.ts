@@ -13,7 +13,7 @@ export interface Member {
 export interface ExpectedMember {
   readonly name: string;
   readonly address: string;
-  /** The gossip port. Default: that of all agents in containers with a network of their own. */
+  /** The gossip port. Default: the port of agents in containers with their own network. */
   readonly port?: number;
   readonly tags: Readonly<Record<string, string>>;
 }
@@ -30,7 +30,7 @@ export function formatMembers(members: readonly Member[]): string {
       name,
       address,
       status,
-      // Serf lists them in random order.
+      // Serf lists tags in random order.
       Object.entries(tags)
         .map(([key, value]) => `${key}=${value}`)
         .sort()

@@ -1,6 +1,6 @@
 /**
- * The messages of Serf's RPC. They are in MessagePack: a header, followed by a body for some commands. What has another form
- * is a TypeError.
+ * The messages of Serf's RPC. They are in MessagePack: a header, followed by a body for some commands. A malformed
+ * message throws a TypeError.
  *
  * Source: https://github.com/hashicorp/serf/blob/v0.11.0/cmd/serf/command/agent/ipc.go
  */
@@ -34,57 +34,84 @@ export function membersFrom(body: unknown): Member[] {
   return members.sort((a, b) => compareNames(a.name, b.name));
 }
 
-/** Where a member is in the network, in seconds. The distance of two of them estimates a round trip. */
-type Coordinate = NonNullable<ReturnType<typeof coordinateFrom>>;
+/** A member's network coordinate, in seconds. The distance between two coordinates estimates the round-trip time. */
+interface Coordinate {
+  readonly place: number[];
+  /** The latency between the member and the network core. */
+  readonly height: number;
+  /** Corrects the error of previous estimates. */
+  readonly adjustment: number;
+}
 
-/** Undefined if the agent knows none. */
-export function coordinateFrom(body: unknown) {
-  const { Ok: isKnown, Coord: found } = fields(body, "a coordinate");
+/** Undefined if the agent has no coordinate for the member. */
+export function coordinateFrom(body: unknown): Coordinate | undefined {
+  const { Ok: isKnown, Coord: coordinate } = fields(body, "a coordinate");
   if (isKnown !== true) return undefined;
-  const { Vec, Height, Adjustment } = fields(found, "a coordinate");
+  const { Vec, Height, Adjustment } = fields(coordinate, "a coordinate");
   return {
     place: Vec as number[],
-    /** The way from the member itself to the network. */
     height: Number(Height),
-    /** What former estimates were wrong by. */
     adjustment: Number(Adjustment),
   };
 }
 
 /**
- * The time of a message between two members and back, in milliseconds.
+ * The estimated round-trip time between two members, in milliseconds.
  *
  * Source: `DistanceTo` in https://github.com/hashicorp/serf/blob/v0.11.0/coordinate/coordinate.go
  */
-export function roundTrip(one: Coordinate, other: Coordinate): number {
-  const distance = Math.hypot(...one.place.map((value, axis) => value - (other.place[axis] ?? 0)));
-  const seconds = distance + one.height + other.height;
-  const adjusted = seconds + one.adjustment + other.adjustment;
+export function roundTrip(first: Coordinate, second: Coordinate): number {
+  const distance = Math.hypot(
+    ...first.place.map((value, axis) => value - (second.place[axis] ?? 0)),
+  );
+  const seconds = distance + first.height + second.height;
+  const adjusted = seconds + first.adjustment + second.adjustment;
   return (adjusted > 0 ? adjusted : seconds) * 1000;
 }
 
 /** A command that all members carry out on a gossip key. */
 export type KeyCommand = "install-key" | "use-key" | "remove-key";
 
-export type KeyList = ReturnType<typeof keyListFrom>;
+export interface KeyList {
+  readonly members: number;
+  readonly answered: number;
+  /** The members that failed, with their error messages. */
+  readonly faults: { readonly member: string; readonly fault: string }[];
+  /** The number of members that have a key, by key; empty unless the keys were listed. */
+  readonly keys: Map<string, number>;
+}
 
-export function keyListFrom(body: unknown) {
+export function keyListFrom(body: unknown): KeyList {
   const { NumNodes, NumResp, Messages, Keys } = fields(body, "a list of keys");
   const replies = Object.entries((Messages ?? {}) as Fields);
-  const faults = replies.map(([member, fault]) => ({ member, fault: text(fault) }));
+  const results = replies.map(([member, message]) => ({ member, fault: text(message) }));
   return {
     members: Number(NumNodes),
     answered: Number(NumResp),
-    /** The members that failed, with their error messages. */
-    faults: faults.filter(({ fault }) => fault !== ""),
-    /** The number of members that have a key, by key; empty unless the keys were listed. */
+    faults: results.filter(({ fault }) => fault !== ""),
     keys: new Map(Object.entries((Keys ?? {}) as Readonly<Record<string, number>>)),
   };
 }
 
-export type SerfEvent = ReturnType<typeof eventFrom>;
+export type SerfEvent = MemberEvent | PayloadEvent;
 
-export function eventFrom(record: unknown) {
+interface MemberEvent {
+  readonly type: "member-join" | "member-leave" | "member-failed" | "member-update" | "member-reap";
+  readonly members: Member[];
+  readonly name?: never;
+  readonly payload?: never;
+  readonly lamport?: never;
+}
+
+interface PayloadEvent {
+  readonly type: "user" | "query";
+  readonly name: string;
+  readonly payload: Uint8Array;
+  readonly lamport: number;
+  readonly members?: never;
+}
+
+export function eventFrom(record: unknown): SerfEvent {
   const event = fields(record, "an event");
   const type = text(event["Event"]);
   switch (type) {
@@ -110,7 +137,7 @@ export function eventFrom(record: unknown) {
 export interface Query {
   readonly name: string;
   readonly payload: Uint8Array;
-  /** The names of the members that it is for. Default: all. */
+  /** The names of the target members. Default: all. */
   readonly nodes?: readonly string[];
   /** Regular expressions by tag; each must match a part of the tag's value. Default: none. */
   readonly tags?: Readonly<Record<string, string>>;
@@ -118,18 +145,22 @@ export interface Query {
   readonly timeout?: number | undefined;
 }
 
-export type QueryRecord = ReturnType<typeof queryRecordFrom>;
+export interface QueryRecord {
+  /** `ack`: a member has received the query; `response`: a member responds; `done`: Serf has stopped waiting. */
+  readonly type: "ack" | "response" | "done";
+  /** The member's name; empty for `done`. */
+  readonly from: string;
+  readonly payload: Uint8Array;
+}
 
-export function queryRecordFrom(record: unknown) {
+export function queryRecordFrom(record: unknown): QueryRecord {
   const { Type, From, Payload } = fields(record, "a query's record");
   const type = text(Type);
   if (type !== "ack" && type !== "response" && type !== "done") {
     throw new TypeError(`a record of a query has the unknown type "${type}"`);
   }
   return {
-    /** `ack`: a member has received the query; `response`: it answers; `done`: Serf has stopped waiting. */
     type,
-    /** The member's name; empty for `done`. */
     from: text(From),
     payload: bytes(Payload),
   };

@@ -11,8 +11,8 @@ export function toHostAgent(port: number): Duplex {
 }
 
 /**
- * Prints the files at its arguments and in folders there, each as a line `file BASE64 PATH`, and a line `token TOKEN`. Then it
- * connects to the agent.
+ * Prints each file in the given paths as a line `file BASE64 PATH`, then a line `token TOKEN`, and connects to the
+ * agent.
  */
 const script = `[ $# -eq 0 ] || find "$@" -type f 2> /dev/null | while IFS= read -r file; do
   printf 'file %s %s\\n' "$(base64 "$file" | tr -d '\\n')" "$file"
@@ -29,15 +29,16 @@ type Options = Pick<RpcOptions, "timeout" | "signal">;
  * Opens a connection to the agent in a container. The agent listens on the container's own loopback, so a script
  * in the container prints the token and forwards the bytes.
  *
- * @throws RpcError or ConnectionError when the agent does not answer, EngineError when the engine does not, or the container does not run.
+ * @throws RpcError or ConnectionError when the agent does not answer, EngineError when the engine does not, or the
+ * container does not run.
  */
 export async function openInContainer(container: string, options?: Options): Promise<SerfRpc> {
   return (await openWithFiles(container, [], options)).rpc;
 }
 
 /**
- * Like {@link openInContainer}, and reads files with the same program: starting another program for that in the
- * container takes longer than all the requests.
+ * Like {@link openInContainer}, but also reads files in the same exec: a second exec would take longer than all the
+ * requests.
  *
  * @param paths of files, or of folders with files. Paths that do not exist are skipped.
  * @returns also the files' contents by path; empty for a file that could not be read.

@@ -7,20 +7,30 @@ import { pause } from "../host/run.ts";
 import { startTimeOf } from "../host/startTime.mjs";
 import { stopGrace } from "./config.ts";
 
-export type AgentFiles = ReturnType<typeof agentFiles>;
+export interface AgentFiles {
+  readonly dir: string;
+  readonly binary: string;
+  /** Serf's command line for users, with the RPC token. */
+  readonly client: string;
+  readonly token: string;
+  readonly keyring: string;
+  readonly config: string;
+  readonly log: string;
+  readonly snapshot: string;
+  /** Identifies the agent's process. */
+  readonly process: string;
+}
 
-export function agentFiles(dir: string) {
+export function agentFiles(dir: string): AgentFiles {
   return {
     dir,
     binary: join(dir, "serf-binary"),
-    /** Serf's command line for users, with the RPC token. */
     client: join(dir, "serf"),
     token: join(dir, "rpc-token"),
     keyring: join(dir, "keyring"),
     config: join(dir, "agent.json"),
     log: join(dir, "agent.log"),
     snapshot: join(dir, "snapshot"),
-    /** Identifies the agent's process. */
     process: join(dir, "process.json"),
   };
 }
@@ -59,7 +69,7 @@ export function runningHostAgent(dir: string) {
   const agent = livingAgent(dir);
   return (
     agent && {
-      /** Whether it was started with these parameters, so that at most its configuration file differs. */
+      /** Whether the agent was started with these parameters, so that at most its configuration file differs. */
       isAsStarted: ({ args, generation, image }: AgentStartup) =>
         agent.generation === generation &&
         isDeepStrictEqual(agent.args, args) &&
@@ -68,7 +78,7 @@ export function runningHostAgent(dir: string) {
   );
 }
 
-/** Where a link leads; undefined if it is missing, or unreadable for this user. */
+/** A symlink's target; undefined if the link is missing, or unreadable for this user. */
 export function linkOf(path: string): string | undefined {
   try {
     return readlinkSync(path);
@@ -80,19 +90,20 @@ export function linkOf(path: string): string | undefined {
 /** Whether the running agent has its files in another folder, because this clone is a copy of the agent's clone. */
 export function isOfAnotherFolder(dir: string): boolean {
   const agent = livingAgent(dir);
-  // Unknown without /proc, and of a process of another user.
+  // Unknown without /proc, or for another user's process.
   const folder = agent && linkOf(`/proc/${agent.pid}/cwd`);
   return folder !== undefined && folder !== realpathSync(dir);
 }
 
-/** What every host's agent gets before its own arguments. The paths are relative, so that the clone can be moved. */
+/** The leading arguments of every host agent. The paths are relative, so that the clone can be moved. */
 const commonArguments = ["agent", "-config-file=agent.json", "-snapshot=snapshot"];
 
 /** Whether a process with this command line is a host's agent that {@link startAgent} has started. */
 export function isAgentCommand([binary = "", ...args]: readonly string[]): boolean {
-  const { binary: own } = agentFiles(".");
+  const { binary: expectedBinary } = agentFiles(".");
   return (
-    basename(binary) === own && commonArguments.every((argument, index) => args[index] === argument)
+    basename(binary) === expectedBinary &&
+    commonArguments.every((argument, index) => args[index] === argument)
   );
 }
 
@@ -107,7 +118,7 @@ export async function startAgent(
   await advanceClock(files.snapshot);
   const log = await open(files.log, "a", 0o600);
   try {
-    // The agent must not inherit the caller's pipes: a reader of those would wait until the agent ends.
+    // The agent must not inherit the caller's pipes: a reader of those would wait until the agent exits.
     const child = spawn(files.binary, [...commonArguments, ...args], {
       cwd: files.dir,
       detached: true,
@@ -131,16 +142,16 @@ export function rereadConfig(dir: string): void {
   if (agent !== undefined) signal(agent.pid, "SIGHUP");
 }
 
-/** Sets the agent's clock ahead of all that it announced before; docker/agent does the same and explains why. */
+/** Sets the agent's Lamport clock ahead of all its earlier messages; docker/agent does the same and explains why. */
 async function advanceClock(snapshot: string): Promise<void> {
-  const found = await readFile(snapshot).catch(() => Buffer.of());
+  const content = await readFile(snapshot).catch(() => Buffer.of());
   // A kill or a full disk can leave half a line at the end, which would swallow the next one.
-  const complete = found.lastIndexOf("\n") + 1;
-  if (complete < found.length) await truncate(snapshot, complete);
-  const lines = found.toString("utf8", 0, complete);
-  const last = Number([...lines.matchAll(/^clock: (\d+)$/gm)].at(-1)?.[1] ?? 0);
+  const completeLength = content.lastIndexOf("\n") + 1;
+  if (completeLength < content.length) await truncate(snapshot, completeLength);
+  const lines = content.toString("utf8", 0, completeLength);
+  const lastClock = Number([...lines.matchAll(/^clock: (\d+)$/gm)].at(-1)?.[1] ?? 0);
   const now = Date.now();
-  if (now > last) await writeFile(snapshot, `clock: ${now}\n`, { flag: "a", mode: 0o600 });
+  if (now > lastClock) await writeFile(snapshot, `clock: ${now}\n`, { flag: "a", mode: 0o600 });
 }
 
 export async function stopAgent(dir: string): Promise<void> {
@@ -149,7 +160,7 @@ export async function stopAgent(dir: string): Promise<void> {
   await rm(agentFiles(dir).process, { force: true });
 }
 
-/** Sends SIGTERM, which makes the agent leave the cluster, then SIGKILL. Fails if it belongs to another user. */
+/** Sends SIGTERM, which makes the agent leave the cluster, then SIGKILL. Fails if the agent belongs to another user. */
 export async function endAgent(agent: ProcessIdentity): Promise<void> {
   for (const name of ["SIGTERM", "SIGKILL"] as const) {
     if (isRunning(agent)) signal(agent.pid, name);
@@ -181,6 +192,6 @@ function signal(pid: number, name: NodeJS.Signals): void {
 export async function logTail(dir: string): Promise<string> {
   const text = await readFile(agentFiles(dir).log, "utf8").catch(() => "");
   const lines = text.trimEnd().split("\n");
-  const others = lines.filter((line) => !line.includes("agent.ipc: Accepted client"));
-  return others.slice(-5).join("\n");
+  const relevantLines = lines.filter((line) => !line.includes("agent.ipc: Accepted client"));
+  return relevantLines.slice(-5).join("\n");
 }

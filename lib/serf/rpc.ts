@@ -16,7 +16,7 @@ import { RpcConnection, type RpcOptions } from "./connection.ts";
 /** Seconds; longer than Serf's own default timeout of a query, for any number of members. */
 const longestQuery = 60;
 
-/** Milliseconds between two checks whether the agent of a stream still answers. */
+/** Milliseconds between liveness checks of a stream's agent. */
 const heartbeat = 10_000;
 
 export class SerfRpc extends RpcConnection {
@@ -51,16 +51,16 @@ export class SerfRpc extends RpcConnection {
     );
   }
 
-  /** Where a member is in the network, as far as the agent knows; undefined until it has heard of that. */
+  /** A member's network coordinate; undefined until the agent has learned it. */
   async coordinate(member: string) {
-    const follows = { body: "unless refused" } as const;
-    return coordinateFrom(await this.request("get-coordinate", { Node: member }, follows));
+    const expected = { body: "unless refused" } as const;
+    return coordinateFrom(await this.request("get-coordinate", { Node: member }, expected));
   }
 
   /**
    * Makes the agent exchange its state with the members at these addresses, one after the other.
    *
-   * @param timeout milliseconds. The agent continues after that.
+   * @param timeout milliseconds. The agent keeps trying after the timeout.
    * @returns how many members answered.
    */
   async join(addresses: readonly string[], timeout?: number): Promise<number> {
@@ -88,8 +88,8 @@ export class SerfRpc extends RpcConnection {
       Payload: payload,
     });
     const limit = (timeout || longestQuery) * 1000 + this.timeout;
-    const late = `The ${this.who} did not end the query within ${limit / 1000} s.`;
-    const timer = setTimeout(() => this.fail(late), limit);
+    const timeoutMessage = `The ${this.who} did not end the query within ${limit / 1000} s.`;
+    const timer = setTimeout(() => this.fail(timeoutMessage), limit);
     try {
       for await (const [record] of records) {
         const answer = queryRecordFrom(record);
@@ -105,13 +105,13 @@ export class SerfRpc extends RpcConnection {
   /**
    * Changes the keys of all members. A member that does not answer, or fails, is not an error here.
    *
-   * @param members how many there are, on which depends how long Serf waits for them.
+   * @param members the member count, which determines how long Serf waits for responses.
    */
   changeKeys(command: KeyCommand, key: string, members: number): Promise<KeyList> {
     return this.#askAll(command, { Key: key }, members);
   }
 
-  /** Lists the keys of all members; as {@link changeKeys}. */
+  /** Lists the keys of all members; see {@link changeKeys}. */
   listKeys(members: number): Promise<KeyList> {
     return this.#askAll("list-keys", undefined, members);
   }
@@ -126,8 +126,8 @@ export class SerfRpc extends RpcConnection {
   async *stream() {
     const records = await this.follow("stream", { Type: "*" });
     // A hanging agent keeps its connection open. "stop" for a stream that does not exist has no effect.
-    const look = () => void this.request("stop", { Stop: 0 }).catch(() => undefined);
-    const timer = setInterval(look, heartbeat);
+    const ping = () => void this.request("stop", { Stop: 0 }).catch(() => undefined);
+    const timer = setInterval(ping, heartbeat);
     try {
       for await (const [record] of records) yield eventFrom(record);
     } finally {

@@ -1,6 +1,6 @@
 /**
- * The host's agent of a stack, wherever on this host it was started: in this clone, or in another with the same state. It is
- * found among the processes of this Linux host, without the files that this clone has of it.
+ * Finds a stack's host agent, whether this clone or another clone with the same state started it. The search uses the
+ * process list of this Linux host, not this clone's files.
  */
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { rm, rmdir } from "node:fs/promises";
@@ -34,30 +34,30 @@ export interface StackAgent {
 
 export interface FoundAgent extends RunningAgent {
   readonly belonging: Belonging;
-  /** Whether the files in this clone's folder are its own. */
+  /** Whether the files in this clone's folder belong to this agent. */
   readonly isHere: boolean;
 }
 
 export async function findAgents({ name, dir, token }: StackAgent): Promise<FoundAgent[]> {
-  const here = livingAgent(dir)?.pid;
+  const localPid = livingAgent(dir)?.pid;
   const agents = runningAgents(name);
-  const known = agents.length === 0 ? undefined : await token();
+  const stackToken = agents.length === 0 ? undefined : await token();
   return await Promise.all(
     agents.map(async (agent) => {
-      const isHere = agent.pid === here;
-      const belonging = known === undefined ? "unknown" : await belongingOf(agent, known);
+      const isHere = agent.pid === localPid;
+      const belonging = stackToken === undefined ? "unknown" : await belongingOf(agent, stackToken);
       return { ...agent, isHere, belonging: isHere && belonging === "unknown" ? "own" : belonging };
     }),
   );
 }
 
-/** @returns all agents with its name that were running; those that are not the stack's own keep running. */
+/** @returns all agents with this name that were running. Agents of other stacks keep running. */
 export async function stopStackAgent(agent: StackAgent): Promise<FoundAgent[]> {
   const agents = await findAgents(agent);
   if (!agents.some(isForeignHere)) await stopAgent(agent.dir);
-  for (const { belonging, isHere, dir, ...one } of agents) {
+  for (const { belonging, isHere, dir, ...identity } of agents) {
     if (belonging !== "own" || isHere) continue;
-    await endAgent(one);
+    await endAgent(identity);
     if (dir !== undefined) await removeFiles(dir);
   }
   return agents;
@@ -74,7 +74,7 @@ export async function removeFiles(dir: string): Promise<void> {
   await rmdir(dirname(resolve(dir))).catch(() => undefined);
 }
 
-/** The agent of a stack of which only the folder is known: the engine has the token. */
+/** The agent of a stack for which only the folder is known. The token is read from the stack's containers. */
 export function agentIn(dir: string): StackAgent {
   const stack = basename(dir);
   const token = async () => await tokenIn(await listContainers(labelsOf(project, stack)));
@@ -93,9 +93,9 @@ export async function tokenIn(containers: readonly FoundContainer[]): Promise<st
 export interface RunningAgent extends ProcessIdentity {
   readonly name: string;
   readonly args: readonly string[];
-  /** The folder of its files, which may be gone; undefined if the process belongs to another user. */
+  /** The agent's folder, which may be gone; undefined if the process belongs to another user. */
   readonly dir: string | undefined;
-  /** Whether its files are gone, so that no command finds it by them. */
+  /** Whether the agent's files are gone, so that commands cannot find the agent through them. */
   readonly isAbandoned: boolean;
 }
 
@@ -108,30 +108,32 @@ export function runningAgents(name: string): RunningAgent[] {
 
 /**
  * The stack's running agents whose files are gone, for example after `git clean -fdx`. Nothing shows which state such
- * an agent belongs to: another clone may have a stack of this name, and this clone another backend. So end one only if
- * it is of this clone, and somebody has confirmed it.
+ * an agent belongs to: another clone may have a stack of this name, and this clone another backend. So only stop an
+ * agent that belongs to this clone, and only after the user has confirmed.
  */
 export function abandonedAgents({ host, hostAgentDir }: Names) {
-  const own = join(realpathSync("."), hostAgentDir);
+  const ownDir = join(realpathSync("."), hostAgentDir);
   return runningAgents(host).flatMap((agent) => {
     const { dir, isAbandoned } = agent;
-    return dir === undefined || !isAbandoned ? [] : { ...agent, dir, isOfThisClone: dir === own };
+    return dir === undefined || !isAbandoned
+      ? []
+      : { ...agent, dir, isOfThisClone: dir === ownDir };
   });
 }
 
 export type Belonging = "own" | "foreign" | "unknown";
 
 /**
- * Finds out whether an agent belongs to the stack with this RPC token, which never changes. Only if the agent's own
- * file with it is gone is the agent asked, and only if it is a process of this user, who can read the token anyway.
+ * Determines whether an agent belongs to the stack with this RPC token, which never changes. The token is only sent to
+ * the agent if its token file is gone and its process belongs to this user, who can read the token anyway.
  */
 export async function belongingOf(
   { pid, name, dir }: RunningAgent,
   token: string,
 ): Promise<Belonging> {
   if (dir === undefined) return "unknown";
-  const own = contentOf(agentFiles(cwdOf(pid)).token);
-  if (own !== undefined) return own === token ? "own" : "foreign";
+  const agentToken = tryReadFile(agentFiles(cwdOf(pid)).token);
+  if (agentToken !== undefined) return agentToken === token ? "own" : "foreign";
   const user = statSync(`/proc/${pid}`, { throwIfNoEntry: false })?.uid;
   const port = user === process.getuid?.() ? rpcPortOf(pid) : undefined;
   if (port === undefined) return "unknown";
@@ -145,35 +147,35 @@ export async function belongingOf(
 }
 
 function runningAgent(pid: number, name: string): RunningAgent | undefined {
-  const command = contentOf(`/proc/${pid}/cmdline`)?.split("\0").slice(0, -1) ?? [];
+  const command = tryReadFile(`/proc/${pid}/cmdline`)?.split("\0").slice(0, -1) ?? [];
   if (!isAgentCommand(command) || !command.includes(`-node=${name}`)) return undefined;
   const born = startTimeOf(pid);
   // A process in a container or on a simulated host has a network of its own.
   const network = linkOf(`/proc/${pid}/ns/net`);
-  const isHere = network === undefined || network === linkOf("/proc/self/ns/net");
-  if (born === undefined || !isHere) return undefined;
+  const isSameNetwork = network === undefined || network === linkOf("/proc/self/ns/net");
+  if (born === undefined || !isSameNetwork) return undefined;
   const dir = linkOf(cwdOf(pid))?.replace(/ \(deleted\)$/, "");
   const isAbandoned = dir !== undefined && !existsSync(agentFiles(cwdOf(pid)).process);
   return { pid, born, name, args: command.slice(1), dir, isAbandoned };
 }
 
-/** This link leads to the folder even after it was moved. */
+/** This link points to the folder even after the folder was moved. */
 function cwdOf(pid: number): string {
   return `/proc/${pid}/cwd`;
 }
 
-/** The port at which an agent's RPC listens: its gossip is not on loopback. */
+/** An agent's RPC port. Only the RPC listens on loopback; gossip does not. */
 function rpcPortOf(pid: number): number | undefined {
   const files = readdirSync(`/proc/${pid}/fd`).map((fd) => linkOf(`/proc/${pid}/fd/${fd}`) ?? "");
   const inodes = new Set(files.flatMap((file) => /^socket:\[(\d+)\]$/.exec(file)?.[1] ?? []));
-  const loopback = (contentOf("/proc/net/tcp") ?? "")
+  const loopback = (tryReadFile("/proc/net/tcp") ?? "")
     .split("\n")
     .filter((line) => line.includes(" 0100007F:"));
   return portsIn(loopback.join("\n"), tcpListen, inodes)[0];
 }
 
 /** Undefined if the file is missing, or unreadable for this user. */
-function contentOf(path: string): string | undefined {
+function tryReadFile(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8");
   } catch {

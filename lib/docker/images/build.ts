@@ -1,4 +1,7 @@
-/** Builds images with the docker client, when components/cluster/images.ts says so, and removes what stacks have given up. */
+/**
+ * Builds images with the docker client when components/cluster/images.ts selects it, and removes a stack's unused
+ * images.
+ */
 import type { ExecFileException } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -19,19 +22,19 @@ export interface ImageBuild extends Omit<ImageSource, "args"> {
   readonly image: string;
   readonly buildArgs: Readonly<Record<string, string>>;
   readonly labels: Readonly<Record<string, string>>;
-  /** The folder with the user's own event handlers, which join those of the context. Default: none. */
+  /** The folder with the user's event handlers, which are added to those of the context. Default: none. */
   readonly handlerFolder?: string | undefined;
   /** The setting that names the folder, for messages. Default: the folder is the project's own. */
   readonly setting?: string | undefined;
 }
 
-/** Milliseconds. Serf is compiled in this time. */
+/** Milliseconds. Includes compiling Serf. */
 const buildTimeout = 900_000;
 
 /**
- * Builds an image on the engine itself, whatever builder the user has chosen: one in a container keeps the image in its
- * own cache. Pulumi gives programs the engine's address, for which the client's context is `default`, and so is its
- * builder (https://github.com/docker/cli/blob/v28.5.2/cmd/docker/builder.go, which does the same unless a builder is
+ * Builds an image on the engine itself, whichever builder the user has selected: a container builder would keep the
+ * image in its own cache. Pulumi passes the engine's address to helper scripts, so the client's context and builder are
+ * both `default` (https://github.com/docker/cli/blob/v28.5.2/cmd/docker/builder.go does the same unless a builder is
  * named).
  */
 export async function buildImage(build: ImageBuild): Promise<void> {
@@ -44,7 +47,7 @@ export async function buildImage(build: ImageBuild): Promise<void> {
   };
   const scratch = mkdtempSync(join(tmpdir(), "serf-image-"));
   try {
-    const paths = [...dockerfileOption(build, builder, scratch), joinedContext(build, scratch)];
+    const paths = [...dockerfileOption(build, builder, scratch), mergedContext(build, scratch)];
     await run(builder.client, [...buildCommand(build, builder), ...paths], {
       timeout: buildTimeout,
       env,
@@ -53,10 +56,11 @@ export async function buildImage(build: ImageBuild): Promise<void> {
     if (!(error instanceof CommandError)) throw error;
     const { killed, message } = error.cause as ExecFileException;
     const reason = killed ? `, since that takes more than ${buildTimeout / 60_000} minutes` : "";
-    // The last steps say what has failed. The client prints them on standard output without BuildKit, else on standard error.
-    const printed = [error.stdout, error.stderr].join("\n").trim().split("\n").slice(-30);
+    // The last steps say what has failed. The client prints them on standard output without BuildKit, else on standard
+    // error.
+    const lastLines = [error.stdout, error.stderr].join("\n").trim().split("\n").slice(-30);
     throw new Error(
-      `${subject} cannot be built${reason}. The output ends:\n${quoted(printed.join("\n") || message)}`,
+      `${subject} cannot be built${reason}. The output ends:\n${quoted(lastLines.join("\n") || message)}`,
       { cause: error },
     );
   } finally {
@@ -70,7 +74,7 @@ export function secretVariable(index: number): string {
 }
 
 /** The context, or a copy of it with more handlers, since Docker takes a single folder. */
-function joinedContext({ context, handlerFolder }: ImageBuild, scratch: string): string {
+function mergedContext({ context, handlerFolder }: ImageBuild, scratch: string): string {
   if (handlerFolder === undefined) return expandHome(context);
   const folder = join(scratch, "context");
   cpSync(context, folder, { recursive: true });
@@ -86,7 +90,7 @@ function dockerfileOption(build: ImageBuild, builder: Builder, scratch: string):
   if (builder.dockerfile === undefined) return build.dockerfile ? ["--file", original] : [];
   const copy = join(scratch, "Dockerfile");
   writeFileSync(copy, builder.dockerfile);
-  // BuildKit looks for it beside the Dockerfile.
+  // BuildKit looks for the ignore file next to the Dockerfile.
   if (existsSync(`${original}.dockerignore`))
     cpSync(`${original}.dockerignore`, `${copy}.dockerignore`);
   return ["--file", copy];
@@ -94,25 +98,29 @@ function dockerfileOption(build: ImageBuild, builder: Builder, scratch: string):
 
 function buildCommand(build: ImageBuild, { frontend }: Builder): string[] {
   const { image, target, buildArgs, labels, secrets = [], ssh = [] } = build;
-  // Docker leaves these arguments out of the image's history (https://docs.docker.com/reference/dockerfile/#predefined-args).
-  // The client reads their values from its environment.
+  // Docker leaves these arguments out of the image's history
+  // (https://docs.docker.com/reference/dockerfile/#predefined-args). The client reads their values from its
+  // environment.
   const proxies = proxyVariables.filter((name) => process.env[name]);
   return [
     "build",
-    // Without BuildKit the container of a step that fails would stay.
+    // Without BuildKit, a failed step's container would be left behind.
     "--force-rm",
     "--tag",
     image,
     ...(target === undefined ? [] : ["--target", target]),
-    ...assigned("--build-arg", { ...(frontend && { BUILDKIT_SYNTAX: frontend }), ...buildArgs }),
+    ...keyValueOptions("--build-arg", {
+      ...(frontend && { BUILDKIT_SYNTAX: frontend }),
+      ...buildArgs,
+    }),
     ...proxies.flatMap((name) => ["--build-arg", name]),
     ...secrets.flatMap((name, index) => ["--secret", `id=${name},env=${secretVariable(index)}`]),
     ...ssh.flatMap((entry) => ["--ssh", sshSource(entry).join("=")]),
-    ...assigned("--label", labels),
+    ...keyValueOptions("--label", labels),
   ];
 }
 
-function assigned(option: string, values: Readonly<Record<string, string>>): string[] {
+function keyValueOptions(option: string, values: Readonly<Record<string, string>>): string[] {
   return Object.entries(values).flatMap(([name, value]) => [option, `${name}=${value}`]);
 }
 
@@ -122,30 +130,30 @@ export interface ImageRemovalInput {
 }
 
 /**
- * Removes an image of a stack, and the stack's images that have lost their names. When the stack has no container any
- * more, it also removes images of that repository that an earlier change had left, since they were in use.
+ * Removes an image of a stack, and the stack's untagged images. Once the stack has no containers, also removes the
+ * repository's images that earlier updates kept because they were in use.
  */
 export async function removeImage({ image, labels }: ImageRemovalInput): Promise<void> {
   // Containers inherit the image's labels; the role label distinguishes members from other containers.
   const label = [...Object.entries(labels).map(([key, value]) => `${key}=${value}`), roleLabel];
   const path = `/containers/json?${query({ all: "1", filters: { ancestor: [image], label } })}`;
-  const users = (await requestIfExists({ method: "GET", path }, [400, 404])) as
+  const dependents = (await requestIfExists({ method: "GET", path }, [400, 404])) as
     unknown[] | undefined;
   // Members still use the image: the change to another one stopped halfway and was reverted.
-  if (users !== undefined && users.length > 0) return;
-  // Of the stack's images: by now the name may belong to an image of somebody else.
+  if (dependents !== undefined && dependents.length > 0) return;
+  // Only the stack's images: the name may since have moved to somebody else's image.
   const names = (await listImages(labels)).flatMap(({ names }) => names);
   const containers = await listContainers({ ...labels });
-  const isOver = containers.every((one) => one.labels[roleLabel] === undefined);
-  // The release keeps those of the last versions, so that the site can go back; see `lib/apps/versions.ts`.
+  const isStackEmpty = containers.every((container) => container.labels[roleLabel] === undefined);
+  // The release keeps the images of recent versions for rollbacks; see `lib/apps/versions.ts`.
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
-  if (!isOver && isAppImage(prefix, image)) return;
-  if (isOver) await removeKeptTags(labels);
-  // One from which somebody has made a container stays.
-  for (const name of unusedNames(image, names, isOver)) await remove(name, labels);
+  if (!isStackEmpty && isAppImage(prefix, image)) return;
+  if (isStackEmpty) await removeKeptTags(labels);
+  // An image that a container still uses is kept.
+  for (const name of unusedNames(image, names, isStackEmpty)) await remove(name, labels);
   // An image that was pushed still has its digest when its last name is gone.
-  const nameless = (await listImages(labels)).filter(({ names }) => names.length === 0);
-  for (const { id } of nameless) await remove(id, labels);
+  const untagged = (await listImages(labels)).filter(({ names }) => names.length === 0);
+  for (const { id } of untagged) await remove(id, labels);
 }
 
 /** @param reference a name, or the ID of an image without one. */
@@ -153,16 +161,20 @@ async function remove(reference: string, labels: Labels): Promise<void> {
   try {
     await requestIgnoringGone({ method: "DELETE", path: `/images/${reference}` });
   } catch (error) {
-    // Another removal of the same destroy may be ahead, which the engine reports in several ways.
-    const left = (await listImages(labels)).flatMap(({ id, names }) =>
+    // A concurrent removal in the same destroy may have been faster, which the engine reports in several ways.
+    const remaining = (await listImages(labels)).flatMap(({ id, names }) =>
       names.length > 0 ? names : id,
     );
-    if (left.includes(reference)) throw error;
+    if (remaining.includes(reference)) throw error;
   }
 }
 
-/** The names of a stack's images that are removed; `isOver`: the stack has no container any more. */
-export function unusedNames(image: string, names: readonly string[], isOver: boolean): string[] {
+/** The names of the stack's images to remove. `isStackEmpty`: the stack has no containers left. */
+export function unusedNames(
+  image: string,
+  names: readonly string[],
+  isStackEmpty: boolean,
+): string[] {
   const repository = image.slice(0, image.lastIndexOf(":") + 1);
-  return names.filter((name) => name === image || (isOver && name.startsWith(repository)));
+  return names.filter((name) => name === image || (isStackEmpty && name.startsWith(repository)));
 }

@@ -14,20 +14,20 @@ import { join, relative, sep } from "node:path";
 import { ownFolder } from "../../host/projectFiles.ts";
 
 export interface ImageSource {
-  /** The folder, as its user has written it; see {@link expandHome}. */
+  /** The folder as the user wrote it; see {@link expandHome}. */
   readonly context: string;
-  /** Below the folder. Default: `Dockerfile`. */
+  /** Relative to the context. Default: `Dockerfile`. */
   readonly dockerfile?: string | undefined;
   /** The stage that becomes the image. Default: the last one. */
   readonly target?: string | undefined;
   readonly args: Readonly<Record<string, string>>;
-  /** The names of the secrets that the build may mount. Default: none, as for the next. */
+  /** The names of the secrets that the build may mount. Default: none. */
   readonly secrets?: readonly string[] | undefined;
-  /** SSH agents and keys, each as `ID` or `ID=PATH`. */
+  /** SSH agents and keys, each as `ID` or `ID=PATH`. Default: none. */
   readonly ssh?: readonly string[] | undefined;
 }
 
-/** States have the path with `~`, which holds for every user. */
+/** The state stores the path with `~`, so that the path is valid for every user. */
 export function expandHome(path: string): string {
   return path.startsWith("~/") ? join(homedir(), path.slice(2)) : path;
 }
@@ -46,13 +46,14 @@ export function hashBuild(
     const stat = lstatSync(path);
     const isLink = stat.isSymbolicLink();
     add(file);
-    add(isLink ? "link" : stat.mode & 0o100 ? "executable" : "plain");
+    const fileKind = stat.mode & 0o100 ? "executable" : "plain";
+    add(isLink ? "link" : fileKind);
     add(isLink ? readlinkSync(path) : readFileSync(path));
   }
-  const sorted = Object.keys(buildArgs).sort();
+  const argNames = Object.keys(buildArgs).sort();
   const options = [
-    ...sorted.map((name) => [name, buildArgs[name]] as const),
-    // No argument has such a name.
+    ...argNames.map((name) => [name, buildArgs[name]] as const),
+    // No build argument can have these names.
     ...Object.entries({ "--file": dockerfile, "--target": target }),
   ];
   for (const part of options.filter(([, value]) => value !== undefined).flat()) add(part!);
@@ -60,13 +61,16 @@ export function hashBuild(
 }
 
 /**
- * The files and links that the engine gets to build an image, with paths from the folder. A link is sent as a link, whatever
- * it leads to. BuildKit prefers the Dockerfile's own list of what to leave out, and the older builder does not know it
- * (https://docs.docker.com/build/concepts/context/#filename-and-location), so a file counts if one of them sends it.
+ * The files and symlinks that are sent to the engine for a build, relative to the folder. Symlinks are not followed.
+ * BuildKit prefers a Dockerfile-specific ignore file, which the legacy builder does not support
+ * (https://docs.docker.com/build/concepts/context/#filename-and-location), so a file counts if either builder sends it.
  */
 export function sentFiles(dir: string, dockerfile = "Dockerfile"): string[] {
-  const own = join(dir, `${dockerfile}.dockerignore`);
-  const lists = [join(dir, ".dockerignore"), ...(existsSync(own) ? [own] : [])].map((list) =>
+  const specificIgnoreFile = join(dir, `${dockerfile}.dockerignore`);
+  const lists = [
+    join(dir, ".dockerignore"),
+    ...(existsSync(specificIgnoreFile) ? [specificIgnoreFile] : []),
+  ].map((list) =>
     dockerignore
       .default({ ignorecase: false })
       .add(existsSync(list) ? readFileSync(list, "utf8") : ""),
@@ -76,36 +80,36 @@ export function sentFiles(dir: string, dockerfile = "Dockerfile"): string[] {
     .sort();
 }
 
-/** The files and links in a folder and below. Node.js itself sometimes follows a link, also one that leads in a circle. */
-function filesIn(dir: string, below = ""): string[] {
-  return readdirSync(join(dir, below), { withFileTypes: true }).flatMap((entry) => {
-    const path = `${below}${entry.name}`;
+/** Lists files and symlinks recursively. Node.js's own recursion sometimes follows symlinks, even circular ones. */
+function filesIn(dir: string, subfolder = ""): string[] {
+  return readdirSync(join(dir, subfolder), { withFileTypes: true }).flatMap((entry) => {
+    const path = `${subfolder}${entry.name}`;
     if (entry.isDirectory()) return filesIn(dir, `${path}/`);
     return entry.isFile() || entry.isSymbolicLink() ? [path] : [];
   });
 }
 
 /**
- * Finds a file with secrets of a deployment that an image built from a folder could get. Everybody who has the image has the
- * file, and each `up` would change the image.
+ * Finds a file with deployment secrets in a build context. Anyone with the image could read the file, and each `up`
+ * would change the image.
  *
  * @param others files with secrets that the user keeps elsewhere, if they exist.
- * @returns its path from the folder, or undefined.
+ * @returns the file's path relative to the folder, or undefined.
  */
 export function secretFileIn(
   folder: string,
   others: readonly string[],
   dockerfile?: string,
 ): string | undefined {
-  const place = realpathSync(folder);
+  const contextDir = realpathSync(folder);
   const project = realpathSync(".");
-  const named = new Set(others.filter(existsSync).map((file) => realpathSync(file)));
-  // They have the state, the passphrase and the agents: this project's folder, and that of Pulumi's own backends.
+  const secretFiles = new Set(others.filter(existsSync).map((file) => realpathSync(file)));
+  // This project's folder and that of Pulumi's local backends hold the state, the passphrase and the agents' files.
   const secretFolders = [ownFolder, ".pulumi"];
-  return sentFiles(place, dockerfile).find((file) => {
-    const path = join(place, file);
-    // From the project: where that is itself does not matter.
+  return sentFiles(contextDir, dockerfile).find((file) => {
+    const path = join(contextDir, file);
+    // Relative to the project, so that the project's own location does not matter.
     const parts = relative(project, path).split(sep);
-    return named.has(path) || parts.some((part) => secretFolders.includes(part));
+    return secretFiles.has(path) || parts.some((part) => secretFolders.includes(part));
   });
 }

@@ -1,4 +1,6 @@
-/** Chooses how the docker client builds a Dockerfile: with BuildKit wherever that is possible, as Docker Compose does. */
+/**
+ * Chooses how the docker client builds a Dockerfile: with BuildKit wherever that is possible, as Docker Compose does.
+ */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { UserError } from "../../host/errors.ts";
@@ -15,12 +17,12 @@ import { findImage, repositoryOf } from "./pull.ts";
 import { registryDigest } from "./registry.ts";
 
 export interface Builder {
-  /** The docker client's program. */
+  /** The docker client's executable. */
   readonly client: string;
   readonly usesBuildKit: boolean;
-  /** The image with a parser for a Dockerfile that names none. Default: BuildKit's own. */
+  /** The frontend image for a Dockerfile that names none. Default: BuildKit's built-in frontend. */
   readonly frontend?: string;
-  /** The text to build instead of the Dockerfile's. */
+  /** Content that replaces the Dockerfile for this build. */
   readonly dockerfile?: string;
 }
 
@@ -28,14 +30,14 @@ type Build = Omit<ImageSource, "args">;
 
 const officialFrontend = "docker/dockerfile:1";
 
-/** The API version 1.N of Docker 23, whose BuildKit knows heredocs. */
+/** The API version 1.N of Docker 23, whose BuildKit supports heredocs. */
 const recentApi = 42;
 
 export function dockerfileOf({ context, dockerfile = "Dockerfile" }: Build): string {
   return join(expandHome(context), dockerfile);
 }
 
-/** What a build needs BuildKit for; undefined if the legacy builder is enough. */
+/** The BuildKit feature that a build needs; undefined if the legacy builder is enough. */
 export function neededFeature(build: Build): BuildKitFeature | undefined {
   const option = (["secrets", "ssh"] as const).find((name) => build[name] !== undefined);
   const feature = buildKitFeature(readFileSync(dockerfileOf(build), "utf8"));
@@ -47,35 +49,35 @@ export function neededFeature(build: Build): BuildKitFeature | undefined {
  * @throws UserError that says what to install if this machine cannot run the build.
  */
 export async function chooseBuilder(build: Build, subject: string): Promise<Builder> {
-  refuseMissingKeys(build, subject);
+  requireSshKeys(build, subject);
   const feature = neededFeature(build);
-  const isTurnedOff = process.env["DOCKER_BUILDKIT"] === "0";
-  const client = isTurnedOff ? undefined : await buildKitClient();
+  const isDisabled = process.env["DOCKER_BUILDKIT"] === "0";
+  const client = isDisabled ? undefined : await buildKitClient();
   if (client === undefined) {
     if (feature === undefined) return { client: "docker", usesBuildKit: false };
-    const remedy = isTurnedOff
+    const remedy = isDisabled
       ? "DOCKER_BUILDKIT is 0; unset it"
       : "the docker client has no buildx that works with this engine; install a current one, on Debian and Ubuntu the package " +
         "docker-buildx, from Docker's repository docker-buildx-plugin";
     throw new UserError(`${subject} uses ${feature.name}, which needs BuildKit, but ${remedy}`);
   }
-  return { client, usesBuildKit: true, ...(await chooseParser(build, feature, subject)) };
+  return { client, usesBuildKit: true, ...(await chooseFrontend(build, feature, subject)) };
 }
 
-async function chooseParser(
+async function chooseFrontend(
   build: Build,
   feature: BuildKitFeature | undefined,
   subject: string,
 ): Promise<Pick<Builder, "frontend" | "dockerfile">> {
   const text = readFileSync(dockerfileOf(build), "utf8");
-  const named = frontendOf(text);
+  const declaredFrontend = frontendOf(text);
   const isEngineTooOld = feature?.isRecent && (await apiVersion()) < recentApi;
-  const frontend = named ?? (isEngineTooOld ? officialFrontend : undefined);
-  // Nothing can replace another parser than Docker's.
+  const frontend = declaredFrontend ?? (isEngineTooOld ? officialFrontend : undefined);
+  // A third-party frontend has no fallback.
   if (frontend === undefined || repositoryOf(frontend.split("@")[0]!) !== "docker/dockerfile")
     return {};
   if ((await findImage(frontend)) ?? (await registryDigest(frontend))) {
-    return named === undefined ? { frontend } : {};
+    return declaredFrontend === undefined ? { frontend } : {};
   }
   if (!isEngineTooOld) return { dockerfile: withoutFrontend(text) };
   throw new UserError(
@@ -90,7 +92,7 @@ export function sshSource(entry: string): [id: string, path?: string] {
   return path === undefined ? [id] : [id, expandHome(path)];
 }
 
-function refuseMissingKeys({ ssh = [] }: Build, subject: string): void {
+function requireSshKeys({ ssh = [] }: Build, subject: string): void {
   for (const entry of ssh) {
     const [id, path] = sshSource(entry);
     if (path === undefined && !process.env["SSH_AUTH_SOCK"]) {

@@ -11,7 +11,7 @@ export interface BuildKitFeature {
 const legacyOptions = ["--from", "--chown"];
 const earlyOptions = ["--mount", "--chmod"];
 
-/** The feature that asks the most of the builder; undefined if the legacy builder is enough. */
+/** The feature that needs the newest builder; undefined if the legacy builder is enough. */
 export function buildKitFeature(dockerfile: string): BuildKitFeature | undefined {
   const features = instructionsOf(dockerfile).flatMap(featuresOf);
   return features.find(({ isRecent }) => isRecent) ?? features[0];
@@ -36,7 +36,7 @@ function featuresOf(instruction: string): BuildKitFeature[] {
       name: `${keyword.toUpperCase()} ${option}`,
       isRecent: !earlyOptions.includes(option),
     }));
-  // Within quotes it is a part of a string.
+  // Inside quotes, `<<` is part of a string.
   const unquoted = rest.replaceAll(/(?<!<<-?)("(?:[^"\\]|\\.)*"|'[^']*')/g, "");
   const hasHeredoc = /(?<!\S)\d*<<-?["']?[a-zA-Z_]/.test(unquoted);
   return hasHeredoc ? [...features, { name: "a heredoc", isRecent: true }] : features;
@@ -46,16 +46,16 @@ function featuresOf(instruction: string): BuildKitFeature[] {
 const syntaxDirective =
   /^(\uFEFF?(?:[ \t]*#[ \t]*\w+[ \t]*=.*\r?\n)*?)[ \t]*#[ \t]*syntax[ \t]*=[ \t]*(\S+).*/i;
 
-/** The image with the parser that the Dockerfile asks for. */
+/** The frontend image that the Dockerfile requests. */
 export function frontendOf(dockerfile: string): string | undefined {
   return syntaxDirective.exec(dockerfile)?.[2];
 }
 
-/** The Dockerfile for BuildKit's own parser. Other directives and the line numbers stay. */
+/** The Dockerfile for BuildKit's built-in frontend. Other directives and line numbers are preserved. */
 export function withoutFrontend(dockerfile: string): string {
-  const [whole, before = ""] = syntaxDirective.exec(dockerfile) ?? [];
-  if (whole === undefined) return dockerfile;
-  const rest = dockerfile.slice(whole.length).replace(/^\r?\n/, "");
-  const [later] = /^(?:[ \t]*#[ \t]*\w+[ \t]*=.*\r?\n)*/.exec(rest)!;
-  return `${before}${later}\n${rest.slice(later.length)}`;
+  const [matched, before = ""] = syntaxDirective.exec(dockerfile) ?? [];
+  if (matched === undefined) return dockerfile;
+  const rest = dockerfile.slice(matched.length).replace(/^\r?\n/, "");
+  const [laterDirectives] = /^(?:[ \t]*#[ \t]*\w+[ \t]*=.*\r?\n)*/.exec(rest)!;
+  return `${before}${laterDirectives}\n${rest.slice(laterDirectives.length)}`;
 }

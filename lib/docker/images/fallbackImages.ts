@@ -2,7 +2,7 @@ import { engine } from "../api.ts";
 
 /**
  * The base images that setup builds on a machine that reaches no image registry. Raise the number in a tag when
- * `cli/setup/tools/debianImages.ts` puts something else into the image.
+ * `cli/setup/tools/debianImages.ts` changes the image's content.
  */
 export const fallbackImages = {
   builderImage: "serf-base/builder:1",

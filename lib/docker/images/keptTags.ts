@@ -1,6 +1,6 @@
 /**
- * containerd's image store deletes an image as soon as a build takes its only tag. So an image that the user has built gets a tag
- * of the stack's as well, for as long as a rollback may need it.
+ * containerd's image store deletes an image as soon as a build takes its only tag. So an image that the user has built
+ * gets a tag of the stack's as well, for as long as a rollback may need it.
  */
 import { type Labels, projectLabel, stackLabel, stateLabel } from "../../naming/labels.ts";
 import { imageName, namesOf } from "../../naming/names.ts";
@@ -9,7 +9,7 @@ import { requestIgnoringGone } from "../requests.ts";
 import { imageNames } from "./fallbackImages.ts";
 import { findImage } from "./pull.ts";
 
-/** What the names begin with. It has the state's ID, since the image has none of the stack's labels. */
+/** The prefix of the kept tags. Includes the state's ID, since the image has none of the stack's labels. */
 function namePrefix(labels: Labels): string {
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
   return imageName(prefix, `kept.${labels[stateLabel] ?? ""}.`);
@@ -19,7 +19,7 @@ function nameFor(labels: Labels, id: string): string {
   return namePrefix(labels) + id.replace("sha256:", "").slice(0, 12);
 }
 
-/** Tags those of the images that need it. */
+/** Tags the images that would otherwise be deleted. */
 export async function addKeptTags(labels: Labels, ids: readonly string[]): Promise<void> {
   for (const id of ids) {
     const image = await findImage(id);
@@ -30,17 +30,17 @@ export async function addKeptTags(labels: Labels, ids: readonly string[]): Promi
   }
 }
 
-/** Removes the tags of all other images than these. One that has no other name goes with its tag. */
+/** Removes the kept tags of all images except `needed`. An image without another name is deleted with its tag. */
 export async function removeKeptTags(
   labels: Labels,
   needed: readonly string[] = [],
 ): Promise<void> {
-  const kept = needed.map((id) => nameFor(labels, id));
-  const own = (await imageNames()).filter((name) => name.startsWith(namePrefix(labels)));
-  for (const name of own.filter((name) => !kept.includes(name))) {
+  const neededTags = needed.map((id) => nameFor(labels, id));
+  const stackTags = (await imageNames()).filter((name) => name.startsWith(namePrefix(labels)));
+  for (const name of stackTags.filter((name) => !neededTags.includes(name))) {
     await requestIgnoringGone({ method: "DELETE", path: `/images/${name}` }).catch(
       async (error: unknown) => {
-        // Another removal of the same destroy may be ahead.
+        // A concurrent removal in the same destroy may have deleted the tag already.
         if ((await imageNames()).includes(name)) throw error;
       },
     );

@@ -1,4 +1,4 @@
-/** Logins to registries: those that a program gives to its provider, and the docker client's. Neither knows of the other's. */
+/** Registry logins, from the Pulumi program's provider or from the docker client. The two do not share logins. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,14 +14,14 @@ export interface RegistryLogin {
   readonly password: string;
 }
 
-/** The variable with the login that a program uses, as JSON. */
+/** The environment variable that passes a login to a helper script, as JSON. */
 export const loginVariable = "SERF_REGISTRY_LOGIN";
 
-/** How the docker client calls Docker Hub, whose images have no host in their names. */
+/** The docker client's key for Docker Hub, whose image names have no host. */
 const dockerHub = "https://index.docker.io/v1/";
 
 /** The key of a registry in the settings of the docker client. */
-function keyOf(address: string): string {
+function registryKey(address: string): string {
   const host = address.replace(/^https?:\/\//, "").replace(/\/.*$/, "");
   return /^(.+\.)?docker\.io$/.test(host) ? dockerHub : host;
 }
@@ -29,18 +29,18 @@ function keyOf(address: string): string {
 function registryOf(image: string): string {
   const [first = "", ...path] = image.split("/");
   const hasHost = path.length > 0 && /[.:]|^localhost$/.test(first);
-  return keyOf(hasHost ? first : "docker.io");
+  return registryKey(hasHost ? first : "docker.io");
 }
 
 export function loginFor<Login extends Pick<RegistryLogin, "address">>(
   image: string,
   logins: readonly Login[],
 ): Login | undefined {
-  return logins.find(({ address }) => keyOf(address) === registryOf(image));
+  return logins.find(({ address }) => registryKey(address) === registryOf(image));
 }
 
 /**
- * Does something with the docker client's options for a login.
+ * Runs `work` with the docker client options that apply a login.
  *
  * @param login default: the client's own logins.
  */
@@ -49,12 +49,12 @@ export async function withLogin<T>(
   work: (options: readonly string[]) => Promise<T>,
 ): Promise<T> {
   if (login === undefined) return await work([]);
-  // Only this user can read it.
+  // Only this user can read the folder.
   const folder = mkdtempSync(join(tmpdir(), "serf-login-"));
   try {
     const { address, username, password } = login;
     const auth = Buffer.from(`${username}:${password}`).toString("base64");
-    const settings = JSON.stringify({ auths: { [keyOf(address)]: { auth } } });
+    const settings = JSON.stringify({ auths: { [registryKey(address)]: { auth } } });
     writeFileSync(join(folder, "config.json"), settings, { mode: 0o600 });
     return await work(["--config", folder]);
   } finally {
@@ -78,7 +78,7 @@ export async function authHeader(
     ? { username: login.username, password: login.password }
     : await clientCredentials(serveraddress);
   if (credentials === undefined) return {};
-  // The engine wants the padding, which Node.js leaves out of base64url.
+  // The engine requires the padding, which Node.js omits from base64url.
   const encoded = Buffer.from(JSON.stringify({ ...credentials, serveraddress })).toString("base64");
   return { "x-registry-auth": encoded.replaceAll("+", "-").replaceAll("/", "_") };
 }
@@ -90,21 +90,24 @@ type Credentials =
 async function clientCredentials(registry: string): Promise<Credentials | undefined> {
   const { auths = {}, credHelpers = {}, credsStore } = clientConfig();
   const helper = credHelpers[registry] ?? credsStore;
-  if (helper) return await askHelper(helper, registry);
+  if (helper) return await queryCredentialHelper(helper, registry);
   const [, { auth = "", identitytoken = "" } = {}] =
-    Object.entries(auths).find(([address]) => keyOf(address) === registry) ?? [];
+    Object.entries(auths).find(([address]) => registryKey(address) === registry) ?? [];
   if (identitytoken) return { identitytoken };
   const [username = "", password] = Buffer.from(auth, "base64").toString().split(/:(.*)/s);
   return password === undefined ? undefined : { username, password };
 }
 
-async function askHelper(helper: string, registry: string): Promise<Credentials | undefined> {
+async function queryCredentialHelper(
+  helper: string,
+  registry: string,
+): Promise<Credentials | undefined> {
   // A helper also fails if it has no login, which a public image does not need.
-  const printed = await run(`docker-credential-${helper}`, ["get"], { input: registry }).catch(
+  const output = await run(`docker-credential-${helper}`, ["get"], { input: registry }).catch(
     () => "",
   );
-  const answer = parseJson(printed);
-  const { Username: username, Secret: secret } = isMap(answer) ? answer : {};
+  const response = parseJson(output);
+  const { Username: username, Secret: secret } = isMap(response) ? response : {};
   if (typeof username !== "string" || typeof secret !== "string" || secret === "") return undefined;
   return username === "<token>" ? { identitytoken: secret } : { username, password: secret };
 }

@@ -5,9 +5,9 @@ import { currentEnvironment } from "../scope.ts";
 import { type RegistryLogin, withLogin } from "./logins.ts";
 
 export interface ImagePullInput {
-  /** Its name with the tag or the digest. */
+  /** The image name with a tag or digest. */
   readonly image: string;
-  /** The setting that names it, for messages. */
+  /** The setting that names the image, for messages. */
   readonly setting: string;
 }
 
@@ -15,9 +15,9 @@ export interface EngineImage {
   readonly Id: string;
   readonly RepoDigests: readonly string[] | null;
   readonly RepoTags: readonly string[] | null;
-  /** Only containerd's image store has it. */
+  /** Only set by containerd's image store. */
   readonly Descriptor?: object;
-  /** Where it comes from. Engines with containerd's image store say so since version 1.53 of the API. */
+  /** The image's origin. Reported by engines with containerd's image store since API version 1.53. */
   readonly Identity?: { readonly Pull?: readonly { readonly Repository: string }[] };
   readonly Created?: string;
   readonly RootFS?: object;
@@ -33,21 +33,22 @@ export interface EngineImage {
 
 const identityApi = 53;
 
-/** Undefined if the engine does not have the image, which may be so although a container was made from it. */
+/** Undefined if the engine does not have the image, which can happen even if a container was created from it. */
 export async function findImage(reference: string): Promise<EngineImage | undefined> {
   const path = `/images/${reference}/json`;
-  const found = (await requestIfExists({ method: "GET", path })) as EngineImage | undefined;
+  const inspected = (await requestIfExists({ method: "GET", path })) as EngineImage | undefined;
   // The engine leaves an empty identity out, as for an image that was loaded or committed.
-  const isEmpty = found && hasUnknownOrigin(found) && (await apiVersion()) >= identityApi;
-  return isEmpty ? { ...found, Identity: {} } : found;
+  const hasEmptyIdentity =
+    inspected && hasUnknownOrigin(inspected) && (await apiVersion()) >= identityApi;
+  return hasEmptyIdentity ? { ...inspected, Identity: {} } : inspected;
 }
 
-/** Milliseconds. A large image on a slow line takes minutes. */
+/** Milliseconds. A large image on a slow connection takes minutes. */
 const pullTimeout = 1_800_000;
 
 /**
- * Pulls an image, unless the engine has it. The docker client does that, since Pulumi's provider knows neither the
- * user's logins nor his credential helpers.
+ * Pulls an image, unless the engine has it. Uses the docker client, because Pulumi's provider supports neither the
+ * user's logins nor credential helpers.
  *
  * @param login default: the docker client's.
  * @returns whether it was pulled.
@@ -71,28 +72,28 @@ export async function pullImage(
 }
 
 /**
- * Gets what the registry has now.
+ * Pulls the registry's current version of an image.
  *
- * @returns its digest. The engine may list several for the same image, and does not say which is the latest.
+ * @returns the pulled digest. The engine may list several for one image, and does not say which is the latest.
  */
 export async function pullByClient(
   image: string,
   login?: RegistryLogin,
 ): Promise<string | undefined> {
-  const printed = await withLogin(login, (options) =>
+  const output = await withLogin(login, (options) =>
     docker([...options, "pull", image], pullTimeout, currentEnvironment()),
   );
-  return /^Digest: (\S+)$/m.exec(printed)?.[1];
+  return /^Digest: (\S+)$/m.exec(output)?.[1];
 }
 
-/** Whether the engine lists a digest for an image whether a registry has it or not; see {@link EngineImage.Identity}. */
+/** Whether the image's digests may be unknown to any registry; see {@link EngineImage.Identity}. */
 export function hasUnknownOrigin({ Descriptor, Identity }: EngineImage): boolean {
   return Descriptor !== undefined && Identity === undefined;
 }
 
 /**
- * What registries call an image, as `repository@digest`. Containerd's image store lists a digest for every name that an image
- * has, also if no registry knows it.
+ * An image's registry references, as `repository@digest`. containerd's image store lists a digest for every name of an
+ * image, even if no registry has it.
  */
 export function registryDigests({
   RepoDigests,
@@ -107,8 +108,11 @@ export function registryDigests({
 }
 
 /** The digests of an image in the repository of its name: one for each index in which it was pulled. */
-export function digestsOf(found: Parameters<typeof registryDigests>[0], image: string): string[] {
-  return registryDigests(found)
+export function digestsOf(
+  inspected: Parameters<typeof registryDigests>[0],
+  image: string,
+): string[] {
+  return registryDigests(inspected)
     .map((reference) => reference.split("@") as [string, string])
     .flatMap(([name, digest]) => (name === repositoryOf(image) ? digest : []));
 }
@@ -117,13 +121,15 @@ export function repositoryOf(image: string): string {
   return nameOnEngine(image).replace(/:[^:/]*$/, "");
 }
 
-/** How the engine calls an image: always with a tag, and without what all names of Docker Hub have in common. */
+/** The engine's form of an image name: always with a tag, and without Docker Hub's default prefix. */
 export function nameOnEngine(image: string): string {
   const name = image.replace(/^(index\.)?docker\.io\/(library\/)?/, "").replace(/^library\//, "");
   return /:[^:/]*$/.test(name) ? name : `${name}:latest`;
 }
 
-/** For what an engine or a registry cannot say, as in a preview without an engine. */
+/**
+ * A `catch` handler that turns an engine or registry error into undefined, for example in a preview without an engine.
+ */
 export function unknownIfRefused(error: unknown): undefined {
   if (!(error instanceof EngineError)) throw error;
 }

@@ -1,7 +1,7 @@
 import { engine, EngineError } from "../api.ts";
 import { authHeader, type RegistryLogin } from "./logins.ts";
 
-/** Milliseconds that a registry may take to name a digest. */
+/** Timeout of a digest lookup in milliseconds. */
 const registryTimeout = 5000;
 
 /**
@@ -17,40 +17,45 @@ export async function registryDigest(
   const headers = await authHeader(image, login);
   const path = `/distribution/${image}/json`;
   try {
-    const found = await engine({ method: "GET", path, headers, timeout: registryTimeout });
-    return (found as { readonly Descriptor: { readonly digest: string } }).Descriptor.digest;
+    const response = await engine({ method: "GET", path, headers, timeout: registryTimeout });
+    return (response as { readonly Descriptor: { readonly digest: string } }).Descriptor.digest;
   } catch (error) {
     if (error instanceof EngineError) return undefined;
     throw error;
   }
 }
 
-/** The registry from which the nodes of a Swarm pull the image, by a configuration that the rules have accepted. */
+/** The registry from which the nodes of a Swarm pull the image, given validated settings. */
 export function registryOf(settings: {
   readonly registry: string | undefined;
   readonly registryUser: string | undefined;
   readonly registryPassword: string | undefined;
   readonly registryInsecure: boolean;
-}) {
+}): Registry {
   const repository = settings.registry ?? "";
   return {
-    /** For example `registry.example:5000/team/serf`. */
     repository,
     user: settings.registryUser,
-    /** A secret. */
     password: settings.registryPassword,
-    /** Its host with the port; with `http://` before it if it has no TLS. */
     address: `${settings.registryInsecure ? "http://" : ""}${repository.split("/")[0]!}`,
   };
 }
 
-export type Registry = Readonly<ReturnType<typeof registryOf>>;
+export interface Registry {
+  /** For example `registry.example:5000/team/serf`. */
+  readonly repository: string;
+  readonly user: string | undefined;
+  /** A secret. */
+  readonly password: string | undefined;
+  /** The host and port, prefixed with `http://` if the registry has no TLS. */
+  readonly address: string;
+}
 
 export function inRegistry({ repository }: Registry, image: string): string {
   return `${repository}:${image.slice(image.lastIndexOf(":") + 1)}`;
 }
 
-/** Whether a text is a repository with its registry's host and without a tag. */
+/** Whether a string is a repository with its registry's host and without a tag. */
 export function isRepository(text: string): boolean {
   const host = /^(localhost|[a-z0-9-]+(\.[a-z0-9-]+)+)(:\d+)?$|^[a-z0-9-]+:\d+$/;
   const [address = "", ...path] = text.split("/");
