@@ -1,4 +1,4 @@
-/** Keeps one comment on a pull request with the reviews of its stacks. */
+/** Maintains a single pull request comment with the reviews of the affected stacks. */
 import { lstat, readFile } from "node:fs/promises";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
@@ -6,7 +6,7 @@ import { connect, createOnce, dependabot, once, refusal } from "./support/api.ts
 import { checked, needed, program, text } from "./support/program.ts";
 import { commentOf, marker, parseReview } from "./support/review.ts";
 
-const line = {
+const commandLine = {
   usage: "node github/comment.ts --pull-request N [--commit SHA] [--run-url URL] [FILE…]",
   options: { "pull-request": needed, commit: text, "run-url": text },
   allowPositionals: true,
@@ -14,7 +14,7 @@ const line = {
 
 const permission = "pull-requests: write";
 
-await program(line, async ({ values, positionals: files }) => {
+await program(commandLine, async ({ values, positionals: files }) => {
   const number = Number(checked("pull-request", values["pull-request"]));
   const runUrl = checked("run-url", values["run-url"]);
   const commit = checked("commit", values.commit);
@@ -22,44 +22,45 @@ await program(line, async ({ values, positionals: files }) => {
     files.map(async (file) => parseReview(await readText(file), file)),
   );
   const stacks = reviews.map(({ stack }) => stack);
-  const twice = stacks.find((stack, index) => stacks.indexOf(stack) !== index);
-  if (twice !== undefined) {
-    throw new UserError(`Two files are reviews of stack ${twice}; give one.`);
+  const duplicate = stacks.find((stack, index) => stacks.indexOf(stack) !== index);
+  if (duplicate !== undefined) {
+    throw new UserError(`Two files are reviews of stack ${duplicate}; give one.`);
   }
   const { octokit, place, name, own } = connect(process.env);
   const { data: pullRequest } = await octokit
     .request("GET /repos/{owner}/{repo}/pulls/{pull_number}", { ...place, pull_number: number })
     .catch(refusal(`show pull request ${number} of ${name}`, "pull-requests: read"));
   const { sha, repo } = pullRequest.head;
-  // A fork's run says itself which pull request it is for, so that it could name somebody else's.
+  // A fork's run reports its own pull request number, so it could name someone else's.
   if (commit !== undefined && commit !== sha) {
     throw new UserError(
       `Pull request ${number} is at commit ${sha}, but the review is of ${commit}; its comment is left as it is.`,
     );
   }
-  // The repository of a fork may be gone, and a user as well.
+  // The fork or the user may have been deleted.
   const isFork = (repo as { full_name: string } | null)?.full_name !== name;
   const author = (pullRequest.user as { login: string } | null)?.login;
-  const writtenFor = isFork ? "a fork" : author === dependabot ? "Dependabot" : undefined;
+  const bot = author === dependabot ? "Dependabot" : undefined;
+  const writtenFor = isFork ? "a fork" : bot;
   const body = commentOf({ reviews, writtenFor, commit, runUrl });
 
   const comments = "/repos/{owner}/{repo}/issues/{issue_number}/comments";
   const issue = { ...place, issue_number: number };
   const find = async () => {
-    const all = await octokit
+    const allComments = await octokit
       .paginate(`GET ${comments}`, { ...issue, per_page: 100 })
       .catch(refusal(`list the comments of pull request ${number}`, permission));
-    return (await own(marker, all))[0];
+    return (await own(marker, allComments))[0];
   };
-  const found = await find();
-  if (found?.body === body) {
-    print(`Comment ${found.id} on pull request ${number} is up to date.`);
-  } else if (found !== undefined) {
-    const edited = { ...place, comment_id: Number(found.id), body };
+  const existing = await find();
+  if (existing?.body === body) {
+    print(`Comment ${existing.id} on pull request ${number} is up to date.`);
+  } else if (existing !== undefined) {
+    const edited = { ...place, comment_id: Number(existing.id), body };
     await octokit
       .request("PATCH /repos/{owner}/{repo}/issues/comments/{comment_id}", edited)
-      .catch(refusal(`edit comment ${found.id} on pull request ${number}`, permission));
-    print(`Updated comment ${found.id} on pull request ${number}.`);
+      .catch(refusal(`edit comment ${existing.id} on pull request ${number}`, permission));
+    print(`Updated comment ${existing.id} on pull request ${number}.`);
   } else if (reviews.length === 0) {
     print(`The change concerns no stack, and pull request ${number} has no comment.`);
   } else {
@@ -72,7 +73,7 @@ await program(line, async ({ values, positionals: files }) => {
   }
 });
 
-/** Reads a file, but follows no link: an artifact of a fork could contain one to a file with secrets. */
+/** Reads a file without following symlinks: a fork's artifact could link to a file with secrets. */
 async function readText(file: string): Promise<string> {
   try {
     if ((await lstat(file)).isFile()) return await readFile(file, "utf8");

@@ -1,32 +1,32 @@
-/** Prints the stacks that a change concerns, as a JSON array for a workflow's matrix. */
+/** Prints the stacks that a change affects, as a JSON array for a workflow's matrix. */
 import { UserError } from "../lib/host/errors.ts";
 import { type CommandError, run } from "../lib/host/run.ts";
 import { program, text } from "./support/program.ts";
 import { concernOf, deployedStacks } from "./support/stacks.ts";
 import { print, tell } from "../lib/host/printable.ts";
 
-const line = {
+const commandLine = {
   usage: "node github/concernedStacks.ts --base REF [--head REF], or --all [--head REF]",
   options: { base: text, head: text, all: { type: "boolean" } },
 } as const;
 
-await program(line, async ({ values: { base, head = "HEAD", all = false } }) => {
+await program(commandLine, async ({ values: { base, head = "HEAD", all = false } }) => {
   if (all === (base !== undefined)) {
-    throw new UserError(`Give one of --base and --all. Usage: ${line.usage}`);
+    throw new UserError(`Give one of --base and --all. Usage: ${commandLine.usage}`);
   }
-  const to = await commitOf("--head", head);
+  const to = await resolveCommit("--head", head);
   const files = await git("ls-tree", "-z", "--name-only", to);
   if (base === undefined) {
     print(JSON.stringify(deployedStacks(files)));
     return;
   }
-  const from = await commitOf("--base", base);
-  // From where the two have parted, with both names of a file that was renamed.
+  const from = await resolveCommit("--base", base);
+  // Compare from the merge base, and list both names of a renamed file.
   const range = ["--no-renames", "--no-ext-diff", `${from}...${to}`];
   const changed = await git("diff", "-z", "--name-only", ...range).catch((error: unknown) => {
-    const said = (error as CommandError).stderr.trim();
+    const stderr = (error as CommandError).stderr.trim();
     throw new UserError(
-      `git cannot compare ${from} with ${to}: ${said}; fetch the whole history (actions/checkout with fetch-depth: 0).`,
+      `git cannot compare ${from} with ${to}: ${stderr}; fetch the whole history (actions/checkout with fetch-depth: 0).`,
     );
   });
   const { stacks, removed } = concernOf(files, changed);
@@ -39,9 +39,9 @@ await program(line, async ({ values: { base, head = "HEAD", all = false } }) => 
   print(JSON.stringify(stacks));
 });
 
-async function commitOf(option: string, ref: string): Promise<string> {
-  const wanted = ["--verify", "--quiet", "--end-of-options", `${ref}^{commit}`];
-  const [commit = ""] = await git("rev-parse", ...wanted).catch(() => {
+async function resolveCommit(option: string, ref: string): Promise<string> {
+  const args = ["--verify", "--quiet", "--end-of-options", `${ref}^{commit}`];
+  const [commit = ""] = await git("rev-parse", ...args).catch(() => {
     throw new UserError(
       `${option} is "${ref}", which is no commit here; fetch it (actions/checkout with fetch-depth: 0).`,
     );

@@ -1,4 +1,4 @@
-/** Keeps one issue for each stack with its drift: opens, updates, closes and reopens it. */
+/** Maintains one drift issue per stack: opens, updates, closes and reopens it. */
 import { allowedStackNames, isStackName } from "../lib/naming/names.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
@@ -6,14 +6,14 @@ import { connect, createOnce, once, refusal } from "./support/api.ts";
 import { driftBody, isSameDrift, label, markerOf, parseDrift } from "./support/drift.ts";
 import { checked, needed, program, readGiven, text } from "./support/program.ts";
 
-const line = {
+const commandLine = {
   usage: "node github/driftIssue.ts --stack NAME --file FILE [--run-url URL]",
   options: { stack: needed, file: needed, "run-url": text },
 } as const;
 
 const permission = "issues: write";
 
-await program(line, async ({ values: { stack, file, "run-url": link } }) => {
+await program(commandLine, async ({ values: { stack, file, "run-url": link } }) => {
   if (!isStackName(stack)) {
     throw new UserError(`--stack is "${stack}", allowed are ${allowedStackNames}.`);
   }
@@ -25,34 +25,34 @@ await program(line, async ({ values: { stack, file, "run-url": link } }) => {
 
   const issues = "/repos/{owner}/{repo}/issues";
 
-  /** The newest open issue that this program has made for the stack, else the newest closed one. */
+  /** The newest open issue that this script created for the stack, else the newest closed one. */
   const find = async () => {
     // The newest come first.
-    const all = await octokit
+    const items = await octokit
       .paginate(`GET ${issues}`, { ...place, labels: label, state: "all", per_page: 100 })
       .catch(refusal(`list the issues of ${name}`, permission));
     // Pull requests are in the list as well.
-    const others = all.filter((one) => one.pull_request === undefined);
-    const made = await own(markerOf(stack), others);
-    return made.find(({ state }) => state === "open") ?? made[0];
+    const realIssues = items.filter((item) => item.pull_request === undefined);
+    const ownIssues = await own(markerOf(stack), realIssues);
+    return ownIssues.find(({ state }) => state === "open") ?? ownIssues[0];
   };
   const create = async () => {
     const title = `Drift in stack ${stack}`;
-    const wanted = { ...place, title, body, labels: [label], ...once };
-    const { data } = await octokit.request(`POST ${issues}`, wanted);
-    // GitHub drops labels without a word that the token may not set.
+    const parameters = { ...place, title, body, labels: [label], ...once };
+    const { data } = await octokit.request(`POST ${issues}`, parameters);
+    // GitHub silently drops labels that the token may not set.
     if (data.labels.length > 0) return data;
     throw new UserError(
       `Issue ${data.number} is open without the label ${label}, by which it is found; give the job the permission ` +
         `\`${permission}\`.`,
     );
   };
-  const found = await find();
-  if (found === undefined && !hasDrift) {
+  const existing = await find();
+  if (existing === undefined && !hasDrift) {
     print(`Stack ${stack} has not drifted, and has no issue.`);
     return;
   }
-  if (found === undefined) {
+  if (existing === undefined) {
     const { number } = await createOnce(find, create).catch(
       refusal(`open an issue in ${name}`, permission),
     );
@@ -60,33 +60,33 @@ await program(line, async ({ values: { stack, file, "run-url": link } }) => {
     return;
   }
 
-  const issue = { ...place, issue_number: found.number };
+  const issue = { ...place, issue_number: existing.number };
   const edit = (changes: { readonly state?: "open" | "closed"; readonly body?: string }) =>
     octokit
       .request(`PATCH ${issues}/{issue_number}`, { ...issue, ...changes })
-      .catch(refusal(`edit issue ${found.number}`, permission));
-  const say = (what: string) => {
+      .catch(refusal(`edit issue ${existing.number}`, permission));
+  const addComment = (what: string) => {
     const run = runUrl === undefined ? "" : ` [This run](${runUrl}) found that.`;
     const comment = { ...issue, body: `Stack \`${stack}\` ${what}.${run}` };
     return octokit
       .request(`POST ${issues}/{issue_number}/comments`, comment)
-      .catch(refusal(`write a comment on issue ${found.number}`, permission));
+      .catch(refusal(`write a comment on issue ${existing.number}`, permission));
   };
-  const isOpen = found.state === "open";
+  const isOpen = existing.state === "open";
   if (!hasDrift && !isOpen) {
-    print(`Stack ${stack} has not drifted, and issue ${found.number} is closed.`);
+    print(`Stack ${stack} has not drifted, and issue ${existing.number} is closed.`);
   } else if (!hasDrift) {
-    await say("is as declared again");
+    await addComment("is as declared again");
     await edit({ state: "closed" });
-    print(`Stack ${stack} has not drifted: closed issue ${found.number}.`);
+    print(`Stack ${stack} has not drifted: closed issue ${existing.number}.`);
   } else if (!isOpen) {
     await edit({ state: "open", body });
-    await say("has drifted again");
-    print(`Stack ${stack} has drifted again: reopened issue ${found.number}.`);
-  } else if (isSameDrift(found.body ?? "", body)) {
-    print(`Stack ${stack} has drifted as issue ${found.number} says.`);
+    await addComment("has drifted again");
+    print(`Stack ${stack} has drifted again: reopened issue ${existing.number}.`);
+  } else if (isSameDrift(existing.body ?? "", body)) {
+    print(`Stack ${stack} has drifted as issue ${existing.number} says.`);
   } else {
     await edit({ body });
-    print(`Stack ${stack} has drifted further: updated issue ${found.number}.`);
+    print(`Stack ${stack} has drifted further: updated issue ${existing.number}.`);
   }
 });

@@ -1,22 +1,22 @@
-/** Refuses a plan that is not the one of a merged pull request. */
+/** Rejects a plan that does not belong to the merged pull request. */
 import { lstatSync, readFileSync } from "node:fs";
 import { UserError } from "../lib/host/errors.ts";
 import { isMap, parseJson } from "../lib/host/json.ts";
 import type { ProposedChange } from "../lib/review/preview.ts";
 import { checked, program, text } from "./support/program.ts";
 
-const line = {
+const commandLine = {
   usage: "node github/reviewedPlan.ts [--pull-request N --commit SHA] FILE",
   options: { "pull-request": text, commit: text },
   allowPositionals: true,
 } as const;
 
-await program(line, ({ values: { "pull-request": number, commit }, positionals: files }) => {
+await program(commandLine, ({ values: { "pull-request": number, commit }, positionals: files }) => {
   const [file] = files;
   if (file === undefined || files.length > 1) {
-    throw new UserError(`Name one file. Usage: ${line.usage}`);
+    throw new UserError(`Name one file. Usage: ${commandLine.usage}`);
   }
-  // A workflow that calls another one without them passes empty ones.
+  // A calling workflow that omits these inputs passes empty strings.
   const merged =
     number || commit
       ? {
@@ -24,20 +24,20 @@ await program(line, ({ values: { "pull-request": number, commit }, positionals: 
           commit: checked("commit", commit ?? ""),
         }
       : undefined;
-  const fault = planError(file, merged);
-  if (fault === undefined) return;
+  const problem = planError(file, merged);
+  if (problem === undefined) return;
   throw new UserError(
-    `The plan ${file} ${fault}, so nothing was deployed; run \`deploy\` by hand.`,
+    `The plan ${file} ${problem}, so nothing was deployed; run \`deploy\` by hand.`,
   );
 });
 
 /**
- * What is wrong with a file from the artifact of a run: whoever may push a branch can put anything into it.
+ * Validates a plan from a run's artifact. Anyone who can push a branch controls its content.
  *
- * @param merged undefined: the plan may be of anything.
+ * @param merged if undefined, the plan may belong to any change.
  */
 function planError(file: string, merged: ProposedChange | undefined): string | undefined {
-  // A link could lead to the key to the engine.
+  // A symlink could point to the Docker engine's key.
   if (!lstatSync(file, { throwIfNoEntry: false })?.isFile()) return "is not a regular file";
   const plan = parseJson(readFileSync(file, "utf8"));
   const origin = isMap(plan) ? plan["serf"] : undefined;
@@ -46,7 +46,7 @@ function planError(file: string, merged: ProposedChange | undefined): string | u
   const { pullRequest, commit = "an unknown commit" } = (origin["change"] ??
     {}) as Partial<ProposedChange>;
   if (pullRequest === merged.pullRequest && commit === merged.commit) return undefined;
-  const found =
+  const planSource =
     pullRequest === undefined ? "no pull request" : `pull request ${pullRequest} at ${commit}`;
-  return `belongs to ${found}, and pull request ${merged.pullRequest} was merged at ${merged.commit}`;
+  return `belongs to ${planSource}, and pull request ${merged.pullRequest} was merged at ${merged.commit}`;
 }

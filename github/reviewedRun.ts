@@ -4,34 +4,34 @@ import { print, tell } from "../lib/host/printable.ts";
 import { connect, dependabot, refusal } from "./support/api.ts";
 import { checked, needed, program } from "./support/program.ts";
 
-const line = {
+const commandLine = {
   usage: "node github/reviewedRun.ts --commit SHA --workflow FILE",
   options: { commit: needed, workflow: needed },
 } as const;
 
-await program(line, async ({ values: { commit: given, workflow } }) => {
-  const commit = checked("commit", given);
+await program(commandLine, async ({ values: { commit: commitOption, workflow } }) => {
+  const commit = checked("commit", commitOption);
   if (!/^[\w.-]+\.ya?ml$/.test(workflow)) {
     throw new UserError(`--workflow is "${workflow}", allowed is a file's name like preview.yml.`);
   }
-  const found = await findRun(commit, workflow);
-  if (typeof found === "string") {
-    tell(found);
+  const result = await findRun(commit, workflow);
+  if (typeof result === "string") {
+    tell(result);
     process.exitCode = 2;
   } else {
-    print(JSON.stringify(found));
+    print(JSON.stringify(result));
   }
 });
 
-/** @returns a sentence that says why there is none. */
+/** @returns the run, or a message that explains why there is none. */
 async function findRun(commit: string, workflow: string): Promise<object | string> {
   const { octokit, place, name } = connect(process.env);
-  const ofCommit = { ...place, commit_sha: commit, per_page: 100 };
-  const listed = await octokit
-    .paginate("GET /repos/{owner}/{repo}/commits/{commit_sha}/pulls", ofCommit)
+  const parameters = { ...place, commit_sha: commit, per_page: 100 };
+  const pullRequests = await octokit
+    .paginate("GET /repos/{owner}/{repo}/commits/{commit_sha}/pulls", parameters)
     .catch(refusal(`list the pull requests of commit ${commit}`, "pull-requests: read"));
-  const merged = listed.filter(({ merged_at }) => merged_at);
-  // After a rebase the last of its commits.
+  const merged = pullRequests.filter(({ merged_at }) => merged_at);
+  // After a rebase merge, `merge_commit_sha` is the pull request's last commit.
   const pullRequest = merged.find(({ merge_commit_sha }) => merge_commit_sha === commit);
   if (pullRequest === undefined) {
     const [part] = merged;
@@ -54,17 +54,18 @@ async function findRun(commit: string, workflow: string): Promise<object | strin
       per_page: 100,
     })
     .catch(refusal(`list the runs of ${workflow}`, "actions: read"));
-  // Forks and other branches can have runs of the same commit, with another workflow, and GitHub does not say of a closed
-  // pull request which runs it had. Of two from one branch the plan says which it is of; see `reviewedPlan.ts`.
-  const own = runs.filter(
+  // Forks and other branches can have runs of the same commit with a different workflow, and GitHub does not list the
+  // runs of a closed pull request. If one branch had two pull requests, the plan identifies its own; see
+  // `reviewedPlan.ts`.
+  const matchingRuns = runs.filter(
     ({ head_repository, head_branch, head_sha, pull_requests }) =>
       (head_repository as { full_name: string } | null)?.full_name === name &&
       head_branch === head.ref &&
       head_sha === head.sha &&
-      (!pull_requests?.length || pull_requests.some((one) => one.number === number)),
+      (!pull_requests?.length || pull_requests.some((candidate) => candidate.number === number)),
   );
-  const started = (run: (typeof own)[number]) => run.run_started_at ?? run.created_at;
-  const [run] = own.sort((a, b) => (started(a) < started(b) ? 1 : -1));
+  const startTime = (run: (typeof matchingRuns)[number]) => run.run_started_at ?? run.created_at;
+  const [run] = matchingRuns.sort((a, b) => (startTime(a) < startTime(b) ? 1 : -1));
   if (run === undefined) {
     return (
       `No run of ${workflow} has succeeded for ${head.sha}, the last commit of pull request ${number}: there is no ` +

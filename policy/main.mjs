@@ -1,5 +1,5 @@
-// The SDK compiles TypeScript that it loads itself, with a compiler that is too old for this project's. What this
-// file imports is run by Node.js as it is.
+// The SDK compiles the TypeScript that it loads with a compiler too old for this project. Node.js runs this file's
+// imports directly.
 import { PolicyPack } from "@pulumi/policy";
 import { policiesOf } from "./pack.ts";
 import { resourceRules, stackRules } from "./rules/all.ts";

@@ -21,9 +21,9 @@ export function policiesOf(
   return [noteInputs, ...resourceRules.map(resourcePolicy), ...stackRules.map(stackPolicy)];
 }
 
-function resourcePolicy({ types, check, ...named }: ResourceRule): ResourceValidationPolicy {
+function resourcePolicy({ types, check, ...metadata }: ResourceRule): ResourceValidationPolicy {
   return {
-    ...named,
+    ...metadata,
     validateResource: ({ type, urn }, report) => {
       if (types?.includes(type) === false) return;
       for (const message of check(noted(urn))) report(message);
@@ -31,7 +31,7 @@ function resourcePolicy({ types, check, ...named }: ResourceRule): ResourceValid
   };
 }
 
-function stackPolicy({ settings, check, ...named }: StackRule): StackValidationPolicy {
+function stackPolicy({ settings, check, ...metadata }: StackRule): StackValidationPolicy {
   const properties = Object.fromEntries(
     Object.entries(settings ?? {}).map(([key, value]) => [
       key,
@@ -39,19 +39,20 @@ function stackPolicy({ settings, check, ...named }: StackRule): StackValidationP
     ]),
   );
   return {
-    ...named,
+    ...metadata,
     ...(settings && { configSchema: { properties } }),
     validateStack: (stack, report) => {
       const resources = stack.resources.filter(({ type }) => !type.startsWith("pulumi:"));
-      for (const { message, urn } of check(resources.map(placedOf), stack.getConfig())) {
+      for (const { message, urn } of check(resources.map(withDependencies), stack.getConfig())) {
         report(message, urn);
       }
     },
   };
 }
 
-function placedOf({ urn, dependencies, propertyDependencies }: PolicyResource): Placed {
-  const urnsOf = (resources: readonly PolicyResource[]) => resources.map((one) => one.urn);
+function withDependencies({ urn, dependencies, propertyDependencies }: PolicyResource): Placed {
+  const urnsOf = (resources: readonly PolicyResource[]) =>
+    resources.map((resource) => resource.urn);
   return {
     ...noted(urn),
     dependencies: urnsOf(dependencies),
@@ -61,11 +62,11 @@ function placedOf({ urn, dependencies, propertyDependencies }: PolicyResource): 
   };
 }
 
-// What the policies know of the resources. The SDK shows a policy neither which inputs are secret nor the inputs of a
-// whole stack, and an input that is not known yet ends it. A remediation is given all of that before any policy is
-// asked, so one that changes nothing notes it down.
+// The policies' view of the resources. The SDK gives a policy neither which inputs are secret nor the inputs of a whole
+// stack, and reading an unknown input aborts the policy. A remediation receives all of that before any policy runs, so
+// a no-op remediation records it.
 
-const notes = new Map<string, Declared>();
+const recordedResources = new Map<string, Declared>();
 
 export const noteInputs = {
   name: "inputs",
@@ -73,8 +74,8 @@ export const noteInputs = {
   enforcementLevel: "remediate",
   remediateResource: ({ type, urn, name, props, opts }) => {
     const secretInputs: string[] = [];
-    const inputs = plain(props, "", secretInputs) as Declared["inputs"];
-    notes.set(urn, {
+    const inputs = unwrap(props, "", secretInputs) as Declared["inputs"];
+    recordedResources.set(urn, {
       type,
       urn,
       name,
@@ -89,8 +90,8 @@ export const noteInputs = {
 
 /** @throws Error if {@link noteInputs} was switched off, since then no policy could find anything. */
 export function noted(urn: string): Declared {
-  const note = notes.get(urn);
-  if (note !== undefined) return note;
+  const resource = recordedResources.get(urn);
+  if (resource !== undefined) return resource;
   throw new Error(
     `The policy "${noteInputs.name}" has another level than "remediate", so the others have nothing to look at. Add ` +
       `"${noteInputs.name}": "remediate" to the settings of the policies.`,
@@ -98,26 +99,26 @@ export function noted(urn: string): Declared {
 }
 
 /**
- * A copy of inputs without the SDK's proxies, which hide secrets, and throw if somebody reads an unknown value. A
- * property's descriptor does not go through them.
+ * Copies inputs without the SDK's proxies, which hide secrets and throw when an unknown value is read. Property
+ * descriptors bypass the proxies.
  *
- * @param secrets gets the paths of secrets.
+ * @param secrets collects the paths of secrets.
  */
-function plain(value: unknown, path: string, secrets: string[]): unknown {
+function unwrap(value: unknown, path: string, secrets: string[]): unknown {
   if (typeof value !== "object" || value === null) return value;
   const entries = Object.keys(value).map((key) => {
-    const at = path === "" ? key : `${path}.${key}`;
+    const childPath = path === "" ? key : `${path}.${key}`;
     const isSecret = Object.getOwnPropertyDescriptor(value, key)?.value instanceof Secret;
-    if (isSecret) secrets.push(at);
-    const found = read(value as Declared["inputs"], key);
-    // The official command plugin has an empty text for a secret that is not known yet.
-    if (isSecret && found === "") return [key, unknownValue] as const;
-    return [key, plain(found, at, secrets)] as const;
+    if (isSecret) secrets.push(childPath);
+    const property = readProperty(value as Declared["inputs"], key);
+    // The official command plugin uses an empty string for a secret that is not known yet.
+    if (isSecret && property === "") return [key, unknownValue] as const;
+    return [key, unwrap(property, childPath, secrets)] as const;
   });
   return Array.isArray(value) ? entries.map(([, inner]) => inner) : Object.fromEntries(entries);
 }
 
-function read(value: Declared["inputs"], key: string): unknown {
+function readProperty(value: Declared["inputs"], key: string): unknown {
   try {
     return value[key];
   } catch (error) {

@@ -13,7 +13,7 @@ export type Argument = Pick<Setting<unknown>, "description"> &
 
 export type Arguments = Readonly<Record<string, Argument>>;
 
-/** What is in arguments that are maps or lists, by the name of the type. */
+/** The fields of nested arguments (maps and lists), by type name. */
 export const parts: Readonly<Record<string, Arguments>> = {
   SerfGroupArgs: {
     count: { ...table.joiners, description: "How many joiners the group has", meaning: "" },
@@ -39,7 +39,7 @@ export const parts: Readonly<Record<string, Arguments>> = {
   },
   SerfTlsArgs: tlsSettings,
   SerfLimitsArgs: Object.fromEntries(
-    // Their defaults are those of the setting that has them.
+    // The defaults come from the parent setting.
     Object.entries(limitSettings).map(([key, { argument, description, allowed }]) => [
       key,
       { ...(argument !== undefined && { argument }), description, allowed },
@@ -77,7 +77,7 @@ const defaults: Readonly<Record<string, string>> = {
 export const clusterArguments = Object.fromEntries(
   Object.entries<Argument>(table)
     .filter(([key]) => !(key in notArguments))
-    .map(([key, one]) => [key, { ...one, default: defaults[key] ?? one.default }]),
+    .map(([key, setting]) => [key, { ...setting, default: defaults[key] ?? setting.default }]),
 ) as Arguments;
 
 export function argumentTypes(): string {
@@ -108,21 +108,23 @@ export function typeOf(key: string, { argument }: Argument): string {
   );
 }
 
-/** Only what has neither a default nor a meaning without a value must be given. */
+/** An empty `meaning` marks a required argument: it has no default and no meaning when unset. */
 export function isRequired({ meaning }: Argument): boolean {
   return meaning === "";
 }
 
-/** @param hasWords whether the type lists the words that are allowed. Default: it does. */
-export function sentences(setting: Argument, hasWords = true): string {
+/** @param typeListsValues whether the type already lists the allowed values. Default: true. */
+export function sentences(setting: Argument, typeListsValues = true): string {
   const { description, allowed, argument, meaning, default: fallback } = setting;
   const isInType =
-    allowed === undefined || argument === "boolean" || (hasWords && argument?.startsWith('"'));
-  const what = isInType ? `${description}.` : `${description}: ${allowed}.`;
-  const isGiven = meaning === "" || (meaning ?? fallback) === undefined;
-  return isGiven
-    ? what
-    : `${what} Default: ${meaning ?? (fallback === "{}" || fallback === "[]" ? "none" : fallback!)}.`;
+    allowed === undefined ||
+    argument === "boolean" ||
+    (typeListsValues && argument?.startsWith('"'));
+  const summary = isInType ? `${description}.` : `${description}: ${allowed}.`;
+  const hasNoDefault = meaning === "" || (meaning ?? fallback) === undefined;
+  if (hasNoDefault) return summary;
+  const isEmpty = fallback === "{}" || fallback === "[]";
+  return `${summary} Default: ${meaning ?? (isEmpty ? "none" : fallback!)}.`;
 }
 
 function comment(text: string): string[] {

@@ -5,9 +5,9 @@ import { type CommandError, run } from "../../lib/host/run.ts";
 import { main } from "../setup/main.ts";
 import { readSources, testsOf, changedFiles } from "./dependencies.ts";
 
-/** The programs and their arguments. They are run from node_modules, so that their versions are those of the lock file. */
+/** The command line of each check. Tools run from node_modules, so they have the lock file's versions. */
 const checks = {
-  // The compiler in Go takes a fifth of the time. ESLint needs the one in JavaScript, the package `typescript`.
+  // The native compiler takes a fifth of the time. ESLint needs the JavaScript compiler, the package `typescript`.
   types: "node_modules/typescript-native/bin/tsc --pretty",
   "types of the page": "node_modules/typescript-native/bin/tsc --project cli/page",
   lint: "cli/development/lint.ts",
@@ -45,15 +45,15 @@ await main(async () => {
     console.log(help);
     return 0;
   }
-  // None: all.
-  const reached = values.changed ? (testsOf(changedFiles(), readSources()) ?? []) : [];
-  const unitTests = { "unit tests": [tests, ...reached].join(" ") };
-  const wanted = { ...checks, ...(!values["no-tests"] && unitTests) };
+  // An empty list runs all tests.
+  const affectedTests = values.changed ? (testsOf(changedFiles(), readSources()) ?? []) : [];
+  const unitTests = { "unit tests": [tests, ...affectedTests].join(" ") };
+  const selectedChecks = { ...checks, ...(!values["no-tests"] && unitTests) };
   const env = { ...process.env, FORCE_COLOR: process.stdout.isTTY ? "1" : "0" };
   const results = await Promise.all(
-    Object.entries(wanted).map(async ([name, line]) => {
+    Object.entries(selectedChecks).map(async ([name, commandLine]) => {
       const start = Date.now();
-      const result = await run(process.execPath, line.split(" "), { env, timeout: 0 }).catch(
+      const result = await run(process.execPath, commandLine.split(" "), { env, timeout: 0 }).catch(
         (error: unknown) => error as CommandError,
       );
       const seconds = ((Date.now() - start) / 1000).toFixed(1);

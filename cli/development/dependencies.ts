@@ -4,11 +4,11 @@ import { readFileSync, existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { UserError } from "../../lib/host/errors.ts";
 
-/** The text of each file of code and each document, by its path. */
+/** The content of each source file and document, by path. */
 type Sources = ReadonlyMap<string, string>;
 
 export function readSources(): Sources {
-  // With new files, and without those that git ignores.
+  // Includes untracked files, but not ignored ones.
   const kinds = ["--cached", "--others", "--exclude-standard", "--deduplicate"];
   const files = git("ls-files", "-z", ...kinds, "--", "*.ts", "*.mjs", "*.md");
   const present = files.filter((file) => existsSync(file));
@@ -16,44 +16,47 @@ export function readSources(): Sources {
 }
 
 /**
- * A path in quotes: an import, a type that a comment imports, a document that a test reads, or a program that it starts.
- * A path that is none of these does no harm: the checks then do more than they must.
+ * A quoted path: an import, a type import in a comment, a document that a test reads, or a script that a test runs. A
+ * false match is harmless: the checks only do extra work.
  */
 const quotedPath = /["'`]([\w./-]+\.(?:ts|mjs|md))["'`]/g;
 
-/** Each file with itself and everything that it depends on, directly or not. */
+/** Maps each file to itself and its transitive dependencies. */
 export function dependenciesOf(sources: Sources): Map<string, ReadonlySet<string>> {
-  const direct = new Map([...sources].map(([file, text]) => [file, directOf(file, text, sources)]));
+  const direct = new Map(
+    [...sources].map(([file, text]) => [file, directDependencies(file, text, sources)]),
+  );
   return new Map(
     [...sources.keys()].map((file) => {
-      const all = new Set([file]);
-      // The loop also visits what is added on the way.
-      for (const one of all) for (const next of direct.get(one)!) all.add(next);
-      return [file, all];
+      const transitive = new Set([file]);
+      // The loop also visits entries added during iteration.
+      for (const dependency of transitive)
+        for (const next of direct.get(dependency)!) transitive.add(next);
+      return [file, transitive];
     }),
   );
 }
 
-function directOf(file: string, text: string, sources: Sources): string[] {
+function directDependencies(file: string, text: string, sources: Sources): string[] {
   if (file.endsWith(".md")) return [];
   const paths = [...text.matchAll(quotedPath)].flatMap(([, path]) => [
     join(dirname(file), path!),
-    // Programs are started, and documents are read, from the project's folder. Nobody starts `index.ts`, which many name.
+    // Scripts and documents are named relative to the project root. `index.ts` is often mentioned, but never run.
     ...(path === "index.ts" ? [] : [join(path!)]),
   ]);
-  // A test may start the program that it tests by a name that it puts together.
+  // A test may build the path of the script under test at run time.
   const [, tested] = /^test\/unit\/(.*)\.test\.ts$/.exec(file) ?? [];
   if (tested !== undefined) paths.push(`${tested}.ts`, `${tested}.mjs`);
   return paths.filter((path) => sources.has(path));
 }
 
 /**
- * What the types of other files can depend on in a file: its declarations, or its whole text where some of their types are
- * inferred. A change inside a function is then none for the files that import it.
+ * The part of a file that other files' types can depend on: its declarations, or its whole content if some of their
+ * types are inferred. A change inside a function body then does not affect importing files.
  */
 export async function declarationsIn(file: string, text: string): Promise<string> {
   if (!file.endsWith(".ts")) return text;
-  // It takes a third of a second to load, and mostly nothing has changed.
+  // Imported lazily: TypeScript takes a third of a second to load, and usually nothing has changed.
   const { default: typescript } = await import("typescript");
   const { outputText, diagnostics } = typescript.transpileDeclaration(text, {
     fileName: file,
@@ -63,18 +66,18 @@ export async function declarationsIn(file: string, text: string): Promise<string
 }
 
 /**
- * The unit tests that a change reaches. Undefined: all, since nobody knows which of them use what is neither code nor a
- * document, or was removed.
+ * The unit tests that a change affects. Undefined means all tests: the dependents of a removed file, or of a file that
+ * is neither code nor a document, are unknown.
  */
 export function testsOf(changed: readonly string[], sources: Sources): string[] | undefined {
   if (!changed.every((file) => sources.has(file))) return undefined;
-  const reached = [...dependenciesOf(sources)]
+  const affected = [...dependenciesOf(sources)]
     .filter(([file]) => /^test\/unit\/.*\.test\.ts$/.test(file))
     .filter(([, dependencies]) => changed.some((file) => dependencies.has(file)))
     .map(([file]) => file);
   // These two read files of the whole project.
   const always = ["test/unit/documents.test.ts", "test/unit/versions.test.ts"];
-  return [...new Set([...always, ...reached])];
+  return [...new Set([...always, ...affected])];
 }
 
 function git(...args: readonly string[]): string[] {

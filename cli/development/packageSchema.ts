@@ -1,4 +1,4 @@
-/** Writes the schema by which Pulumi generates the types of `SerfCluster` in other languages. */
+/** Generates the schema from which Pulumi generates the types of `SerfCluster` in other languages. */
 import { clusterType } from "../../lib/cluster/state/ownResources.ts";
 import { secretArguments } from "../../lib/settings/arguments.ts";
 import {
@@ -94,20 +94,20 @@ export function packageSchema(): string {
 }
 
 function inputs(settings: Arguments) {
-  const all = Object.entries(settings);
-  const properties = all.map(([key, setting]) => {
+  const entries = Object.entries(settings);
+  const properties = entries.map(([key, setting]) => {
     const spec = typeSpec(typeOf(key, setting), setting, secretArguments.includes(key));
     return [key, { ...spec, description: sentences(setting, false) }] as const;
   });
   return {
     properties: Object.fromEntries(properties),
-    required: all.filter(([, setting]) => isRequired(setting)).map(([key]) => key),
+    required: entries.filter(([, setting]) => isRequired(setting)).map(([key]) => key),
   };
 }
 
 /**
- * A TypeScript type in the terms of the schema. What may be an output is plain all the same if it is no secret: another type
- * would break programs in Go, where the two differ.
+ * Converts a TypeScript type to a schema type. A `pulumi.Input` stays plain unless it is a secret: changing that would
+ * break Go programs, where plain and input types differ.
  */
 function typeSpec(type: string, setting: Argument, isSecret: boolean): TypeSpec {
   const [, input] = /^pulumi\.Input<(.*)>$/.exec(type) ?? [];
@@ -126,15 +126,18 @@ function typeSpec(type: string, setting: Argument, isSecret: boolean): TypeSpec 
     return { type: "array", items: typeSpec(item, setting, isSecret), plain: true };
   if (type.startsWith("Serf")) return { ...reference(type), plain: true };
   if (type.startsWith('"')) return { type: "string", plain: true };
-  const either = type.split(" | ");
-  if (either.length > 1) {
-    return { oneOf: either.map((one) => typeSpec(one, setting, isSecret)), plain: true };
+  const unionMembers = type.split(" | ");
+  if (unionMembers.length > 1) {
+    return {
+      oneOf: unionMembers.map((member) => typeSpec(member, setting, isSecret)),
+      plain: true,
+    };
   }
-  const isWhole = setting.allowed?.startsWith("a whole number");
-  return { type: type === "number" && isWhole ? "integer" : type, plain: true };
+  const isInteger = setting.allowed?.startsWith("a whole number");
+  return { type: type === "number" && isInteger ? "integer" : type, plain: true };
 }
 
-/** In other languages the package's name stands before the type's, and Pulumi may append `Args`. */
+/** Other languages prefix the type with the package name, and Pulumi may append `Args`. */
 function token(name: string): string {
   return `serf:index:${name.replace(/^Serf|Args$/g, "")}`;
 }

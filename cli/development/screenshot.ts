@@ -1,4 +1,4 @@
-/** `npm run screenshot`: brings a small site up, takes the README's picture of its page, and takes it down again. */
+/** `npm run screenshot`: deploys a small site, takes the README's screenshot of its status page, and destroys it. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rm, writeFile } from "node:fs/promises";
@@ -28,7 +28,7 @@ const config = {
 await main(async () => {
   const browser = await startBrowser();
   if (typeof browser === "string") throw new UserError(browser);
-  // JSON is YAML. A stack of the user's that has this name is left alone.
+  // JSON is valid YAML. The flag "wx" protects an existing stack with this name.
   await writeFile(configFile(stack), JSON.stringify({ config }), { flag: "wx" });
   try {
     if ((await cli("start")) !== 0) return 1;
@@ -56,7 +56,7 @@ await main(async () => {
     return 0;
   } finally {
     await browser.close();
-    // With the file another `npm stop` can go on where this one has failed.
+    // Keep the file if stopping fails, so that `npm stop` can be retried.
     if ((await cli("stop", "--yes")) === 0) await rm(configFile(stack));
   }
 });
@@ -65,7 +65,7 @@ function cli(name: string, ...args: string[]): Promise<number> {
   return foreground(process.execPath, [`cli/${name}.ts`, "--stack", stack, ...args]);
 }
 
-/** As many as a small shop has, more at one time than at another. */
+/** Simulates the fluctuating traffic of a small shop. */
 async function sendRequests(signal: AbortSignal): Promise<void> {
   for (let count = 0; !signal.aborted; count++) {
     const path = count % 4 === 0 ? "cart" : "";

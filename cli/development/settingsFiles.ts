@@ -42,17 +42,17 @@ function withSchema(text: string): string {
 function withTopics(text: string): string {
   const contents = topics.map(({ title, settings }) => {
     const anchor = title.toLowerCase().replaceAll(" ", "-");
-    return wrapped(`- [${title}](#${anchor}): ${settings.map(([key]) => code(key)).join(", ")}`);
+    return wrap(`- [${title}](#${anchor}): ${settings.map(([key]) => code(key)).join(", ")}`);
   });
   const sections = topics.flatMap(({ title, note, settings }) => [
     `## ${title}`,
-    ...(note === undefined ? [] : [wrapped(note)]),
-    settings.map(entryOf).join("\n"),
+    ...(note === undefined ? [] : [wrap(note)]),
+    settings.map(formatEntry).join("\n"),
   ]);
   return withParagraphs(text, "settings", [contents.join("\n"), ...sections]);
 }
 
-/** Replaces a part of a document that is between two marks, of which the first one names it. */
+/** Replaces the section of a document between two markers. The first marker names the section. */
 function withParagraphs(text: string, part: string, paragraphs: readonly string[]): string {
   const begin = `<!-- ${part}: made by \`npm run generate\` -->`;
   const from = text.indexOf(begin);
@@ -61,19 +61,19 @@ function withParagraphs(text: string, part: string, paragraphs: readonly string[
   return [text.slice(0, from) + begin, ...paragraphs, text.slice(to)].join("\n\n");
 }
 
-function entryOf([key, setting]: NamedSetting): string {
+function formatEntry([key, setting]: NamedSetting): string {
   const { description, allowed, default: fallback, meaning = code(fallback), change } = setting;
   return [
     `- **${code(key)}**: ${description}.`,
     `  - Allowed: ${allowed}. Default: ${meaning}.`,
     `  - A change: ${change}.`,
   ]
-    .map(wrapped)
+    .map(wrap)
     .join("\n");
 }
 
-/** Breaks a paragraph or an entry of a list into lines, only before words that cannot begin a list. */
-function wrapped(text: string): string {
+/** Wraps a paragraph or list item, breaking only before words that cannot start a Markdown list. */
+function wrap(text: string): string {
   const [, indent = "", mark = ""] = /^( *)(- )?/.exec(text)!;
   const lines = linesOf(text.slice(indent.length).split(/ (?=[\w`(\[])/), 110);
   return indent + lines.join(`\n${indent}${" ".repeat(mark.length)}`);
@@ -87,7 +87,7 @@ type NamedSetting = readonly [key: string, setting: Setting<unknown>];
 
 interface Topic {
   readonly title: string;
-  /** What holds for several of its settings. Default: nothing. */
+  /** A note that applies to several of the topic's settings. Default: none. */
   readonly note?: string;
   readonly settings: readonly NamedSetting[];
 }
@@ -145,5 +145,5 @@ function named(...keys: readonly (keyof typeof table)[]): NamedSetting[] {
 }
 
 function within(map: string, settings: Readonly<Record<string, Setting<unknown>>>): NamedSetting[] {
-  return Object.entries(settings).map(([key, one]) => [`${map}.${key}`, one]);
+  return Object.entries(settings).map(([key, setting]) => [`${map}.${key}`, setting]);
 }

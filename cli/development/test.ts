@@ -1,6 +1,7 @@
 /**
- * `npm test`, `npm run test:failures` and `npm run test:swarm`: runs the tests that the command line names, or else all of their
- * kind. `--record` runs those that measure what the documents publish, and writes the tables there anew.
+ * `npm test`, `npm run test:failures` and `npm run test:swarm`: runs the tests named on the command line, or else all
+ * tests of that kind. `--record` runs the tests that take the published measurements, and rewrites the documents'
+ * tables.
  */
 import { UserError } from "../../lib/host/errors.ts";
 import { foreground } from "../../lib/host/foreground.mjs";
@@ -20,9 +21,9 @@ const kinds = {
 } as const;
 
 await main(async () => {
-  const [kind, ...all] = process.argv.slice(2) as [keyof typeof kinds, ...string[]];
-  // Other package managers than npm pass it on.
-  const typed = all[0] === "--" ? all.slice(1) : all;
+  const [kind, ...rawArgs] = process.argv.slice(2) as [keyof typeof kinds, ...string[]];
+  // Package managers other than npm pass the `--` on.
+  const args = rawArgs[0] === "--" ? rawArgs.slice(1) : rawArgs;
   if (kind === "swarm" && (process.platform !== "linux" || process.getuid?.() !== 0)) {
     throw new UserError(
       "`npm run test:swarm` starts Docker engines in network namespaces, which only root on Linux can. " +
@@ -32,15 +33,15 @@ await main(async () => {
   const { projects, measuring } = kinds[kind];
   // The environment it returns is not needed: the commands that the tests run set up their own.
   await toolchain();
-  const files = typed.filter((one) => one !== "--record");
-  const isRecorded = measuring.length > 0 && files.length < typed.length;
-  const recording = [
+  const files = args.filter((arg) => arg !== "--record");
+  const isRecorded = measuring.length > 0 && files.length < args.length;
+  const recordArgs = [
     "--reporter=default",
     "--reporter=./test/live/support/recording/reporter.ts",
     ...(files.length > 0 ? files : measuring),
   ];
   const config = ["--config", "test/vitest.config.ts"];
-  const chosen = projects.map((name) => `--project=${name}`);
-  const vitest = ["node_modules/vitest/vitest.mjs", "run", ...config, ...chosen];
-  return await foreground(process.execPath, [...vitest, ...(isRecorded ? recording : typed)]);
+  const projectArgs = projects.map((name) => `--project=${name}`);
+  const vitest = ["node_modules/vitest/vitest.mjs", "run", ...config, ...projectArgs];
+  return await foreground(process.execPath, [...vitest, ...(isRecorded ? recordArgs : args)]);
 });

@@ -3,10 +3,10 @@ import { printable } from "../../lib/host/printable.ts";
 /** Errors that only a bug in the code throws. The messages of all other errors are meant for the user. */
 const bugs = [TypeError, ReferenceError, RangeError];
 
-/** Runs a command, which returns its exit code; if it throws, that is `failure`, and for a bug the stack is printed. */
+/** Runs a command that returns an exit code. If it throws, exits with `failure` and prints the stack for bugs. */
 export async function main(command: () => Promise<number>, failure = 1): Promise<void> {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-    // The reader of the output has enough, for example `head`. The command still finishes its work.
+    // The reader, for example `head`, closed the pipe. The command still finishes its work.
     if (error.code !== "EPIPE") throw error;
   });
   try {

@@ -1,8 +1,8 @@
 import { basename } from "node:path";
 
 /**
- * How npm is started: the program and its first arguments. A command that `yarn` or `pnpm` runs has the path of that
- * program where npm puts its own, and neither can install from npm's lock file.
+ * The executable and leading arguments that run npm. Under `yarn` or `pnpm`, `npm_execpath` points to that package
+ * manager, and neither can install from npm's lock file.
  *
  * @param {NodeJS.ProcessEnv} [env]
  * @returns {[file: string, ...args: string[]]}

@@ -2,12 +2,12 @@ import { UserError } from "../../lib/host/errors.ts";
 import { run } from "../../lib/host/run.ts";
 import { npmCommand } from "./npm.mjs";
 
-/** They are often set in npm's environment, for example in CI. Without them a command asks, or says what to type. */
-const harmless = new Set(["yes", "help"]);
+/** Options often set in npm's environment, such as in CI. Without them a command prompts or prints a hint. */
+const harmlessOptions = new Set(["yes", "help"]);
 
 /**
- * Refuses to run when npm has taken an option: the command would not do what the user asked, for example work on
- * another stack. npm passes such an option `--NAME` as the variable `npm_config_NAME` instead of as an argument.
+ * Throws if npm consumed an option, because the command would not do what the user asked; it might use the wrong stack.
+ * npm passes such an option `--NAME` as the variable `npm_config_NAME` instead of as an argument.
  *
  * @param command what the user types, for example `npm stop`.
  * @param names the command's options, and whether each takes a value.
@@ -19,19 +19,19 @@ export async function refuseTakenOptions(
   env: NodeJS.ProcessEnv = process.env,
   isSetting: (name: string, value: string) => Promise<boolean> = isNpmSetting,
 ): Promise<void> {
-  const given = Object.keys(names).filter(
-    (name) => env[variableOf(name)] !== undefined && !harmless.has(name),
+  const setOptions = Object.keys(names).filter(
+    (name) => env[variableOf(name)] !== undefined && !harmlessOptions.has(name),
   );
   const taken: string[] = [];
-  for (const name of given) {
+  for (const name of setOptions) {
     const value = env[variableOf(name)]!;
-    if (!(await isSetting(name, value))) taken.push(asTyped(name, names[name]!, value));
+    if (!(await isSetting(name, value))) taken.push(formatOption(name, names[name]!, value));
   }
   if (taken.length === 0) return;
   const options = taken.join(" ");
   throw new UserError(
     `npm has taken ${options} as an option of its own, so nothing was done. Put \`--\` before it: ` +
-      `\`${command} -- ${options}\`. If you did not type it, unset ${given.map(variableOf).join(", ")} in your ` +
+      `\`${command} -- ${options}\`. If you did not type it, unset ${setOptions.map(variableOf).join(", ")} in your ` +
       "environment.",
   );
 }
@@ -41,17 +41,17 @@ function variableOf(name: string): string {
 }
 
 /** npm passes a switch as "true", and `--no-NAME` as "". An option whose value is missing looks the same. */
-function asTyped(name: string, takesValue: boolean, value: string): string {
+function formatOption(name: string, takesValue: boolean, value: string): string {
   if (value === "") return `--no-${name}`;
   if (takesValue) return `--${name} ${value === "true" ? "…" : value}`;
   return `--${name}`;
 }
 
-/** Asks npm for its configured value, without that variable. */
+/** Compares the value with what npm's configuration has when the variable is unset. */
 async function isNpmSetting(name: string, value: string): Promise<boolean> {
-  const [file, ...before] = npmCommand();
+  const [file, ...npmArgs] = npmCommand();
   const env = { ...process.env, [variableOf(name)]: undefined };
-  const said = await run(file, [...before, "config", "get", name], { env }).catch(() => "");
-  const setting = said.trim();
+  const output = await run(file, [...npmArgs, "config", "get", name], { env }).catch(() => "");
+  const setting = output.trim();
   return setting === value || (setting === "false" && value === "");
 }

@@ -1,6 +1,6 @@
 // Runs a program of this project: `node cli/setup/run.mjs PROGRAM ARGS…`.
 //
-// With what it imports, this file must run on any Node.js from version 18, before packages are installed.
+// This file and its imports must run on Node.js 18 or newer, before any package is installed.
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
@@ -12,12 +12,12 @@ import { mayInstall, npmCommand } from "./npm.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 const modules = join(root, "node_modules");
-const packaged = join(modules, `node-${process.platform}-${process.arch}`, "bin", "node");
+const packagedNode = join(modules, `node-${process.platform}-${process.arch}`, "bin", "node");
 
-// No package needs its install script: the one of @pulumi/command only downloads a plugin. An older Node.js than the
-// packages want may install them, since a newer one is among them. The other options override settings in NODE_ENV, an
-// .npmrc or npm's variables that would leave packages out.
-const installation = (
+// No package needs its install script: that of @pulumi/command only downloads a plugin. An older Node.js than the
+// packages require may install them, since they include a newer Node.js. The other options override settings in
+// NODE_ENV, an .npmrc or npm's variables that would omit packages.
+const installArgs = (
   "ci --ignore-scripts --no-engine-strict --no-audit --no-fund --loglevel=error " +
   "--include=dev --include=optional --include=peer --no-dry-run --no-global"
 ).split(" ");
@@ -34,16 +34,16 @@ function runsTypeScript() {
  */
 function isInstalled() {
   try {
-    const wanted = packagesIn("package-lock.json");
-    const found = packagesIn(join("node_modules", ".package-lock.json"));
-    const isThere = Object.entries(wanted).every(
+    const locked = packagesIn("package-lock.json");
+    const installed = packagesIn(join("node_modules", ".package-lock.json"));
+    const hasAllPackages = Object.entries(locked).every(
       ([path, { version, optional, link }]) =>
         !path.startsWith("node_modules/") ||
         optional ||
         link ||
-        (found[path] !== undefined && found[path].version === version),
+        (installed[path] !== undefined && installed[path].version === version),
     );
-    return isThere && (runsTypeScript() || existsSync(packaged));
+    return hasAllPackages && (runsTypeScript() || existsSync(packagedNode));
   } catch {
     return false;
   }
@@ -68,8 +68,8 @@ async function install() {
   }
   const start = Date.now();
   console.error("setup: installing the Node.js packages of package-lock.json");
-  const [file, ...before] = npmCommand();
-  const code = await foreground(file, [...before, ...installation], {
+  const [file, ...npmArgs] = npmCommand();
+  const code = await foreground(file, [...npmArgs, ...installArgs], {
     cwd: root,
     // On standard error: another program may read the command's standard output.
     stdio: ["inherit", 2, 2],
@@ -84,7 +84,7 @@ async function install() {
 /** A Node.js that runs TypeScript: this one, or the one that was installed as a package. */
 function chooseNode() {
   if (runsTypeScript()) return process.execPath;
-  if (existsSync(packaged)) return packaged;
+  if (existsSync(packagedNode)) return packagedNode;
   console.error(
     `setup: this is Node.js ${process.version}, and 22.18 or newer is needed: https://nodejs.org/en/download`,
   );
@@ -92,8 +92,8 @@ function chooseNode() {
 }
 
 /**
- * Refuses a NODE_OPTIONS with which the project's programs would fail, each in its own way: the Node.js that runs them
- * may be another one than the user's.
+ * Exits early if NODE_OPTIONS would break the project's commands, each with a different error. The Node.js that runs
+ * them may differ from the user's.
  *
  * @param {string} node
  */
@@ -111,7 +111,7 @@ function checkNodeOptions(node) {
   process.exit(1);
 }
 
-/** What the user typed. npm takes out the `--` before a command's options; other package managers pass it on. */
+/** The user's arguments. npm strips the `--` before a command's options; other package managers pass it on. */
 function typedArguments() {
   const [program = "", ...args] = process.argv.slice(2);
   const { npm_config_user_agent: manager = "npm/" } = process.env;
@@ -119,7 +119,7 @@ function typedArguments() {
 }
 
 /** @param {NodeJS.ErrnoException} error */
-function refuse({ message, code, syscall }) {
+function exitWithError({ message, code, syscall }) {
   if (syscall === "spawn npm") {
     console.error(
       "setup: npm is not on the PATH, and the packages are installed with it: https://nodejs.org/en/download",
@@ -137,26 +137,25 @@ function refuse({ message, code, syscall }) {
 }
 
 /**
- * Ends a program when the shell has ended in which npm runs it: npm sends a signal to that shell only, which does not
- * pass it on.
+ * Stops the child when the shell that npm started exits. npm signals only that shell, which does not forward signals.
  *
  * @param {import("node:child_process").ChildProcess} child
  */
-function endWithShell(child) {
+function stopWhenShellExits(child) {
   if (process.env["npm_lifecycle_event"] === undefined) return;
   const shell = process.ppid;
-  const watch = setInterval(() => {
+  const timer = setInterval(() => {
     if (process.ppid === shell) return;
-    clearInterval(watch);
+    clearInterval(timer);
     child.kill("SIGTERM");
   }, 500);
-  child.once("exit", () => clearInterval(watch));
+  child.once("exit", () => clearInterval(timer));
 }
 
 if (!isInstalled()) {
   await withLock(join(root, ".serf", "packages.lock"), async () => {
     if (!isInstalled()) await install();
-  }).catch(refuse);
+  }).catch(exitWithError);
 }
 const node = chooseNode();
 checkNodeOptions(node);
@@ -164,5 +163,5 @@ checkNodeOptions(node);
 const PATH = [dirname(node), process.env["PATH"]].join(delimiter);
 process.exitCode = await foreground(node, typedArguments(), {
   env: { ...process.env, ...proxyEnvironment(process.env), PATH },
-  started: endWithShell,
+  started: stopWhenShellExits,
 });

@@ -3,25 +3,26 @@ import { delimiter, dirname } from "node:path";
 /**
  * The lines that give a POSIX shell the tools, backend and passphrase of the npm scripts, for plain `pulumi`.
  *
- * @param env with the tools.
- * @param before without them.
+ * @param env the environment with the tools.
+ * @param originalEnv the environment without the tools.
  */
-export function shellExports(env: NodeJS.ProcessEnv, before: NodeJS.ProcessEnv): string {
+export function shellExports(env: NodeJS.ProcessEnv, originalEnv: NodeJS.ProcessEnv): string {
   const { PATH = "", ...others } = env;
-  // The program finds the base images by itself, and they differ between Docker engines.
+  // Skip SERF_*: the Pulumi program finds the base images itself, and they differ between Docker engines.
   const changed = Object.entries(others).filter(
-    ([name, value]) => value !== undefined && value !== before[name] && !name.startsWith("SERF_"),
+    ([name, value]) =>
+      value !== undefined && value !== originalEnv[name] && !name.startsWith("SERF_"),
   );
-  // Not the whole path, to which npm has added folders of its own.
-  const known = (before["PATH"] ?? "").split(delimiter);
-  const added = PATH.split(delimiter).filter((folder) => !known.includes(folder));
-  const folders = [...added, dirname(process.execPath)].join(delimiter);
+  // Export only the added folders, because npm has put its own folders on the PATH too.
+  const originalFolders = (originalEnv["PATH"] ?? "").split(delimiter);
+  const addedFolders = PATH.split(delimiter).filter((folder) => !originalFolders.includes(folder));
+  const folders = [...addedFolders, dirname(process.execPath)].join(delimiter);
   return [
-    `export PATH=${shellWord(folders + delimiter)}"$PATH"`,
-    ...changed.map(([name, value]) => `export ${name}=${shellWord(value!)}`),
+    `export PATH=${shellQuote(folders + delimiter)}"$PATH"`,
+    ...changed.map(([name, value]) => `export ${name}=${shellQuote(value!)}`),
   ].join("\n");
 }
 
-function shellWord(text: string): string {
+function shellQuote(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -15,69 +15,75 @@ import { pulumiProvider, hasLogin } from "./parts/pulumi.ts";
 /**
  * Finds all tools at the same time, and provides those that are missing.
  *
- * @param needs whether HAProxy's image is needed as well: only stacks with a balancer do.
+ * @param needs whether the HAProxy image is required too. Only stacks with a balancer need it.
  */
 export function toolchain(needs: { readonly haproxy?: boolean } = {}) {
   const haproxy = needs.haproxy ? haproxyImageProvider : ifPresent(haproxyImageProvider);
-  return provided([engineProvider, clientProvider, baseImageProvider, haproxy], [pulumiProvider]);
+  return provideTools(
+    [engineProvider, clientProvider, baseImageProvider, haproxy],
+    [pulumiProvider],
+  );
 }
 
-/** As {@link toolchain}, but only Pulumi: enough to read a stack's configuration and state. */
+/** Like {@link toolchain}, but only Pulumi: enough to read a stack's configuration and state. */
 export function pulumiTools() {
-  return provided([pulumiProvider]);
+  return provideTools([pulumiProvider]);
 }
 
 /**
- * As {@link pulumiTools}, for a command that then needs the whole toolchain with this machine's engine. If Pulumi must be
- * built, which takes minutes, the engine and its images are provided meanwhile.
+ * Like {@link pulumiTools}, for a command that later needs the whole toolchain with the local Docker engine. If Pulumi
+ * must be built, which takes minutes, the engine and its images are set up in parallel.
  */
 export async function pulumiToolsFirst() {
   const isMissing = mayInstall() && (await pulumiProvider.look()) === undefined;
   return await (isMissing && chosenEngine() === undefined ? toolchain() : pulumiTools());
 }
 
-/** As {@link pulumiTools}, with the base images if the engine already has them. */
+/** Like {@link pulumiTools}, plus the base images if the Docker engine already has them. */
 export function pulumiWithImages() {
-  return provided([pulumiProvider, ifPresent(baseImageProvider), ifPresent(haproxyImageProvider)]);
+  return provideTools([
+    pulumiProvider,
+    ifPresent(baseImageProvider),
+    ifPresent(haproxyImageProvider),
+  ]);
 }
 
-/** A part that is used if it is there, and not provided. */
+/** Makes a provider optional: its part is used if present, but never installed. */
 function ifPresent(provider: Provider): Provider {
   return { ...provider, look: async () => (await provider.look()) ?? { tools: [] } };
 }
 
-/** @param rows what is in different ones is provided at the same time: to build Pulumi takes minutes. */
-async function provided(...rows: readonly (readonly Provider[])[]) {
-  const providers = rows.flat();
+/** @param sequences run in parallel, each in order, because building Pulumi takes minutes. */
+async function provideTools(...sequences: readonly (readonly Provider[])[]) {
+  const providers = sequences.flat();
   const present = await Promise.all(providers.map((provider) => provider.look()));
   const missing = providers[present.indexOf(undefined)];
   if (missing !== undefined && !mayInstall()) {
     throw new UserError(`${missing.missing()} Nothing was installed, since SERF_INSTALL is no.`);
   }
   const failure = new AbortController();
-  const provideRow = async (row: readonly Provider[]) => {
+  const provideSequence = async (sequence: readonly Provider[]) => {
     const parts: Part[] = [];
-    for (const provider of row) {
+    for (const provider of sequence) {
       const part = present[providers.indexOf(provider)] ?? (await provider.look());
       parts.push(part ?? (await provider.provide(failure.signal)));
     }
     return parts;
   };
-  const work = rows.map(provideRow);
-  const all = await Promise.all(work).catch(async (error: unknown) => {
+  const pending = sequences.map(provideSequence);
+  const partsBySequence = await Promise.all(pending).catch(async (error: unknown) => {
     // Without an engine, for example, the rest would be a waste of time.
     failure.abort();
-    await Promise.allSettled(work);
+    await Promise.allSettled(pending);
     throw error;
   });
-  const parts = all.flat();
+  const parts = partsBySequence.flat();
   const folders = [...parts.flatMap(({ path = [] }) => path), process.env["PATH"]];
   const env: NodeJS.ProcessEnv = {
     ...process.env,
     ...Object.fromEntries(parts.flatMap(({ env = {} }) => Object.entries(env))),
     ...(await backendEnv(ownFolder)),
-    // The provider would build with the user's builder and record its name, so that somebody without it would replace
-    // the image.
+    // Otherwise the Docker provider records the user's builder, and anyone without that builder replaces the image.
     BUILDX_BUILDER: undefined,
     PATH: folders.join(delimiter),
   };
@@ -86,25 +92,25 @@ async function provided(...rows: readonly (readonly Provider[])[]) {
   return { env, tools: [node, ...parts.flatMap(({ tools }) => tools)] };
 }
 
-/** What tells Pulumi its backend and passphrase: the user's own, if set, else those in a folder that git ignores. */
+/** The variables for Pulumi's backend and passphrase: the user's if set, else defaults in a git-ignored folder. */
 export async function backendEnv(folder: string): Promise<Record<string, string>> {
   const env = placesAsTyped(process.env);
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  // Pulumi's own order: the variable, the project's file, the login.
-  const isNamed = process.env["PULUMI_BACKEND_URL"] || projectPlaces().backend || hasLogin();
-  // With a token alone Pulumi uses its service. It may be for other projects, so a clone that has stacks goes on with them.
-  const isTokenMeant = process.env["PULUMI_ACCESS_TOKEN"] && !(await hasState(folder));
-  if (!isNamed && !isTokenMeant) {
+  // Pulumi's precedence: the environment variable, the project file, the login.
+  const hasBackend = process.env["PULUMI_BACKEND_URL"] || projectPlaces().backend || hasLogin();
+  // A token alone selects Pulumi Cloud. It may be meant for other projects, so existing local stacks take precedence.
+  const usesPulumiCloud = process.env["PULUMI_ACCESS_TOKEN"] && !(await hasState(folder));
+  if (!hasBackend && !usesPulumiCloud) {
     const state = resolve(folder, "state");
     await mkdir(state, { recursive: true, mode: 0o700 });
     env["PULUMI_BACKEND_URL"] = pathToFileURL(state).href;
   }
-  const own =
+  const userPassphrase =
     process.env["PULUMI_CONFIG_PASSPHRASE"] ?? process.env["PULUMI_CONFIG_PASSPHRASE_FILE"];
-  if (own === undefined) {
+  if (userPassphrase === undefined) {
     const file = resolve(folder, "passphrase");
     // If there is a state but no passphrase, the passphrase was lost: a new one could not decrypt the state.
-    if (!existsSync(file) && !(await hasState(folder))) await makePassphrase(file);
+    if (!existsSync(file) && !(await hasState(folder))) await createPassphrase(file);
     env["PULUMI_CONFIG_PASSPHRASE_FILE"] = file;
   }
   // Pulumi then reads the salt from the state, so configuration files do not need it; see salt.ts.
@@ -112,16 +118,17 @@ export async function backendEnv(folder: string): Promise<Record<string, string>
   return env;
 }
 
-/** Makes paths to the backend and the passphrase absolute: npm and Pulumi run in other folders than the user. */
+/** Makes the backend and passphrase paths absolute, because npm and Pulumi do not run in the user's folder. */
 export function placesAsTyped(env: NodeJS.ProcessEnv): Record<string, string> {
-  const typedIn = env["INIT_CWD"] ?? process.cwd();
-  const places: Record<string, string> = {};
+  const userFolder = env["INIT_CWD"] ?? process.cwd();
+  const absolutePaths: Record<string, string> = {};
   // Pulumi's syntax: `file://` alone is the current folder, `file://~` the home folder.
   const [, path] = /^file:\/\/(?![/~])(.*)$/.exec(env["PULUMI_BACKEND_URL"] ?? "") ?? [];
-  if (path !== undefined) places["PULUMI_BACKEND_URL"] = `${pathToFileURL(typedIn).href}/${path}`;
+  if (path !== undefined)
+    absolutePaths["PULUMI_BACKEND_URL"] = `${pathToFileURL(userFolder).href}/${path}`;
   const file = env["PULUMI_CONFIG_PASSPHRASE_FILE"];
-  if (file) places["PULUMI_CONFIG_PASSPHRASE_FILE"] = resolve(typedIn, file);
-  return places;
+  if (file) absolutePaths["PULUMI_CONFIG_PASSPHRASE_FILE"] = resolve(userFolder, file);
+  return absolutePaths;
 }
 
 /** Whether the backend in the folder has the state of any stack. */
@@ -132,7 +139,7 @@ async function hasState(folder: string): Promise<boolean> {
 }
 
 /** Never replaces an existing passphrase: the state could not be read without it. */
-async function makePassphrase(file: string): Promise<void> {
+async function createPassphrase(file: string): Promise<void> {
   const partial = `${file}.${process.pid}`;
   await writeFile(partial, randomBytes(32).toString("base64url"), { mode: 0o600 });
   try {

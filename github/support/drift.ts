@@ -10,12 +10,12 @@ export type DriftRow = Readonly<Record<(typeof columns)[number], string>>;
 
 export const label = "drift";
 
-/** GitHub refuses a longer text. */
+/** GitHub rejects a longer issue body. */
 export const maxCharacters = 65_536;
 
 const sides: readonly unknown[] = ["configuration", "state", "engine", "membership"];
 
-/** @throws UserError if `npm run drift -- --json` has not printed it, and if it says of anything that it is not known. */
+/** @throws UserError if `text` is not the output of `npm run drift -- --json`, or reports an unknown state. */
 export function parseDrift(text: string, file: string): DriftRow[] {
   const rows = parseJson(text);
   if (!Array.isArray(rows) || !rows.every(isRow)) {
@@ -38,12 +38,12 @@ function isRow(value: unknown): value is DriftRow {
   return columns.every((name) => typeof row[name] === "string") && sides.includes(row["side"]);
 }
 
-/** The first line of the issue, by which it is found. It is not shown. */
+/** The hidden first line that identifies the issue. */
 export function markerOf(stack: string): string {
   return `<!-- serf-cluster: the drift of stack ${stack} -->`;
 }
 
-/** The issue's text, never longer than {@link maxCharacters}. */
+/** The issue body, never longer than {@link maxCharacters}. */
 export function driftBody(stack: string, rows: readonly DriftRow[], runUrl?: string): string {
   const cells = rows.map((row) => columns.map((name) => row[name]));
   for (let shown = rows.length; ; shown = Math.floor(shown / 2)) {
@@ -55,18 +55,18 @@ export function driftBody(stack: string, rows: readonly DriftRow[], runUrl?: str
       ...(hidden > 0 ? [`… and ${hidden} more.`] : []),
       `\`npm run drift -- --stack ${stack}\` lists the differences, \`npm start -- --stack ${stack}\` removes them. This ` +
         "issue is updated while they change, and closed when they are gone.",
-      ...(runUrl === undefined ? [] : [`${runStart}${runUrl}).`]),
+      ...(runUrl === undefined ? [] : [`${runLinkPrefix}${runUrl}).`]),
     ].join("\n\n");
     if (body.length <= maxCharacters) return body;
   }
 }
 
-const runStart = "Found by [this run](";
+const runLinkPrefix = "Found by [this run](";
 
-/** Whether two texts tell of the same drift. Each run has another address. */
-export function isSameDrift(one: string, other: string): boolean {
-  const [a, b] = [one, other].map((text) =>
-    text.replaceAll("\r\n", "\n").split(`\n\n${runStart}`)[0]!.trim(),
+/** Whether two issue bodies describe the same drift, ignoring the link to the run. */
+export function isSameDrift(first: string, second: string): boolean {
+  const [a, b] = [first, second].map((text) =>
+    text.replaceAll("\r\n", "\n").split(`\n\n${runLinkPrefix}`)[0]!.trim(),
   );
   return a === b;
 }

@@ -1,44 +1,44 @@
-/** What the programs share: their arguments, and how they end. */
+/** Argument parsing and error handling shared by the GitHub scripts. */
 import { readFile } from "node:fs/promises";
 import { inspect, parseArgs, type ParseArgsConfig } from "node:util";
 import { UserError } from "../../lib/host/errors.ts";
 import { tell } from "../../lib/host/printable.ts";
 
-/** An option with a value that must be there, and one that may be missing. */
+/** A required and an optional string option. */
 export const needed = { type: "string", default: "" } as const;
 export const text = { type: "string" } as const;
 
-/** What a program accepts, as Node.js wants to know it, and what the user types. */
+/** A script's `parseArgs` configuration and usage line. */
 type ProgramLine = Pick<ParseArgsConfig, "allowPositionals"> & {
   readonly usage: string;
   readonly options: NonNullable<ParseArgsConfig["options"]>;
 };
 
-/** @throws UserError for an argument that is unknown, and for one that is missing. */
+/** @throws UserError for an unknown or missing argument. */
 export function parseProgramLine<const Line extends ProgramLine>(
   { usage, ...line }: Line,
   args: readonly string[],
 ) {
-  let given;
+  let parsed;
   try {
-    given = parseArgs({ ...line, args: [...args] });
+    parsed = parseArgs({ ...line, args: [...args] });
   } catch (error) {
     // Keep the first sentence, which names the argument; the rest is about Node.js's own syntax.
-    const [fault = ""] = (error as Error).message.split(/\.?(?:\s*\n|\. |$)/);
-    throw new UserError(`${fault}. Usage: ${usage}`);
+    const [reason = ""] = (error as Error).message.split(/\.?(?:\s*\n|\. |$)/);
+    throw new UserError(`${reason}. Usage: ${usage}`);
   }
-  const values = given.values as Readonly<Record<string, unknown>>;
+  const values = parsed.values as Readonly<Record<string, unknown>>;
   const missing = Object.keys(line.options).find(
     (name) => line.options[name]!.default === "" && !values[name],
   );
   if (missing !== undefined) throw new UserError(`--${missing} is missing. Usage: ${usage}`);
-  return given;
+  return parsed;
 }
 
-/** Runs a program. The message of a UserError is printed; every other error is a bug. */
+/** Runs a script. The message of a UserError is printed; every other error is a bug. */
 export async function program<const Line extends ProgramLine>(
   line: Line,
-  work: (given: ReturnType<typeof parseProgramLine<Line>>) => void | Promise<void>,
+  work: (parsed: ReturnType<typeof parseProgramLine<Line>>) => void | Promise<void>,
 ): Promise<void> {
   try {
     await work(parseProgramLine(line, process.argv.slice(2)));
@@ -56,9 +56,9 @@ export async function readGiven(option: string, file: string): Promise<string> {
   });
 }
 
-/** What options may be, and how a refusal says it. */
-const forms = {
-  // It is put into a comment.
+/** The pattern of each option, and its description for error messages. */
+const optionFormats = {
+  // The URL is embedded in a Markdown comment.
   "run-url": [
     /^https?:\/\/[^\s()<>]+$/,
     "is an address that begins with https:// and has no spaces or brackets",
@@ -68,8 +68,11 @@ const forms = {
 } as const;
 
 /** Checks an option that may be missing, but not empty. */
-export function checked<T extends string | undefined>(option: keyof typeof forms, value: T): T {
-  const [form, allowed] = forms[option];
-  if (value === undefined || form.test(value)) return value;
+export function checked<T extends string | undefined>(
+  option: keyof typeof optionFormats,
+  value: T,
+): T {
+  const [pattern, allowed] = optionFormats[option];
+  if (value === undefined || pattern.test(value)) return value;
   throw new UserError(`--${option} is "${value}", allowed ${allowed}.`);
 }

@@ -4,36 +4,37 @@ import { UserError } from "../../lib/host/errors.ts";
 import { codeBlock, inert } from "../../lib/host/inert.ts";
 import { inRolloutOrder } from "./stacks.ts";
 
-/** The first line of the comment, by which it is found. It is not shown. */
+/** The hidden first line that identifies the comment. */
 export const marker = "<!-- serf-cluster: the review of this pull request -->";
 
-/** GitHub refuses a longer comment. */
+/** GitHub rejects a longer comment. */
 export const maxCharacters = 65_536;
 
 export interface CommentParts {
   readonly reviews: readonly Review[];
-  /** Who has sent code that nobody here has read, and that has written the reviews; undefined if somebody has. */
+  /** The untrusted source of the code that wrote the reviews; undefined if the code is trusted. */
   readonly writtenFor: "a fork" | "Dependabot" | undefined;
   readonly commit: string | undefined;
-  /** The page with the whole reviews. */
+  /** The page with the full reviews. */
   readonly runUrl: string | undefined;
 }
 
 /** The comment, never longer than {@link maxCharacters}. */
 export function commentOf(parts: CommentParts): string {
   const order = inRolloutOrder(parts.reviews.map(({ stack }) => stack));
-  const reviews = order.map((stack) => parts.reviews.find((one) => one.stack === stack)!);
+  const reviews = order.map((stack) => parts.reviews.find((review) => review.stack === stack)!);
   if (reviews.length === 0)
-    return joined([marker, "This change concerns no stack any more.", footer(parts)]);
+    return joinParagraphs([marker, "This change concerns no stack any more.", footer(parts)]);
   let shown = reviews;
   for (;;) {
     const text = layout(shown, parts, shown !== reviews);
     if (text.length <= maxCharacters) return text;
     const longest = shown.reduce((a, b) => (contentOf(b).length > contentOf(a).length ? b : a));
-    if (contentOf(longest) === "") return joined([marker, fewVerdicts(reviews), footer(parts)]);
-    const less: Partial<Review> =
+    if (contentOf(longest) === "")
+      return joinParagraphs([marker, truncatedVerdicts(reviews), footer(parts)]);
+    const reduction: Partial<Review> =
       longest.changes === undefined ? { lead: "" } : { changes: undefined };
-    shown = shown.map((one) => (one === longest ? { ...one, ...less } : one));
+    shown = shown.map((review) => (review === longest ? { ...review, ...reduction } : review));
   }
 }
 
@@ -42,7 +43,7 @@ function layout(shown: readonly Review[], parts: CommentParts, isReduced: boolea
   const isFolded = shown.length > 1;
   const where =
     parts.runUrl === undefined ? "the job's summary" : `[the job's summary](${parts.runUrl})`;
-  return joined([
+  return joinParagraphs([
     marker,
     shown.map((review) => verdictLine(review, isFolded)).join("\n"),
     parts.writtenFor === undefined
@@ -51,8 +52,8 @@ function layout(shown: readonly Review[], parts: CommentParts, isReduced: boolea
         "review. Read the code before you rely on it.",
     ...shown.map((review) => {
       const text = contentOf(review);
-      const isWhole = text === "" || !isFolded;
-      return isWhole ? text : folded(`Stack <code>${review.stack}</code>`, text);
+      const isInline = text === "" || !isFolded;
+      return isInline ? text : folded(`Stack <code>${review.stack}</code>`, text);
     }),
     isReduced ? `Not everything fits into a comment; ${where} has the whole reviews.` : "",
     footer(parts),
@@ -60,13 +61,13 @@ function layout(shown: readonly Review[], parts: CommentParts, isReduced: boolea
 }
 
 function verdictLine({ stack, verdict, cautions }: Review, isFolded: boolean): string {
-  // A caution must not be hidden in what is folded.
-  const loud = isFolded ? cautions.map((text) => ` **Caution: ${text}**`) : [];
-  return `- \`${stack}\`: ${verdict}${loud.join("")}`;
+  // Cautions must stay visible when the review is collapsed.
+  const visibleCautions = isFolded ? cautions.map((text) => ` **Caution: ${text}**`) : [];
+  return `- \`${stack}\`: ${verdict}${visibleCautions.join("")}`;
 }
 
 function contentOf({ lead, changes }: Review): string {
-  return joined([lead, changes === undefined ? "" : folded("All changes", changes)]);
+  return joinParagraphs([lead, changes === undefined ? "" : folded("All changes", changes)]);
 }
 
 function folded(summary: string, text: string): string {
@@ -74,7 +75,7 @@ function folded(summary: string, text: string): string {
 }
 
 /** As many verdicts as fit, when there are hundreds. */
-function fewVerdicts(reviews: readonly Review[]): string {
+function truncatedVerdicts(reviews: readonly Review[]): string {
   const lines: string[] = [];
   let length = 0;
   for (const review of reviews) {
@@ -93,21 +94,27 @@ function footer({ commit, runUrl }: CommentParts): string {
   return commit === undefined && runUrl === undefined ? "" : `<sub>${what}${where}.</sub>`;
 }
 
-function joined(parts: readonly string[]): string {
+function joinParagraphs(parts: readonly string[]): string {
   return parts.filter((part) => part !== "").join("\n\n");
 }
 
 // Reads the reviews that `npm run preview -- --markdown FILE` writes. A fork may have written them.
 
 /** A review, safe to publish. */
-export type Review = Readonly<ReturnType<typeof parseReview>>;
+export interface Review {
+  readonly stack: string;
+  readonly verdict: string;
+  readonly cautions: string[];
+  readonly lead: string;
+  readonly changes: string | undefined;
+}
 
-/** More characters are not shown of a verdict or a caution. */
-const longestLine = 300;
+/** Verdicts and cautions are truncated to this many characters. */
+const maxLineLength = 300;
 
-/** @throws UserError if it is no review. What is in the file is not repeated, since nobody knows what that is. */
-export function parseReview(text: string, file: string) {
-  // A review is much shorter.
+/** @throws UserError if `text` is not a review. The message does not quote the content, which is untrusted. */
+export function parseReview(text: string, file: string): Review {
+  // A real review is much shorter than this limit.
   const lines = text.slice(0, 200_000).split(/\r?\n/);
   const [, stack = ""] = /^### Stack `([^`]*)`$/.exec(lines[0] ?? "") ?? [];
   const [, verdict] = /^\*\*(.+)\*\*$/.exec(lines[2] ?? "") ?? [];
@@ -125,17 +132,17 @@ export function parseReview(text: string, file: string) {
     cautions: lead.flatMap((line, index) =>
       lead[index - 1] === "> [!CAUTION]" ? [oneLine(line.replace(/^> ?/, ""))] : [],
     ),
-    lead: published(lead),
-    changes: fold === -1 ? undefined : published(changes),
+    lead: sanitizeMarkdown(lead),
+    changes: fold === -1 ? undefined : sanitizeMarkdown(changes),
   };
 }
 
 function oneLine(text: string): string {
-  return inert(text.length > longestLine ? `${text.slice(0, longestLine)}…` : text);
+  return inert(text.length > maxLineLength ? `${text.slice(0, maxLineLength)}…` : text);
 }
 
-/** Lines as Markdown in which only blocks of code are kept as they are. */
-function published(lines: readonly string[]): string {
+/** Converts lines to inert Markdown. Only code blocks are kept verbatim. */
+function sanitizeMarkdown(lines: readonly string[]): string {
   const parts: string[] = [];
   for (let from = 0; from < lines.length;) {
     const fenced = lines.findIndex((line, index) => index >= from && line.startsWith("```"));
@@ -149,5 +156,5 @@ function published(lines: readonly string[]): string {
     parts.push(codeBlock(lines.slice(start + 1, end).join("\n"), language));
     from = end + 1;
   }
-  return joined(parts);
+  return joinParagraphs(parts);
 }

@@ -1,16 +1,16 @@
-/** Which stacks a change concerns. */
+/** Which stacks a change affects. */
 import { isStackName } from "../../lib/naming/names.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { parseJson } from "../../lib/host/json.ts";
 
-/** Stacks that somebody has on his own machine. They are neither reviewed nor deployed. */
+/** Stacks that run on a developer's machine. They are neither reviewed nor deployed. */
 const localStacks: readonly string[] = ["vagrant", "example"];
 
 /** The order in which the environments get a change; all others follow by name. */
 const rolloutOrder: readonly string[] = ["dev", "staging", "prod"];
 
-/** What cannot change what a stack declares: folders end with a slash. All that is not here can. */
-const harmless: readonly RegExp[] = [
+/** Paths that cannot affect what a stack declares; folders end with a slash. Any other path can. */
+const harmlessPaths: readonly RegExp[] = [
   /^(docs|test|machine|github|\.github|\.ci|cli\/development)\//,
   /^[^/]+\.md$/,
   /^(LICENSE|Vagrantfile|renovate\.json|eslint\.config\.mjs|\.dependency-cruiser\.mjs)$/,
@@ -28,18 +28,18 @@ export function deployedStacks(files: readonly string[]): string[] {
 }
 
 /**
- * @param files those in the project's folder after the change.
+ * @param files the files in the project root after the change.
  * @param changed the paths of all files that were added, edited or removed.
  */
 export function concernOf(files: readonly string[], changed: readonly string[]) {
   const deployed = deployedStacks(files);
-  const own = deployedStacks(changed);
-  const concernsAll = changed.some(
-    (file) => stackOf(file) === undefined && !harmless.some((pattern) => pattern.test(file)),
+  const changedStacks = deployedStacks(changed);
+  const affectsAll = changed.some(
+    (file) => stackOf(file) === undefined && !harmlessPaths.some((pattern) => pattern.test(file)),
   );
   return {
-    stacks: concernsAll ? deployed : own.filter((stack) => deployed.includes(stack)),
-    removed: own.filter((stack) => !deployed.includes(stack)),
+    stacks: affectsAll ? deployed : changedStacks.filter((stack) => deployed.includes(stack)),
+    removed: changedStacks.filter((stack) => !deployed.includes(stack)),
   };
 }
 
@@ -48,14 +48,17 @@ function stackOf(file: string): string | undefined {
   return stack !== undefined && isStackName(stack) ? stack : undefined;
 }
 
-/** A row of `npm run stacks -- --json`, in the part that is used here. */
+/** The fields used here of a row of `npm run stacks -- --json`. */
 interface StackRow {
   readonly name: string;
   readonly ttl: string | null;
   readonly state: string;
 }
 
-/** The pull requests whose clusters `npm run stacks -- --json` lists. Without a `ttl` a stack like `pr-12` is somebody's own. */
+/**
+ * The pull requests whose clusters `npm run stacks -- --json` lists. A stack like `pr-12` without a `ttl` is a user's
+ * own stack, not a review cluster.
+ */
 export function reviewedOn(text: string, file: string): number[] {
   const rows = parseJson(text);
   if (!Array.isArray(rows) || !rows.every(isRow)) {
@@ -69,5 +72,5 @@ export function reviewedOn(text: string, file: string): number[] {
 
 function isRow(value: unknown): value is StackRow {
   const { name, ttl, state } = (value ?? {}) as Record<string, unknown>;
-  return [name, state, ttl === null ? "" : ttl].every((one) => typeof one === "string");
+  return [name, state, ttl === null ? "" : ttl].every((field) => typeof field === "string");
 }

@@ -1,4 +1,4 @@
-/** All rules, in the order of the documents. */
+/** All rules, in the order of the documentation. */
 import { encryption } from "./encryption.ts";
 import { hardening } from "./hardening.ts";
 import { images } from "./images.ts";

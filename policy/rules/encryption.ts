@@ -1,4 +1,4 @@
-/** Gossip that only members can read. The agents of services get the keys as a file. */
+/** Requires encrypted gossip. Agents in Swarm services get the keys as a file. */
 import {
   commandType,
   containerType,
@@ -31,33 +31,35 @@ export const encryption: StackRule = {
   description: "Every agent gets a gossip key.",
   check: (resources) => {
     const generated = resources.filter(({ secretOutputs }) => secretOutputs.includes("stdout"));
-    // This variable names the configurations that a command writes, or whose readers leave when it is deleted.
+    // This variable lists the configurations that a command writes, or whose agents leave when the command is deleted.
     const writers = resources.filter(
       ({ type, inputs }) =>
         type === commandType &&
         mapIn(inputs["environment"])["SERF_CONFIGURATIONS"] !== undefined &&
         inputs["create"] !== undefined,
     );
-    const ofHost = `${hostAgentType}$${commandType}::`;
+    const hostCommandUrnPart = `${hostAgentType}$${commandType}::`;
     const starters = resources.filter(
-      ({ urn, inputs }) => urn.includes(ofHost) && inputs["create"] !== undefined,
+      ({ urn, inputs }) => urn.includes(hostCommandUrnPart) && inputs["create"] !== undefined,
     );
     const hasContainers = resources.some(
       ({ type, inputs }) => type === containerType && isAgent(inputs),
     );
-    const services = resources.filter((one) => one.type === serviceType && !isOfApp(one));
-    const bare = services.filter((service) => keyringsOf(service, resources).length === 0);
+    const services = resources.filter((item) => item.type === serviceType && !isOfApp(item));
+    const withoutKeyring = services.filter(
+      (service) => keyringsOf(service, resources).length === 0,
+    );
     const keyrings = new Set(services.flatMap((service) => keyringsOf(service, resources)));
     return [
       ...(hasContainers && writers.length === 0
         ? [{ message: "No command writes a gossip key for the containers." }]
         : []),
-      ...[...writers, ...starters].flatMap((command) => keyFaults(command, "stdin", generated)),
-      ...bare.map(({ urn }) => ({
+      ...[...writers, ...starters].flatMap((command) => keyViolations(command, "stdin", generated)),
+      ...withoutKeyring.map(({ urn }) => ({
         urn,
         message: `taskSpec.containerSpec.secrets has no docker.Secret of this stack as ${keyringFile}.`,
       })),
-      ...[...keyrings].flatMap((keyring) => keyFaults(keyring, "data", generated)),
+      ...[...keyrings].flatMap((keyring) => keyViolations(keyring, "data", generated)),
     ];
   },
 };
@@ -65,17 +67,17 @@ export const encryption: StackRule = {
 /** The secret that a service's containers get as their keyring. */
 function keyringsOf(service: Placed, resources: readonly Placed[]): readonly Placed[] {
   const files = listIn(containerSpecIn(service.inputs)["secrets"]).map(mapIn);
-  const own = files.filter(({ fileName }) => fileName === keyringFile);
+  const keyringFiles = files.filter(({ fileName }) => fileName === keyringFile);
   return resources.filter(
     (resource) =>
       resource.type === secretType &&
-      own.some(({ secretName }) => secretName === resource.inputs["name"]) &&
+      keyringFiles.some(({ secretName }) => secretName === resource.inputs["name"]) &&
       isMadeFrom(service, "taskSpec", [resource]),
   );
 }
 
-/** What is wrong with the keys that a command reads in `stdin`, or that a keyring has as its `data`. */
-function keyFaults(
+/** Validates the keys in a command's `stdin` or in a keyring's `data`. */
+function keyViolations(
   resource: Placed,
   input: "stdin" | "data",
   generated: readonly Placed[],
@@ -90,18 +92,18 @@ function keyFaults(
   const keys = isKeyring
     ? parseJson(Buffer.from(String(value), "base64").toString())
     : [jsonIn(value)["gossipKey"] || undefined];
-  if (!areTexts(keys) || keys.length === 0) {
-    const none = "data has no gossip keys, allowed is a list of them in JSON, in base64.";
-    return [{ urn, message: isKeyring ? none : "stdin has no gossipKey." }];
+  if (!isStringArray(keys) || keys.length === 0) {
+    const noKeysMessage = "data has no gossip keys, allowed is a list of them in JSON, in base64.";
+    return [{ urn, message: isKeyring ? noKeysMessage : "stdin has no gossipKey." }];
   }
   const lengths = keys.map((key) => Buffer.from(key, "base64").length);
-  const wrong = lengths.find((length) => !keyLengths.includes(length));
-  if (wrong === undefined) return [];
-  const which = isKeyring ? "A key in data" : "The gossipKey in stdin";
+  const invalidLength = lengths.find((length) => !keyLengths.includes(length));
+  if (invalidLength === undefined) return [];
+  const subject = isKeyring ? "A key in data" : "The gossipKey in stdin";
   const allowed = `allowed are ${keyLengths.join(", ")}, in base64`;
-  return [{ urn, message: `${which} has ${wrong} bytes, ${allowed}.` }];
+  return [{ urn, message: `${subject} has ${invalidLength} bytes, ${allowed}.` }];
 }
 
-function areTexts(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.every((one) => typeof one === "string");
+function isStringArray(value: unknown): value is readonly string[] {
+  return Array.isArray(value) && value.every((item) => typeof item === "string");
 }

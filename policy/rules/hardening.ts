@@ -1,9 +1,9 @@
-/** Containers that cannot do more than they need, and whom nobody reaches who need not. */
+/** Requires least privilege and minimal network exposure for containers. */
 import { isDeepStrictEqual } from "node:util";
 import { schedulerRole, groupLabel, proxyRole, roleLabel } from "../../lib/naming/labels.ts";
 import { containerRule, type Findings, found, labelsIn, listIn, mapIn } from "./rule.ts";
 
-/** The addresses that stand for all addresses of a host. The provider's default is the first. */
+/** The wildcard addresses of a host. The first is the provider's default. */
 const allAddresses: readonly unknown[] = ["0.0.0.0", "::", "", undefined];
 
 /** A rootless engine's socket has another path on the host, but always the default one in the container. */
@@ -69,7 +69,7 @@ export const hardening = [
         unconfined.length > 0 && found("securityOpts", unconfined, "a profile, or Docker's own"),
       ];
     },
-    // The provider has nothing else of securityOpts for services.
+    // This is the provider's only equivalent of securityOpts for services.
     service: ({ privileges }) => {
       const { disable } = mapIn(mapIn(privileges)["seLinuxContext"]);
       const input = "taskSpec.containerSpec.privileges.seLinuxContext.disable";
@@ -83,22 +83,24 @@ export const hardening = [
       "A container has a limit of memory, without swap unless it is a service's, and of CPUs, except that of an app.",
     ofApps: false,
     container: ({ memory, memorySwap, cpus, cpuQuota }) => {
-      const hasProcessors = [cpus, cpuQuota].some(isPositive);
-      const hasMemory = typeof memory === "number" && isPositive(memory);
+      const hasCpuLimit = [cpus, cpuQuota].some(isPositive);
+      const hasMemoryLimit = typeof memory === "number" && isPositive(memory);
       return [
-        !hasMemory && found("memory", memory, "a number of MiB"),
-        hasMemory && memorySwap !== memory && found("memorySwap", memorySwap, "that of memory"),
-        !hasProcessors && found("cpuQuota", cpuQuota, "a time in each cpuPeriod, or set cpus"),
+        !hasMemoryLimit && found("memory", memory, "a number of MiB"),
+        hasMemoryLimit &&
+          memorySwap !== memory &&
+          found("memorySwap", memorySwap, "that of memory"),
+        !hasCpuLimit && found("cpuQuota", cpuQuota, "a time in each cpuPeriod, or set cpus"),
       ];
     },
     // The provider cannot limit the swap of services.
     service: (_, { taskSpec }) => {
       const { memoryBytes, nanoCpus } = mapIn(mapIn(mapIn(taskSpec)["resources"])["limits"]);
       const input = "taskSpec.resources.limits";
-      const processors = "a number, 1000000000 for one CPU";
+      const allowedCpus = "a number, 1000000000 for one CPU";
       return [
         !isPositive(memoryBytes) && found(`${input}.memoryBytes`, memoryBytes, "a number of bytes"),
-        !isPositive(nanoCpus) && found(`${input}.nanoCpus`, nanoCpus, processors),
+        !isPositive(nanoCpus) && found(`${input}.nanoCpus`, nanoCpus, allowedCpus),
       ];
     },
   }),
@@ -108,7 +110,7 @@ export const hardening = [
     description:
       "No folder of the engine's host is mounted into a container, and its socket only into the scheduler without a network.",
     container: (inputs) => {
-      // The clock starts the jobs, and nobody can reach it.
+      // The scheduler needs the socket to start jobs, and is unreachable without a network.
       const isScheduler =
         labelsIn(inputs).get(roleLabel) === schedulerRole && inputs["networkMode"] === "none";
       const paths = listIn(inputs["volumes"]).map((volume) => mapIn(volume)["hostPath"]);
@@ -132,7 +134,7 @@ export const hardening = [
     container: (inputs) => [
       ...listIn(inputs["ports"]).map((port) => {
         const { ip, internal } = mapIn(port);
-        // Whoever sets balancer.address to all of them wants that.
+        // A wildcard `balancer.address` is the user's explicit choice.
         if (labelsIn(inputs).get(groupLabel) === "balancer") return false;
         const where = `ports.ip of port ${String(internal)}`;
         return allAddresses.includes(ip) && found(where, ip, "one address, such as 127.0.0.1");
@@ -177,7 +179,7 @@ export const hardening = [
   }),
 ];
 
-/** What is wrong with the dropped and the added capabilities, in the inputs with these names. */
+/** Validates the dropped and added capabilities. The input names are used in the messages. */
 function capabilityViolations(
   dropsInput: string,
   drops: unknown,
@@ -196,7 +198,7 @@ function isPositive(value: unknown): boolean {
   return typeof value !== "symbol" && Number(value) > 0;
 }
 
-/** @param input the name of the mounts. */
+/** @param input the name of the input that holds the mounts. */
 function mountViolations(input: string, mounts: unknown): Findings {
   return listIn(mounts).flatMap((mount) => {
     const { type, source, volumeOptions } = mapIn(mount);

@@ -1,4 +1,4 @@
-/** Images whose content cannot change under their name. */
+/** Requires immutable image references. */
 import {
   commandType,
   containerType,
@@ -19,10 +19,10 @@ import {
 } from "./rule.ts";
 
 /** An image's ID, or a name that ends with a digest. */
-const pinned = /(^|@)sha256:[0-9a-f]{64}$/;
+const pinnedImage = /(^|@)sha256:[0-9a-f]{64}$/;
 
-/** A name with the digest that a registry knows, so that all nodes of a Swarm pull the same. */
-const pulled = /^[^@]+@sha256:[0-9a-f]{64}$/;
+/** A name with a registry digest, so that all Swarm nodes pull the same image. */
+const registryDigest = /^[^@]+@sha256:[0-9a-f]{64}$/;
 
 export const images: StackRule = {
   name: "pinned-images",
@@ -30,52 +30,54 @@ export const images: StackRule = {
     "An image is named by its digest or ID, or the stack builds it, or it is an app's. That of a service is named by its " +
     "digest.",
   check: (resources) => {
-    const built = resources.filter((one) => one.type === imageType && isBuilt(one, resources));
+    const built = resources.filter(
+      (resource) => resource.type === imageType && isBuilt(resource, resources),
+    );
     const names = namesOf(built, resources);
     const pushed = resources.filter(({ type }) => type === registryImageType);
-    const faults = resources.flatMap((resource) => {
+    const violations = resources.flatMap((resource) => {
       const { type, urn, inputs } = resource;
       const input = { [containerType]: "image", [imageType]: "name" }[type];
       if (input === undefined || isOfApp(resource)) return [];
       const image = inputs[input];
       if (image === unknownValue && isMadeFrom(resource, input, [...built, ...pushed])) return [];
-      if (names.has(image) || (typeof image === "string" && pinned.test(image))) return [];
+      if (names.has(image) || (typeof image === "string" && pinnedImage.test(image))) return [];
       const allowed = "a name with a digest, an image ID, or an image that this stack builds";
       return [{ urn, message: found(input, image, allowed) }];
     });
-    const ofServices = resources.flatMap((resource) => {
+    const serviceViolations = resources.flatMap((resource) => {
       if (resource.type !== serviceType) return [];
       const { image } = containerSpecIn(resource.inputs);
-      // The registry gives the digest to an image when it is pushed.
+      // An image gets its registry digest only when it is pushed.
       if (image === unknownValue && isMadeFrom(resource, "taskSpec", pushed)) return [];
-      if (typeof image === "string" && pulled.test(image)) return [];
+      if (typeof image === "string" && registryDigest.test(image)) return [];
       const allowed = "a name in a registry with its digest";
       const message = found("taskSpec.containerSpec.image", image, allowed);
       return [{ urn: resource.urn, message }];
     });
-    return [...faults, ...ofServices];
+    return [...violations, ...serviceViolations];
   },
 };
 
-/** The names of images that the stack builds, with those under which it pushes them for other engines. */
+/** The names of the images that the stack builds, including the tags it pushes for other Docker engines. */
 function namesOf(built: readonly Placed[], resources: readonly Placed[]): ReadonlySet<unknown> {
   const names = new Set(built.map(({ inputs }) => inputs["name"]));
   names.delete(unknownValue);
-  const given = resources.filter(
+  const tags = resources.filter(
     (resource) =>
       resource.type === tagType &&
       (names.has(resource.inputs["sourceImage"]) || isMadeFrom(resource, "sourceImage", built)),
   );
-  return new Set([...names, ...given.map(({ inputs }) => inputs["targetImage"])]);
+  return new Set([...names, ...tags.map(({ inputs }) => inputs["targetImage"])]);
 }
 
-/** Whether the provider builds the image, or a command that is run before, or an engine pulls what the stack has pushed. */
+/** Whether the image is built by the provider or by a command it depends on, or is one that the stack pushed. */
 function isBuilt({ inputs, dependencies }: Placed, resources: readonly Placed[]): boolean {
   if (inputs["build"] !== undefined) return true;
   return resources.some(({ urn, type, inputs: { create, stdin } }) => {
     if (!dependencies.includes(urn)) return false;
     if (type !== commandType) return type === registryImageType;
-    // In the preview of a new stack the labels of its image are not known yet, and so is all that the program reads.
+    // In the preview of a new stack the image labels are unknown, which makes the helper script's whole stdin unknown.
     if (stdin === unknownValue) return String(create).endsWith("programs/imageBuild.ts");
     const { image, context } = jsonIn(stdin);
     return image === inputs["name"] && typeof context === "string";

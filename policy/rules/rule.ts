@@ -1,4 +1,4 @@
-/** What a rule is, and what it is given. */
+/** The types of rules and of their inputs. */
 import { isAgentRole, projectLabel, roleLabel, stackLabel } from "../../lib/naming/labels.ts";
 import { containerType, imageType, serviceType } from "../../lib/naming/resourceTypes.ts";
 import { isMap, parseJson } from "../../lib/host/json.ts";
@@ -17,23 +17,23 @@ export interface Declared {
   readonly secretOutputs: readonly string[];
 }
 
-/** A resource in the order of its stack. */
+/** A resource with its dependencies in the stack. */
 export interface Placed extends Declared {
   readonly dependencies: readonly string[];
-  /** The URNs of what an input is made from, by input. */
+  /** The URNs of the resources that each input depends on. */
   readonly sources: Readonly<Record<string, readonly string[]>>;
 }
 
-/** Stands for a value that only the change itself makes known. */
+/** Placeholder for a value that is unknown until the update runs. */
 export const unknownValue = Symbol("not known before the change");
 
-/** Something that breaks a rule, without `urn` by the stack as a whole. No message contains a secret. */
+/** A rule violation; without `urn`, by the stack as a whole. Messages never contain secrets. */
 export interface Violation {
   readonly message: string;
   readonly urn?: string;
 }
 
-/** A rule for each resource by itself. */
+/** A rule that checks each resource separately. */
 export interface ResourceRule {
   /** The name in the settings and in a review. */
   readonly name: string;
@@ -56,39 +56,39 @@ export interface StackRule extends Omit<ResourceRule, "types" | "check"> {
 
 type Inputs = Declared["inputs"];
 
-/** What breaks a rule, and `false` for each input that is as it must be. */
+/** A message for each violation, and `false` for each compliant input. */
 export type Findings = readonly (string | false)[];
 
 interface ContainerRule extends Omit<ResourceRule, "types" | "check"> {
-  /** Whether it is for the containers of apps as well. Default: it is. */
+  /** Whether the rule also applies to app containers. Default: true. */
   readonly ofApps?: boolean;
   readonly container: (inputs: Inputs) => Findings;
-  /** Gets what a service says of its tasks' containers, and all of its inputs. Default: no service can break the rule. */
+  /** Receives a service's container spec and all its inputs. Default: services cannot violate the rule. */
   readonly service?: (spec: Inputs, inputs: Inputs) => Findings;
 }
 
 /** A rule about containers, also those of services. */
 export function containerRule(rule: ContainerRule): ResourceRule {
-  const { ofApps = true, container, service, ...named } = rule;
+  const { ofApps = true, container, service, ...metadata } = rule;
   return {
-    ...named,
+    ...metadata,
     types: [containerType, ...(service ? [serviceType] : [])],
     check: (resource) => {
       if (!ofApps && isOfApp(resource)) return [];
       const { type, inputs } = resource;
-      const faults =
+      const findings =
         type === serviceType ? service!(containerSpecIn(inputs), inputs) : container(inputs);
-      return faults.filter((fault) => fault !== false);
+      return findings.filter((finding) => finding !== false);
     },
   };
 }
 
-/** The user of an app decides how it runs: ordinary images expect to start as root, and to write to their root file system. */
+/** Users decide how their apps run: ordinary images expect to start as root and write to their root file system. */
 export function isOfApp({ urn }: Pick<Declared, "urn">): boolean {
   return /serf:(cluster:App|swarm:AppService)\$/.test(urn);
 }
 
-/** Whether an input is made from one of these resources. */
+/** Whether an input depends on one of these resources. */
 export function isMadeFrom({ sources }: Placed, input: string, from: readonly Placed[]): boolean {
   return from.some(({ urn }) => sources[input]?.includes(urn));
 }
@@ -98,10 +98,10 @@ export function containerSpecIn(service: Inputs): Inputs {
 }
 
 export function found(input: string, value: unknown, allowed: string): string {
-  return `${input} is ${shown(value)}, allowed is ${allowed}.`;
+  return `${input} is ${formatValue(value)}, allowed is ${allowed}.`;
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   if (value === undefined) return "not set";
   if (typeof value === "symbol") return value.description ?? "unknown";
   const text = JSON.stringify(value);
@@ -120,7 +120,7 @@ export function jsonIn(text: unknown): Inputs {
   return mapIn(typeof text === "string" ? parseJson(text) : undefined);
 }
 
-/** The types of Docker that have labels, apart from that of an image. */
+/** The Docker resource types that have labels, except for images. */
 const labelled = /^docker:index\/(container|network|volume|service|secret|serviceConfig):/;
 
 export const labels: ResourceRule = {
@@ -132,15 +132,15 @@ export const labels: ResourceRule = {
     // A volume that outlives its stack is used as it is.
     const isKept = ignoredChanges.includes("labels");
     if (!isBuilt && (!labelled.test(type) || isKept)) return [];
-    const places = {
+    const labelOwners = {
       "": inputs,
       ...(type === serviceType && { " of the containers": containerSpecIn(inputs) }),
     };
-    const wanted = Object.entries({ [projectLabel]: project, [stackLabel]: stack });
-    return Object.entries(places).flatMap(([whose, labelled]) =>
-      wanted.flatMap(([label, allowed]) => {
+    const requiredLabels = Object.entries({ [projectLabel]: project, [stackLabel]: stack });
+    return Object.entries(labelOwners).flatMap(([suffix, labelled]) =>
+      requiredLabels.flatMap(([label, allowed]) => {
         const value = labelsIn(labelled).get(label);
-        return value === allowed ? [] : [found(`the label ${label}${whose}`, value, allowed)];
+        return value === allowed ? [] : [found(`the label ${label}${suffix}`, value, allowed)];
       }),
     );
   },
@@ -150,10 +150,10 @@ export function isAgent(inputs: Inputs): boolean {
   return isAgentRole(labelsIn(inputs).get(roleLabel));
 }
 
-/** The labels of something on an engine, of a service's containers, or of an image that is built. */
+/** The labels of a Docker object, of a service's containers, or of an image build. */
 export function labelsIn(inputs: Inputs): ReadonlyMap<string, unknown> {
-  const listed = listIn(inputs["labels"]).map((one) => {
-    const { label, value } = mapIn(one);
+  const listed = listIn(inputs["labels"]).map((entry) => {
+    const { label, value } = mapIn(entry);
     return [String(label), value] as const;
   });
   return new Map([...listed, ...Object.entries(mapIn(mapIn(inputs["build"])["label"]))]);

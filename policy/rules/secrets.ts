@@ -1,4 +1,4 @@
-/** Secrets that everybody could read who may look at containers, services or processes. */
+/** Forbids secrets that anyone who can inspect containers, services or processes could read. */
 import { stateLabel } from "../../lib/naming/labels.ts";
 import {
   commandType,
@@ -20,7 +20,7 @@ import {
   unknownValue,
 } from "./rule.ts";
 
-/** What `docker inspect` and the like or `ps` show, or what a state has in plain text, by type. */
+/** The inputs that `docker inspect`, `ps` and the like show, or that the state has in plain text, by type. */
 const exposed: Readonly<Record<string, readonly string[]>> = {
   [containerType]: ["command", "entrypoints", "envs", "labels", "healthcheck"],
   [serviceType]: ["taskSpec", "labels"],
@@ -59,36 +59,41 @@ export const derivedSecrets: StackRule = {
     "No container's environment or command line, and no configuration of a service, is made from a secret output.",
   check: (resources) => {
     const all = resources.filter(({ secretOutputs }) => secretOutputs.length > 0);
-    // A service names the secrets whose content only its containers get.
-    const others = all.filter(({ type }) => type !== secretType);
+    // A service only references its Docker secrets; only its containers get their content.
+    const nonDockerSecrets = all.filter(({ type }) => type !== secretType);
     return resources
       .filter(({ type }) => [containerType, serviceType, serviceConfigType].includes(type))
       .flatMap((resource) => {
         const { urn, type, inputs } = resource;
         const isService = type === serviceType;
-        const made = exposed[type]!.filter((input) =>
-          isMadeFrom(resource, input, isService ? others : all),
+        const derivedInputs = exposed[type]!.filter((input) =>
+          isMadeFrom(resource, input, isService ? nonDockerSecrets : all),
         );
-        const mayBeMade =
-          isService && made.length === 0 && isMadeFrom(resource, "taskSpec", all)
-            ? unknownTexts(inputs)
+        const possiblyDerivedInputs =
+          isService && derivedInputs.length === 0 && isMadeFrom(resource, "taskSpec", all)
+            ? unknownSpecFields(inputs)
             : [];
         return [
-          ...made.map((input) => `${input} is made from a secret`),
-          ...mayBeMade.map((input) => `${input} may be made from a secret that is not known yet`),
-        ].map((fault) => ({ urn, message: `${fault}, allowed is ${allowedFor(type)}.` }));
+          ...derivedInputs.map((input) => `${input} is made from a secret`),
+          ...possiblyDerivedInputs.map(
+            (input) => `${input} may be made from a secret that is not known yet`,
+          ),
+        ].map((problem) => ({ urn, message: `${problem}, allowed is ${allowedFor(type)}.` }));
       });
   },
 };
 
-/** The unknown texts of a service's containers: Pulumi does not say which of its parts are made from the secrets that it names. */
-function unknownTexts(service: Declared["inputs"]): string[] {
+/**
+ * The unknown fields of a service's container spec. Pulumi does not say which fields depend on the secrets that the
+ * service references.
+ */
+function unknownSpecFields(service: Declared["inputs"]): string[] {
   const spec = containerSpecIn(service);
   // The identity of a new state is not known yet either, and is no secret.
-  const labels = listIn(spec["labels"]).filter((one) => mapIn(one)["label"] !== stateLabel);
-  const texts: Declared["inputs"] = { ...spec, labels };
+  const labels = listIn(spec["labels"]).filter((entry) => mapIn(entry)["label"] !== stateLabel);
+  const specFields: Declared["inputs"] = { ...spec, labels };
   return ["commands", "args", "env", "labels", "healthcheck"]
-    .filter((part) => hasUnknown(texts[part]))
+    .filter((part) => hasUnknown(specFields[part]))
     .map((part) => `taskSpec.containerSpec.${part}`);
 }
 
@@ -98,8 +103,8 @@ function hasUnknown(value: unknown): boolean {
 }
 
 /**
- * The names of variables, options and fields that have a value and are named like a secret. An app's are its users' own: many
- * images take a password only there, and no `up` refuses it.
+ * The names of variables, options and fields that have a value and are named like a secret. Apps are exempt: many
+ * images accept a password only that way, and `up` does not reject it.
  */
 function namedSecrets(resource: Declared): string[] {
   if (isOfApp(resource)) return [];
@@ -116,10 +121,10 @@ function namedSecrets(resource: Declared): string[] {
   return values.flatMap((value) => {
     const words = typeof value === "string" ? value.split(/\s+/) : listIn(value);
     return [
-      ...variables(value),
-      ...fields(jsonIn(value)),
-      ...assignments(words),
-      ...options(words),
+      ...secretVariables(value),
+      ...secretFields(jsonIn(value)),
+      ...secretAssignments(words),
+      ...secretOptions(words),
     ];
   });
 }
@@ -135,39 +140,39 @@ function isSecretName(name: string): boolean {
   return secretWords.includes(words.at(-1)!.toLowerCase());
 }
 
-/** Also of the JSON in their values. */
-function variables(environment: unknown): string[] {
+/** Secret-like names of environment variables, and of JSON fields in their values. */
+function secretVariables(environment: unknown): string[] {
   const all = Object.entries(mapIn(environment));
   return [
     ...all.filter(([name, value]) => isSecretName(name) && value !== "").map(([name]) => name),
-    ...all.flatMap(([, value]) => fields(jsonIn(value))),
+    ...all.flatMap(([, value]) => secretFields(jsonIn(value))),
   ];
 }
 
-/** Of `NAME=value`. */
-function assignments(words: readonly unknown[]): string[] {
+/** Secret-like names in `NAME=value`. */
+function secretAssignments(words: readonly unknown[]): string[] {
   return words.flatMap((word) => {
     const [, name = "", value = ""] = /^(\w+)=(.*)$/s.exec(String(word)) ?? [];
     return isSecretName(name) && value !== "" ? [name] : [];
   });
 }
 
-/** Of `-name=value`, `--name=value` and `--name value`. */
-function options(words: readonly unknown[]): string[] {
+/** Secret-like names in `-name=value`, `--name=value` and `--name value`. */
+function secretOptions(words: readonly unknown[]): string[] {
   return words.flatMap((word, index) => {
     const [, name = "", value] = /^--?([\w-]+)(?:=(.*))?$/s.exec(String(word)) ?? [];
     const next = words[index + 1];
     const isOperand =
       typeof next === "symbol" || (typeof next === "string" && !next.startsWith("-"));
-    const isGiven = value === undefined ? isOperand : value !== "";
-    return isSecretName(name) && isGiven ? [`-${name}`] : [];
+    const hasValue = value === undefined ? isOperand : value !== "";
+    return isSecretName(name) && hasValue ? [`-${name}`] : [];
   });
 }
 
-/** Of JSON, at any depth. */
-function fields(value: unknown): string[] {
-  if (Array.isArray(value)) return value.flatMap(fields);
+/** Secret-like names of JSON fields, at any depth. */
+function secretFields(value: unknown): string[] {
+  if (Array.isArray(value)) return value.flatMap(secretFields);
   return Object.entries(mapIn(value)).flatMap(([name, inner]) =>
-    typeof inner === "string" && inner !== "" && isSecretName(name) ? [name] : fields(inner),
+    typeof inner === "string" && inner !== "" && isSecretName(name) ? [name] : secretFields(inner),
   );
 }

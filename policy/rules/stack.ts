@@ -1,4 +1,4 @@
-/** How large a cluster may be, and that it cannot be destroyed by mistake. */
+/** Limits the cluster's size and protects it from accidental destruction. */
 import {
   containerType,
   hostAgentType,
@@ -18,7 +18,7 @@ export const memberLimit: StackRule = {
   description: "A cluster has at most maxMembers members. A service on all nodes counts as one.",
   settings: { maxMembers: mostMembers },
   check: (resources, { maxMembers = mostMembers }) => {
-    const counts = resources.map((resource) => (isMember(resource) ? 1 : tasksOf(resource)));
+    const counts = resources.map((resource) => (isMember(resource) ? 1 : countTasks(resource)));
     const members = counts.reduce((sum, count) => sum + count, 0);
     if (members <= maxMembers) return [];
     return [{ message: `The stack has ${members} members, allowed are ${maxMembers}.` }];
@@ -27,7 +27,7 @@ export const memberLimit: StackRule = {
 
 export const neighbourTable: StackRule = {
   name: "neighbour-table",
-  // Nobody knows before how many tasks of a service a node gets.
+  // How many tasks of a service a node gets is not known in advance.
   description:
     "The neighbour table of the host's kernel has room for all members, except for services.",
   settings: { entries: defaultLimits.gc_thresh3 },
@@ -37,20 +37,20 @@ export const neighbourTable: StackRule = {
     const [fullest] = [...engines].toSorted(([, a], [, b]) => b.length - a.length);
     if (fullest === undefined) return [];
     const [engine, { length: count }] = fullest;
-    // Each agent of a host needs one for each other member, wherever that is.
-    const wanted = count * (members.length - 1);
-    const claims = resources
+    // Each agent on a host needs an entry for every other member, on any host.
+    const neededEntries = count * (members.length - 1);
+    const requestedSizes = resources
       .filter(({ type }) => type === neighbourTableType)
       .map(({ inputs }) => Number(inputs["entries"]));
-    if (wanted <= Math.max(entries, ...claims)) return [];
-    const [who, advice] =
+    if (neededEntries <= Math.max(entries, ...requestedSizes)) return [];
+    const [subject, advice] =
       engine === undefined
         ? [`The stack has ${count}`, "Set tuneKernel to true, which enlarges it; if it is larger,"]
         : [`The engine ${engine} has ${count} of ${members.length}`, "Enlarge it there, and"];
     return [
       {
         message:
-          `${who} members, which need ${wanted} entries, but the table has ${entries}. ${advice} set \`entries\` of this ` +
+          `${subject} members, which need ${neededEntries} entries, but the table has ${entries}. ${advice} set \`entries\` of this ` +
           "policy to its size.",
       },
     ];
@@ -67,8 +67,8 @@ function engineOf({ inputs }: Placed): string | undefined {
   return typeof name === "string" ? name : undefined;
 }
 
-/** How many members a service has. For what only the Swarm knows, one. */
-function tasksOf({ type, inputs }: Placed): number {
+/** The number of members in a service. Counts as one if only the Swarm knows the number. */
+function countTasks({ type, inputs }: Placed): number {
   if (type !== serviceType) return 0;
   const { replicas } = mapIn(mapIn(inputs["mode"])["replicated"]);
   return typeof replicas === "number" ? replicas : 1;

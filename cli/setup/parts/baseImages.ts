@@ -24,7 +24,7 @@ export const baseImageProvider = imageProvider(
 
 const haproxy = { HAPROXY_IMAGE: fallbackImages.haproxyImage };
 
-/** The image that the balancer's is made from. Only stacks with a balancer need it. */
+/** The base image of the balancer. Only stacks with a balancer need it. */
 export const haproxyImageProvider = imageProvider(
   "components/apps/images/balancer",
   haproxy,
@@ -33,19 +33,19 @@ export const haproxyImageProvider = imageProvider(
 );
 
 /**
- * Provides the images that a Dockerfile pins or, when no image registry can be reached, fallback images. Programs find the
- * name of a fallback image in the variable `SERF_` with the Dockerfile's argument, which is its key here. The same name with
- * `_PINNED` says that the pinned image is to be used.
+ * Provides the images that a Dockerfile pins, or fallback images when no registry is reachable. `fallbacks` is keyed by
+ * build argument. `SERF_<argument>` passes on the name of a fallback image, and `SERF_<argument>_PINNED` selects the
+ * pinned image.
  */
 function imageProvider(
   context: string,
   fallbacks: Readonly<Record<string, string>>,
   source: string,
-  make: () => Promise<void>,
+  createFallbacks: () => Promise<void>,
 ): Provider {
   const pinned = Object.keys(fallbacks).map((name) => pinnedImage(context, name));
-  const pulls = pinned.map((image) => `\`docker pull ${image}\``).join(", ");
-  const made = Object.values(fallbacks);
+  const pullCommands = pinned.map((image) => `\`docker pull ${image}\``).join(", ");
+  const fallbackNames = Object.values(fallbacks);
   const variables = Object.entries(fallbacks).map(
     ([name, image]) => [`SERF_${name}`, image] as const,
   );
@@ -54,20 +54,21 @@ function imageProvider(
     env: Object.fromEntries(variables.map(([variable]) => [`${variable}_PINNED`, "true"])),
   };
   const fallbackPart: Part = {
-    tools: toolsOf(made, `made from ${source}`),
+    tools: toolsOf(fallbackNames, `made from ${source}`),
     env: Object.fromEntries(variables),
   };
   return {
     look: async () => {
       const present = new Set(await imageNames().catch(() => []));
-      // The engine's name for an image has no tag when there is a digest.
+      // The Docker engine omits the tag from an image name that has a digest.
       const names = pinned.map((image) => image.replace(/:[^:@/]+(?=@)/, ""));
       if (names.every((name) => present.has(name))) return pinnedPart;
-      return made.every((image) => present.has(image)) ? fallbackPart : undefined;
+      return fallbackNames.every((image) => present.has(image)) ? fallbackPart : undefined;
     },
     provide: async () => {
-      const obstacle = await clientError();
-      if (obstacle !== undefined) throw new UserError(`Base images are missing, and ${obstacle}.`);
+      const clientProblem = await clientError();
+      if (clientProblem !== undefined)
+        throw new UserError(`Base images are missing, and ${clientProblem}.`);
       try {
         for (const image of pinned) {
           const pull = () => docker(["pull", image], 600_000);
@@ -83,13 +84,13 @@ function imageProvider(
         }
         say(
           `no image registry can be reached from here, so base images are made from ${source}; once one can be reached, ` +
-            `${pulls} switches to the official images`,
+            `${pullCommands} switches to the official images`,
         );
       }
-      await during("making base images", () => make());
+      await during("making base images", () => createFallbacks());
       return fallbackPart;
     },
-    missing: () => `Base images are missing on the engine: ${pulls}.`,
+    missing: () => `Base images are missing on the engine: ${pullCommands}.`,
   };
 }
 
@@ -107,8 +108,8 @@ function toolsOf(images: readonly string[], source: string) {
 }
 
 /**
- * Whether a pull has failed before it reached a registry: in the network, or at a proxy that blocks it. Any other error, such as a
- * rate limit, can be fixed, whereas the fallback images would stay in use.
+ * Whether a pull failed before it reached a registry: in the network or at a blocking proxy. Other errors, such as a
+ * rate limit, can be fixed and must not select the fallback images, which would then stay in use.
  */
 export function isUnreachable(message: string): boolean {
   const inTransport =

@@ -17,20 +17,20 @@ const noClient = "A Docker engine answers, but its client, the program docker, i
 
 /** A running Docker engine: the user's, or Debian's package where it can be installed and started. */
 export const engineProvider: Provider = {
-  look: () => answeringEngine("already running"),
+  look: () => findRunningEngine("already running"),
   provide: provideEngine,
   missing: () => `No Docker engine answers. Start one, or install it as ${documentation} says.`,
 };
 
-/** The docker client builds the images, and copies the host's agent out of one. */
+/** The Docker CLI builds the images and copies the host agent out of an image. */
 export const clientProvider: Provider = {
   look: () => Promise.resolve(isOnPath("docker") ? { tools: [] } : undefined),
   provide: provideClient,
   missing: () => `${noClient}. Install it as ${documentation} says.`,
 };
 
-/** @throws UserError when the user has chosen another engine than the local one, and it does not answer. */
-async function answeringEngine(source: string): Promise<Part | undefined> {
+/** @throws UserError if the user has selected a non-default Docker engine that does not respond. */
+async function findRunningEngine(source: string): Promise<Part | undefined> {
   const name = "Docker engine";
   const { host = defaultHost, source: choice = "" } = chosenEngine() ?? {};
   if (host === defaultHost) {
@@ -49,28 +49,28 @@ async function answeringEngine(source: string): Promise<Part | undefined> {
 const localVersion = () => pingEngine(5000);
 
 async function provideEngine(): Promise<Part> {
-  const obstacle = await whyNotInstallable();
-  if (obstacle !== undefined) {
-    throw new UserError(`No Docker engine answers, and ${obstacle} See ${documentation}`);
+  const reason = await whyNotInstallable();
+  if (reason !== undefined) {
+    throw new UserError(`No Docker engine answers, and ${reason} See ${documentation}`);
   }
-  const installed = existsSync("/usr/bin/dockerd") || existsSync("/usr/sbin/dockerd");
-  if (!installed) {
+  const wasInstalled = existsSync("/usr/bin/dockerd") || existsSync("/usr/sbin/dockerd");
+  if (!wasInstalled) {
     await installPackages("the Docker engine", "docker.io", "iptables", "iproute2");
     await installBuildx();
   }
   if (!isOnPath("docker")) await provideClient();
   await during("starting the Docker engine", startEngine);
-  const part = await answeringEngine(installed ? "started" : "Debian's package docker.io");
+  const part = await findRunningEngine(wasInstalled ? "started" : "Debian's package docker.io");
   if (part === undefined) throw new UserError(`The Docker engine exited; see ${engineLog}.`);
   return part;
 }
 
 async function provideClient(): Promise<Part> {
-  const obstacle = whyPackagesUnavailable();
-  if (obstacle !== undefined) {
-    throw new UserError(`${noClient}, and installing it ${obstacle}. See ${documentation}`);
+  const reason = whyPackagesUnavailable();
+  if (reason !== undefined) {
+    throw new UserError(`${noClient}, and installing it ${reason}. See ${documentation}`);
   }
-  // Debian 13 has the client in a package of its own.
+  // Debian 13 ships the CLI in a separate package.
   for (const name of ["docker.io", "docker-cli"]) {
     if (!isOnPath("docker")) await installPackages("the docker client", name);
   }
@@ -78,7 +78,7 @@ async function provideClient(): Promise<Part> {
   return { tools: [] };
 }
 
-/** Clients from version 23 on need it for BuildKit. Debian 12 has neither such a client nor the package. */
+/** Docker CLI 23 and newer needs buildx for BuildKit. Debian 12 has neither such a CLI nor the package. */
 async function installBuildx(): Promise<void> {
   if (await hasPackage("docker-buildx")) await installPackages("buildx", "docker-buildx");
 }
@@ -88,15 +88,15 @@ async function whyNotInstallable(): Promise<string | undefined> {
   const chosen = chosenEngine();
   if (chosen !== undefined)
     return `${chosen.source} is ${chosen.host}. Start that engine, or choose none.`;
-  const said = await localVersion().catch((error: unknown) => (error as Error).message);
-  if (said.includes("EACCES")) {
+  const versionOrError = await localVersion().catch((error: unknown) => (error as Error).message);
+  if (versionOrError.includes("EACCES")) {
     return "this user has no access to it. Run as a member of the group docker.";
   }
-  const packages = whyPackagesUnavailable();
-  return packages && `installing or starting one ${packages}.`;
+  const packagesProblem = whyPackagesUnavailable();
+  return packagesProblem && `installing or starting one ${packagesProblem}.`;
 }
 
-/** Starts this machine's engine, unless it already answers; by the command where there is no systemd. */
+/** Starts the local Docker engine unless it is running: through systemd if present, else with `command`. */
 export async function startEngine(command: readonly string[] = ["dockerd"]): Promise<void> {
   const hasSystemd = existsSync("/run/systemd/system");
   if (hasSystemd) await run("systemctl", ["start", "docker"], { timeout: 60_000 });

@@ -1,7 +1,7 @@
 /** A tool, as `npm run setup` lists it. */
 export interface Tool {
   readonly name: string;
-  /** A function when finding out takes time. */
+  /** A function if the version is slow to determine. */
   readonly version: string | (() => Promise<string>);
   /** Where it came from, for example "official release". */
   readonly source: string;
@@ -20,6 +20,6 @@ export interface Provider {
   readonly look: () => Promise<Part | undefined>;
   /** A message for `SERF_INSTALL=no`: what is missing and how to get it. */
   readonly missing: () => string;
-  /** @param signal ends work that takes minutes, when another part cannot be provided. */
+  /** @param signal aborts long-running work when another part cannot be provided. */
   readonly provide: (signal: AbortSignal) => Promise<Part>;
 }

@@ -16,10 +16,10 @@ import type { Part, Provider, Tool } from "./part.ts";
 
 /** Pulumi with its plugins: the user's own if it is installed, else the pinned version in the cache. */
 export const pulumiProvider: Provider = {
-  look: () => Promise.resolve(presentPart()),
+  look: () => Promise.resolve(findPart()),
   provide: async (signal) => {
-    await (installedPulumi() ? providePlugins(signal) : provideOwn(signal));
-    const part = presentPart();
+    await (usesInstalledPulumi() ? providePlugins(signal) : providePinnedPulumi(signal));
+    const part = findPart();
     if (part !== undefined) return part;
     throw new UserError("The installed Pulumi does not have the plugins after installing them.");
   },
@@ -29,12 +29,12 @@ export const pulumiProvider: Provider = {
     );
     const pulumi =
       "Pulumi is not installed: install it from https://www.pulumi.com/docs/install, then run";
-    return `${installedPulumi() ? "Pulumi plugins are missing: run" : pulumi} ${plugins.join(", ")}.`;
+    return `${usesInstalledPulumi() ? "Pulumi plugins are missing: run" : pulumi} ${plugins.join(", ")}.`;
   },
 };
 
-/** Whether there is one that is to be used. With `SERF_PULUMI=pinned` it never is: a CI's runner may have any version. */
-function installedPulumi(): boolean {
+/** Whether to use the Pulumi on the PATH. `SERF_PULUMI=pinned` turns that off: a CI runner may have any version. */
+function usesInstalledPulumi(): boolean {
   const { SERF_PULUMI: choice = "" } = process.env;
   if (choice === "pinned") return false;
   if (choice !== "") throw new UserError(`SERF_PULUMI is "${choice}", allowed is pinned`);
@@ -42,29 +42,29 @@ function installedPulumi(): boolean {
 }
 
 export function hasLogin(): boolean {
-  return installedPulumi() && Boolean(loginIn(process.env));
+  return usesInstalledPulumi() && Boolean(loginIn(process.env));
 }
 
 const releaseEntry = `tools-${versions.pulumi}-${versions.plugins.docker}-${versions.plugins.command}-release`;
 
 function buildEntry(isLean: boolean): string {
-  const built = `tools-${versions.pulumi}-${toolSourcesHash()}-built`;
-  return isLean ? `${built}-${leanModulesHash()}` : built;
+  const buildName = `tools-${versions.pulumi}-${toolSourcesHash()}-built`;
+  return isLean ? `${buildName}-${leanModulesHash()}` : buildName;
 }
 
-/** A build that is in the cache and can do what is needed. */
+/** A cached build that supports the required cloud, if any. */
 function cachedBuild(): string | undefined {
   const complete = cached(buildEntry(false));
   return complete ?? (neededCloud() === undefined ? cached(buildEntry(true)) : undefined);
 }
 
-/** What needs a complete build. An installed Pulumi only needs the plugins of one. */
+/** The cloud feature that requires a complete build. An installed Pulumi only needs the built plugins. */
 function neededCloud(): string | undefined {
-  return installedPulumi() ? undefined : namedCloud();
+  return usesInstalledPulumi() ? undefined : namedCloud();
 }
 
-function presentPart(): Part | undefined {
-  if (installedPulumi()) return installedPart();
+function findPart(): Part | undefined {
+  if (usesInstalledPulumi()) return findInstalledPart();
   const release = cached(releaseEntry);
   const folder = release ?? cachedBuild();
   if (folder === undefined) return undefined;
@@ -75,7 +75,7 @@ function presentPart(): Part | undefined {
     env: {
       PULUMI_HOME: home,
       PULUMI_SKIP_UPDATE_CHECK: "true",
-      // Without it, loading the SDK takes half a second in every run.
+      // Without the compile cache, loading the SDK takes half a second in every run.
       NODE_COMPILE_CACHE: join(folder, "compiled"),
     },
     path: [bin],
@@ -87,7 +87,7 @@ function pluginTools(source: string): Tool[] {
   return plugins.map(([name, version]) => ({ name: `${name} plugin`, version, source }));
 }
 
-async function provideOwn(signal: AbortSignal): Promise<void> {
+async function providePinnedPulumi(signal: AbortSignal): Promise<void> {
   const releases = pinnedReleases(process.platform, process.arch);
   try {
     await provide(releaseEntry, (folder) => downloadTools(folder, releases, signal));
@@ -116,13 +116,13 @@ async function build(signal: AbortSignal): Promise<void> {
   }
 }
 
-function installedPart(): Part | undefined {
+function findInstalledPart(): Part | undefined {
   const isComplete = pluginFolders(pulumiHome(process.env)).every((path) => existsSync(path));
   if (isComplete) return { tools: [installedTool, ...pluginTools("installed")] };
   // Built plugins stay out of the user's own folder, where other projects would find them.
-  const built = cachedBuild();
-  if (built === undefined) return undefined;
-  const { plugins } = toolFolder(built);
+  const buildFolder = cachedBuild();
+  if (buildFolder === undefined) return undefined;
+  const { plugins } = toolFolder(buildFolder);
   return { tools: [installedTool, ...pluginTools(buildSource)], path: plugins };
 }
 
@@ -148,23 +148,23 @@ async function providePlugins(signal: AbortSignal): Promise<void> {
   }
 }
 
-/** The addresses of what Pulumi keeps in clouds: states, and the keys that encrypt them. */
-const address = /\b(?:s3|gs|azblob|awskms|azurekeyvault|gcpkms|hashivault):\/\//;
+/** URL schemes of Pulumi's cloud backends and secrets providers. */
+const cloudUrlScheme = /\b(?:s3|gs|azblob|awskms|azurekeyvault|gcpkms|hashivault):\/\//;
 
-/** What the user names that needs a Pulumi with clouds, for a message. */
-export function namedCloud(env = process.env, typed = pulumiArguments(process.argv)) {
-  const [command] = /^(?:api|env setup)\b/.exec(typed.join(" ")) ?? [];
+/** The command or URL scheme in the user's input that needs a Pulumi with cloud support, for a message. */
+export function namedCloud(env = process.env, args = pulumiArguments(process.argv)) {
+  const [command] = /^(?:api|env setup)\b/.exec(args.join(" ")) ?? [];
   if (command !== undefined) return `\`pulumi ${command}\``;
-  const places = [
+  const candidates = [
     ...["PULUMI_BACKEND_URL", "PULUMI_CLOUD_SECRET_OVERRIDE"].map((name) => env[name]),
     projectPlaces().backend,
-    ...typed,
+    ...args,
     ...configFiles().map((file) => /^secretsprovider:.*/m.exec(yamlText(file) ?? "")?.[0]),
   ];
-  return address.exec(places.join("\n"))?.[0];
+  return cloudUrlScheme.exec(candidates.join("\n"))?.[0];
 }
 
-/** What was typed for Pulumi itself. Other commands may have the same words as names, for example of an app. */
-export function pulumiArguments([, program = "", ...typed]: readonly string[]): readonly string[] {
-  return basename(program) === "pulumi.ts" ? typed : [];
+/** The arguments meant for Pulumi itself. Other commands may use the same words as names, for example of an app. */
+export function pulumiArguments([, program = "", ...args]: readonly string[]): readonly string[] {
+  return basename(program) === "pulumi.ts" ? args : [];
 }

@@ -17,23 +17,23 @@ export function cached(entry: string): string | undefined {
 }
 
 /**
- * Provides an entry of the cache: a folder with a version or a hash in its name, since it never changes. It gets its name
- * only when it is complete, even if a run is killed, and two runs at the same time create it only once.
+ * Provides a cache entry: an immutable folder with a version or hash in its name. The folder gets its final name only
+ * when complete, so a killed run leaves no broken entry. Concurrent runs create the entry only once.
  */
 export async function provide(
   entry: string,
-  make: (folder: string) => Promise<void>,
+  populate: (folder: string) => Promise<void>,
   root = cacheRoot(),
 ): Promise<string> {
   const path = join(root, entry);
   if (existsSync(path)) return path;
   return await withLock(`${path}.lock`, async () => {
     if (existsSync(path)) return path;
-    await sweep(root);
+    await removePartialEntries(root);
     const partial = `${path}.partial-${process.pid}`;
     await mkdir(partial);
     try {
-      await make(partial);
+      await populate(partial);
       await rename(partial, path);
     } finally {
       await rm(partial, { recursive: true, force: true });
@@ -43,7 +43,7 @@ export async function provide(
 }
 
 /** Removes incomplete entries of runs that were killed. */
-async function sweep(root: string): Promise<void> {
+async function removePartialEntries(root: string): Promise<void> {
   for (const name of await readdir(root)) {
     const pid = /\.partial-(\d+)$/.exec(name)?.[1];
     if (pid !== undefined && startTimeOf(Number(pid)) === undefined) {
@@ -52,7 +52,7 @@ async function sweep(root: string): Promise<void> {
   }
 }
 
-/** The places in an entry of the cache that has Pulumi's command line and the plugins. */
+/** The paths inside a cache entry that holds the Pulumi CLI and the plugins. */
 export function toolFolder(folder: string) {
   const home = join(folder, "home");
   return {
@@ -70,16 +70,16 @@ export function pluginFolders(home: string): string[] {
   );
 }
 
-/** Moves programs out of a folder and those in it: the resource plugins into the home, everything else into `bin`. */
+/** Moves all executables under `from`: resource plugins into the Pulumi home, everything else into `bin`. */
 export async function layOut(folder: string, from: string): Promise<void> {
   const { bin, plugins } = toolFolder(folder);
   for (const file of await readdir(from, { recursive: true, withFileTypes: true })) {
     if (!file.isFile()) continue;
     const kind = file.name.replace("pulumi-", "");
-    const place = plugins.find((path) => basename(path).startsWith(`${kind}-v`)) ?? bin;
-    await mkdir(place, { recursive: true });
-    await rename(join(file.parentPath, file.name), join(place, file.name));
-    await chmod(join(place, file.name), 0o755);
+    const destination = plugins.find((path) => basename(path).startsWith(`${kind}-v`)) ?? bin;
+    await mkdir(destination, { recursive: true });
+    await rename(join(file.parentPath, file.name), join(destination, file.name));
+    await chmod(join(destination, file.name), 0o755);
   }
   await rm(from, { recursive: true });
 }

@@ -31,7 +31,7 @@ export async function withLists(task: () => Promise<unknown>): Promise<void> {
   }
 }
 
-/** Runs apt-get without questions. Waits if another package manager is running. */
+/** Runs apt-get non-interactively. Waits if another package manager is running. */
 function apt(...args: string[]): Promise<string> {
   return run("apt-get", ["-o", "DPkg::Lock::Timeout=120", "--quiet", ...args], {
     timeout: 600_000,

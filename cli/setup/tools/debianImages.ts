@@ -1,4 +1,4 @@
-/** Makes the fallback images from Debian's packages, for machines that reach no image registry. */
+/** Builds the fallback images from Debian packages, for machines that cannot reach an image registry. */
 import { existsSync } from "node:fs";
 import { cp, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -13,10 +13,10 @@ import { buildSavings } from "./goTools.ts";
 /** Go's own tests, which are half of its files. */
 const goTests = /^(?:api|doc|misc|test)$|(?:^|\/)testdata$|_test\.go$/;
 
-/** Where the programs in the images look for the certificates of authorities. */
+/** Where programs in the images look for CA certificates. */
 const certificates = "/etc/ssl/certs/ca-certificates.crt";
 
-/** @param busybox the path of a static build, here and below. Default: Debian's. */
+/** @param busybox the path of a static busybox, here and below. Default: Debian's. */
 export async function makeSerfBaseImages(busybox?: string): Promise<void> {
   const go = await findGo().catch((error: unknown) => {
     throw new UserError(
@@ -50,12 +50,12 @@ export async function makeHaproxyImage(busybox?: string): Promise<void> {
   });
 }
 
-/** Debian packages, and those of the libraries that they need, directly or not. */
+/** Adds the library packages that the given Debian packages depend on, transitively. */
 async function withLibraries(packages: readonly string[]): Promise<readonly string[]> {
-  const text = await run("apt-cache", ["depends", "--important", ...packages]);
-  const needed = [...text.matchAll(/^ *(?:Pre)?Depends: (z?lib\S+)$/gm)].map(([, name]) => name!);
-  const all = new Set([...packages, ...needed]);
-  return all.size === packages.length ? packages : await withLibraries([...all]);
+  const output = await run("apt-cache", ["depends", "--important", ...packages]);
+  const needed = [...output.matchAll(/^ *(?:Pre)?Depends: (z?lib\S+)$/gm)].map(([, name]) => name!);
+  const expanded = new Set([...packages, ...needed]);
+  return expanded.size === packages.length ? packages : await withLibraries([...expanded]);
 }
 
 /** Copies the libraries. Older Debian releases have them in `lib`, newer ones in `usr/lib`, and programs find both. */
@@ -65,14 +65,14 @@ async function copyLibraries(unpacked: string, root: string): Promise<void> {
     await mkdir(target, { recursive: true });
     await symlink(`usr/${name}`, join(root, name));
     for (const folder of [join(unpacked, name), join(unpacked, "usr", name)].filter(existsSync)) {
-      // Without the converters of character sets, which are the larger part.
+      // Skip the character set converters, which make up most of the size.
       const filter = (path: string) => !path.endsWith("/gconv");
       await cp(folder, target, { recursive: true, verbatimSymlinks: true, filter });
     }
   }
 }
 
-/** Does work with the root folder of an image that has busybox with all its applets, and removes it afterwards. */
+/** Runs `work` on a temporary root file system that has busybox with all its applets. */
 async function withBusyboxRoot(
   busybox: string | undefined,
   work: (root: string) => Promise<void>,
@@ -92,7 +92,7 @@ async function withBusyboxRoot(
 async function debianBusybox(folder: string): Promise<string> {
   const unpacked = await unpack(folder, ["busybox-static"]);
   // Newer Debian releases install all programs below /usr.
-  return ["bin/busybox", "usr/bin/busybox"].map((place) => join(unpacked, place)).find(existsSync)!;
+  return ["bin/busybox", "usr/bin/busybox"].map((path) => join(unpacked, path)).find(existsSync)!;
 }
 
 async function installBusybox(root: string, program: string): Promise<void> {
@@ -109,13 +109,13 @@ async function installBusybox(root: string, program: string): Promise<void> {
   await writeFile(join(root, "etc/group"), "root:x:0:\n");
 }
 
-/** The official image has all applets there. Only Debian's shell finds them outside the `PATH`. */
+/** The official image has all applets in /bin. Only Debian's shell finds them outside the `PATH`. */
 async function linkInBin(root: string): Promise<void> {
   const bin = join(root, "bin");
   await run(join(bin, "busybox"), ["--install", bin]);
 }
 
-/** Downloads Debian packages into a new folder, and returns the one with their files. */
+/** Downloads Debian packages into a new folder, and returns the subfolder with their extracted files. */
 async function unpack(folder: string, packages: readonly string[]): Promise<string> {
   await mkdir(folder);
   const unpacked = join(folder, "files");

@@ -10,17 +10,17 @@ import { layOut } from "./cache.ts";
 import { during } from "./progress.ts";
 import { versions } from "./versions.ts";
 
-/** The server does not answer, or does not have the file. The caller may have another way to get it. */
+/** The server does not respond or does not have the file. The caller may have a fallback. */
 export class Unreachable extends Error {
   override readonly name = "Unreachable";
 }
 
-/** Milliseconds that a server may be silent: until it answers, and between two parts of a file. */
-const patience = { answer: 5_000, silence: 20_000 };
+/** Timeouts in milliseconds: until the response starts, and between two chunks. */
+const defaultTimeouts = { answer: 5_000, silence: 20_000 };
 
-export async function fetchText(url: string, within = patience): Promise<string> {
-  const parts = await open(url, within);
-  return await text(parts).catch((error: unknown) => {
+export async function fetchText(url: string, timeouts = defaultTimeouts): Promise<string> {
+  const chunks = await startDownload(url, timeouts);
+  return await text(chunks).catch((error: unknown) => {
     throw new Unreachable(`${url}: ${reasonOf(error)}`, { cause: error });
   });
 }
@@ -35,12 +35,12 @@ export async function download(
   url: string,
   file: string,
   checksum: string,
-  within = patience,
+  timeouts = defaultTimeouts,
 ): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
-    const parts = await open(url, within);
+    const chunks = await startDownload(url, timeouts);
     try {
-      await pipeline(parts, createWriteStream(file));
+      await pipeline(chunks, createWriteStream(file));
       break;
     } catch (error) {
       await rm(file, { force: true });
@@ -55,11 +55,11 @@ export async function download(
     }
   }
   const algorithm = checksum.length === 40 ? "SHA-1" : "SHA-256";
-  const found = hash(algorithm, await readFile(file));
-  if (found !== checksum) {
+  const actual = hash(algorithm, await readFile(file));
+  if (actual !== checksum) {
     await rm(file, { force: true });
     throw new UserError(
-      `${url} has the ${algorithm} checksum ${found}, expected ${checksum}. It was not used. ` +
+      `${url} has the ${algorithm} checksum ${actual}, expected ${checksum}. It was not used. ` +
         "A proxy may have changed it; try again from another network.",
     );
   }
@@ -77,18 +77,18 @@ export function checksumIn(list: string, url: string): string {
   throw new UserError(`The list of checksums for ${url} does not have ${name}.`);
 }
 
-/** Begins a download, and returns its parts as they arrive. Fails with {@link Unreachable}. */
-async function open(url: string, { answer, silence }: typeof patience) {
+/** Starts a download and returns its chunks as they arrive. Fails with {@link Unreachable}. */
+async function startDownload(url: string, { answer, silence }: typeof defaultTimeouts) {
   const transfer = new AbortController();
-  const endAfter = (milliseconds: number) =>
+  const abortAfter = (milliseconds: number) =>
     setTimeout(() => {
       transfer.abort(new Error(`no answer for ${milliseconds / 1000} s`));
     }, milliseconds);
-  const timer = endAfter(answer);
+  const timer = abortAfter(answer);
   try {
     const response = await fetch(url, { signal: transfer.signal });
     if (!response.ok) throw new Error(`the server answers ${response.status}`);
-    return partsOf(response.body!, endAfter(silence));
+    return readChunks(response.body!, abortAfter(silence));
   } catch (error) {
     throw new Unreachable(`${url}: ${reasonOf(error)}`, { cause: error });
   } finally {
@@ -96,12 +96,12 @@ async function open(url: string, { answer, silence }: typeof patience) {
   }
 }
 
-/** @param timer begins again with each part. */
-async function* partsOf(body: ReadableStream<Uint8Array>, timer: NodeJS.Timeout) {
+/** @param timer restarts with each chunk. */
+async function* readChunks(body: ReadableStream<Uint8Array>, timer: NodeJS.Timeout) {
   try {
-    for await (const part of body) {
+    for await (const chunk of body) {
       timer.refresh();
-      yield part;
+      yield chunk;
     }
   } finally {
     clearTimeout(timer);
@@ -115,8 +115,14 @@ function reasonOf(error: unknown): string {
   return cause.message || String(cause);
 }
 
-/** The URLs of the archives, and of the lists of checksums published with them. */
-export function pinnedReleases(platform: string, arch: string) {
+interface Release {
+  /** The URL of the archive. */
+  readonly archive: string;
+  /** The URL of the checksum list published with the archive. */
+  readonly checksums: string;
+}
+
+export function pinnedReleases(platform: string, arch: string): Release[] {
   const { pulumi, plugins } = versions;
   const home = "https://github.com/pulumi";
   const pluginArch = arch === "x64" ? "amd64" : arch;
@@ -135,15 +141,15 @@ export function pinnedReleases(platform: string, arch: string) {
   ];
 }
 
-/** Downloads and verifies releases into a tool folder. Errors as of {@link download}. */
+/** Downloads and verifies releases into a tool folder. Throws the same errors as {@link download}. */
 export async function downloadTools(
   folder: string,
-  releases: ReturnType<typeof pinnedReleases>,
+  releases: readonly Release[],
   signal: AbortSignal,
-  within = patience,
+  timeouts = defaultTimeouts,
 ): Promise<void> {
-  // The lists first: they are small and show within seconds whether the servers can be reached.
-  const lists = await Promise.all(releases.map(({ checksums }) => fetchText(checksums, within)));
+  // Fetch the checksum lists first: they are small and show within seconds whether the servers are reachable.
+  const lists = await Promise.all(releases.map(({ checksums }) => fetchText(checksums, timeouts)));
   const unpacked = join(folder, "unpacked");
   await mkdir(unpacked);
   for (const [index, { archive }] of releases.entries()) {
@@ -151,7 +157,7 @@ export async function downloadTools(
     const name = basename(new URL(archive).pathname);
     await during(`downloading ${name}`, async () => {
       const file = join(folder, name);
-      await download(archive, file, checksumIn(lists[index]!, archive), within);
+      await download(archive, file, checksumIn(lists[index]!, archive), timeouts);
       await run("tar", ["-xzf", file, "-C", unpacked], { timeout: 120_000 });
       await rm(file);
     });

@@ -12,51 +12,51 @@ export interface Go {
   /** For example `go1.26.8`. */
   readonly version: string;
   readonly root: string;
-  /** `GOPROXY`: where it downloads modules from. */
+  /** `GOPROXY`: where Go downloads modules from. */
   readonly proxy: string;
 }
 
 export async function findGo(): Promise<Go> {
-  const found = (await ask("go")) ?? (await ask("/usr/local/go/bin/go"));
-  if (found !== undefined && isNewEnough(found.version, oldestGo)) return found;
-  const provided = await ask(join(await provideGo(), "bin", "go"));
+  const installed = (await inspectGo("go")) ?? (await inspectGo("/usr/local/go/bin/go"));
+  if (installed !== undefined && isNewEnough(installed.version, oldestGo)) return installed;
+  const provided = await inspectGo(join(await provideGo(), "bin", "go"));
   if (provided === undefined)
     throw new UserError("The Go that was installed does not run on this machine.");
   return provided;
 }
 
-async function ask(command: string): Promise<Go | undefined> {
-  const answer = await run(command, ["env", "GOVERSION", "GOROOT", "GOPROXY"], {
+async function inspectGo(command: string): Promise<Go | undefined> {
+  const output = await run(command, ["env", "GOVERSION", "GOROOT", "GOPROXY"], {
     env: { ...process.env, GOTOOLCHAIN: "local" },
   }).catch(() => "");
-  const [version, root, proxy] = answer.trim().split("\n");
+  const [version, root, proxy] = output.trim().split("\n");
   return version && root && proxy !== undefined ? { command, version, root, proxy } : undefined;
 }
 
 /** Whether a version, as printed by `go env GOVERSION`, is at least the oldest allowed. */
 export function isNewEnough(version: string, oldest: string): boolean {
-  const [found = ""] = /\d[\d.]*/.exec(version) ?? [];
-  return found.localeCompare(oldest, "en", { numeric: true }) >= 0;
+  const [number = ""] = /\d[\d.]*/.exec(version) ?? [];
+  return number.localeCompare(oldest, "en", { numeric: true }) >= 0;
 }
 
 /**
- * Provides the pinned Go, and returns its folder. It is published as a module that any Go can download and verify:
- * https://go.dev/doc/toolchain. Debian's Go is too old to compile the tools, but can do that.
+ * Provides the pinned Go and returns its folder. The toolchain is published as a module that any Go can download and
+ * verify: https://go.dev/doc/toolchain. Debian's Go is too old to compile the tools, but can fetch the module.
  */
 async function provideGo(): Promise<string> {
-  const needsGo = (why: string) =>
+  const missingGoError = (why: string) =>
     new UserError(
       `building the tools needs Go ${oldestGo} or newer, and ${why}: https://go.dev/dl`,
     );
   const { version, sums } = goToolchain;
   const arch = process.arch === "x64" ? "amd64" : process.arch;
   const sum = (sums as Readonly<Record<string, string>>)[`${process.platform}-${arch}`];
-  if (sum === undefined) throw needsGo("it is not installed");
+  if (sum === undefined) throw missingGoError("it is not installed");
   const module = `golang.org/toolchain@v0.0.1-go${version}.linux-${arch}`;
   const folder = await provide(`go-${version}-linux-${arch}`, async (folder) => {
-    if ((await ask("go")) === undefined) {
-      const obstacle = whyPackagesUnavailable();
-      if (obstacle !== undefined) throw needsGo(`installing it ${obstacle}`);
+    if ((await inspectGo("go")) === undefined) {
+      const reason = whyPackagesUnavailable();
+      if (reason !== undefined) throw missingGoError(`installing it ${reason}`);
       await installPackages("Go", "golang-go", "ca-certificates");
     }
     await during(`fetching Go ${version} as a module`, () => fetchModule(module, sum, folder));
@@ -66,17 +66,17 @@ async function provideGo(): Promise<string> {
 
 async function fetchModule(module: string, expected: string, folder: string): Promise<void> {
   const workspace = join(folder, "modules");
-  const answer = await run("go", ["mod", "download", "-json", module], {
+  const output = await run("go", ["mod", "download", "-json", module], {
     timeout: 300_000,
     env: { ...process.env, GOPATH: workspace, GOMODCACHE: "", GOFLAGS: "-modcacherw" },
   });
-  const { Dir, Sum } = JSON.parse(answer) as { Dir: string; Sum: string };
+  const { Dir, Sum } = JSON.parse(output) as { Dir: string; Sum: string };
   if (Sum !== expected) {
     throw new UserError(`The module ${module} has the checksum ${Sum}, expected ${expected}.`);
   }
   await rename(Dir, join(folder, "go"));
   await rm(workspace, { recursive: true });
   // A module does not keep executable bits.
-  const programs = ["bin", "pkg/tool"].map((place) => join(folder, "go", place));
+  const programs = ["bin", "pkg/tool"].map((path) => join(folder, "go", path));
   await run("chmod", ["-R", "755", ...programs]);
 }

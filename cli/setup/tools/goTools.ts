@@ -29,7 +29,7 @@ export function toolSourcesHash(): string {
 
 const programs = ["./cmd/...", "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi"];
 
-/** Builds all tools from their Go modules into a tool folder; `isLean`: without what {@link makeLeanModules} leaves out. */
+/** Builds all tools from their Go modules into a tool folder. For `isLean`, see {@link makeLeanModules}. */
 export async function buildTools(
   folder: string,
   go: Go,
@@ -57,7 +57,7 @@ export async function buildTools(
   await layOut(folder, out);
 }
 
-/** The programs say their versions, by which Pulumi chooses between plugins. */
+/** Embeds the versions, which Pulumi uses to choose between plugins. */
 const linkerFlags = [
   `-ldflags=-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=${versions.pulumi}`,
   `-ldflags=./cmd/pulumi-language-nodejs=-s -w -X main.version=${versions.pulumi}`,
@@ -100,68 +100,68 @@ export const buildFlags = [
 ];
 
 /** With enough memory, let the compiler collect garbage less often: that makes it a sixth faster. */
-const rareCollection = totalmem() < 8 * 2 ** 30 ? {} : { GOGC: "400" };
+const garbageCollectorEnv = totalmem() < 8 * 2 ** 30 ? {} : { GOGC: "400" };
 
-export const buildEnv = { GOWORK: "off", GOFLAGS: "", ...rareCollection };
+export const buildEnv = { GOWORK: "off", GOFLAGS: "", ...garbageCollectorEnv };
 
 /** Variables that save time in builds of programs without debug symbols, and change nothing in the programs. */
-export const buildSavings = { GOFLAGS: `-gcflags=all=${compilerFlags}`, ...rareCollection };
+export const buildSavings = { GOFLAGS: `-gcflags=all=${compilerFlags}`, ...garbageCollectorEnv };
 
-/** The number of modules that a build downloads, which nobody knows before. Only the time that is announced depends on it. */
+/** The usual number of modules a build downloads, unknown in advance. Affects only the time estimate. */
 const usualModules = 280;
 
-/** The parts of a build's time in which modules are downloaded, and in which programs are linked. */
+/** The fractions of a build's time spent on downloading modules and on linking. */
 const downloadPart = 0.1;
 const linkPart = 0.03;
 
-/** Of each package that is still to be compiled its path, its folder and its files: the time for it grows with its source. */
+/** Lists the import path, folder and files of each stale package. Compile time grows with source size. */
 const packageFormat =
   "{{if .Stale}}{{.ImportPath}}\t{{.Dir}}{{range .GoFiles}}\t{{.}}{{end}}{{end}}";
 
-/** How far a build is, from what Go prints. */
+/** Estimates a build's progress from Go's output. */
 export class BuildProgress {
   /** The sizes of the packages that are still to be compiled. */
-  #left: Map<string, number> | undefined;
-  #modules = 0;
-  #sum = 0;
-  #compiled = 0;
+  #remaining: Map<string, number> | undefined;
+  #downloadedModules = 0;
+  #totalSize = 0;
+  #compiledSize = 0;
 
   /** @param list what `go list` has printed in {@link packageFormat}. */
   expect(list: string, sizeOf = (file: string) => statSync(file).size): void {
-    this.#left = new Map();
+    this.#remaining = new Map();
     for (const line of list.split("\n").filter((line) => line !== "")) {
       const [path = "", folder = "", ...files] = line.split("\t");
       const size = files.reduce((sum, file) => sum + sizeOf(join(folder, file)), 0);
-      this.#left.set(path, size);
-      this.#sum += size;
+      this.#remaining.set(path, size);
+      this.#totalSize += size;
     }
   }
 
-  /** Takes a line of standard error of `go list` or `go build`, and returns whether it was about the progress. */
+  /** Consumes a stderr line of `go list` or `go build`, and returns whether it was a progress line. */
   take(line: string): boolean {
     if (line.startsWith("go: downloading ")) {
-      this.#modules += 1;
+      this.#downloadedModules += 1;
       return true;
     }
-    this.#compiled += this.#left?.get(line) ?? 0;
-    this.#left?.delete(line);
+    this.#compiledSize += this.#remaining?.get(line) ?? 0;
+    this.#remaining?.delete(line);
     return /^[\w./~-]+$/.test(line);
   }
 
   /** From 0 to 1. */
   get done(): number {
-    if (this.#left === undefined) {
-      return downloadPart * Math.min(1, this.#modules / usualModules);
+    if (this.#remaining === undefined) {
+      return downloadPart * Math.min(1, this.#downloadedModules / usualModules);
     }
-    const before = this.#modules === 0 ? 0 : downloadPart;
-    const compiled = this.#sum === 0 ? 1 : this.#compiled / this.#sum;
-    return before + (1 - before - linkPart) * compiled;
+    const downloadShare = this.#downloadedModules === 0 ? 0 : downloadPart;
+    const compiled = this.#totalSize === 0 ? 1 : this.#compiledSize / this.#totalSize;
+    return downloadShare + (1 - downloadShare - linkPart) * compiled;
   }
 }
 
 /**
- * Runs Go, and returns its standard output. `take` says of each line of its standard error whether that was about the
- * progress; a failure has the others.
+ * Runs Go and returns its standard output. `take` gets each line of standard error and returns whether it was a
+ * progress line. If Go fails, the error message includes the other lines.
  */
 export async function watchGo(
   command: string,
@@ -170,15 +170,15 @@ export async function watchGo(
   take: (line: string) => boolean,
 ): Promise<string> {
   const child = spawn(command, args, { ...options, stdio: ["ignore", "pipe", "pipe"] });
-  let complaints = "";
+  let errorOutput = "";
   createInterface(child.stderr).on("line", (line) => {
-    if (!take(line)) complaints += `${line}\n`;
+    if (!take(line)) errorOutput += `${line}\n`;
   });
-  const ended = once(child, "close") as Promise<[number | null, string | null]>;
-  const [output, [code, signal]] = await Promise.all([text(child.stdout), ended]);
+  const closed = once(child, "close") as Promise<[number | null, string | null]>;
+  const [output, [code, signal]] = await Promise.all([text(child.stdout), closed]);
   if (code === 0) return output;
   throw new UserError(
     `\`go ${args[0]!}\` in cli/setup/go failed (${signal ?? `exit code ${String(code)}`}). ` +
-      `Run the command again; packages that were compiled are kept.\n${complaints.slice(-4000)}`,
+      `Run the command again; packages that were compiled are kept.\n${errorOutput.slice(-4000)}`,
   );
 }

@@ -1,56 +1,56 @@
 /** Reports on standard error what setup does, which keeps the command's own output clean. */
 
-/** Each says how far a task is that is under way. */
-const steps = new Set<() => string>();
-/** At a terminal one line moves; a log gets a new one every half minute. */
+/** A function for each running task that returns its status. */
+const activeTasks = new Set<() => string>();
+/** A terminal gets one line that is redrawn; a log gets a new line every 30 s. */
 const isTerminal = () => process.stderr.isTTY && process.env["TERM"] !== "dumb";
-const erase = "\r\x1b[K";
+const eraseLine = "\r\x1b[K";
 
 export function say(text: string): void {
-  console.error(`${isTerminal() ? erase : ""}setup: ${text}`);
-  paint();
+  console.error(`${isTerminal() ? eraseLine : ""}setup: ${text}`);
+  redraw();
 }
 
-/** Reports that a task starts, how much of it is done, from 0 to 1 if that is known, and how long it took. */
+/** Runs a task and reports its start, its progress (`done`: from 0 to 1, if known) and its duration. */
 export async function during<T>(
-  what: string,
+  label: string,
   task: () => Promise<T>,
   done: () => number | undefined = () => undefined,
 ): Promise<T> {
-  const begin = Date.now();
-  const standing = () => `${what}: ${progress(Date.now() - begin, done())}`;
-  steps.add(standing);
-  if (isTerminal()) paint();
-  else say(what);
+  const startTime = Date.now();
+  const statusLine = () => `${label}: ${progress(Date.now() - startTime, done())}`;
+  activeTasks.add(statusLine);
+  if (isTerminal()) redraw();
+  else say(label);
   const ticker = isTerminal()
-    ? setInterval(paint, 1000)
-    : setInterval(() => say(standing()), 30_000);
+    ? setInterval(redraw, 1000)
+    : setInterval(() => say(statusLine()), 30_000);
   try {
     const result = await task();
-    steps.delete(standing);
-    say(`${what}: done in ${duration(Date.now() - begin)}`);
+    activeTasks.delete(statusLine);
+    say(`${label}: done in ${duration(Date.now() - startTime)}`);
     return result;
   } finally {
     clearInterval(ticker);
-    if (steps.delete(standing) && isTerminal()) process.stderr.write(erase);
+    if (activeTasks.delete(statusLine) && isTerminal()) process.stderr.write(eraseLine);
   }
 }
 
-/** Shows in the line that moves what is under way. */
-function paint(): void {
-  if (!isTerminal() || steps.size === 0) return;
-  const text = `setup: ${[...steps].map((standing) => standing()).join("; ")}`;
+/** Redraws the terminal's status line with the running tasks. */
+function redraw(): void {
+  if (!isTerminal() || activeTasks.size === 0) return;
+  const text = `setup: ${[...activeTasks].map((statusLine) => statusLine()).join("; ")}`;
   // A longer line would wrap, and only its last part be replaced.
-  process.stderr.write(erase + text.slice(0, process.stderr.columns - 1));
+  process.stderr.write(eraseLine + text.slice(0, process.stderr.columns - 1));
 }
 
-/** How far a task is: the part that is done with the time that is left, or only the time that it has taken. */
-export function progress(passed: number, done: number | undefined): string {
-  if (done === undefined) return duration(passed);
+/** Formats a task's progress: the percentage and the remaining time, or else the elapsed time. */
+export function progress(elapsed: number, done: number | undefined): string {
+  if (done === undefined) return duration(elapsed);
   const percent = `${Math.floor(done * 100)} %`;
-  // What the beginning says about the rest is not worth showing.
+  // An estimate this early is unreliable.
   if (done < 0.05) return percent;
-  return `${percent}, about ${duration((passed * (1 - done)) / done)} left`;
+  return `${percent}, about ${duration((elapsed * (1 - done)) / done)} left`;
 }
 
 /** For example `45 s` or `3 min 20 s`, in steps of ten seconds from a minute on. */

@@ -1,6 +1,6 @@
-/** The versions of what setup provides. Those of Node.js packages stand in package.json. */
+/** The versions of the tools that setup provides. Those of Node.js packages are in package.json. */
 export const versions = {
-  /** Pulumi's command line with its Node.js language host. */
+  /** The Pulumi CLI with its Node.js language host. */
   pulumi: "3.276.0",
   /** The plugins that belong to @pulumi/docker and @pulumi/command. */
   plugins: { docker: "5.2.0", command: "1.2.1" },
@@ -9,7 +9,7 @@ export const versions = {
 /** The oldest Go that compiles the tools; see the `go` lines in cli/setup/go. */
 export const oldestGo = "1.26.6";
 
-/** The Go for machines that have none as new, with the checksums of its modules. */
+/** The Go toolchain for machines without a recent enough Go, with its module checksums. */
 export const goToolchain = {
   version: "1.26.8",
   sums: {
