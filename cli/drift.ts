@@ -12,7 +12,7 @@ import { requireEngine } from "./support/stack/engineOfStack.ts";
 import { notUp } from "./support/stack/state.ts";
 import { readingOptions } from "./support/up.ts";
 
-const line = {
+const commandLine = {
   command: "npm run drift",
   purpose:
     "Lists the differences between the configuration, the state, the engine and the members. Changes nothing.\n" +
@@ -22,22 +22,22 @@ const line = {
   state: "usable",
 } as const;
 
-await command(line, async ({ options: { json }, ...place }) => {
-  const rows = await findDrift(place);
+await command(commandLine, async ({ options: { json }, ...target }) => {
+  const rows = await findDrift(target);
   // At most 40 characters in each column, so that a row fits on a wide terminal.
   const cells = rows.map(({ what, declared, found, side }) => [what, declared, found, side]);
   if (json) print(JSON.stringify(rows, null, 2));
-  else if (rows.length === 0) print(`${stackTitle(place.stack)} is as declared, nothing differs.`);
+  else if (rows.length === 0) print(`${stackTitle(target.stack)} is as declared, nothing differs.`);
   else print(formatTable([["WHAT", "DECLARED", "FOUND", "SIDE"], ...wrapCells(cells, 40)]));
   return rows.length === 0 ? 0 : 1;
 });
 
-async function findDrift(given: CommandStack) {
-  const { stack, resources } = given;
-  // First, since the base images would start an engine: this command must not.
+async function findDrift(commandStack: CommandStack) {
+  const { stack, resources } = commandStack;
+  // Check first: installing the base images would start a Docker engine, which this command must not do.
   await requireEngine();
-  const place = await given.withTools();
-  const { rows, others, kept } = await unrecorded(place);
+  const target = await commandStack.withTools();
+  const { rows, others, kept } = await unrecorded(target);
   // On standard error, since another program may read the differences.
   for (const state of others) {
     tell(`The engine has ${whose(stack, state)}, which is not the current state.`);
@@ -47,8 +47,8 @@ async function findDrift(given: CommandStack) {
     if (rows.length > 0) return rows;
     throw notUp(stack);
   }
-  // First, since Pulumi keeps the processors busy and agents might not answer in time while it runs.
-  const planned = await plannedChanges(place, await readingOptions(resources));
-  const sight = await inspectForDrift(place, true);
-  return [...planned, ...rows, ...sight.faults, ...(await healthRows(sight))];
+  // Preview first: Pulumi keeps the CPUs busy, so agents might time out if they were queried at the same time.
+  const planned = await plannedChanges(target, await readingOptions(resources));
+  const observed = await inspectForDrift(target, true);
+  return [...planned, ...rows, ...observed.faults, ...(await healthRows(observed))];
 }

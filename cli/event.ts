@@ -20,16 +20,16 @@ await command(
     },
     state: "any",
   },
-  async ({ positionals: [name = "", argument], options: { coalesce = true }, ...place }) => {
+  async ({ positionals: [name = "", argument], options: { coalesce = true }, ...target }) => {
     const payload = await payloadFrom(argument);
-    const faults = eventErrors({ name, payload });
-    if (faults.length > 0) throw new UserError(faults.join("\n"));
-    await requireOwnCluster(place);
-    const through = await throughAgent(place.stack, async (agent) => {
+    const errors = eventErrors({ name, payload });
+    if (errors.length > 0) throw new UserError(errors.join("\n"));
+    await requireOwnCluster(target);
+    const agentName = await throughAgent(target.stack, async (agent) => {
       await agent.rpc.event(name, payload, coalesce);
       return agent.name;
     });
-    print(`Event ${name} (${payload.length} bytes) was sent through ${through}.`);
+    print(`Event ${name} (${payload.length} bytes) was sent through ${agentName}.`);
     return 0;
   },
 );

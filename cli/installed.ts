@@ -9,15 +9,15 @@ const commands = ["members", "status", "drift", "logs", "shell", "event", "query
 await main(async () => {
   const [name = "", ...args] = process.argv.slice(2);
   if (!commands.includes(name)) {
-    const given = name === "" ? "No command was named" : `${name} is not a command`;
+    const problem = name === "" ? "No command was named" : `${name} is not a command`;
     throw new UserError(
-      `${given}. Allowed are ${commands.join(", ")}; \`npx serf-cluster members --help\` lists the options of one.`,
+      `${problem}. Allowed are ${commands.join(", ")}; \`npx serf-cluster members --help\` lists the options of one.`,
     );
   }
   // Files that the command line names are relative to the user's folder.
   process.env["INIT_CWD"] = process.cwd();
   process.chdir(projectFolder(process.cwd()) ?? ".");
-  // As if the command had been started itself.
+  // Make the arguments look as if the command had been run directly.
   process.argv = [process.execPath, name, ...args];
   await import(`./${name}.js`);
   return Number(process.exitCode ?? 0);

@@ -16,8 +16,8 @@ import { type StackContainer, stackContainers } from "./support/stack/clusters.t
 import { tellOther } from "./support/stack/engineOfStack.ts";
 import { currentProject } from "./support/stack/state.ts";
 
-/** Milliseconds between two looks for new containers. */
-const pollPause = 2000;
+/** Milliseconds between polls for new containers. */
+const pollInterval = 2000;
 
 await command(
   {
@@ -34,7 +34,7 @@ await command(
       agents: { help: "only the agents" },
     },
   },
-  async ({ positionals, options, ...place }) => {
+  async ({ positionals, options, ...target }) => {
     const { follow = false, since, apps = false, agents = false } = options;
     const tail = options.tail ?? (follow ? "10" : "100");
     if (!/^(\d+|all)$/.test(tail)) {
@@ -42,22 +42,22 @@ await command(
     }
     if (apps && agents)
       throw new UserError("--apps and --agents exclude each other; leave both out for all.");
-    const list = async () => {
-      const all = await stackContainers(place, positionals);
+    const listContainers = async () => {
+      const all = await stackContainers(target, positionals);
       return all.filter(({ isApp }) => (isApp ? !agents : !apps));
     };
-    const containers = await list();
+    const containers = await listContainers();
     if (containers.length === 0) {
-      const whose = positionals.length === 0 ? "" : ` at "${positionals.join(" ")}"`;
-      const { log } = agentFiles(namesOf(currentProject(), place.stack).hostAgentDir);
-      const ofHost = existsSync(log) ? `, and the host's agent logs into ${log}` : "";
+      const filterText = positionals.length === 0 ? "" : ` at "${positionals.join(" ")}"`;
+      const { log } = agentFiles(namesOf(currentProject(), target.stack).hostAgentDir);
+      const hostLogHint = existsSync(log) ? `, and the host's agent logs into ${log}` : "";
       throw new UserError(
-        `Stack ${place.stack} has nothing${whose} that logs; ${ownCommand("members")} lists its members${ofHost}.`,
+        `Stack ${target.stack} has nothing${filterText} that logs; ${ownCommand("members")} lists its members${hostLogHint}.`,
       );
     }
-    await tellOther(place);
+    await tellOther(target);
     const flags = ["--tail", tail, ...(since ? ["--since", since] : [])];
-    if (follow) return await followLogs(list, flags);
+    if (follow) return await followLogs(listContainers, flags);
     await printLogs(containers, flags);
     return 0;
   },
@@ -68,13 +68,13 @@ async function printLogs(
   flags: readonly string[],
 ): Promise<void> {
   const width = Math.max(...containers.map(({ title }) => title.length));
-  const read = await Promise.all(
+  const logs = await Promise.all(
     containers.map(async (container) => {
       const lines: string[] = [];
-      const code = await eachLine(container, ["--timestamps", ...flags], (line) =>
+      const code = await readLogLines(container, ["--timestamps", ...flags], (line) =>
         lines.push(line),
       );
-      // What the client says itself comes last.
+      // The Docker client's own error message is the last line.
       if (code !== 0) throw new UserError(lines.at(-1) ?? `docker logs exited with ${code}.`);
       return lines.map((line) => {
         const [time = ""] = line.split(" ", 1);
@@ -82,34 +82,34 @@ async function printLogs(
       });
     }),
   );
-  const all = read.flat().sort((one, other) => (one.time < other.time ? -1 : 1));
+  const all = logs.flat().sort((a, b) => (a.time < b.time ? -1 : 1));
   for (const { text } of all) print(text);
 }
 
-/** @param list returns the containers of the moment. */
+/** @param list returns the current containers. */
 async function followLogs(
   list: () => Promise<readonly StackContainer[]>,
   flags: readonly string[],
 ): Promise<never> {
-  const printed = new Set<string>();
+  const followedIds = new Set<string>();
   let width = 0;
   for (;;) {
-    const fresh = (await list()).filter(({ id }) => !printed.has(id));
-    width = Math.max(width, ...fresh.map(({ title }) => title.length));
-    for (const container of fresh) {
-      printed.add(container.id);
+    const newContainers = (await list()).filter(({ id }) => !followedIds.has(id));
+    width = Math.max(width, ...newContainers.map(({ title }) => title.length));
+    for (const container of newContainers) {
+      followedIds.add(container.id);
       const prefix = container.title.padEnd(width);
-      void eachLine(container, ["--follow", ...flags], (line) => print(`${prefix}  ${line}`));
+      void readLogLines(container, ["--follow", ...flags], (line) => print(`${prefix}  ${line}`));
     }
-    await pause(pollPause);
+    await pause(pollInterval);
   }
 }
 
 /** Reads both streams of a container's log, and returns the docker client's exit code. */
-async function eachLine(
+async function readLogLines(
   { id, engine }: StackContainer,
   flags: readonly string[],
-  take: (line: string) => void,
+  onLine: (line: string) => void,
 ): Promise<number> {
   const client = onEngine(engine, () =>
     spawn("docker", ["logs", ...flags, id], {
@@ -118,7 +118,7 @@ async function eachLine(
     }),
   );
   for (const stream of [client.stdout, client.stderr]) {
-    createInterface({ input: stream }).on("line", (line) => take(stripVTControlCharacters(line)));
+    createInterface({ input: stream }).on("line", (line) => onLine(stripVTControlCharacters(line)));
   }
   const [code] = (await once(client, "close")) as [number | null];
   return code ?? 1;

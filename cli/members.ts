@@ -22,19 +22,21 @@ await command(
       json: { help: "prints JSON" },
     },
   },
-  async ({ options: { tag, status, json }, ...place }) => {
-    const wrong = status.find((value) => !statuses.includes(value));
-    if (wrong !== undefined) {
-      throw new UserError(`--status is "${wrong}", allowed are ${statuses.join(", ")}.`);
+  async ({ options: { tag, status, json }, ...target }) => {
+    const invalidStatus = status.find((value) => !statuses.includes(value));
+    if (invalidStatus !== undefined) {
+      throw new UserError(`--status is "${invalidStatus}", allowed are ${statuses.join(", ")}.`);
     }
     const tags = tagFilters(tag);
-    const found = await throughAgent(place.stack, ({ rpc }) => rpc.members(tags)).catch(
+    const allMembers = await throughAgent(target.stack, ({ rpc }) => rpc.members(tags)).catch(
       (error: unknown) => {
         throw new UserError(explained((error as Error).message, tag));
       },
     );
-    const members = found.filter((one) => status.length === 0 || status.includes(one.status));
-    await tellOther(place);
+    const members = allMembers.filter(
+      (member) => status.length === 0 || status.includes(member.status),
+    );
+    await tellOther(target);
     print(json ? JSON.stringify(members, null, 2) : formatMembers(members));
     return 0;
   },

@@ -11,15 +11,15 @@ await command(
       "Prints joins, leaves, failures, events and queries as they happen, until it is interrupted.",
     options: { json: { help: "prints JSON, one object per line" } },
   },
-  async ({ options: { json }, ...place }) => {
+  async ({ options: { json }, ...target }) => {
     const stop = new AbortController();
     for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stop.abort());
     // The reader closed the pipe, for example `head`.
     process.stdout.on("error", () => stop.abort());
-    await tellOther(place);
+    await tellOther(target);
     const format = json ? eventJson : eventLine;
     try {
-      for await (const event of clusterEvents(place.stack, stop.signal, tell)) {
+      for await (const event of clusterEvents(target.stack, stop.signal, tell)) {
         print(format(event, new Date()));
       }
     } catch (error) {

@@ -13,7 +13,7 @@ import { requirePassphrase } from "./support/stack/passphrase.ts";
 import { scratchBackend } from "./support/stack/settings.ts";
 import { pulumi } from "./support/stack/stack.ts";
 
-const line = {
+const commandLine = {
   command: "npm run preview",
   purpose:
     "Shows what `npm start` would change. When no engine answers, it compares with the state only.",
@@ -28,17 +28,19 @@ const line = {
 
 let isReviewed = false;
 
-await command(line, preview, async ({ stack, options: { markdown } }, error) => {
+await command(commandLine, preview, async ({ stack, options: { markdown } }, error) => {
   if (markdown === undefined || isReviewed) return;
   const review = failedReview(undefined, error.message, stack);
   await writeReview(outputFile("markdown", markdown), review);
 });
 
-async function preview(given: Arguments<typeof line.options> & CommandStack): Promise<number> {
-  const { stack, settings, exists, options } = given;
+async function preview(
+  invocation: Arguments<typeof commandLine.options> & CommandStack,
+): Promise<number> {
+  const { stack, settings, exists, options } = invocation;
   const { offline = false, summary = false, markdown } = options;
   const review = markdown === undefined ? undefined : outputFile("markdown", markdown);
-  const plan = await planOf(given, options["save-plan"]);
+  const plan = await preparePlan(invocation, options["save-plan"]);
   const { env } = await (offline ? pulumiTools() : pulumiWithImages());
   if (!exists) requirePassphrase(env);
   // A stack that does not exist is previewed in a scratch backend, so that it is not created.
@@ -51,37 +53,37 @@ async function preview(given: Arguments<typeof line.options> & CommandStack): Pr
     if (code === 0) await plan?.complete();
     return code;
   }
-  const place = { ...given, env: variables };
-  const { isWhole, output, said, violations } = await judgedPreview(place, ...flags);
-  const found = parsePreview(output);
-  if (found === undefined || !(isWhole || isRefusedOnly(found, violations))) {
-    throw new UserError(reasonOf(found, said || output));
+  const target = { ...invocation, env: variables };
+  const { isWhole, output, said: stderr, violations } = await judgedPreview(target, ...flags);
+  const parsed = parsePreview(output);
+  if (parsed === undefined || !(isWhole || isRefusedOnly(parsed, violations))) {
+    throw new UserError(reasonOf(parsed, stderr || output));
   }
   const { isUnderMaintenance } = settings;
-  // It may be `all`.
+  // The setting may be `all`, which is not a number.
   const maxUnavailable = Number(settings.value("maxUnavailable")) || undefined;
-  const reviewed = { stack, maxUnavailable, isUnderMaintenance, violations };
-  if (review !== undefined) await writeReview(review, markdownReview(found, reviewed));
+  const reviewOptions = { stack, maxUnavailable, isUnderMaintenance, violations };
+  if (review !== undefined) await writeReview(review, markdownReview(parsed, reviewOptions));
   isReviewed = true;
-  if (summary) print(textReview(found, reviewed));
-  const refused = refusal(violations);
-  if (refused !== "") throw new UserError(refused.trim());
+  if (summary) print(textReview(parsed, reviewOptions));
+  const refusalMessage = refusal(violations);
+  if (refusalMessage !== "") throw new UserError(refusalMessage.trim());
   await plan?.complete();
   return 0;
 }
 
-async function planOf(place: CommandStack, typed: string | undefined) {
-  if (typed === undefined) return undefined;
-  const file = outputFile("save-plan", typed);
+async function preparePlan(target: CommandStack, planPath: string | undefined) {
+  if (planPath === undefined) return undefined;
+  const file = outputFile("save-plan", planPath);
   await clearPlan(file);
-  if (!place.exists) {
-    const { stack } = place;
+  if (!target.exists) {
+    const { stack } = target;
     throw new UserError(
       `Stack ${stack} is not in the backend, so a plan for it cannot be saved; create it first: ` +
         `\`npm run pulumi -- stack init ${stack}\`.`,
     );
   }
-  const origin = originOf(place);
+  const origin = originOf(target);
   return { file, complete: () => addOrigin(file, origin) };
 }
 

@@ -14,7 +14,7 @@ import { pulumi, withInput } from "./support/stack/stack.ts";
 import { tell } from "../lib/host/printable.ts";
 
 /** Pulumi's options that change what a command does, and whether each takes a value. */
-const decisive = {
+const significantOptions = {
   stack: true,
   "config-file": true,
   cwd: true,
@@ -32,7 +32,7 @@ const decisive = {
 };
 
 await main(async () => {
-  await refuseTakenOptions("npm run pulumi", decisive);
+  await refuseTakenOptions("npm run pulumi", significantOptions);
   const { env } = await pulumiWithImages();
   const args = process.argv.slice(2);
   await refuseMisplaced(args, env);

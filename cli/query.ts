@@ -40,21 +40,21 @@ await command(
     },
     state: "any",
   },
-  async ({ positionals: [name = "", argument], options, ...place }) => {
-    const { stack } = place;
+  async ({ positionals: [name = "", argument], options, ...target }) => {
+    const { stack } = target;
     const expected = options.expect === undefined ? 0 : expectationFrom(options.expect);
     const timeout = options.timeout === undefined ? undefined : timeoutFrom(options.timeout);
     const payload = await payloadFrom(argument);
     const query = { name, payload, nodes: options.node, tags: tagFilters(options.tag), timeout };
     // Serf counts the sender's name into the size. Any agent may send it, so use the longest possible name.
     const from = joinerName(namesOf(currentProject(), stack).prefix, "a".repeat(16), 1000);
-    const faults = queryErrors({ ...query, from });
-    if (faults.length > 0) throw new UserError(faults.join("\n"));
+    const errors = queryErrors({ ...query, from });
+    if (errors.length > 0) throw new UserError(errors.join("\n"));
 
-    await requireOwnCluster(place);
+    await requireOwnCluster(target);
     const silent = await membersWithoutHandlers(stack);
     const { tally, seconds } = await throughAgent(stack, async ({ rpc }) => {
-      const asked = await membersAsked(rpc, query, options.tag);
+      const asked = await findRecipients(rpc, query, options.tag);
       const tally = new QueryTally(asked, silent);
       const width = Math.max(...asked.map((name) => name.length));
       const start = performance.now();
@@ -74,7 +74,7 @@ await command(
   },
 );
 
-async function membersAsked(
+async function findRecipients(
   rpc: SerfRpc,
   { nodes = [], tags }: Query,
   givenTags: readonly string[],
@@ -89,9 +89,9 @@ async function membersAsked(
     throw new UserError(explained((error as Error).message, givenTags));
   });
   const asked = matching.filter(isAlive).map(({ name }) => name);
-  const chosen = asked.filter((name) => nodes.length === 0 || nodes.includes(name));
-  if (chosen.length === 0) throw new UserError("No alive member matches --node and --tag.");
-  return chosen;
+  const recipients = asked.filter((name) => nodes.length === 0 || nodes.includes(name));
+  if (recipients.length === 0) throw new UserError("No alive member matches --node and --tag.");
+  return recipients;
 }
 
 function printJson({ type, from, payload }: QueryRecord): void {

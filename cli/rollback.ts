@@ -1,4 +1,4 @@
-/** `npm run rollback`: gives the apps the images of their former version. */
+/** `npm run rollback`: restores the previous images of the apps. */
 import { recordedApps } from "../lib/apps/recorded.ts";
 import { awaitRunningRelease } from "../lib/apps/releaseLock.ts";
 import { latestRecord } from "../lib/apps/releaseRecord.ts";
@@ -23,7 +23,7 @@ import { recover } from "./support/stack/recovery.ts";
 import { ownerOf } from "./support/stack/state.ts";
 import { bringUp } from "./support/up.ts";
 
-const line = {
+const commandLine = {
   command: "npm run rollback",
   purpose:
     "Gives the apps the images that they had before the last release which changed one. All else is as configured now. " +
@@ -33,9 +33,9 @@ const line = {
   bringsUp: true,
 } as const;
 
-await command(line, async ({ isNamed, options, ...given }) => {
-  const { stack } = given;
-  const { hasServices, resources } = readRecordedState(given.resources);
+await command(commandLine, async ({ isNamed, options, ...commandStack }) => {
+  const { stack } = commandStack;
+  const { hasServices, resources } = readRecordedState(commandStack.resources);
   const { releaseRecord } = recordedApps(resources);
   if (hasServices) {
     throw new UserError(
@@ -43,19 +43,21 @@ await command(line, async ({ isNamed, options, ...given }) => {
         "the previous image, or restore the folder, and run `npm start`.",
     );
   }
-  const place = await given.withTools();
-  const { labels } = ownerOf(place);
+  const target = await commandStack.withTools();
+  const { labels } = ownerOf(target);
   await awaitRunningRelease(labels);
-  const containers = (await onEach(place.settings.engines, () => listOwnContainers(labels))).flat();
+  const containers = (
+    await onEach(target.settings.engines, () => listOwnContainers(labels))
+  ).flat();
   const { versions } = await latestRecord(releaseRecord, containers);
-  const former = previousVersion(versions);
-  if (former === undefined) {
+  const previous = previousVersion(versions);
+  if (previous === undefined) {
     throw new UserError(
       `Stack ${stack} has no previous version: no release has changed an image of its apps yet.`,
     );
   }
-  const now = versions[0]!;
-  const reconfigured = reconfiguredGroups(now, containers);
+  const current = versions[0]!;
+  const reconfigured = reconfiguredGroups(current, containers);
   if (reconfigured.length > 0 && !options.older) {
     throw new UserError(
       `The settings of ${reconfigured.join(", ")} have changed since the last release that changed an image, and a rollback ` +
@@ -63,15 +65,16 @@ await command(line, async ({ isNamed, options, ...given }) => {
         "settings, add --older.",
     );
   }
-  await refuseMissingImages(now, former, containers);
+  await refuseMissingImages(current, previous, containers);
   print(`Stack ${stack} rolls back to the previous version of its apps:\n`);
-  print(formatTable([["APP", "NOW", "FORMER"], ...changes(now, former)]));
+  print(formatTable([["APP", "NOW", "FORMER"], ...imageChangeRows(current, previous)]));
   print("\nAll other settings stay as they are configured now.\n");
-  const isMeant =
-    isNamed || (await isDefaultMeant(given, "Change", "npm run rollback", "Nothing was changed."));
-  if (!isMeant) return 1;
-  await recover(place);
-  const code = await bringUp({ ...place, env: { ...place.env, [rollbackVariable]: "yes" } });
+  const isConfirmed =
+    isNamed ||
+    (await isDefaultMeant(commandStack, "Change", "npm run rollback", "Nothing was changed."));
+  if (!isConfirmed) return 1;
+  await recover(target);
+  const code = await bringUp({ ...target, env: { ...target.env, [rollbackVariable]: "yes" } });
   if (code !== 0) return code;
   print(
     "\nThe configuration still names the newer version, and the next `npm start` brings it back. To stay with this one, set " +
@@ -80,14 +83,14 @@ await command(line, async ({ isNamed, options, ...given }) => {
   return 0;
 });
 
-/** An image that was built on the engine has no registry from which it could come back. */
+/** An image that was built on the Docker engine cannot be pulled again from a registry. */
 async function refuseMissingImages(
-  now: Version,
-  former: Version,
+  current: Version,
+  previous: Version,
   containers: readonly FoundContainer[],
 ): Promise<void> {
-  for (const [group, { name, reference }] of Object.entries(former)) {
-    const isRestored = (now[group]?.reference ?? reference) !== reference;
+  for (const [group, { name, reference }] of Object.entries(previous)) {
+    const isRestored = (current[group]?.reference ?? reference) !== reference;
     if (!isRestored || !reference.startsWith("sha256:")) continue;
     const instance = containers.find(({ labels }) => labels[groupLabel] === group);
     if ((await onEngine(instance?.engine, () => findImage(reference))) !== undefined) continue;
@@ -98,12 +101,12 @@ async function refuseMissingImages(
   }
 }
 
-/** The apps whose images change, each with its names, or with what tells the images apart if a tag has moved. */
-function changes(now: Version, former: Version): string[][] {
-  return Object.entries(former).flatMap(([group, to]) => {
-    const from = now[group];
+/** One row per app whose image changes, with the image names, or the references if a tag has moved. */
+function imageChangeRows(current: Version, previous: Version): string[][] {
+  return Object.entries(previous).flatMap(([group, to]) => {
+    const from = current[group];
     if (from === undefined || from.reference === to.reference) return [];
-    const isMoved = from.name === to.name;
-    return [[group, ...[from, to].map(({ name, reference }) => (isMoved ? reference : name))]];
+    const hasTagMoved = from.name === to.name;
+    return [[group, ...[from, to].map(({ name, reference }) => (hasTagMoved ? reference : name))]];
   });
 }

@@ -17,39 +17,41 @@ import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 const purpose =
   "Replaces the gossip key while all members keep running. Continues a rotation that was interrupted.";
 
-const line = { command: "npm run rotate-key", purpose, state: "usable" } as const;
+const commandLine = { command: "npm run rotate-key", purpose, state: "usable" } as const;
 
-await command(line, async (given) => {
-  const { stack, settings, resources } = given;
+await command(commandLine, async (initial) => {
+  const { stack, settings, resources } = initial;
   // Any backend but the embedded one keeps the record of a stack that was stopped.
   if (!readRecordedState(resources).hasResources) throw notUp(stack);
-  const place = await given.withTools();
-  const { env } = place;
-  await recover(place);
-  // A rotation needs a whole cluster. After a failed `up` it may not be one, and where the project's folder was moved
+  const target = await initial.withTools();
+  const { env } = target;
+  await recover(target);
+  // A rotation needs a converged cluster, which a failed `up` may not have left. Also, if the project folder was moved,
   // the host's agent cannot write its keyring.
-  const isWhole =
+  const isConverged =
     !existsSync(unfinishedMark(stack)) && !isOfAnotherFolder(namesOf(project, stack).hostAgentDir);
-  if (!isWhole) {
-    const code = await bringUp(place);
+  if (!isConverged) {
+    const code = await bringUp(target);
     if (code !== 0) return code;
     // The failed `up` may have been in the middle of a rotation, which is complete now.
-    const made = { ...place, ...(await readState(stack, env)) };
-    refuseUnusable(made);
-    const [before, now] = [given, made].map((one) => readLastUp(one.resources).storage?.gossipKey);
-    if (before !== undefined && now !== before) return 0;
+    const updated = { ...target, ...(await readState(stack, env)) };
+    refuseUnusable(updated);
+    const [previousKey, currentKey] = [initial, updated].map(
+      (state) => readLastUp(state.resources).storage?.gossipKey,
+    );
+    if (previousKey !== undefined && currentKey !== previousKey) return 0;
   }
-  const set = ["config", "set", "--stack", stack];
+  const setArgs = ["config", "set", "--stack", stack];
   if (settings.isSet("gossipKey")) {
     const key = newKey();
-    await withoutSalts(() => runPulumi([...set, "--secret", "gossipKey"], env, { input: key }));
+    await withoutSalts(() => runPulumi([...setArgs, "--secret", "gossipKey"], env, { input: key }));
     print(`${configFile(stack)} has a new gossipKey.`);
   } else {
-    // The file may be older than the last rotation, whose number would request nothing.
+    // The file may predate the last rotation, and reusing that rotation's number would not request a new key.
     const { keyRotation: recorded } = readLastUp(resources);
     const next = Math.max(Number(settings.value("keyRotation") ?? 0), recorded) + 1;
-    await runPulumi([...set, "keyRotation", String(next)], env);
+    await runPulumi([...setArgs, "keyRotation", String(next)], env);
     print(`${configFile(stack)} has keyRotation: ${next}, which requests a new key.`);
   }
-  return await bringUp(place);
+  return await bringUp(target);
 });

@@ -11,7 +11,7 @@ import { print } from "../lib/host/printable.ts";
 await main(async () => {
   await refuseTakenOptions("npm run setup", { engine: false, env: false });
   const options = readOptions();
-  // The engine holds the base images, so they are skipped with it.
+  // The base images are stored on the Docker engine, so --no-engine skips them too.
   const { tools, env } = await (options["no-engine"] ? pulumiTools() : toolchain());
   if (options.env) {
     print(shellExports(env, process.env));

@@ -7,15 +7,20 @@ import { pack } from "tar-stream";
 import { currentEnvironment, onEngine } from "../lib/docker/scope.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { engine } from "../lib/docker/api.ts";
-import { programBehind, readingEntryIn, restoringEntry, secretsFolder } from "../lib/apps/entrypoint.ts";
+import {
+  programBehind,
+  readingEntryIn,
+  restoringEntry,
+  secretsFolder,
+} from "../lib/apps/entrypoint.ts";
 import { getArchive, putArchive } from "../lib/docker/archive.ts";
 import { inspect } from "../lib/docker/inventory.ts";
 import { stackContainers } from "./support/stack/clusters.ts";
 import { command } from "./support/stack/arguments.ts";
 import { tellOther } from "./support/stack/engineOfStack.ts";
 
-/** What a new container of an app has in common with it, beside the image and the environment. */
-const shared = ["Memory", "MemorySwap", "CpuPeriod", "CpuQuota", "SecurityOpt", "Init"];
+/** The host settings that a new container copies from the app's container. */
+const copiedHostSettings = ["Memory", "MemorySwap", "CpuPeriod", "CpuQuota", "SecurityOpt", "Init"];
 
 await command(
   {
@@ -31,52 +36,56 @@ await command(
       },
     },
   },
-  async ({ positionals: [member = "", ...program], options, ...place }) => {
+  async ({ positionals: [member = "", ...program], options, ...target }) => {
     const { agent = false, new: isNew = false } = options;
     if (agent && isNew) throw new UserError("--agent and --new exclude each other; choose one.");
-    const found = await stackContainers(place, [member]);
+    const found = await stackContainers(target, [member]);
     const running = found.filter(({ isRunning }) => isRunning);
     const chosen = isNew
-      ? // Also beside one that does not run: it may need what is done there.
+      ? // A stopped app qualifies too: the command may be what fixes it.
         [...running, ...found].find(({ isApp }) => isApp)
       : (running.find(({ isApp }) => isApp !== agent) ?? running[0]);
     if (chosen === undefined) {
-      const all = await stackContainers(place);
+      const all = await stackContainers(target);
       const names = all.filter(({ isApp }) => !isApp).map(({ title }) => title);
       throw new UserError(
-        `${isNew ? "No app is" : "Nothing runs"} at "${member}"; the members of stack ${place.stack} are ${names.join(", ") || "not up"}.`,
+        `${isNew ? "No app is" : "Nothing runs"} at "${member}"; the members of stack ${target.stack} are ${names.join(", ") || "not up"}.`,
       );
     }
-    await tellOther(place);
-    // A terminal is wanted only where there is one, so that the output can go into a pipe.
+    await tellOther(target);
+    // Allocate a TTY only when run from a terminal, so that the output can be piped.
     const flags = process.stdin.isTTY ? ["--interactive", "--tty"] : ["--interactive"];
     return await onEngine(chosen.engine, async () => {
       if (!isNew) {
         const { Entrypoint, Env } = (await inspect(chosen.id)).Config;
-        const reading = readingEntryIn(Entrypoint);
-        const entry = reading.length > 0 ? [...reading, ...restoringEntry(Env ?? [])] : [];
+        const secretsEntry = readingEntryIn(Entrypoint);
+        const entry =
+          secretsEntry.length > 0 ? [...secretsEntry, ...restoringEntry(Env ?? [])] : [];
         return await runClient(["exec", ...flags, chosen.id, ...entry, ...commandOf(program)]);
       }
-      const container = await makeAlike(chosen.id, commandOf(program));
+      const container = await createSimilarContainer(chosen.id, commandOf(program));
       return await runClient(["start", "--attach", "--interactive", container]);
     });
   },
 );
 
-/** One text is for a shell; several are a program and its arguments. */
+/** A single string is a shell command; several strings are a program and its arguments. */
 function commandOf([first = "sh", ...others]: readonly string[]): string[] {
   return others.length === 0 ? ["sh", "-c", first] : [first, ...others];
 }
 
 async function runClient(args: readonly string[]): Promise<number> {
   const client = spawn("docker", args, { stdio: "inherit", env: currentEnvironment() });
-  // There is no code if a signal ended it.
+  // The exit code is null if a signal killed the client.
   const [code] = (await once(client, "exit")) as [number | null];
   return code ?? 1;
 }
 
-/** Makes a container with the image, the variables, the secrets and the network of an app's, and returns its ID. */
-async function makeAlike(container: string, command: readonly string[]): Promise<string> {
+/** Creates a container with the image, environment, secrets and network of an app's container, and returns its ID. */
+async function createSimilarContainer(
+  container: string,
+  command: readonly string[],
+): Promise<string> {
   const { Image, Config, HostConfig, NetworkSettings } = await inspect(container);
   if (Config.Labels?.["com.docker.swarm.service.id"] !== undefined) {
     throw new UserError(
@@ -97,7 +106,7 @@ async function makeAlike(container: string, command: readonly string[]): Promise
       OpenStdin: true,
       StdinOnce: true,
       HostConfig: {
-        ...Object.fromEntries(shared.map((name) => [name, HostConfig[name]])),
+        ...Object.fromEntries(copiedHostSettings.map((name) => [name, HostConfig[name]])),
         NetworkMode: Object.keys(NetworkSettings.Networks ?? {})[0],
         AutoRemove: true,
       },
@@ -105,11 +114,11 @@ async function makeAlike(container: string, command: readonly string[]): Promise
   })) as { readonly Id: string };
   const files = await getArchive(container, secretsFolder);
   if (files !== undefined) {
-    // Small images do not have the folder above.
-    const above = pack();
-    above.entry({ name: dirname(secretsFolder).slice(1), type: "directory" });
-    above.finalize();
-    await putArchive(id, "/", await buffer(above));
+    // Minimal images lack the parent folder.
+    const parentArchive = pack();
+    parentArchive.entry({ name: dirname(secretsFolder).slice(1), type: "directory" });
+    parentArchive.finalize();
+    await putArchive(id, "/", await buffer(parentArchive));
     await putArchive(id, dirname(secretsFolder), files);
   }
   return id;

@@ -1,4 +1,4 @@
-/** `npm run stacks`: lists the stacks of the engine, and takes down those that have outlived their ttl. */
+/** `npm run stacks`: lists the stacks on the Docker engine, and destroys those whose TTL has expired. */
 import { UserError } from "../lib/host/errors.ts";
 import { keptNotes } from "../lib/cluster/observe/leftovers.ts";
 import { command } from "./support/stack/arguments.ts";
@@ -6,7 +6,7 @@ import { requireEngine } from "./support/stack/engineOfStack.ts";
 import { prune, readStacks, tableOf } from "./support/stacks.ts";
 import { print, tell } from "../lib/host/printable.ts";
 
-const line = {
+const commandLine = {
   command: "npm run stacks",
   purpose: "Lists all stacks on the engine of a stack.",
   options: {
@@ -19,7 +19,7 @@ const line = {
   },
 } as const;
 
-await command(line, async ({ options, env }) => {
+await command(commandLine, async ({ options, env }) => {
   const { prune: isPruning = false, volumes = false, yes = false, json = false } = options;
   if (isPruning && json) throw new UserError("--json prints the list; it cannot go with --prune.");
   if (!isPruning && (yes || volumes)) {
@@ -29,7 +29,7 @@ await command(line, async ({ options, env }) => {
   const { stacks, kept } = await readStacks(env);
   if (isPruning) return await prune(stacks, env, yes, volumes);
   print(json ? JSON.stringify(stacks, null, 2) : tableOf(stacks));
-  // On standard error, where another program reads the list.
+  // With --json, notes go to standard error, because another program parses the output.
   for (const note of keptNotes(kept)) (json ? tell : print)(note);
   return 0;
 });

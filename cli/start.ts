@@ -10,7 +10,7 @@ import { bringUp } from "./support/up.ts";
 import { print } from "../lib/host/printable.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 
-const line = {
+const commandLine = {
   command: "npm start",
   purpose: "Brings the stack up and prints its members. Installs what is missing first.",
   options: { plan: { value: "FILE", help: "does only what a saved plan says, or nothing" } },
@@ -18,23 +18,23 @@ const line = {
   bringsUp: true,
 } as const;
 
-await command(line, async ({ options, ...given }) => {
-  const { stack, exists } = given;
+await command(commandLine, async ({ options, ...commandStack }) => {
+  const { stack, exists } = commandStack;
   const plan = options.plan === undefined ? undefined : asTyped(options.plan);
   if (!exists && !existsSync(configFile(stack))) {
     // The name may have been mistyped.
     print(`There is no ${configFile(stack)}: ${stack} is a new stack with the defaults.`);
   }
-  if (plan !== undefined) await checkPlan(plan, originOf(given));
-  const place = await given.withTools();
-  if (exists) await recover(place);
-  else await createStack(stack, place.env);
-  const code = await bringUp(place, plan);
+  if (plan !== undefined) await checkPlan(plan, originOf(commandStack));
+  const target = await commandStack.withTools();
+  if (exists) await recover(target);
+  else await createStack(stack, target.env);
+  const code = await bringUp(target, plan);
   if (code === 0 || exists) return code;
-  const made = await readState(stack, place.env);
-  // A first start that was refused has made nothing, so nothing is left to stop.
-  if (made.exists && !readRecordedState(made.resources).hasResources) {
-    await forget(place);
+  const newState = await readState(stack, target.env);
+  // A first start that was rejected created nothing, so remove the empty stack instead of requiring `npm stop`.
+  if (newState.exists && !readRecordedState(newState.resources).hasResources) {
+    await forget(target);
     await finish(stack);
   }
   return code;

@@ -1,4 +1,4 @@
-/** `npm run status`: answers on one screen, or on a page, whether a cluster and its apps are well. */
+/** `npm run status`: shows the health of a cluster and its apps, in the terminal or on a web page. */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { currentEnvironment, onEach } from "../lib/docker/scope.ts";
@@ -14,13 +14,16 @@ import { after, type PageEvent, PageServer, pageState } from "./support/status/p
 import { look } from "./support/status/readStatus.ts";
 import { isHealthy, screenOf, type Status } from "./support/status/screen.ts";
 
-/** Milliseconds between two looks: with `--watch`, and on the page without an event, for the requests. */
-const pollPause = 2000;
+/** Milliseconds between polls: with `--watch`, and on the page between events, to update the request rates. */
+const pollInterval = 2000;
 
-/** Milliseconds until the page reads the stack's state again, which is slow: if all is healthy, and while an `up` may mend it. */
-const [readPause, urgentReadPause] = [30_000, 5000];
+/**
+ * Milliseconds between the page's slow reads of the stack's state: when healthy, and when an `up` may be repairing the
+ * stack.
+ */
+const [stateInterval, unhealthyStateInterval] = [30_000, 5000];
 
-const mostEvents = 50;
+const maxEvents = 50;
 
 await command(
   {
@@ -36,7 +39,7 @@ await command(
     },
     state: "any",
   },
-  async ({ options: { json, watch, serve, open }, ...place }) => {
+  async ({ options: { json, watch, serve, open }, ...target }) => {
     if (open && !serve) throw new UserError("--open needs --serve, whose page it opens.");
     if (serve && (json || watch)) {
       throw new UserError(`--serve and --${json ? "json" : "watch"} exclude each other.`);
@@ -45,20 +48,20 @@ await command(
       printable(screenOf(stack, status, settings.isUnderMaintenance));
     if (watch) {
       return await showLive(async () => {
-        const now = await place.readAgain();
-        return show(await look(now), now);
+        const current = await target.readAgain();
+        return show(await look(current), current);
       });
     }
-    const status = await look(place);
+    const status = await look(target);
     if (serve) {
       const page = await PageServer.start();
       print(`The cluster is shown at ${page.url} until you press Ctrl-C.`);
       if (open) openBrowser(page.url);
-      await keepLive(page, place, status);
+      await keepPageUpdated(page, target, status);
       page.stop();
       return 0;
     }
-    print(json ? JSON.stringify(status, null, 2) : show(status, place));
+    print(json ? JSON.stringify(status, null, 2) : show(status, target));
     return isHealthy(status) ? 0 : 1;
   },
 );
@@ -71,84 +74,93 @@ function openBrowser(url: string): void {
     .unref();
 }
 
-/** A fault that is there from the start ends the command; a later one is shown until it is gone. */
-async function showLive(look: () => Promise<string>): Promise<never> {
+/** An error in the first render ends the command; a later error is displayed until it clears. */
+async function showLive(render: () => Promise<string>): Promise<never> {
   if (!process.stdout.isTTY) {
     throw new UserError("--watch needs a terminal; leave it out, or use --json for programs.");
   }
-  let screen = await look();
+  let screen = await render();
   for (;;) {
     process.stdout.write(`\u001b[H\u001b[2J${printable(screen)}\n`);
-    await pause(pollPause);
-    screen = await look().catch((error: unknown) => (error as Error).message);
+    await pause(pollInterval);
+    screen = await render().catch((error: unknown) => (error as Error).message);
   }
 }
 
-/** Keeps the page up to date until this process is to end. */
-async function keepLive(page: PageServer, place: CommandStack, status: Status): Promise<void> {
+/** Keeps the page up to date until this process receives SIGINT or SIGTERM. */
+async function keepPageUpdated(
+  page: PageServer,
+  target: CommandStack,
+  status: Status,
+): Promise<void> {
   const stop = new AbortController();
   const { signal } = stop;
-  for (const end of ["SIGINT", "SIGTERM"] as const) process.once(end, () => stop.abort());
-  const { stack } = place;
+  for (const signalName of ["SIGINT", "SIGTERM"] as const)
+    process.once(signalName, () => stop.abort());
+  const { stack } = target;
   const prefix = `${namesOf(currentProject(), stack).prefix}-`;
   const events: PageEvent[] = [];
   let state = stateOf(status);
-  let news = Promise.withResolvers<undefined>();
-  page.onViewer = () => news.resolve(undefined);
-  signal.addEventListener("abort", () => news.resolve(undefined));
-  const take = (type: string, names: readonly string[]) => {
+  let wakeUp = Promise.withResolvers<undefined>();
+  page.onViewer = () => wakeUp.resolve(undefined);
+  signal.addEventListener("abort", () => wakeUp.resolve(undefined));
+  const recordEvent = (type: string, names: readonly string[]) => {
     const event = { time: new Date().toISOString(), type, names };
     events.unshift(event);
-    events.splice(mostEvents);
+    events.splice(maxEvents);
     state = { ...state, status: after(event, state.status) };
     page.publish({ ...state, events });
-    news.resolve(undefined);
+    wakeUp.resolve(undefined);
   };
-  void repeat(async () => {
+  void keepFollowing(async () => {
     for await (const event of clusterEvents(stack, signal, () => undefined)) {
-      take(event.type, "name" in event ? [event.name] : event.members.map(({ name }) => name));
+      recordEvent(
+        event.type,
+        "name" in event ? [event.name] : event.members.map(({ name }) => name),
+      );
     }
   });
-  // Apps are no members, so Serf does not know when one ends.
-  void repeat(async () => {
-    await onEach(place.settings.engines, async () => {
+  // Apps are not members, so Serf does not report when an app exits.
+  void keepFollowing(async () => {
+    await onEach(target.settings.engines, async () => {
       for await (const line of containerEvents(stack, signal)) {
         const [action = "", name = ""] = line.split(" ");
-        take(`container-${action}`, [name]);
+        recordEvent(`container-${action}`, [name]);
       }
     });
   });
   let readAt = Date.now();
   while (!signal.aborted) {
-    news = Promise.withResolvers();
+    wakeUp = Promise.withResolvers();
     if (page.isWatched) {
-      if (Date.now() - readAt > (state.isHealthy ? readPause : urgentReadPause)) void readAgain();
-      state = stateOf(await look(place).catch((error: unknown) => error as Error));
+      if (Date.now() - readAt > (state.isHealthy ? stateInterval : unhealthyStateInterval))
+        void readAgain();
+      state = stateOf(await look(target).catch((error: unknown) => error as Error));
     }
     page.publish({ ...state, events });
-    await Promise.race([news.promise, pause(pollPause)]);
+    await Promise.race([wakeUp.promise, pause(pollInterval)]);
   }
 
-  function stateOf(found: Status | Error) {
-    return pageState(stack, prefix, found, place.settings.isUnderMaintenance);
+  function stateOf(result: Status | Error) {
+    return pageState(stack, prefix, result, target.settings.isUnderMaintenance);
   }
 
   async function readAgain(): Promise<void> {
     readAt = Infinity;
-    place = await place.readAgain().catch(() => place);
+    target = await target.readAgain().catch(() => target);
     readAt = Date.now();
   }
 
-  /** An agent or an engine that is lost comes back, and then there are events again. */
-  async function repeat(follow: () => Promise<void>): Promise<void> {
+  /** Resubscribes after a failure, because a lost agent or Docker engine may come back. */
+  async function keepFollowing(follow: () => Promise<void>): Promise<void> {
     while (!signal.aborted) {
       await follow().catch(() => undefined);
-      await pause(pollPause);
+      await pause(pollInterval);
     }
   }
 }
 
-/** Lines with the engine's word for what happens to one of a stack's containers, and the container's name. */
+/** Streams Docker's events for a stack's containers. Each line has the action and the container's name. */
 function containerEvents(stack: string, signal: AbortSignal): AsyncIterable<string> {
   const actions = ["start", "die", "pause", "unpause", "destroy"];
   const filters = actions.flatMap((action) => ["--filter", `event=${action}`]);
@@ -160,7 +172,7 @@ function containerEvents(stack: string, signal: AbortSignal): AsyncIterable<stri
     ],
     { stdio: ["ignore", "pipe", "ignore"], env: currentEnvironment(), signal },
   );
-  // The looks at the cluster say what is wrong with the engine.
+  // The status polls already report errors of the Docker engine.
   client.on("error", () => undefined);
   return createInterface({ input: client.stdout });
 }

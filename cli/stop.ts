@@ -16,7 +16,7 @@ import { nameEngine } from "./support/up.ts";
 import { print } from "../lib/host/printable.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 
-const line = {
+const commandLine = {
   command: "npm stop",
   purpose: "Destroys what `npm start` created.",
   options: {
@@ -37,30 +37,35 @@ const line = {
   state: "any",
 } as const;
 
-await command(line, async ({ options, isNamed, ...given }) => {
+await command(commandLine, async ({ options, isNamed, ...commandStack }) => {
   const { yes = false, state: states, volumes: removesAppData } = options;
-  const { stack, exists, fault } = given;
-  refuseProtected(given);
-  const owner = ownerOf(given);
-  const { hasResources: isUp } = readRecordedState(given.resources);
+  const { stack, exists, fault: stateError } = commandStack;
+  refuseProtected(commandStack);
+  const owner = ownerOf(commandStack);
+  const { hasResources: isUp } = readRecordedState(commandStack.resources);
   // Before the toolchain, which would start an engine on this machine.
-  const hasMoved = isUp && (await refuseOtherEngine(given, yes));
-  const isMeant = !isUp || isNamed || yes || (await isDefaultMeant(given, "Destroy", "npm stop"));
-  if (!isMeant) return 1;
-  const place = await given.withTools();
-  // It may have started an engine, of which nothing was known before.
-  if (isUp) await refuseOtherEngine(given, yes);
-  if (fault !== undefined && !hasEmbeddedBackend(place.env)) throw new UserError(fault);
-  await recover(place);
+  const hasMoved = isUp && (await refuseOtherEngine(commandStack, yes));
+  const isConfirmed =
+    !isUp || isNamed || yes || (await isDefaultMeant(commandStack, "Destroy", "npm stop"));
+  if (!isConfirmed) return 1;
+  const target = await commandStack.withTools();
+  // Check again: the toolchain may have started a Docker engine that could not be inspected before.
+  if (isUp) await refuseOtherEngine(commandStack, yes);
+  if (stateError !== undefined && !hasEmbeddedBackend(target.env)) throw new UserError(stateError);
+  await recover(target);
   const removed = [owner.labels];
   if (isUp) {
-    const code = await destroy(hasMoved ? await nameEngine(place) : place, removesAppData, states);
+    const code = await destroy(
+      hasMoved ? await nameEngine(target) : target,
+      removesAppData,
+      states,
+    );
     if (code !== 0) return code;
   } else {
-    // What the current state has made, but not recorded, needs no other proof.
-    const { [stateLabel]: own = [] } = owner.labels;
-    const consent = { yes, removesAppData, states: [...states, own].flat() };
-    const lost = await removeLost(place, consent);
+    // Objects that the current state created but did not record need no --state option.
+    const { [stateLabel]: currentStateId = [] } = owner.labels;
+    const consent = { yes, removesAppData, states: [...states, currentStateId].flat() };
+    const lost = await removeLost(target, consent);
     if (lost === undefined) return 1;
     removed.push(...lost);
   }
@@ -68,11 +73,11 @@ await command(line, async ({ options, isNamed, ...given }) => {
   await rm(hostAgentDir, { recursive: true, force: true });
   // Also neighbour table entries that the state does not record, such as those of a lost state.
   for (const labels of removed) await releaseEntries(claimantOf(labels));
-  if (fault !== undefined) {
+  if (stateError !== undefined) {
     for (const lock of await deadLocks(stack)) await rm(lock);
     print(`The unreadable state was moved to ${await putAside(stack)}.`);
   }
-  if (exists && (await forget(place)) && isUp) {
+  if (exists && (await forget(target)) && isUp) {
     // Pulumi has just advised to remove its record by hand.
     print(`Stack ${stack} is removed, and so is its state.`);
   }

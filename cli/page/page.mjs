@@ -1,17 +1,17 @@
 /**
- * The page of `npm run status -- --serve`. What members and apps say is only ever set as text, never as markup.
+ * The page of `npm run status -- --serve`. Data from members and apps is only ever set as text, never as markup.
  *
  * @import { MemberStatus } from "../support/status/members.ts"
  * @import { PageState } from "../support/status/pageServer.ts"
  */
 
-/** How many looks the curve of requests shows. */
+/** How many samples the request rate graph shows. */
 const curveLength = 60;
 
 /** @type {PageState} */
 let state;
 /** The name of the member whose details are shown. */
-let chosen = "";
+let selected = "";
 /** The requests of the last seconds, the newest last. @type {number[]} */
 const curve = [];
 
@@ -20,17 +20,17 @@ const find = (selector, within = document) =>
   /** @type {HTMLElement} */ (within.querySelector(selector));
 
 /**
- * Sets a text, but only where it is new: a screen reader would say it again.
+ * Sets an element's text only if it changed, because a screen reader would announce it again.
  *
  * @param {string} selector @param {string} text @param {ParentNode} [within]
  */
-function put(selector, text, within) {
+function setText(selector, text, within) {
   const element = find(selector, within);
   if (element.textContent !== text) element.textContent = text;
 }
 
 /**
- * Shows a list by copies of a template. What is still there keeps its element, and so the focus.
+ * Renders a list from a template. Items that remain keep their elements, and therefore the focus.
  *
  * @template T
  * @param {Element} parent
@@ -38,7 +38,7 @@ function put(selector, text, within) {
  * @param {readonly (readonly [key: string, item: T])[]} items
  * @param {(element: HTMLElement, item: T, key: string) => void} fill
  */
-function list(parent, template, items, fill) {
+function renderList(parent, template, items, fill) {
   const old = /** @type {HTMLElement[]} */ ([...parent.children]);
   const kept = new Map(old.map((element) => [element.dataset["key"], element]));
   const keys = new Set(items.map(([key]) => key));
@@ -48,87 +48,91 @@ function list(parent, template, items, fill) {
     const copy = () => /** @type {HTMLElement} */ (content.firstElementChild?.cloneNode(true));
     const element = kept.get(key) ?? copy();
     element.dataset["key"] = key;
-    const there = parent.children[index] ?? null;
-    if (there !== element) parent.insertBefore(element, there);
+    const current = parent.children[index] ?? null;
+    if (current !== element) parent.insertBefore(element, current);
     fill(element, item, key);
   }
 }
 
 /** @param {Element} parent @param {readonly (readonly [string, string])[]} rows */
-function listRows(parent, rows) {
+function renderRows(parent, rows) {
   const items = rows.map((row, index) => /** @type {const} */ ([`${index}`, row]));
-  list(parent, "row", items, (element, [name, text]) => {
-    put("small", name, element);
-    put("span", text, element);
+  renderList(parent, "row", items, (element, [name, text]) => {
+    setText("small", name, element);
+    setText("span", text, element);
   });
 }
 
 /** @param {string} name */
-const short = (name) => (name.startsWith(state.prefix) ? name.slice(state.prefix.length) : name);
+const shortName = (name) =>
+  name.startsWith(state.prefix) ? name.slice(state.prefix.length) : name;
 
 /** @param {readonly (number | undefined)[]} numbers */
-const sum = (numbers) => numbers.reduce((/** @type {number} */ all, one) => all + (one ?? 0), 0);
+const sum = (numbers) =>
+  numbers.reduce((/** @type {number} */ total, value) => total + (value ?? 0), 0);
 
-/** @param {number | string | undefined} sight */
-const inWords = (sight) =>
-  typeof sight === "number" ? `${sight.toFixed(sight < 1 ? 2 : 1)} ms` : (sight ?? "");
+/** @param {number | string | undefined} latency */
+const formatLatency = (latency) =>
+  typeof latency === "number" ? `${latency.toFixed(latency < 1 ? 2 : 1)} ms` : (latency ?? "");
 
 /** What is wrong with a member or its app; empty if nothing is. @param {MemberStatus} member */
-function faultOf({ status, app, seenBy }) {
+function problemOf({ status, app, seenBy }) {
   if (status !== "alive") return status;
   if (app && !["up", "running"].includes(app.status)) return `app ${app.status}`;
-  const blind = Object.values(seenBy).filter((sight) => typeof sight === "string");
-  return blind.some((sight) => sight !== "alive") ? "not seen by all" : "";
+  const statuses = Object.values(seenBy).filter((latency) => typeof latency === "string");
+  return statuses.some((latency) => latency !== "alive") ? "not seen by all" : "";
 }
 
-/** How fast a member reaches the chosen one, or else the middle of all. @param {MemberStatus} member */
-function speedOf({ name, seenBy }) {
-  const other = state.status.members.find((one) => one.name === chosen);
-  if (other) return inWords(seenBy[chosen] ?? other.seenBy[name]);
-  const times = Object.values(seenBy).filter((sight) => typeof sight === "number");
-  return inWords(times.sort((one, two) => one - two)[times.length >> 1]);
+/** The round-trip time to the selected member, or else the median. @param {MemberStatus} member */
+function latencyOf({ name, seenBy }) {
+  const other = state.status.members.find((member) => member.name === selected);
+  if (other) return formatLatency(seenBy[selected] ?? other.seenBy[name]);
+  const times = Object.values(seenBy).filter((latency) => typeof latency === "number");
+  return formatLatency(times.sort((a, b) => a - b)[times.length >> 1]);
 }
 
 /** @param {HTMLElement} element @param {MemberStatus} member */
 function showMember(element, member) {
   const { name, app, status } = member;
-  const fault = faultOf(member);
+  const problem = problemOf(member);
   const button = /** @type {HTMLButtonElement} */ (element.firstElementChild);
-  button.dataset["state"] = fault === "" ? "well" : status === "alive" ? "weak" : "gone";
-  button.ariaPressed = String(name === chosen);
-  // The arrow keys lead to the others.
-  button.tabIndex = name === (chosen || state.status.members[0]?.name) ? 0 : -1;
-  button.onclick = () => choose(name === chosen ? "" : name);
-  put("b", short(name), button);
-  put("small", speedOf(member), button);
-  const work = app?.rate === undefined ? (app?.status ?? status) : `${app.rate} requests/s`;
-  put("span", fault || work, button);
+  button.dataset["state"] = problem === "" ? "well" : status === "alive" ? "weak" : "gone";
+  button.ariaPressed = String(name === selected);
+  // The other buttons are reached with the arrow keys.
+  button.tabIndex = name === (selected || state.status.members[0]?.name) ? 0 : -1;
+  button.onclick = () => select(name === selected ? "" : name);
+  setText("b", shortName(name), button);
+  setText("small", latencyOf(member), button);
+  const load = app?.rate === undefined ? (app?.status ?? status) : `${app.rate} requests/s`;
+  setText("span", problem || load, button);
 }
 
 /** @param {HTMLElement} element @param {readonly MemberStatus[]} members @param {string} group */
 function showGroup(element, members, group) {
   const rates = members.flatMap(({ app }) => app?.rate ?? []);
   element.classList.toggle("busy", rates.length > 0);
-  put("h3", group, element);
+  setText("h3", group, element);
   const alive = members.filter(({ status }) => status === "alive").length;
-  const work = rates.length > 0 ? ` · ${sum(rates)} requests/s` : "";
-  put("small", `${alive} of ${members.length}${work}`, element);
+  const load = rates.length > 0 ? ` · ${sum(rates)} requests/s` : "";
+  setText("small", `${alive} of ${members.length}${load}`, element);
   const items = members.map((member) => /** @type {const} */ ([member.name, member]));
-  list(find("ul", element), "member", items, showMember);
+  renderList(find("ul", element), "member", items, showMember);
 }
 
 function showDetail() {
-  const member = state.status.members.find(({ name }) => name === chosen);
+  const member = state.status.members.find(({ name }) => name === selected);
   find("#detail").hidden = member === undefined;
   if (member === undefined) return;
   const { name, address, status, app, seenBy } = member;
-  const sights = Object.entries(seenBy).map(([from, sight]) => `${short(from)} ${inWords(sight)}`);
-  put("#detail h2", name);
-  listRows(find("#detail ul"), [
+  const latencies = Object.entries(seenBy).map(
+    ([from, latency]) => `${shortName(from)} ${formatLatency(latency)}`,
+  );
+  setText("#detail h2", name);
+  renderRows(find("#detail ul"), [
     ["member", `${status} at ${address}`],
     ["app", app ? `${app.status}, ${app.image ?? "your own"}` : "none"],
     ["failed", `${app?.failed ?? 0} requests`],
-    ["seen by", sights.join(", ")],
+    ["seen by", latencies.join(", ")],
   ]);
 }
 
@@ -137,45 +141,45 @@ function show() {
   const { members, groups } = status;
   document.body.dataset["state"] = isHealthy ? "well" : "gone";
   document.title = title;
-  put("h1", title);
+  setText("h1", title);
   const alive = sum(groups.map((group) => group.alive));
-  listRows(find("#sums"), [
+  renderRows(find("#sums"), [
     ["members", `${alive} of ${sum(groups.map(({ expected }) => expected))}`],
     ["requests/s", String(curve.at(-1))],
     ["failed requests", String(sum(members.map(({ app }) => app?.failed)))],
   ]);
   const items = notes.map((note) => /** @type {const} */ ([note.text, note.rows]));
-  list(find("#notes"), "note", items, (element, rows, text) => {
-    put("p", text.replaceAll("`", ""), element);
-    listRows(
+  renderList(find("#notes"), "note", items, (element, rows, text) => {
+    setText("p", text.replaceAll("`", ""), element);
+    renderRows(
       find("ul", element),
       rows.map(([first = "", ...rest]) => [first, rest.join(" ")]),
     );
   });
   const hosts = Map.groupBy(members, ({ host = "Docker host" }) => host);
-  list(find("main"), "host", [...hosts], (element, own, host) => {
-    put("h2", host, element);
-    const byGroup = Map.groupBy(own, ({ group }) => group);
-    list(find("div", element), "group", [...byGroup], showGroup);
+  renderList(find("main"), "host", [...hosts], (element, hostMembers, host) => {
+    setText("h2", host, element);
+    const byGroup = Map.groupBy(hostMembers, ({ group }) => group);
+    renderList(find("div", element), "group", [...byGroup], showGroup);
   });
   showDetail();
-  listRows(
+  renderRows(
     find("#events"),
     events.map(({ time, type, names }) => [
       new Date(time).toLocaleTimeString("en-GB"),
-      `${type} ${names.slice(0, 3).map(short).join(", ")}${names.length > 3 ? ", …" : ""}`,
+      `${type} ${names.slice(0, 3).map(shortName).join(", ")}${names.length > 3 ? ", …" : ""}`,
     ]),
   );
 }
 
 /** @param {string} name */
-function choose(name) {
-  chosen = name;
+function select(name) {
+  selected = name;
   show();
 }
 
 document.addEventListener("keydown", ({ key }) => {
-  if (key === "Escape") choose("");
+  if (key === "Escape") select("");
   const step = Number(/Right|Down/.test(key)) - Number(/Left|Up/.test(key));
   const buttons = /** @type {HTMLElement[]} */ ([...document.querySelectorAll("button")]);
   const at = buttons.findIndex((button) => button === document.activeElement);
@@ -185,8 +189,8 @@ document.addEventListener("keydown", ({ key }) => {
 const source = new EventSource("state");
 source.onmessage = (/** @type {MessageEvent<string>} */ { data }) => {
   /** @type {unknown} */
-  const sent = JSON.parse(data);
-  state = /** @type {PageState} */ (sent);
+  const received = JSON.parse(data);
+  state = /** @type {PageState} */ (received);
   curve.push(sum(state.status.groups.map(({ app }) => app?.rate)));
   curve.splice(0, curve.length - curveLength);
   const top = Math.max(10, ...curve);
@@ -196,5 +200,5 @@ source.onmessage = (/** @type {MessageEvent<string>} */ { data }) => {
 };
 source.onerror = () => {
   document.body.dataset["state"] = "lost";
-  put("h1", "The command that serves this page does not answer.");
+  setText("h1", "The command that serves this page does not answer.");
 };

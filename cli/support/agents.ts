@@ -8,16 +8,24 @@ import { namesOf } from "../../lib/naming/names.ts";
 import { RpcError } from "../../lib/serf/connection.ts";
 import { compareNames } from "../../lib/serf/members.ts";
 import { openInContainer } from "../../lib/serf/open.ts";
+import type { SerfRpc } from "../../lib/serf/rpc.ts";
 import { currentProject } from "./stack/state.ts";
 
 /** How many agents are tried before a command gives up. */
-const tries = 5;
+const maxAttempts = 5;
 
-/** An agent by its name, which is also that of its container, and the connection to it. */
-export type Agent = Awaited<ReturnType<typeof openAgent>>;
+/** An agent's name, which is also its container's name, and the connection to the agent. */
+export interface Agent {
+  readonly name: string;
+  readonly rpc: SerfRpc;
+}
 
 /** Connects to the first agent that answers RPC within 5 s. The seed's is tried first, and the one to avoid last. */
-export async function openAgent(stack: string, signal?: AbortSignal, avoid?: string) {
+export async function openAgent(
+  stack: string,
+  signal?: AbortSignal,
+  avoid?: string,
+): Promise<Agent> {
   const containers = agentOrder(await runningContainers(stack), avoid);
   if (containers.length === 0) {
     throw new UserError(
@@ -25,7 +33,7 @@ export async function openAgent(stack: string, signal?: AbortSignal, avoid?: str
     );
   }
   const failures: string[] = [];
-  for (const name of containers.slice(0, tries)) {
+  for (const name of containers.slice(0, maxAttempts)) {
     if (signal?.aborted) break;
     try {
       return { name, rpc: await openInContainer(name, { timeout: 5000, signal }) };
@@ -72,9 +80,9 @@ async function runningContainers(stack: string): Promise<string[]> {
 export const tagHelp = "only members whose tag NAME matches the regular expression as a whole";
 
 /** Turns the values of `--tag NAME=REGEXP` into the filters that Serf takes. */
-export function tagFilters(given: readonly string[]): Record<string, string> {
+export function tagFilters(tagOptions: readonly string[]): Record<string, string> {
   const filters = new Map<string, string>();
-  for (const filter of given) {
+  for (const filter of tagOptions) {
     const [, name, expression] = /^([^=]+)=(.*)$/s.exec(filter) ?? [];
     if (name === undefined || expression === undefined) {
       throw new UserError(`--tag is "${filter}", allowed is NAME=REGEXP, for example role=joiner.`);
@@ -90,8 +98,9 @@ export function tagFilters(given: readonly string[]): Record<string, string> {
 }
 
 /** Adds a possible cause to an error: Serf closes the connection on a regular expression it cannot parse. */
-export function explained(message: string, given: readonly string[]): string {
-  if (given.length === 0 || !/client closed|closed the connection/.test(message)) return message;
-  const list = given.map((filter) => `--tag ${filter}`).join(" ");
+export function explained(message: string, tagOptions: readonly string[]): string {
+  if (tagOptions.length === 0 || !/client closed|closed the connection/.test(message))
+    return message;
+  const list = tagOptions.map((filter) => `--tag ${filter}`).join(" ");
   return `${message}\nSerf may not be able to parse a regular expression (https://golang.org/s/re2syntax): ${list}`;
 }

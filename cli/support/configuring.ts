@@ -5,7 +5,7 @@ import { SettingsError } from "../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../lib/settings/stackFile.ts";
 import { createStack, isNoStack, runPulumi } from "./stack/stack.ts";
 
-/** Creates a stack that has a file but is not up: Pulumi changes the configuration only of what its backend has. */
+/** Creates a stack that has a file but is not up: Pulumi configures only stacks that exist in its backend. */
 export async function createToConfigure(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
@@ -26,19 +26,19 @@ export async function refuseMisplaced(
   env: NodeJS.ProcessEnv,
 ): Promise<void> {
   // Asking for the selected stack takes as long as many of Pulumi's commands.
-  const hasFault = (file: string) =>
+  const hasErrors = (file: string) =>
     yamlText(file) === undefined || stackFileErrors(file).length > 0;
-  if (!configFiles().some(hasFault)) return;
+  if (!configFiles().some(hasErrors)) return;
   const selected = () => runPulumi(["stack", "--show-name"], env).catch(() => "");
-  const faults = stackFileErrors(configFile(parse(args).stack ?? (await selected()).trim()));
-  if (faults.length > 0) throw new SettingsError(faults);
+  const errors = stackFileErrors(configFile(parse(args).stack ?? (await selected()).trim()));
+  if (errors.length > 0) throw new SettingsError(errors);
 }
 
-/** What Pulumi's arguments say, as far as it matters here. */
+/** Parses the Pulumi arguments that matter to this project. */
 export function parse(args: readonly string[]) {
   const options = {
     stack: { type: "string", short: "s" },
-    // Those of `config set` that take a value, which could be confused with a key.
+    // The options of `config set` that take a value, which could be mistaken for a key.
     "config-file": { type: "string" },
     cwd: { type: "string", short: "C" },
     type: { type: "string" },
@@ -53,16 +53,16 @@ export function parse(args: readonly string[]) {
 }
 
 /**
- * A warning for each secret that a Pulumi command has among its arguments, where npm has printed it and written it into its
- * log before this project can refuse it. The warnings never contain the secrets.
+ * Returns a warning for each secret passed as an argument: npm prints and logs arguments before this project can reject
+ * them. The warnings never contain the secrets.
  */
 export function secretArgumentWarnings(args: readonly string[]): string[] {
   const { stack } = parse(args);
-  const named = stack === undefined ? "" : ` --stack ${stack}`;
+  const stackFlag = stack === undefined ? "" : ` --stack ${stack}`;
   return secretsAmong(args).map(
     (key) =>
       `The value of ${key} was an argument, so npm has printed it and written it into its log. Choose another one, and ` +
-      `pass it by standard input: \`openssl rand -base64 32 | npm run pulumi -- config set${named} --secret ${key}\`.`,
+      `pass it by standard input: \`openssl rand -base64 32 | npm run pulumi -- config set${stackFlag} --secret ${key}\`.`,
   );
 }
 
@@ -79,11 +79,13 @@ function secretsAmong(args: readonly string[]): string[] {
     json: { type: "string" },
   } as const;
   const { values } = parseArgs({ args: [...args], options, strict: false });
-  const given = (values.secret ?? []).flatMap((one) => /^([^=]+)=/.exec(String(one))?.[1] ?? []);
-  return [...given, ...secretsInJson(String(values.json))];
+  const keys = (values.secret ?? []).flatMap(
+    (assignment) => /^([^=]+)=/.exec(String(assignment))?.[1] ?? [],
+  );
+  return [...keys, ...secretsInJson(String(values.json))];
 }
 
-/** @param text what `pulumi config --json` prints, if Pulumi is to accept it. */
+/** @param text JSON in the format of `pulumi config --json`; Pulumi rejects anything else. */
 function secretsInJson(text: string): string[] {
   try {
     const settings = JSON.parse(text) as Record<string, { readonly secret?: boolean } | null>;
@@ -99,8 +101,8 @@ export function takesValueFromInput(args: readonly string[]): boolean {
 }
 
 /**
- * The options with which Pulumi stores such a value as it is meant. It removes the last newline: rightly of a word that
- * another program has printed, but a file of several lines needs its own, for example a key for ssh.
+ * The options that make Pulumi store a value from standard input correctly. Pulumi strips the trailing newline, which
+ * suits a single line printed by another program, but breaks a multi-line file such as an SSH key.
  */
 export function flagsFor(value: Buffer): string[] {
   return value.toString().trim().includes("\n") ? ["--raw"] : [];

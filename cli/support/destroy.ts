@@ -1,4 +1,4 @@
-/** Removes what a stack has on its engines: by its state, or by its labels if that was lost. */
+/** Removes a stack's Docker objects: by its state, or by its labels if the state was lost. */
 import { keepUnnamedData } from "../../lib/apps/dataFolders.ts";
 import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
 import { preparedVariable } from "../../lib/apps/teardown.ts";
@@ -45,54 +45,54 @@ import { editDeployment, keptVolumes, ownerOf, type Stack } from "./stack/state.
 import { readingOptions } from "./up.ts";
 
 /**
- * Destroys what a state has, and what it made without recording it. Returns Pulumi's exit code.
+ * Destroys a state's resources, and the objects it created but did not record. Returns Pulumi's exit code.
  *
  * @param states as in {@link Consent}.
  */
 export async function destroy(
-  place: Stack,
+  target: Stack,
   removesAppData = false,
   states: readonly string[] = [],
 ): Promise<number> {
-  const { stack, env, resources } = place;
-  const { engines } = place.settings;
-  const owner = ownerOf(place);
+  const { stack, env, resources } = target;
+  const { engines } = target.settings;
+  const owner = ownerOf(target);
   await awaitRunningRelease(owner.labels);
-  await checkVolumes(place, owner);
+  await checkVolumes(target, owner);
   const found = await ownObjects(owner, engines);
   const inUse = mountedBy(found.containers);
-  const ofOthers = found.volumes.filter(
+  const foreignVolumes = found.volumes.filter(
     ({ name, labels }) =>
       !owns(owner, { id: name, labels }) &&
       !owner.recorded.has(name) &&
       !inUse.has(name) &&
       !mayRemove(statesOf([{ labels }])[0]!, env, states),
   );
-  const isKeptByChoice = keptVolumes(place, removesAppData);
+  const isKeptByChoice = keptVolumes(target, removesAppData);
   const isKept = (name: string) =>
-    isKeptByChoice(name) || ofOthers.some((one) => one.name === name);
+    isKeptByChoice(name) || foreignVolumes.some((volume) => volume.name === name);
   await refuseGuests(stack, owner.labels, withoutVolumes(found, isKept));
   print(`Destroying stack ${stack} on ${chosenEngine()?.host ?? "the local engine"}.`);
   // The program removes what is not recorded, since it runs under the backend's lock.
   const services = found.swarm.filter(({ kind }) => kind === "service");
-  const things = [...found.containers, ...found.networks, ...services];
-  const isProgramRun = things.some(({ id }) => !owner.recorded.has(id));
+  const objects = [...found.containers, ...found.networks, ...services];
+  const mustRunProgram = objects.some(({ id }) => !owner.recorded.has(id));
   const variables = {
     ...env,
     [preparedVariable]: "yes",
-    ...(isProgramRun && { [destroyVariable]: "yes" }),
+    ...(mustRunProgram && { [destroyVariable]: "yes" }),
   };
   await keepAppData(owner.labels, engines, isKept);
-  // What Pulumi takes for removed is looked for on the engine afterwards.
+  // Objects that Pulumi wrongly considers deleted are looked up on the Docker engine afterwards.
   const flags = await readingOptions(resources);
-  if (isProgramRun) flags.push("--run-program");
+  if (mustRunProgram) flags.push("--run-program");
   const code = await deploy("destroy", stack, variables, ...flags);
   if (code !== 0) return code;
-  // The state has nothing any more, and a later one has another identity: nobody can be using this.
-  const left = await ownObjects(owner, engines);
-  await removeObjects(owner.labels, withoutVolumes(left, isKept));
-  tellKept(left, isKeptByChoice);
-  const spared = ofOthers.filter(({ name }) => !isKeptByChoice(name));
+  // The state is empty now, and a later state gets a new identity, so nobody can be using the leftovers.
+  const leftovers = await ownObjects(owner, engines);
+  await removeObjects(owner.labels, withoutVolumes(leftovers, isKept));
+  printKeptVolumes(leftovers, isKeptByChoice);
+  const spared = foreignVolumes.filter(({ name }) => !isKeptByChoice(name));
   for (const state of statesOf(spared)) {
     const names = spared.filter(({ labels }) => labels[stateLabel] === state.identity);
     print(
@@ -103,35 +103,35 @@ export async function destroy(
   return 0;
 }
 
-function tellKept({ volumes }: DockerObjects, isKept: (volume: string) => boolean): void {
+function printKeptVolumes({ volumes }: DockerObjects, isKept: (volume: string) => boolean): void {
   for (const note of keptNotes(volumes.filter(({ name }) => isKept(name)))) print(note);
 }
 
-/** Copies the data of apps that the engine would delete with their containers, if it is to outlive the stack. */
+/** If app data is kept, copies the data that Docker would delete together with the containers. */
 async function keepAppData(
   labels: Labels,
   engines: readonly NamedEngine[],
   isKept: (volume: string) => boolean,
 ): Promise<void> {
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
-  // All volumes of apps are kept, or none, so any name of one will do.
+  // Either all app volumes are kept or none, so any app volume name works here.
   if (isKept(`${prefix}-app-1-data`)) await onEach(engines, () => keepUnnamedData(labels));
 }
 
-/** Makes sure that Pulumi removes the right volumes: it goes by what the state says, and knows them by name only. */
-async function checkVolumes(place: Stack, owner: Owner): Promise<void> {
-  const { stack, settings } = place;
-  const isKept = keptVolumes(place);
-  const removed = place.resources
+/** Ensures that Pulumi removes the right volumes: Pulumi relies on the state, and identifies volumes by name only. */
+async function checkVolumes(target: Stack, owner: Owner): Promise<void> {
+  const { stack, settings } = target;
+  const isKept = keptVolumes(target);
+  const removed = target.resources
     .filter(({ type, retainOnDelete = false }) => type === volumeType && !retainOnDelete)
     .map(({ id = "" }) => id);
   const { foreign } = await readInventories(settings.engines, owner);
-  const taken = removed.filter((name) => foreign.volumes.includes(name) && !isKept(name));
-  if (taken.length > 0) {
+  const conflicting = removed.filter((name) => foreign.volumes.includes(name) && !isKept(name));
+  if (conflicting.length > 0) {
     throw new UserError(
-      `The engine has ${taken.map((name) => `a volume named ${name}`).join(" and ")} that does not belong to stack ` +
+      `The engine has ${conflicting.map((name) => `a volume named ${name}`).join(" and ")} that does not belong to stack ` +
         `${stack}. Nothing was removed, since Pulumi would remove that volume as well. Remove it yourself, ` +
-        `\`docker volume rm ${taken.join(" ")}\`, or keep the data, ` +
+        `\`docker volume rm ${conflicting.join(" ")}\`, or keep the data, ` +
         `\`npm run pulumi -- config set --stack ${stack} retainData true\`; then run this command again.`,
     );
   }
@@ -139,38 +139,46 @@ async function checkVolumes(place: Stack, owner: Owner): Promise<void> {
   // `retainData` was set after the last `up`.
   const kept = removed.filter(isKept);
   if (kept.length === 0) return;
-  const isOfKept = ({ type, id = "" }: RecordedResource) =>
+  const isKeptVolume = ({ type, id = "" }: RecordedResource) =>
     type === volumeType && kept.includes(id);
-  await editDeployment(place, ({ resources = [] }) => ({
-    resources: resources.map((one) => (isOfKept(one) ? { ...one, retainOnDelete: true } : one)),
+  await editDeployment(target, ({ resources = [] }) => ({
+    resources: resources.map((resource) =>
+      isKeptVolume(resource) ? { ...resource, retainOnDelete: true } : resource,
+    ),
   }));
 }
 
-/** What a state has on the engines, with the volumes of apps that it has from earlier ones. */
+/** A state's Docker objects, including the app volumes inherited from earlier states. */
 async function ownObjects(owner: Owner, engines: readonly NamedEngine[]): Promise<DockerObjects> {
   const { [projectLabel]: project, [stackLabel]: stack } = owner.labels;
   const all = await readObjects(labelsOf(project, stack), engines);
-  const own = selectObjects(all, (found) => owns(owner, found));
-  return { ...own, volumes: [...own.volumes, ...inheritedVolumes(all, owner.labels)] };
+  const owned = selectObjects(all, (found) => owns(owner, found));
+  return { ...owned, volumes: [...owned.volumes, ...inheritedVolumes(all, owner.labels)] };
 }
 
-// Removes what a state that is not here any more has left, once it is clear that nobody else has it.
+// Removal of a lost state's leftovers, after confirming that nobody else has the state.
 
-/** What the user has said in advance. */
+/** What the user has confirmed on the command line. */
 interface Consent {
   readonly removesAppData?: boolean | undefined;
-  /** Whether what this backend's state has left may be removed without a question. */
+  /** Whether the leftovers of this backend's state may be removed without a prompt. */
   readonly yes: boolean;
-  /** The identities of other states, or `none`, of which the same holds. */
+  /** The identities of other states, or `none`, whose leftovers may also be removed without a prompt. */
   readonly states: readonly string[];
 }
 
-/** The name, for users, of the state of what was created before there were identities. */
+/** The backend and the identity of the state that created an object. */
+interface StateOrigin {
+  readonly backend?: string | undefined;
+  readonly identity?: string | undefined;
+}
+
+/** The user-facing state ID of objects that were created before states had identities. */
 const unidentified = "none";
 
-/** Whether the user has named a state, or it is this backend's own: one that the backend no longer has is lost, and nobody uses it. */
+/** Whether the user named the state, or the state came from this backend, which has lost it, so nobody uses it. */
 function mayRemove(
-  { backend, identity = unidentified }: ReturnType<typeof statesOf>[number],
+  { backend, identity = unidentified }: StateOrigin,
   env: NodeJS.ProcessEnv,
   named: readonly string[],
 ): boolean {
@@ -178,64 +186,65 @@ function mayRemove(
 }
 
 /**
- * Lists what carries the stack's labels, and removes it after a question.
+ * Lists the objects with the stack's labels, and removes them after confirmation.
  *
- * @param place a stack of which this backend has no state, or one that cannot be read.
- * @returns the labels of the states whose things it has removed; undefined if the user declines.
+ * @param target a stack whose state is missing from this backend, or unreadable.
+ * @returns the labels of the states whose objects were removed; undefined if the user declines.
  */
 export async function removeLost(
-  place: Stack,
-  { removesAppData, yes, states: given }: Consent,
+  target: Stack,
+  { removesAppData, yes, states: namedStates }: Consent,
 ): Promise<readonly Labels[] | undefined> {
-  const { stack, settings, env, fault } = place;
+  const { stack, settings, env, fault: stateError } = target;
   const labels = labelsOf(project, stack);
   const all = await readObjects(labels, settings.engines);
-  const isKept = keptVolumes(place, removesAppData);
-  const things = withoutVolumes(all, isKept);
-  const states = statesWith(things);
+  const isKept = keptVolumes(target, removesAppData);
+  const objects = withoutVolumes(all, isKept);
+  const states = statesWith(objects);
   const agents = ownAgents(stack);
-  if (states.length + agents.length === 0 && fault === undefined) {
+  if (states.length + agents.length === 0 && stateError === undefined) {
     print(`Stack ${stack} does not exist here; there is nothing to remove.`);
-    tellKept(all, isKept);
+    printKeptVolumes(all, isKept);
     return [];
   }
-  const situation = [
-    fault ?? `Stack ${stack} is not in the state.`,
+  const summary = [
+    stateError ?? `Stack ${stack} is not in the state.`,
     ...states.flatMap((state) => [
       `The engine has ${whose(stack, state)} (state ${state.identity ?? unidentified}):`,
       ...describeObjects(
-        selectObjects(things, (one) => one.labels[stateLabel] === state.identity),
+        selectObjects(objects, (object) => object.labels[stateLabel] === state.identity),
       ).map((line) => `  - ${line}`),
     ]),
     ...agents.map(({ pid }) => `The host's agent runs as process ${pid}.`),
   ].join("\n");
   if (settings.wants("protect")) {
-    print(situation);
+    print(summary);
     throw new UserError(
       `Stack ${stack} is protected, and nothing was removed. To remove it, set serf:protect to false in ` +
         `${configFile(stack)}, then run this command again.`,
     );
   }
-  const unclear = states.filter((state) => !mayRemove(state, env, given));
+  const unconfirmed = states.filter((state) => !mayRemove(state, env, namedStates));
   const command = `npm stop -- --stack ${stack} --yes${removesAppData ? " --volumes" : ""}`;
-  const otherwise = `Nothing was removed. \`${command}\` removes all of it.`;
-  const isMeant = await (unclear.length === 0
-    ? askAtTerminal(situation, "Remove all of it?", otherwise, { isSure: yes })
+  const nonInteractiveError = `Nothing was removed. \`${command}\` removes all of it.`;
+  const isConfirmed = await (unconfirmed.length === 0
+    ? askAtTerminal(summary, "Remove all of it?", nonInteractiveError, { isSure: yes })
     : askAtTerminal(
-        situation,
+        summary,
         "Another clone or backend may have the state, and somebody may be using this. Remove all of it?",
         "Nothing was removed, since another clone or backend may have the state. If it is lost, " +
-          `\`${command} ${unclear.map(({ identity = unidentified }) => `--state ${identity}`).join(" ")}\` removes all of it.`,
-        { word: unclear[0]!.owner ?? stack },
+          `\`${command} ${unconfirmed.map(({ identity = unidentified }) => `--state ${identity}`).join(" ")}\` removes all of it.`,
+        { word: unconfirmed[0]!.owner ?? stack },
       ));
-  if (!isMeant) return undefined;
-  await refuseGuests(stack, labels, things);
+  if (!isConfirmed) return undefined;
+  await refuseGuests(stack, labels, objects);
   const removed = states.map(({ identity }) => labelsOf(project, stack, identity));
-  for (const one of removed) await keepAppData(one, settings.engines, isKept);
-  await removeObjects(labels, things);
-  for (const one of removed) await onEach(settings.engines, () => removeKeptTags(one));
+  for (const stateLabels of removed) await keepAppData(stateLabels, settings.engines, isKept);
+  await removeObjects(labels, objects);
+  for (const stateLabels of removed)
+    await onEach(settings.engines, () => removeKeptTags(stateLabels));
   for (const agent of agents) await endAgent(agent);
-  tellKept(await readObjects(labels, settings.engines), isKept);
+  printKeptVolumes(await readObjects(labels, settings.engines), isKept);
   return removed;
 }
 

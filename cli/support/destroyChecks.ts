@@ -1,4 +1,4 @@
-/** What keeps `npm stop` from removing a stack. */
+/** The preflight checks of `npm stop`. */
 import type { Labels } from "../../lib/naming/labels.ts";
 import { guestConflicts } from "../../lib/cluster/containers/guests.ts";
 import type { DockerObjects } from "../../lib/cluster/observe/leftovers.ts";
@@ -13,7 +13,7 @@ import { ownerOf, type Stack } from "./stack/state.ts";
 import { hasMoved } from "./up.ts";
 
 /**
- * Refuses to remove a stack while containers of others use its network or volumes: the engine would refuse that when
+ * Refuses to remove a stack while other containers use its network or volumes. Docker would refuse too, but only after
  * the members are gone.
  */
 export async function refuseGuests(
@@ -52,29 +52,30 @@ export function refuseProtected({ stack, settings, resources }: Stack): void {
 }
 
 /**
- * Refuses to destroy a stack that is on another engine than the one that this command uses: Pulumi would go to the
- * former, and all else to the latter. Behind the same socket of another machine Pulumi would find nothing, and forget the stack.
+ * Refuses to destroy a stack that is on a different Docker engine than this command uses: Pulumi would use the recorded
+ * engine, and everything else the current engine. On another machine with the same socket path, Pulumi would find
+ * nothing and forget the stack.
  *
- * @param isSure whether the user knows that the engine has lost what the state lists.
- * @returns whether the engine, or its certificates, have another address than when the stack was brought up.
+ * @param isSure whether the user confirmed that the engine has lost the recorded resources.
+ * @returns whether the engine's address or certificate folder has changed since the stack was brought up.
  */
-export async function refuseOtherEngine(place: Stack, isSure: boolean): Promise<boolean> {
-  const { stack, env, settings, resources } = place;
+export async function refuseOtherEngine(target: Stack, isSure: boolean): Promise<boolean> {
+  const { stack, env, settings, resources } = target;
   const { engineHost, ids } = readRecordedState(resources);
-  const present = chosenEngine()?.host ?? defaultHost;
+  const currentHost = chosenEngine()?.host ?? defaultHost;
   if (engineHost === undefined || settings.engines.length > 0 || ids.size === 0) return false;
   if (await hasMoved(resources)) return true;
-  if (engineHost.host !== present) {
+  if (engineHost.host !== currentHost) {
     throw new UserError(
-      `Stack ${stack} is on the engine ${engineHost.host}, but this command uses ${present}, and nothing was removed. ` +
+      `Stack ${stack} is on the engine ${engineHost.host}, but this command uses ${currentHost}, and nothing was removed. ` +
         "Name the stack's engine as for the `npm start` that brought it up, by DOCKER_HOST, a docker context or the " +
         "setting dockerHost, and run this command again.",
     );
   }
-  if (isSure || !mayBeElsewhere(present, env)) return false;
-  // Without an answer the next step says why.
-  const found = await readInventories([], ownerOf(place)).catch(() => undefined);
-  if (found === undefined || hasAnyOf(ids, found)) return false;
+  if (isSure || !mayBeElsewhere(currentHost, env)) return false;
+  // If the engine is unreachable, the next step reports the error.
+  const inventory = await readInventories([], ownerOf(target)).catch(() => undefined);
+  if (inventory === undefined || hasAnyOf(ids, inventory)) return false;
   throw new UserError(
     `This machine's engine has nothing of what the state of stack ${stack} lists, and nothing was removed. If the stack runs ` +
       "on another machine, run this command there. If its engine has lost everything, add --yes.",

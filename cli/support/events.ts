@@ -1,4 +1,4 @@
-/** Follows a cluster's events, by another agent when the one that reports them is lost. */
+/** Follows a cluster's events, and switches to another agent when the connection is lost. */
 import { buffer } from "node:stream/consumers";
 import { UserError } from "../../lib/host/errors.ts";
 import { onOneLine } from "../../lib/host/printable.ts";
@@ -8,17 +8,17 @@ import type { SerfEvent } from "../../lib/serf/messages.ts";
 import { type Agent, openAgent } from "./agents.ts";
 
 /** Milliseconds to look for another agent after the connection to the current one was lost. */
-const patience = 30_000;
+const reconnectTimeout = 30_000;
 
-/** @param tell is told who reports the events, and of gaps. */
+/** @param report receives messages about which agent reports the events, and about gaps. */
 export async function* clusterEvents(
   stack: string,
   signal: AbortSignal,
-  tell: (sentence: string) => void,
+  report: (sentence: string) => void,
 ): AsyncGenerator<SerfEvent, void, undefined> {
   let agent = await openAgent(stack, signal);
   for (;;) {
-    tell(`Events as ${agent.name} sees them:`);
+    report(`Events as ${agent.name} sees them:`);
     try {
       yield* agent.rpc.stream();
       // We closed the connection.
@@ -26,7 +26,7 @@ export async function* clusterEvents(
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       if (signal.aborted) return;
-      tell(`${error.message} Looking for another agent; events until then are not shown.`);
+      report(`${error.message} Looking for another agent; events until then are not shown.`);
     } finally {
       await agent.rpc.close();
     }
@@ -35,14 +35,16 @@ export async function* clusterEvents(
 }
 
 async function nextAgent(stack: string, avoid: string, signal: AbortSignal): Promise<Agent> {
-  const deadline = Date.now() + patience;
+  const deadline = Date.now() + reconnectTimeout;
   for (;;) {
     try {
       return await openAgent(stack, signal, avoid);
     } catch (error) {
       if (!(error instanceof UserError) || signal.aborted) throw error;
       if (Date.now() > deadline) {
-        throw new UserError(`No agent has answered for ${patience / 1000} s. ${error.message}`);
+        throw new UserError(
+          `No agent has answered for ${reconnectTimeout / 1000} s. ${error.message}`,
+        );
       }
     }
     await pause(250);
@@ -51,11 +53,11 @@ async function nextAgent(stack: string, avoid: string, signal: AbortSignal): Pro
 
 /** A line for people to read, with the local time. */
 export function eventLine(event: SerfEvent, time: Date): string {
-  const clock = time.toTimeString().slice(0, "23:59:59".length);
+  const timeOfDay = time.toTimeString().slice(0, "23:59:59".length);
   const milliseconds = String(time.getMilliseconds()).padStart(3, "0");
   const kind = event.type === "user" ? "event" : event.type;
   // The longest kind is member-update.
-  return `${clock}.${milliseconds}  ${kind.padEnd(13)}  ${onOneLine(contentOf(event))}`;
+  return `${timeOfDay}.${milliseconds}  ${kind.padEnd(13)}  ${onOneLine(contentOf(event))}`;
 }
 
 /** A JSON object for programs, on one line, with the time in UTC. */

@@ -1,4 +1,4 @@
-/** The file of a saved plan: Pulumi's JSON, and what it was made from. */
+/** Saved plan files: Pulumi's JSON, plus the plan's origin. */
 import type { ChildProcess } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
@@ -15,7 +15,7 @@ import { proposedChange } from "../../lib/review/preview.ts";
 import { parallelism, pulumi } from "./stack/stack.ts";
 import type { Stack } from "./stack/state.ts";
 
-/** Beside Pulumi's own keys; Pulumi ignores it. */
+/** The key of the origin in the plan file. Pulumi ignores this key. */
 const originKey = "serf";
 
 /** Removes the file of an earlier preview, which must not stay when this one fails. */
@@ -37,7 +37,7 @@ async function removePlan(file: string): Promise<void> {
   });
 }
 
-/** Adds to a plan that Pulumi has written what it was made from. One that names no engine fits no `up`. */
+/** Adds the origin to a plan that Pulumi wrote. Rejects a plan without a Docker engine, which no `up` would match. */
 export async function addOrigin(file: string, origin: PlanOrigin): Promise<void> {
   const text = await readFile(file, "utf8");
   if (text.includes(offlineEngine)) {
@@ -48,34 +48,34 @@ export async function addOrigin(file: string, origin: PlanOrigin): Promise<void>
     );
   }
   const plan = JSON.parse(text) as object;
-  const made = { ...origin, change: proposedChange(process.env) };
-  await writeFile(file, `${JSON.stringify({ ...plan, [originKey]: made }, null, 2)}\n`);
+  const savedOrigin = { ...origin, change: proposedChange(process.env) };
+  await writeFile(file, `${JSON.stringify({ ...plan, [originKey]: savedOrigin }, null, 2)}\n`);
 }
 
-/** Refuses a plan that was made from something else. */
-export async function checkPlan(file: string, now: PlanOrigin): Promise<void> {
+/** Refuses a plan that was saved for a different stack, program or state. */
+export async function checkPlan(file: string, current: PlanOrigin): Promise<void> {
   const text = await readFile(file, "utf8").catch((error: unknown) => {
     throw new UserError(
       `--plan is "${file}", which cannot be read: ${(error as Error).message}; ` +
-        `to save a plan, type \`npm run preview -- --stack ${now.stack} --save-plan ${file}\`.`,
+        `to save a plan, type \`npm run preview -- --stack ${current.stack} --save-plan ${file}\`.`,
     );
   });
   const plan = parseJson(text) as { readonly [originKey]?: PlanOrigin } | null | undefined;
-  const fault = mismatch(plan?.[originKey], now);
-  if (fault !== undefined) {
+  const reason = mismatch(plan?.[originKey], current);
+  if (reason !== undefined) {
     throw new UserError(
-      `The plan ${file} ${fault}, so nothing was changed; ${previewAgain(now.stack, file)}`,
+      `The plan ${file} ${reason}, so nothing was changed; ${previewAgainHint(current.stack, file)}`,
     );
   }
 }
 
-/** What to type for another plan, as the end of a sentence. */
-function previewAgain(stack: string, file: string): string {
+/** How to save a new plan, as the end of a sentence. */
+function previewAgainHint(stack: string, file: string): string {
   return `preview again: \`npm run preview -- --stack ${stack} --save-plan ${file}\`.`;
 }
 
-// What a saved plan was made from. Pulumi compares the operations and inputs of an `up` with its plan, but not the
-// state that they start from, nor the code that commands run.
+// The origin of a saved plan. Pulumi compares the operations and inputs of an `up` with the plan, but not the initial
+// state or the code that commands run.
 
 interface PlanOrigin {
   readonly stack: string;
@@ -90,10 +90,10 @@ const folders = ["components", "docker", "lib", "programs"];
 const files = ["index.ts", "package-lock.json", "Pulumi.yaml"];
 
 export function originOf({ stack, resources }: Stack): PlanOrigin {
-  const texts = [...files, configFile(stack)].map((file) =>
+  const contents = [...files, configFile(stack)].map((file) =>
     existsSync(file) ? readFileSync(file, "utf8") : "",
   );
-  const program = hash([folders.map((folder) => hashBuild(folder, {})), texts]);
+  const program = hash([folders.map((folder) => hashBuild(folder, {})), contents]);
   return { stack, program, state: hash(resources) };
 }
 
@@ -102,21 +102,21 @@ function hash(value: unknown): string {
 }
 
 /** Why a plan cannot be applied now, as the first half of a sentence; undefined when it can. */
-export function mismatch(planned: PlanOrigin | undefined, now: PlanOrigin): string | undefined {
+export function mismatch(planned: PlanOrigin | undefined, current: PlanOrigin): string | undefined {
   if (planned === undefined) return "is not a plan that `npm run preview` has saved";
-  if (planned.stack !== now.stack) return `is for stack ${planned.stack}`;
-  if (planned.program !== now.program) return "was saved with another program or configuration";
-  if (planned.state === now.state) return undefined;
-  return `was saved before the state of stack ${now.stack} changed`;
+  if (planned.stack !== current.stack) return `is for stack ${planned.stack}`;
+  if (planned.program !== current.program) return "was saved with another program or configuration";
+  if (planned.state === current.state) return undefined;
+  return `was saved before the state of stack ${current.stack} changed`;
 }
 
-// What Pulumi prints when an `up` would do something else than its plan.
+// Pulumi's output when an `up` would deviate from its plan.
 
 /** A message with the values of the properties that differ, even of secrets. The first group is the resource's URN. */
-const withValues = /(urn:pulumi:\S+)? ?violates plan\b/;
+const messageWithValues = /(urn:pulumi:\S+)? ?violates plan\b/;
 
 /** Messages without values. */
-const others = [
+const messagesWithoutValues = [
   /is not allowed by the plan\b/,
   /expected resource operations for (urn:pulumi:\S+)/,
   /no plan for resource (urn:pulumi:\S+)/,
@@ -126,8 +126,8 @@ const others = [
 const secondPhase = /^Updating \(/;
 
 /**
- * Passes on the lines that Pulumi prints, except what follows a message with values. When something else has failed,
- * Pulumi also reports as a violation what it did not come to, which is not one.
+ * Filters Pulumi's output, hiding everything from the first message with values on. After an unrelated failure, Pulumi
+ * also reports the operations it never reached as violations; those are ignored.
  */
 export class PlanOutput {
   #isUpdating = false;
@@ -139,8 +139,9 @@ export class PlanOutput {
   accepts(line: string): boolean {
     if (this.#isHidden) return false;
     if (secondPhase.test(line)) this.#isUpdating = true;
-    const secret = withValues.exec(line);
-    const match = secret ?? others.map((message) => message.exec(line)).find(Boolean);
+    const secret = messageWithValues.exec(line);
+    const match =
+      secret ?? messagesWithoutValues.map((message) => message.exec(line)).find(Boolean);
     if (match && !this.#hasFailed) {
       this.#isViolated = true;
       this.#resource ??= match[1]?.split("::").at(-1);
@@ -161,26 +162,33 @@ export class PlanOutput {
 }
 
 /**
- * Brings a stack up as a saved plan says, and returns Pulumi's exit code. Pulumi previews first, so that what differs from the
- * plan is found before anything is changed.
+ * Applies a saved plan, and returns Pulumi's exit code. Pulumi previews first, so that deviations from the plan are
+ * found before anything changes.
  */
 export async function applyPlan({ stack, env }: Stack, file: string): Promise<number> {
   const output = new PlanOutput();
-  const read: Promise<void>[] = [];
+  const forwarding: Promise<void>[] = [];
   const started = ({ stdout, stderr }: ChildProcess) => {
-    read.push(pass(stdout!, process.stdout, output), pass(stderr!, process.stderr, output));
+    forwarding.push(
+      forwardLines(stdout!, process.stdout, output),
+      forwardLines(stderr!, process.stderr, output),
+    );
   };
   const flags = ["--yes", "--suppress-outputs", "--non-interactive", "--plan", file];
   // The program needs the plan as well, and cannot read Pulumi's arguments on every system.
   const variables = { ...env, [planVariable]: file };
   const args = ["up", ...flags, ...parallelism(env), "--stack", stack];
   const code = await pulumi(args, variables, { stdio: ["ignore", "pipe", "pipe"], started });
-  await Promise.all(read);
+  await Promise.all(forwarding);
   if (output.violation === undefined) return code;
-  throw new UserError(`${output.violation}; ${previewAgain(stack, file)}`);
+  throw new UserError(`${output.violation}; ${previewAgainHint(stack, file)}`);
 }
 
-async function pass(from: Readable, to: NodeJS.WritableStream, output: PlanOutput): Promise<void> {
+async function forwardLines(
+  from: Readable,
+  to: NodeJS.WritableStream,
+  output: PlanOutput,
+): Promise<void> {
   for await (const line of createInterface(from)) {
     if (output.accepts(line)) to.write(`${line}\n`);
   }

@@ -11,16 +11,18 @@ import { withoutSalts } from "./stack/salt.ts";
 import { runPulumi } from "./stack/stack.ts";
 import type { Stack } from "./stack/state.ts";
 
-/** Runs the preview with the policies, and returns what it has printed, `said` if it has failed, and violated. */
+/**
+ * Runs the preview with the policies. Returns its output, its standard error on failure (`said`), and the violations.
+ */
 export async function judgedPreview({ stack, env }: Stack, ...options: readonly string[]) {
   const folder = await mkdtemp(join(tmpdir(), "serf-preview-"));
   try {
     const log = join(folder, "events.json");
-    // Violations are in the log of events alone, and only with this variable has Pulumi the option for it. Its
-    // automation API uses both.
-    const place = { stack, env: { ...env, PULUMI_DEBUG_COMMANDS: "true" } };
+    // Violations appear only in the event log, and --event-log requires this variable. Pulumi's Automation API uses
+    // both.
+    const target = { stack, env: { ...env, PULUMI_DEBUG_COMMANDS: "true" } };
     const flags = ["--show-sames", ...policyFlags(stack), "--event-log", log, ...options];
-    const result = await previewJson(place, ...flags).then(
+    const result = await previewJson(target, ...flags).then(
       (output) => ({ isWhole: true, output, said: "" }),
       (error: unknown) => {
         if (!(error instanceof CommandError)) throw error;
@@ -33,11 +35,11 @@ export async function judgedPreview({ stack, env }: Stack, ...options: readonly 
   }
 }
 
-/** The path of a file that an option names. It is checked now, since it is written when a long preview is over. */
+/** Resolves an option's output path. Validates the path early, because the file is written after a long preview. */
 export function outputFile(option: string, typed: string): string {
   const file = asTyped(typed);
-  const fault = typed.trim() === "" || isFolder(file) || !isFolder(dirname(file));
-  if (!fault) return file;
+  const isInvalid = typed.trim() === "" || isFolder(file) || !isFolder(dirname(file));
+  if (!isInvalid) return file;
   throw new UserError(`--${option} is "${typed}", allowed is a file in a folder that exists.`);
 }
 
@@ -45,7 +47,7 @@ function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/** Pulumi's options that run the policies with the stack's settings, or else those of stacks without any. */
+/** The options that run the policies with the stack's policy configuration, or else the default configuration. */
 export function policyFlags(stack: string): string[] {
   const files = [stack, "default"].map((name) => `policy/config/${name}.json`);
   const settings = files.find((file) => existsSync(file));
@@ -53,13 +55,13 @@ export function policyFlags(stack: string): string[] {
   return settings === undefined ? flags : [...flags, "--policy-pack-config", settings];
 }
 
-/** Runs `pulumi preview --json`, in the folder of another program for the selected stack. */
+/** Runs `pulumi preview --json`. As an installed package, previews the program's selected stack. */
 export function previewJson(
   { stack, env }: Pick<Stack, "stack" | "env">,
   ...options: readonly string[]
 ): Promise<string> {
   const args = ["preview", "--json", ...options];
-  // It looks at an engine and a cluster that may be slow.
+  // The preview inspects a Docker engine and a cluster, which may be slow.
   const limit = { timeout: 600_000 };
   if (isInstalled) return runPulumi(args, env, limit);
   return withoutSalts(() => runPulumi([...args, "--stack", stack], env, limit));

@@ -10,9 +10,9 @@ export class QueryTally {
   readonly #silent: ReadonlySet<string>;
 
   /**
-   * @param members the names of those that the query addresses.
-   * @param silent those that have no event handlers, so that they acknowledge a query but never answer it. They count
-   *   only if no others are addressed.
+   * @param members the names of the query's recipients.
+   * @param silent members without event handlers, which acknowledge a query but never answer. They count only if there
+   * are no other recipients.
    */
   constructor(members: readonly string[], silent: readonly string[] = []) {
     const answering = members.filter((name) => !silent.includes(name));

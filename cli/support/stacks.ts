@@ -1,4 +1,4 @@
-/** The stacks of an engine: lists them, and takes down those that have outlived their ttl. */
+/** Lists the stacks on a Docker engine, and destroys those whose TTL has expired. */
 import { existsSync } from "node:fs";
 import { agentFiles, livingAgent } from "../../lib/serf/process.ts";
 import {
@@ -32,11 +32,23 @@ import { keptVolumes, ownerOf, readStack, readState, stacksThatAreUp } from "./s
 
 /** A stack as `--json` prints it. */
 export type ListedStack = EngineStack & {
-  /** Where its state is: in this backend, in another one, or in this one without being readable. */
+  /** Where the stack's state is: in this backend, in another backend, or in this backend but unreadable. */
   readonly state: "here" | "elsewhere" | "unreadable";
 };
 
-type EngineStack = ReturnType<typeof stacksIn>[number]["stack"];
+interface EngineStack {
+  readonly name: string;
+  /** The number of members, and of running members. */
+  readonly members: number;
+  readonly running: number;
+  /** The creation time, and the age in seconds, by the Docker engine's clock; null if unknown. */
+  readonly created: string | null;
+  readonly age: number | null;
+  readonly owner: string | null;
+  readonly ttl: string | null;
+  /** Whether the TTL has expired. Always false for a stack without a TTL or of unknown age. */
+  readonly hasEnded: boolean;
+}
 
 export function tableOf(stacks: readonly ListedStack[]): string {
   if (stacks.length === 0) return "The engine has no stacks.";
@@ -62,9 +74,9 @@ export function ageText(seconds: number | null): string {
 }
 
 /** How many states are read at once; each takes a run of Pulumi. */
-const readers = 4;
+const readConcurrency = 4;
 
-/** The stacks, and the volumes with data of apps that no container has. */
+/** Returns the stacks, and the app data volumes that no container uses. */
 export async function readStacks(env: NodeJS.ProcessEnv) {
   const [containers, networks, volumes, unused, swarmLeases, info, up] = await Promise.all([
     listContainers({}),
@@ -78,9 +90,9 @@ export async function readStacks(env: NodeJS.ProcessEnv) {
   const now = Date.parse((info as { readonly SystemTime: string }).SystemTime);
   const found = stacksIn({ containers, networks, volumes, swarmLeases }, now);
   const stacks: ListedStack[] = [];
-  await forEachParallel([...found.entries()], readers, async ([index, { stack, ids }]) => {
+  await forEachParallel([...found.entries()], readConcurrency, async ([index, { stack, ids }]) => {
     const isUp = up.includes(stack.name);
-    const state = isUp ? await whereStateIs(stack.name, ids, env) : "elsewhere";
+    const state = isUp ? await locateState(stack.name, ids, env) : "elsewhere";
     stacks[index] = { ...(state === "here" ? withHostAgent(stack) : stack), state };
   });
   const kept = unused.filter((volume) => {
@@ -91,13 +103,13 @@ export async function readStacks(env: NodeJS.ProcessEnv) {
 }
 
 /** Another clone may have a stack of the same name on this engine, so the name alone proves nothing. */
-async function whereStateIs(
+async function locateState(
   name: string,
   ids: ReadonlySet<string>,
   env: NodeJS.ProcessEnv,
 ): Promise<ListedStack["state"]> {
-  const { resources, fault } = await readState(name, env);
-  if (fault !== undefined) return "unreadable";
+  const { resources, fault: stateError } = await readState(name, env);
+  if (stateError !== undefined) return "unreadable";
   return readRecordedState(resources).ids.isDisjointFrom(ids) ? "elsewhere" : "here";
 }
 
@@ -110,59 +122,61 @@ function withHostAgent(stack: EngineStack): EngineStack {
 }
 
 export interface EngineContent extends Pick<DockerObjects, "containers" | "networks" | "volumes"> {
-  /** The labels of the leases in its Swarm. */
+  /** The labels of the ownership records in the engine's Swarm. */
   readonly swarmLeases: readonly FoundLabels[];
 }
 
 /**
- * The project's stacks by name. One of which only the data or an image is left is none.
+ * The project's stacks, sorted by name. Leftover data or images alone do not count as a stack.
  *
- * @param now in milliseconds of the engine's clock.
+ * @param now the Docker engine's time, in milliseconds.
  */
-export function stacksIn(content: EngineContent, now: number) {
+export function stacksIn(
+  content: EngineContent,
+  now: number,
+): { readonly stack: EngineStack; readonly ids: Set<string> }[] {
   const { containers, networks, volumes, swarmLeases } = content;
   const members = agentsAmong(containers);
-  const leases = [
-    ...volumes.filter((one) => one.name === namesOf(project, stackOf(one) ?? "").lease),
+  const ownershipRecords = [
+    ...volumes.filter((object) => object.name === namesOf(project, stackOf(object) ?? "").lease),
     ...swarmLeases.map((labels) => ({ labels })),
   ];
-  const names = new Set([...members, ...networks, ...leases].flatMap((one) => stackOf(one) ?? []));
+  const names = new Set(
+    [...members, ...networks, ...ownershipRecords].flatMap((object) => stackOf(object) ?? []),
+  );
   return [...names].sort().map((name) => {
-    const own = members.filter((one) => stackOf(one) === name);
-    const things = [...own, ...networks.filter((one) => stackOf(one) === name)];
-    const times = things.flatMap(({ created }) => created ?? []);
+    const stackMembers = members.filter((object) => stackOf(object) === name);
+    const objects = [...stackMembers, ...networks.filter((object) => stackOf(object) === name)];
+    const times = objects.flatMap(({ created }) => created ?? []);
     const created = times.length === 0 ? null : Math.min(...times);
     const age = created === null ? null : Math.max(0, Math.floor((now - created) / 1000));
-    const lease = leases.find((one) => stackOf(one) === name)?.labels;
-    const ttl = lease?.[ttlLabel] ?? null;
+    const recordLabels = ownershipRecords.find((object) => stackOf(object) === name)?.labels;
+    const ttl = recordLabels?.[ttlLabel] ?? null;
     const stack = {
       name,
-      /** Its members, and how many of them are running. */
-      members: own.length,
-      running: own.filter(({ isRunning }) => isRunning).length,
-      /** When it was created, and the seconds since then, both by the engine's clock; null, as the next, if that does not show. */
+      members: stackMembers.length,
+      running: stackMembers.filter(({ isRunning }) => isRunning).length,
       created: created === null ? null : new Date(created).toISOString(),
       age,
-      owner: lease?.[ownerLabel] ?? null,
+      owner: recordLabels?.[ownerLabel] ?? null,
       ttl,
-      /** Whether it has outlived its ttl. One without a ttl, or of unknown age, never has. */
       hasEnded: age !== null && age >= (ttlSeconds(ttl ?? "") ?? Infinity),
     };
-    // By the IDs of its containers and networks a state can be recognized.
-    return { stack, ids: new Set(things.map(({ id }) => id)) };
+    // The IDs of the containers and networks identify the state that created them.
+    return { stack, ids: new Set(objects.map(({ id }) => id)) };
   });
 }
 
-/** The name of the stack to which an object belongs; undefined if it is none of this project. */
+/** The name of the stack that an object belongs to; undefined if the object is not part of this project. */
 function stackOf({ labels }: { readonly labels: FoundLabels }): string | undefined {
   return labels[projectLabel] === project ? labels[stackLabel] : undefined;
 }
 
-// Takes down stacks that have outlived their ttl.
+// Pruning of expired stacks.
 
 /**
- * Which of the stacks that have ended are taken down, and why others are not: those that are somebody else's, and those that
- * should be.
+ * Sorts the expired stacks into those to destroy, those skipped because another backend has their state, and those that
+ * cannot be destroyed because their state is unreadable.
  */
 export function pruningOf(stacks: readonly ListedStack[]) {
   const ended = stacks.filter(({ hasEnded }) => hasEnded);
@@ -180,41 +194,41 @@ export function pruningOf(stacks: readonly ListedStack[]) {
   };
 }
 
-/** The beginning of a sentence. */
+/** Describes a stack's age and TTL, without a final period. */
 export function sentenceOf({ name, owner, age, ttl }: ListedStack): string {
-  const whose = owner === null ? "" : ` of ${owner}`;
-  return `Stack ${name}${whose} is ${ageText(age)} old, and its ttl is ${ttl!}`;
+  const ownerText = owner === null ? "" : ` of ${owner}`;
+  return `Stack ${name}${ownerText} is ${ageText(age)} old, and its ttl is ${ttl!}`;
 }
 
-/** The exit code is 1 if a stack that should be taken down was not. */
+/** Returns exit code 1 if an expired stack could not be destroyed. */
 export async function prune(
   stacks: readonly ListedStack[],
   env: NodeJS.ProcessEnv,
   isSure: boolean,
   removesAppData: boolean,
 ): Promise<number> {
-  const { expired, skipped, faults } = pruningOf(stacks);
-  for (const sentence of [...skipped, ...faults]) print(sentence);
+  const { expired, skipped, faults: errors } = pruningOf(stacks);
+  for (const sentence of [...skipped, ...errors]) print(sentence);
   if (expired.length === 0) {
-    if (skipped.length + faults.length === 0) print("No stack has outlived its ttl.");
-    return faults.length === 0 ? 0 : 1;
+    if (skipped.length + errors.length === 0) print("No stack has outlived its ttl.");
+    return errors.length === 0 ? 0 : 1;
   }
   const options = ["--yes", ...(removesAppData ? ["--volumes"] : [])];
   const lines: string[] = [];
   for (const stack of expired) {
     lines.push(`${sentenceOf(stack)}. It has`);
-    lines.push(...(await thingsOf(stack.name, env, removesAppData)));
+    lines.push(...(await describeRemovals(stack.name, env, removesAppData)));
   }
-  const isMeant = await askAtTerminal(
+  const isConfirmed = await askAtTerminal(
     lines.join("\n"),
     expired.length === 1 ? "Take it down?" : `Take all ${expired.length} down?`,
     `Nothing was removed. \`npm run stacks -- --prune ${options.join(" ")}\` takes them down.`,
     { isSure },
   );
-  if (!isMeant) return 1;
+  if (!isConfirmed) return 1;
   const { failed, left } = await takeDown(
     expired.map(({ name }) => name),
-    // A process of its own, as the user would run it: each stack may use another engine.
+    // Use a separate process, as the user would: each stack may use a different Docker engine.
     (name) => foreground(process.execPath, ["cli/stop.ts", "--stack", name, ...options]),
   );
   if (left.length > 0) print(`Interrupted; these are left alone: ${left.join(", ")}.`);
@@ -223,10 +237,10 @@ export async function prune(
       `${failed.length} of ${expired.length} stacks could not be taken down: ${failed.join(", ")}. The reasons are above.`,
     );
   }
-  return faults.length === 0 ? 0 : 1;
+  return errors.length === 0 ? 0 : 1;
 }
 
-/** Takes stacks down one after the other. A signal to end leaves those alone that were not begun. */
+/** Destroys stacks sequentially. After a termination signal, the stacks not yet started are skipped. */
 export async function takeDown(names: readonly string[], run: (name: string) => Promise<number>) {
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
   const interruption = new AbortController();
@@ -242,10 +256,10 @@ export async function takeDown(names: readonly string[], run: (name: string) => 
   return { failed, left };
 }
 
-/** What a stack has, without what is kept when it is destroyed; one line per thing. */
-async function thingsOf(stack: string, env: NodeJS.ProcessEnv, removesAppData: boolean) {
-  const place = await readStack(stack, env);
-  const things = await readObjects(ownerOf(place).labels, place.settings.engines);
-  const removed = withoutVolumes(things, keptVolumes(place, removesAppData));
+/** Lists the Docker objects that destroying a stack removes, one per line. */
+async function describeRemovals(stack: string, env: NodeJS.ProcessEnv, removesAppData: boolean) {
+  const target = await readStack(stack, env);
+  const objects = await readObjects(ownerOf(target).labels, target.settings.engines);
+  const removed = withoutVolumes(objects, keptVolumes(target, removesAppData));
   return describeObjects(removed).map((line) => `  - ${line}`);
 }

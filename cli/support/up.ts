@@ -1,4 +1,4 @@
-/** Brings stacks up, whose services are read from their Swarm first. */
+/** Runs `pulumi up`. Stacks with Swarm services are refreshed first. */
 import { balancerAddress } from "../../lib/apps/balancer/address.ts";
 import { retryOrders } from "../../lib/apps/servers.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
@@ -31,23 +31,26 @@ import { begin, finish } from "./stack/recovery.ts";
 import { deploy } from "./stack/stack.ts";
 import { editDeployment, type Stack } from "./stack/state.ts";
 
-/** @param plan the file of a saved plan, if only what it says may be done. */
-export async function bringUp(place: Stack, plan?: string): Promise<number> {
-  const { stack } = place;
+/** @param plan the file of a saved plan that constrains the update. */
+export async function bringUp(target: Stack, plan?: string): Promise<number> {
+  const { stack } = target;
   await begin(stack);
-  const code = await (plan === undefined ? deployUp(place) : applyPlan(place, plan));
+  const code = await (plan === undefined ? deployUp(target) : applyPlan(target, plan));
   if (code !== 0) return code;
   await finish(stack);
   print("");
   print(formatMembers(await throughAgent(stack, ({ rpc }) => rpc.members())));
-  await finishSite(place);
+  await finishSite(target);
   return 0;
 }
 
-/** Prints the site's address, if the stack has a balancer. Orders of certificates are repeated: the user may have fixed their cause. */
+/**
+ * Prints the site's address if the stack has a balancer. Retries certificate orders, since the user may have fixed the
+ * cause of a failure.
+ */
 async function finishSite({ stack, settings }: Stack): Promise<void> {
   const setting = parseJson(settings.value("balancer") ?? "");
-  // The `up` has validated it.
+  // The `up` has already validated the setting.
   const balancer = isMap(setting) ? parseBalancer(setting, () => undefined) : undefined;
   if (balancer === undefined) return;
   const labels = { ...labelsOf(project, stack), [groupLabel]: balancerGroup };
@@ -59,21 +62,22 @@ async function finishSite({ stack, settings }: Stack): Promise<void> {
 }
 
 /**
- * Of services Pulumi reads first what the Swarm has: what was removed there would fail otherwise. Containers are observed
- * by the program, which is faster.
+ * Refreshes Swarm services first, because updating a service that was removed from the Swarm would fail. Containers
+ * need no refresh: the Pulumi program inspects them, which is faster.
  */
-async function deployUp(place: Stack): Promise<number> {
-  const { stack, env, resources } = place;
-  const reading = await readingOptions(resources);
-  if (reading.length === 0) {
-    if (await hasMoved(resources)) await nameEngine(place);
+async function deployUp(target: Stack): Promise<number> {
+  const { stack, env, resources } = target;
+  const refreshFlags = await readingOptions(resources);
+  if (refreshFlags.length === 0) {
+    if (await hasMoved(resources)) await nameEngine(target);
     return await deploy("up", stack, env);
   }
-  const present = await presentIn(resources);
+  const present = await findExistingInSwarm(resources);
   if (isManagerChanged(resources)) {
-    // With none of them this is another Swarm: the program says what that means, before Pulumi reads anything.
-    if (present.length === 0) return await deploy("up", stack, env, ...reading);
-    await nameEngine(place);
+    // If none of the resources exist, this is a different Swarm. The program reports that before Pulumi refreshes
+    // anything.
+    if (present.length === 0) return await deploy("up", stack, env, ...refreshFlags);
+    await nameEngine(target);
   }
   const excluded = present.flatMap(({ urn }) => ["--exclude", urn]);
   const code = await deploy("refresh", stack, env, ...excluded);
@@ -81,25 +85,28 @@ async function deployUp(place: Stack): Promise<number> {
 }
 
 /**
- * The networks, secrets and configurations of the state that the Swarm has. They are not read by Pulumi.
+ * The recorded networks, secrets and configs that exist in the Swarm. They are excluded from the refresh.
  *
- * Its provider takes such a resource for removed whenever it cannot read it, if only because a manager fails to answer
- * a single request. The state would lose it, and all tasks would be replaced, or the network could not be created again.
+ * The Docker provider treats such a resource as deleted whenever a read fails, even if a manager only missed a single
+ * request. The state would lose the resource, and then all tasks would be replaced, or the network could not be
+ * recreated.
  * Source: `resourceDockerNetworkReadRefreshFunc`, `resourceDockerSecretRead` and `resourceDockerConfigRead` in
  * https://github.com/kreuzwerker/terraform-provider-docker/tree/master/internal/provider
  */
-async function presentIn(resources: readonly RecordedResource[]): Promise<RecordedResource[]> {
-  const found = [listNetworks(), listInSwarm("secret"), listInSwarm("configuration")];
-  const ids = new Set((await Promise.all(found)).flat().map(({ id }) => id));
-  const misread: readonly string[] = [networkType, secretType, serviceConfigType];
+async function findExistingInSwarm(
+  resources: readonly RecordedResource[],
+): Promise<RecordedResource[]> {
+  const listings = [listNetworks(), listInSwarm("secret"), listInSwarm("configuration")];
+  const ids = new Set((await Promise.all(listings)).flat().map(({ id }) => id));
+  const unreliableTypes: readonly string[] = [networkType, secretType, serviceConfigType];
   return resources.filter(
-    ({ type, id }) => id !== undefined && misread.includes(type) && ids.has(id),
+    ({ type, id }) => id !== undefined && unreliableTypes.includes(type) && ids.has(id),
   );
 }
 
 /**
- * Whether a stack's engine, or the folder with its certificates, has another address than the state says. An engine is known by
- * its networks; of several, none counts as moved.
+ * Whether the address or certificate folder of a stack's Docker engine differs from the state. The engine is identified
+ * by its networks. Always false for a stack with several engines.
  */
 export async function hasMoved(resources: readonly RecordedResource[]): Promise<boolean> {
   const { engineHost, engineHosts, ids } = readRecordedState(resources);
@@ -113,35 +120,35 @@ export async function hasMoved(resources: readonly RecordedResource[]): Promise<
 }
 
 /**
- * Lets the state name the engine that this process uses, or the manager. Pulumi reads through the recorded one, unless it runs
- * the program, and then it fails when components have changed. The commands that it deletes always use the recorded one.
+ * Writes the current Docker engine or Swarm manager into the state. A refresh uses the recorded engine unless it runs
+ * the program, which fails when components have changed. Delete commands always use the recorded engine.
  */
-export async function nameEngine(place: Stack): Promise<Stack> {
+export async function nameEngine(target: Stack): Promise<Stack> {
   const edit = ({ resources = [] }: Partial<Stack>) => ({
-    resources: resources.map(throughThisEngine),
+    resources: resources.map(withCurrentEngine),
   });
-  await editDeployment(place, edit);
-  return { ...place, ...edit(place) };
+  await editDeployment(target, edit);
+  return { ...target, ...edit(target) };
 }
 
-function throughThisEngine(resource: RecordedResource): RecordedResource {
+function withCurrentEngine(resource: RecordedResource): RecordedResource {
   const { type, inputs, outputs } = resource;
   if (type !== dockerProviderType && type !== commandType) return resource;
   const engine: EngineHost = chosenEngine() ?? { host: defaultHost };
   const { host, certPath = "" } = engine;
-  const renamed = (values: Outputs = {}): Outputs => {
+  const withEngine = (values: Outputs = {}): Outputs => {
     if (type === dockerProviderType) return { ...values, host, certPath };
     const environment = values["environment"] as Outputs | undefined;
-    // A command without it finds the engine as this process does.
+    // A command without DOCKER_HOST finds the engine the same way as this process.
     if (environment?.["DOCKER_HOST"] === undefined) return values;
     return { ...values, environment: { ...environment, ...engineEnvironment(engine) } };
   };
-  return { ...resource, inputs: renamed(inputs), outputs: renamed(outputs) };
+  return { ...resource, inputs: withEngine(inputs), outputs: withEngine(outputs) };
 }
 
 /**
- * The options with which Pulumi reads a Swarm, which must have a leader: without one it would take all for removed. There are
- * none if the members are containers.
+ * The options that make Pulumi refresh Swarm resources; empty if the members are containers. Requires a Swarm leader,
+ * because Pulumi would otherwise treat all resources as deleted.
  */
 export async function readingOptions(resources: readonly RecordedResource[]): Promise<string[]> {
   if (!readRecordedState(resources).hasServices) return [];
@@ -150,8 +157,8 @@ export async function readingOptions(resources: readonly RecordedResource[]): Pr
 }
 
 /**
- * Whether the state names another manager than this process uses. Pulumi would read through that one, which may be
- * lost, unless the program says first which one it is.
+ * Whether the state records a different manager than this process uses. Unless the program runs first, Pulumi would
+ * refresh through the recorded manager, which may be down.
  */
 function isManagerChanged(resources: readonly RecordedResource[]): boolean {
   const provider = resources.find(({ type }) => type === dockerProviderType);

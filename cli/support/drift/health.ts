@@ -1,4 +1,4 @@
-/** What is wrong with apps, balancers and certificates although everything runs. Both `status` and `drift` report it. */
+/** Failures of running apps, balancers and certificates. Both `status` and `drift` report them. */
 import { isCrashLooping } from "../../../lib/apps/health.ts";
 import { instanceState } from "../../../lib/apps/instances.ts";
 import {
@@ -38,16 +38,18 @@ export async function restartedInstances(
   return found.filter(({ restarts }) => restarts > 0);
 }
 
-/** Asks about each container on its engine. One that does not answer, or that an `up` removes meanwhile, is left out. */
+/**
+ * Queries each container on its Docker engine. Skips containers that do not respond or that an `up` removes meanwhile.
+ */
 export async function answersOf<T>(
   containers: readonly FoundContainer[],
-  question: (container: FoundContainer) => Promise<T>,
+  query: (container: FoundContainer) => Promise<T>,
 ): Promise<T[]> {
-  const asked = containers.map((container) =>
-    onEngine(container.engine, () => question(container)),
+  const requests = containers.map((container) =>
+    onEngine(container.engine, () => query(container)),
   );
-  const answers = await Promise.allSettled(asked);
-  return answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
+  const results = await Promise.allSettled(requests);
+  return results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
 }
 
 export async function healthRows({ containers, balancers }: DriftObservation): Promise<DriftRow[]> {

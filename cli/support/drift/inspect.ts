@@ -1,4 +1,4 @@
-/** Looks at a cluster, wherever its members run: the other commands need not know where that is. */
+/** Inspects a cluster, hiding from the commands whether its members are containers or Swarm services. */
 import { recordedApps } from "../../../lib/apps/recorded.ts";
 import { hostView, type View, viewThrough } from "../../../lib/cluster/membership/views.ts";
 import {
@@ -33,19 +33,19 @@ import { throughAgent } from "../agents.ts";
 import { currentProject, keptVolumes, ownerOf, type Stack } from "../stack/state.ts";
 import { type DriftRow, engineRows, keyRows, membershipRows, stateRow, swarmRows } from "./rows.ts";
 
-/** What was found of a cluster. */
+/** The observed state of a cluster. */
 export interface DriftObservation {
-  /** As the last `up` declared them. */
+  /** The members that the last `up` declared. */
   readonly expected: readonly ExpectedMember[];
-  /** As the first agent that answers sees them; undefined if none does. */
+  /** The members according to the first agent that responds; undefined if none responds. */
   readonly members: readonly Member[] | undefined;
-  /** Of services the tasks that should run, whichever node they are on. */
+  /** The containers; for Swarm services, the tasks that should be running on any node. */
   readonly containers: readonly FoundContainer[];
-  /** The agents that can be asked. */
+  /** The reachable agents. */
   readonly views: readonly View[];
-  /** The balancers that can be asked. */
+  /** The reachable balancers. */
   readonly balancers: readonly FoundContainer[];
-  /** What differs from what the last `up` declared. */
+  /** The drift from what the last `up` declared. */
   readonly faults: readonly DriftRow[];
 }
 
@@ -59,16 +59,16 @@ export function isComplete({ resources }: Stack): boolean {
 
 /** @param asksForKeys whether the gossip keys of members in containers are compared as well. */
 export async function inspectForDrift(
-  place: Stack,
-  asksForKeys = false,
+  target: Stack,
+  comparesKeys = false,
 ): Promise<DriftObservation> {
-  const { stack, settings, resources } = place;
+  const { stack, settings, resources } = target;
   const { formation, resources: decoded } = readRecordedState(resources);
   const { appServices } = recordedApps(decoded);
-  if (formation !== undefined) return await lookAtServices(formation, appServices);
+  if (formation !== undefined) return await inspectServices(formation, appServices);
   const lastUp = readLastUp(resources);
   const host = hostView(namesOf(currentProject(), stack), lastUp.host?.rpcPort ?? 0);
-  const inventory = await readInventories(settings.engines, ownerOf(place));
+  const inventory = await readInventories(settings.engines, ownerOf(target));
   const snapshot = await observeCluster(inventory, {
     host,
     expectedFor: ({ name }) => lastUp.agents.get(name),
@@ -76,7 +76,7 @@ export async function inspectForDrift(
   });
   const { containers } = inventory;
   const { members } = snapshot;
-  const keys = asksForKeys && members ? await keysOf(stack, members.length) : undefined;
+  const keys = comparesKeys && members ? await listGossipKeys(stack, members.length) : undefined;
   return {
     expected: lastUp.expected ?? [],
     members,
@@ -88,26 +88,26 @@ export async function inspectForDrift(
     faults: [
       ...engineRows(lastUp, snapshot, await isEngineHere()),
       ...membershipRows(lastUp, snapshot),
-      ...(asksForKeys ? keyRows(lastUp, snapshot, keys) : []),
+      ...(comparesKeys ? keyRows(lastUp, snapshot, keys) : []),
     ],
   };
 }
 
-async function lookAtServices(
+async function inspectServices(
   declared: SwarmFormationInput,
   apps: readonly DeclaredService[],
 ): Promise<DriftObservation> {
-  const situation = await observeSwarm(declared);
-  const { expected, swarm, views, error } = situation;
-  const ofBalancer = { ...declared.labels, [groupLabel]: balancerGroup };
+  const observation = await observeSwarm(declared);
+  const { expected, swarm, views, error } = observation;
+  const balancerLabels = { ...declared.labels, [groupLabel]: balancerGroup };
   return {
     expected,
     members: views.find(({ error }) => error === undefined)?.members,
     containers: swarm.tasks.filter(({ isWanted }) => isWanted),
     views: views.map(({ view }) => view),
-    // Those on other nodes cannot be reached from here.
-    balancers: agentsThatRun(error === undefined ? await listContainers(ofBalancer) : []),
-    faults: swarmRows(situation, apps),
+    // Balancers on other nodes are not reachable from here.
+    balancers: agentsThatRun(error === undefined ? await listContainers(balancerLabels) : []),
+    faults: swarmRows(observation, apps),
   };
 }
 
@@ -115,11 +115,11 @@ async function lookAtServices(
 const keyAttempts = 3;
 
 /** Undefined when no agent returns the keys: that is a difference, not an error. */
-async function keysOf(stack: string, members: number) {
+async function listGossipKeys(stack: string, members: number) {
   return await throughAgent(stack, async ({ rpc }) => {
-    for (let asked = 1; ; asked++) {
+    for (let attempt = 1; ; attempt++) {
       const keys = await rpc.listKeys(members);
-      if (asked === keyAttempts || keys.answered >= keys.members) return keys;
+      if (attempt === keyAttempts || keys.answered >= keys.members) return keys;
     }
   }).catch((error: unknown) => {
     if (!(error instanceof UserError)) throw error;
@@ -128,27 +128,29 @@ async function keysOf(stack: string, members: number) {
 }
 
 /**
- * What the engines have of the stack, but its state has not; if that was lost, everything.
+ * Finds the stack's Docker objects that are missing from its state; all of them if the state was lost.
  *
- * @returns a row for each thing; the other states that have made some of it; and the volumes with data that has outlived its app
- *   or the stack, which differ from nothing.
+ * @returns a row for each object; the other states that created some of the objects; and the data volumes that outlived
+ * their app or the stack, which are not drift.
  */
-export async function unrecorded(place: Stack) {
-  const { labels: own, recorded } = ownerOf(place);
-  const isLost = !readRecordedState(place.resources).hasResources;
-  const labels = isLost ? labelsOf(currentProject(), place.stack) : own;
-  const things = await readObjects(labels, place.settings.engines);
+export async function unrecorded(target: Stack) {
+  const { labels: ownerLabels, recorded } = ownerOf(target);
+  const isLost = !readRecordedState(target.resources).hasResources;
+  const labels = isLost ? labelsOf(currentProject(), target.stack) : ownerLabels;
+  const objects = await readObjects(labels, target.settings.engines);
   // A job's last run may be that of an earlier release.
-  const isFormer = ({ labels }: Labelled) => !isLost && labels[roleLabel] === jobRole;
-  const unknown = selectObjects(things, (found) => !recorded.has(found.id) && !isFormer(found));
-  const isKept = keptVolumes(place);
-  const inUse = mountedBy(things.containers);
-  const left = withoutVolumes(unknown, isKept);
+  const isJobRun = ({ labels }: Labelled) => !isLost && labels[roleLabel] === jobRole;
+  const unknown = selectObjects(objects, (found) => !recorded.has(found.id) && !isJobRun(found));
+  const isKept = keptVolumes(target);
+  const inUse = mountedBy(objects.containers);
+  const leftovers = withoutVolumes(unknown, isKept);
   // The state records an image by its name as well.
-  const lines = describeObjects(isLost ? left : { ...left, images: [] });
+  const lines = describeObjects(isLost ? leftovers : { ...leftovers, images: [] });
   return {
     rows: lines.map((what) => stateRow(what, "not in the state", "present")),
-    others: isLost ? statesWith(left).filter(({ identity }) => identity !== own[stateLabel]) : [],
+    others: isLost
+      ? statesWith(leftovers).filter(({ identity }) => identity !== ownerLabels[stateLabel])
+      : [],
     kept: unknown.volumes.filter(({ name }) => isKept(name) && !inUse.has(name)),
   };
 }

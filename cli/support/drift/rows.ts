@@ -8,7 +8,11 @@ import type { ObservedCluster } from "../../../lib/cluster/observe/observedClust
 import { compareMembers, unexpectedAmong } from "../../../lib/cluster/membership/compare.ts";
 import type { LastUp } from "../../../lib/cluster/state/lastUp.ts";
 import type { KeyList } from "../../../lib/serf/messages.ts";
-import { compareSwarm, type SwarmComparison, type DeclaredService } from "../../../lib/cluster/swarm/members.ts";
+import {
+  compareSwarm,
+  type SwarmComparison,
+  type DeclaredService,
+} from "../../../lib/cluster/swarm/members.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { CommandError } from "../../../lib/host/run.ts";
@@ -51,20 +55,21 @@ export function engineRows(lastUp: LastUp, snapshot: ObservedCluster, isHere = t
   const add = (...row: Parameters<typeof engineRow>) => rows.push(engineRow(...row));
   for (const { id, name } of lastUp.containers) {
     const what = `container ${name}`;
-    const now = inventory.containers.find((one) => one.name === name);
-    // A job waits for its time.
-    const runs = now?.isRunning || now?.labels[roleLabel] === jobRole;
-    if (now === undefined) add(what, "running", "removed");
-    else if (!runs) add(what, "running", now.state ?? "stopped");
-    else if (now.id !== id) add(what, "running", "another container with that name");
+    const actual = inventory.containers.find((item) => item.name === name);
+    // A job's container is stopped between scheduled runs.
+    const isRunningOrJob = actual?.isRunning || actual?.labels[roleLabel] === jobRole;
+    if (actual === undefined) add(what, "running", "removed");
+    else if (!isRunningOrJob) add(what, "running", actual.state ?? "stopped");
+    else if (actual.id !== id) add(what, "running", "another container with that name");
     else
-      for (const one of drifted?.get(name) ?? []) add(`${what}: ${one.what}`, one.made, one.found);
+      for (const item of drifted?.get(name) ?? [])
+        add(`${what}: ${item.what}`, item.made, item.found);
   }
   for (const { id, name, subnets } of lastUp.networks) {
-    const now = inventory.networks.find((one) => one.id === id)?.subnets.join();
-    // The engine chooses those of a network that only apps have.
-    const isSame = now !== undefined && [now, ""].includes(subnets.join());
-    if (!isSame) add(`network ${name}`, subnets.join(), now ?? "removed");
+    const actual = inventory.networks.find((item) => item.id === id)?.subnets.join();
+    // Docker chooses the subnets of a network that only apps use.
+    const isSame = actual !== undefined && [actual, ""].includes(subnets.join());
+    if (!isSame) add(`network ${name}`, subnets.join(), actual ?? "removed");
   }
   const volumes = [...inventory.volumes.map(({ name }) => name), ...inventory.foreign.volumes];
   for (const name of lastUp.volumes) {
@@ -77,29 +82,34 @@ export function engineRows(lastUp: LastUp, snapshot: ObservedCluster, isHere = t
   if (lastUp.host !== undefined) {
     const { name, generation } = lastUp.host;
     const what = `host's agent ${name}`;
-    // Of a process on another machine only the other members know.
-    const isThere = !isHere && members.some((one) => one.name === name && one.status === "alive");
-    if (agent === undefined && !isThere) add(what, "running", "dead");
+    // Only the other members can tell whether a process on another machine is alive.
+    const isAliveRemotely =
+      !isHere && members.some((item) => item.name === name && item.status === "alive");
+    if (agent === undefined && !isAliveRemotely) add(what, "running", "dead");
     else if (agent && agent.generation !== generation) add(what, "running", "another process");
-    else for (const one of agent?.faults ?? []) add(`${what}: ${one.what}`, one.made, one.found);
+    else
+      for (const item of agent?.faults ?? []) add(`${what}: ${item.what}`, item.made, item.found);
   }
-  for (const file of fileErrors(lastUp, snapshot)) {
+  for (const file of changedFiles(lastUp, snapshot)) {
     add(`file ${file} in ${lastUp.storage!.volumes.config}`, "as written", "changed");
   }
   return rows;
 }
 
 /** The agents' files that were changed since they were written. */
-function fileErrors({ storage }: LastUp, { files }: ObservedCluster): string[] {
+function changedFiles({ storage }: LastUp, { files }: ObservedCluster): string[] {
   if (storage === undefined || files === undefined) return [];
   const { generation, fleets, rpcToken, gossipKey } = storage;
   if (sealedGeneration(files) === generation) return [];
-  const wanted = fleets.map(({ group, place, ...conduct }) => [
+  const expectedFiles = fleets.map(({ group, place: placement, ...reloadableConfig }) => [
     configFile(group),
-    groupConfig(conduct, rpcToken, place),
+    groupConfig(reloadableConfig, rpcToken, placement),
   ]);
-  wanted.push([basename(tokenPath), rpcToken], [basename(keyringPath), keyringFile([gossipKey])]);
-  const changed = wanted.flatMap(([name = "", content]) =>
+  expectedFiles.push(
+    [basename(tokenPath), rpcToken],
+    [basename(keyringPath), keyringFile([gossipKey])],
+  );
+  const changed = expectedFiles.flatMap(([name = "", content]) =>
     files.get(name) === content ? [] : [name],
   );
   // With no changed file, the seal is of another generation or covers a file that is not known here.
@@ -107,25 +117,30 @@ function fileErrors({ storage }: LastUp, { files }: ObservedCluster): string[] {
 }
 
 /** Differences between the members now and those after the last `up`. */
-export function membershipRows(lastUp: LastUp, { members, inventory }: ObservedCluster): DriftRow[] {
+export function membershipRows(
+  lastUp: LastUp,
+  { members, inventory }: ObservedCluster,
+): DriftRow[] {
   const { expected, host } = lastUp;
   if (expected === undefined) return [];
   if (members === undefined) {
     return [membershipRow("the cluster", `${expected.length} members`, "no agent answers")];
   }
-  const faults = compareMembers(expected, members).filter(({ fault }) => fault !== "unexpected");
-  // An `up` that did not get past the gate has made members that are not expected yet.
-  const made = [...lastUp.containers, ...inventory.containers, ...(host ? [host] : [])];
-  const own = new Set(made.map(({ name }) => name));
+  const differences = compareMembers(expected, members).filter(
+    ({ fault }) => fault !== "unexpected",
+  );
+  // An `up` that failed the convergence check has created members that are not expected yet.
+  const created = [...lastUp.containers, ...inventory.containers, ...(host ? [host] : [])];
+  const ownNames = new Set(created.map(({ name }) => name));
   const others = unexpectedAmong(members, expected).filter(
-    ({ name, status }) => !(own.has(name) && status === "alive"),
+    ({ name, status }) => !(ownNames.has(name) && status === "alive"),
   );
   return [
-    ...faults.map(({ name, address, fault }) =>
+    ...differences.map(({ name, address, fault }) =>
       membershipRow(`member ${name}`, `alive at ${address}`, fault),
     ),
     ...others.map(({ name, address, status }) =>
-      own.has(name)
+      ownNames.has(name)
         ? membershipRow(`member ${name}`, `alive at ${address}`, status)
         : membershipRow(`member ${name}`, "not of this stack", `${status} at ${address}`),
     ),
@@ -133,24 +148,33 @@ export function membershipRows(lastUp: LastUp, { members, inventory }: ObservedC
 }
 
 /** Differences between the members' gossip keys and the one that the last `up` gave them. */
-export function keyRows({ expected, storage }: LastUp, { members }: ObservedCluster, keys?: KeyList) {
+export function keyRows(
+  { expected, storage }: LastUp,
+  { members }: ObservedCluster,
+  keys?: KeyList,
+) {
   if (expected === undefined || members === undefined) return [];
   const { gossipKey = "" } = storage ?? {};
   const count = keys?.keys.get(gossipKey) ?? 0;
   const alive = members.filter(({ status }) => status === "alive").length;
   const rows = [...(keys?.keys ?? [])]
     .filter(([key]) => key !== gossipKey)
-    .map(([, on]) => membershipRow("another gossip key", "on no member", `on ${on} of ${alive}`));
+    .map(([, memberCount]) =>
+      membershipRow("another gossip key", "on no member", `on ${memberCount} of ${alive}`),
+    );
   if (count >= alive) return rows;
   const found = keys ? `on ${count}` : "unknown";
   return [membershipRow("gossip key", `on all ${alive} members`, found), ...rows];
 }
 
 /** Differences between a Swarm's services and their tasks, and between the tasks and the members. */
-export function swarmRows(situation: SwarmObservation, apps: readonly DeclaredService[]): DriftRow[] {
-  const { expected, undeclared, swarm, views, error } = situation;
+export function swarmRows(
+  observation: SwarmObservation,
+  apps: readonly DeclaredService[],
+): DriftRow[] {
+  const { expected, undeclared, swarm, views, error } = observation;
   if (error !== undefined) return [engineRow("Swarm", "answering", error)];
-  const rows = serviceRows(situation);
+  const rows = serviceRows(observation);
   const add = (...row: Parameters<typeof membershipRow>) => rows.push(membershipRow(...row));
   for (const { view, error } of views) {
     if (error !== undefined) add(`agent ${view.name}`, "answering", error);
@@ -161,7 +185,7 @@ export function swarmRows(situation: SwarmObservation, apps: readonly DeclaredSe
     if (fault !== "unexpected") add(`member ${name}`, "alive", fault);
   }
   for (const { name, status } of unexpectedAmong(seen?.members ?? [], expected)) {
-    // An `up` that did not get past the gate has made services that are not declared yet.
+    // An `up` that failed the convergence check has created services that are not declared yet.
     const isNew = status === "alive" && undeclared.includes(name);
     if (!isNew) add(`member ${name}`, "not expected", status);
   }
@@ -175,13 +199,13 @@ function serviceRows({ refused, pending }: SwarmComparison): DriftRow[] {
 }
 
 /**
- * @param reading the options with which Pulumi reads each resource from the engine first. None: all in the state counts as
- *   unchanged.
+ * @param refreshFlags the options that make Pulumi refresh each resource first. If empty, the state is assumed to be
+ * current.
  */
-export async function plannedChanges({ stack, env }: Stack, reading: readonly string[]) {
-  const isRead = reading.length > 0;
-  const variables = isRead ? env : { ...env, [offlineVariable]: "true" };
-  const output = await previewJson({ stack, env: variables }, ...reading).catch(
+export async function plannedChanges({ stack, env }: Stack, refreshFlags: readonly string[]) {
+  const isRefreshed = refreshFlags.length > 0;
+  const variables = isRefreshed ? env : { ...env, [offlineVariable]: "true" };
+  const output = await previewJson({ stack, env: variables }, ...refreshFlags).catch(
     (error: unknown) => {
       if (!(error instanceof CommandError)) throw error;
       throw new UserError(reasonOf(parsePreview(error.stdout), error.stderr || error.message));
@@ -190,11 +214,11 @@ export async function plannedChanges({ stack, env }: Stack, reading: readonly st
   const { steps = [] } = JSON.parse(output) as Preview;
   return changesIn(
     isInstalled ? ownSteps(steps, stack) : steps,
-    isRead ? "different on the engine, or in the state" : "as the last `up` left it",
+    isRefreshed ? "different on the engine, or in the state" : "as the last `up` left it",
   );
 }
 
-/** What a preview of another program would change of a cluster. */
+/** The steps of another program's preview that belong to a cluster. */
 export function ownSteps(steps: readonly PreviewStep[], cluster: string): PreviewStep[] {
   const all = steps.map((step) => ({
     ...step,

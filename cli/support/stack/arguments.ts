@@ -19,8 +19,12 @@ interface Option {
   readonly help: string;
   /** The name of the value in the help. Default: the option is a switch, which `--no-NAME` turns off. */
   readonly value?: string;
-  /** Whether it may be repeated. Default: no, the last one counts. */
+  /** Whether the option may be repeated. Default: no, the last value wins. */
   readonly multiple?: true;
+}
+
+interface NamedOption extends Option {
+  readonly name: string;
 }
 
 type Options = Readonly<Record<string, Option>>;
@@ -29,7 +33,7 @@ type Options = Readonly<Record<string, Option>>;
 export interface CommandLine<Own extends Options = Options> {
   /** What the user types, for example `npm start`. */
   readonly command: string;
-  /** What it does, as a sentence for the help. */
+  /** What the command does, as a sentence for the help. */
   readonly purpose: string;
   /**
    * The positional arguments in order; optional ones are in brackets, as in `[PAYLOAD]`, and the last one may take all that
@@ -42,7 +46,7 @@ export interface CommandLine<Own extends Options = Options> {
   readonly failure?: number;
   /** The state that the command needs: any, or only one that is `usable`; see {@link refuseUnusable}. Default: none. */
   readonly state?: "any" | "usable";
-  /** Whether it brings the stack up, for which it needs this stack's engine with all of its base images. Default: no. */
+  /** Whether the command brings the stack up, which needs the stack's engine with all base images. Default: no. */
   readonly bringsUp?: true;
 }
 
@@ -60,7 +64,7 @@ export interface Arguments<Own = Options> {
   };
 }
 
-const common: Options = {
+const commonOptions: Options = {
   ...(isInstalled
     ? { cluster: { value: "NAME", help: "the cluster, for example app; default: the only one" } }
     : { stack: { value: "NAME", help: "the stack; default: PULUMI_STACK, or else dev" } }),
@@ -71,68 +75,71 @@ const common: Options = {
 export interface CommandStack extends Stack {
   /** Installs what is missing, starts an engine if there is none, and returns the stack with all tools and base images. */
   readonly withTools: () => Promise<Stack>;
-  /** Reads all of this anew, for a command that shows how the stack changes. */
+  /** Reloads the stack, for commands that show live changes. */
   readonly readAgain: () => Promise<CommandStack>;
 }
 
 /**
- * Runs a command of the project with the user's arguments, on the stack's engine.
+ * Runs a command of the project with the user's arguments, on the stack's Docker engine.
  *
  * @param work returns the exit code.
- * @param failed is told when it fails, also where the stack's settings or state cannot be read.
+ * @param onError is called when the command fails, even if the stack's settings or state cannot be read.
  */
 export function command<const Own extends Options>(
   line: CommandLine<Own>,
-  work: (given: Arguments<Own> & CommandStack) => Promise<number>,
-  failed?: (given: Arguments<Own>, error: Error) => Promise<void>,
+  work: (parsed: Arguments<Own> & CommandStack) => Promise<number>,
+  onError?: (parsed: Arguments<Own>, error: Error) => Promise<void>,
 ): Promise<void> {
   return main(async () => {
     const options = optionsOf(line);
     const takeValues = options.map(({ name, value }) => [name, value !== undefined] as const);
     if (!isInstalled) await refuseTakenOptions(line.command, Object.fromEntries(takeValues));
-    const given = parseCommandLine(line, process.argv.slice(2));
-    if (given === "help") {
+    const parsed = parseCommandLine(line, process.argv.slice(2));
+    if (parsed === "help") {
       print(help(line));
       return 0;
     }
     try {
-      const place = isInstalled
-        ? await programPlace(await findCluster(given.isNamed ? given.stack : undefined), line)
-        : await placeOf(given.stack, line);
-      if (line.state === "usable") refuseUnusable(place);
-      return await work({ ...given, ...place });
+      const target = isInstalled
+        ? await loadInstalledCluster(
+            await findCluster(parsed.isNamed ? parsed.stack : undefined),
+            line,
+          )
+        : await loadProjectStack(parsed.stack, line);
+      if (line.state === "usable") refuseUnusable(target);
+      return await work({ ...parsed, ...target });
     } catch (error) {
-      await failed?.(given, error as Error);
+      await onError?.(parsed, error as Error);
       throw error;
     }
   }, line.failure);
 }
 
-/** In the folder of another program there are no settings: only the state tells the commands that read it of several engines. */
-async function programPlace(stack: string, line: CommandLine): Promise<CommandStack> {
+/** An installed package has no stack settings, so only commands that read the state learn of multiple engines. */
+async function loadInstalledCluster(stack: string, line: CommandLine): Promise<CommandStack> {
   const state = line.state === undefined ? noState : await readProgramState(stack);
   const engines = readRecordedState(state.resources).engineHosts;
   const settings = new StackSettings({
     [`${project}:engines`]: { value: JSON.stringify(engines) },
   });
-  const place = { ...state, stack, env: process.env, settings };
-  const readAgain = () => programPlace(stack, line);
-  return { ...place, withTools: () => Promise.resolve(place), readAgain };
+  const target = { ...state, stack, env: process.env, settings };
+  const readAgain = () => loadInstalledCluster(stack, line);
+  return { ...target, withTools: () => Promise.resolve(target), readAgain };
 }
 
-async function placeOf(stack: string, line: CommandLine): Promise<CommandStack> {
+async function loadProjectStack(stack: string, line: CommandLine): Promise<CommandStack> {
   process.env[commandStack] = stack;
-  // Only here: an installed package has no setup.
+  // Imported lazily, because an installed package does not include the setup.
   const setup = await import("../../setup/toolchain.ts");
   const isLocal = line.bringsUp && !namesEngine(stack);
   const { env } = await (isLocal ? setup.pulumiToolsFirst() : setup.pulumiTools());
-  const place = await readStack(stack, env, line.state !== undefined);
-  await useEngineOf(stack, place.settings);
-  const haproxy = line.bringsUp === true && place.settings.hasBalancer;
+  const target = await readStack(stack, env, line.state !== undefined);
+  await useEngineOf(stack, target.settings);
+  const haproxy = line.bringsUp === true && target.settings.hasBalancer;
   return {
-    ...place,
-    withTools: async () => ({ ...place, env: (await setup.toolchain({ haproxy })).env }),
-    readAgain: () => placeOf(stack, line),
+    ...target,
+    withTools: async () => ({ ...target, env: (await setup.toolchain({ haproxy })).env }),
+    readAgain: () => loadProjectStack(stack, line),
   };
 }
 
@@ -141,27 +148,27 @@ export function parseCommandLine<const Own extends Options>(
   args: readonly string[],
 ): Arguments<Own> | "help" {
   const { values, positionals } = parse(line, args);
-  const { help: isHelp, stack, cluster: given = stack, ...options } = values;
+  const { help: isHelp, stack, cluster: stackName = stack, ...options } = values;
   if (isHelp === true) return "help";
-  const { positionals: wanted = [] } = line;
-  const surplus = wanted.at(-1)?.endsWith("...]") ? undefined : positionals[wanted.length];
-  if (surplus !== undefined) throw refusal(line, `Unexpected argument "${surplus}".`);
-  const missing = wanted[positionals.length];
-  if (missing?.startsWith("[") === false) throw refusal(line, `${missing} is missing.`);
+  const { positionals: expected = [] } = line;
+  const surplus = expected.at(-1)?.endsWith("...]") ? undefined : positionals[expected.length];
+  if (surplus !== undefined) throw usageError(line, `Unexpected argument "${surplus}".`);
+  const missing = expected[positionals.length];
+  if (missing?.startsWith("[") === false) throw usageError(line, `${missing} is missing.`);
   return {
-    ...stackOf(given as string | undefined),
+    ...stackOf(stackName as string | undefined),
     positionals,
     options: options as Arguments<Own>["options"],
   };
 }
 
-/** The stack's name: the option's, or else the variable's, as with Pulumi. */
-function stackOf(given: string | undefined): Pick<Arguments, "stack" | "isNamed"> {
-  if (isInstalled) return { stack: given ?? "", isNamed: given !== undefined };
-  const named = given ?? (process.env["PULUMI_STACK"] || undefined);
+/** The stack's name from the option, or else from `PULUMI_STACK`, as in Pulumi. */
+function stackOf(stackOption: string | undefined): Pick<Arguments, "stack" | "isNamed"> {
+  if (isInstalled) return { stack: stackOption ?? "", isNamed: stackOption !== undefined };
+  const named = stackOption ?? (process.env["PULUMI_STACK"] || undefined);
   const stack = named ?? "dev";
   if (!isStackName(stack)) {
-    const source = given === undefined ? "PULUMI_STACK" : "The stack's name";
+    const source = stackOption === undefined ? "PULUMI_STACK" : "The stack's name";
     throw new UserError(`${source} is "${stack}", allowed are ${allowedStackNames}.`);
   }
   return { stack, isNamed: named !== undefined };
@@ -183,28 +190,33 @@ function parse(line: CommandLine, args: readonly string[]) {
     };
   }
   try {
-    // The parser takes a negative number for an option. So it gets one after a character that no argument can contain.
-    const hidden = args.map((one) => one.replace(/^(?=-\.?\d)/, "\0"));
-    const config = { args: hidden, options, allowPositionals: true, allowNegative: true } as const;
+    // The parser mistakes a negative number for an option, so prefix it with NUL, which no argument can contain.
+    const escapedArgs = args.map((arg) => arg.replace(/^(?=-\.?\d)/, "\0"));
+    const config = {
+      args: escapedArgs,
+      options,
+      allowPositionals: true,
+      allowNegative: true,
+    } as const;
     const parsed = parseArgs(config);
     return JSON.parse(JSON.stringify(parsed), (_, value: unknown) =>
       typeof value === "string" ? value.replace("\0", "") : value,
     ) as typeof parsed;
   } catch (error) {
     // Keep the first sentence, which names the argument; the rest is about Node.js's own syntax.
-    const [fault = ""] = (error as Error).message.split(/\.?(?:\s*\n|\. |$)/);
-    throw refusal(line, `${fault}.`);
+    const [message = ""] = (error as Error).message.split(/\.?(?:\s*\n|\. |$)/);
+    throw usageError(line, `${message}.`);
   }
 }
 
-function refusal(line: CommandLine, fault: string): UserError {
-  const names = [...(line.positionals ?? []), ...optionsOf(line).map(flag)];
-  return new UserError(`${fault} Allowed are ${names.join(", ")}.`);
+function usageError(line: CommandLine, message: string): UserError {
+  const names = [...(line.positionals ?? []), ...optionsOf(line).map(formatFlag)];
+  return new UserError(`${message} Allowed are ${names.join(", ")}.`);
 }
 
 export function help(line: CommandLine): string {
   const options = optionsOf(line).map((option) => [
-    `  ${flag(option)}`,
+    `  ${formatFlag(option)}`,
     option.help + (option.multiple ? "; may be repeated" : ""),
   ]);
   const command = isInstalled
@@ -214,11 +226,11 @@ export function help(line: CommandLine): string {
   return `Usage: ${usage}\n\n${line.purpose}\n\n${formatTable(options)}`;
 }
 
-function optionsOf(line: CommandLine) {
-  const options: Options = { ...line.options, ...common };
+function optionsOf(line: CommandLine): NamedOption[] {
+  const options: Options = { ...line.options, ...commonOptions };
   return Object.entries(options).map(([name, option]) => ({ name, ...option }));
 }
 
-function flag({ name, value }: ReturnType<typeof optionsOf>[number]): string {
+function formatFlag({ name, value }: NamedOption): string {
   return value === undefined ? `--${name}` : `--${name} ${value}`;
 }

@@ -1,4 +1,4 @@
-/** Finds the clusters of another program, in whose folder the commands are run, and the containers of one. */
+/** Finds the clusters of a program that has installed this package, and the containers of a cluster. */
 import {
   projectLabel,
   roleLabel,
@@ -19,9 +19,9 @@ import { UserError } from "../../../lib/host/errors.ts";
 import { currentProject, type Stack } from "./state.ts";
 
 /**
- * Finds the cluster that is meant among those that run on the engine, by the value of its label `serf.stack`.
+ * Finds a running cluster on the Docker engine by its `serf.stack` label.
  *
- * @param named that value, or its end: `dev-app` or `app`. Default: there is only one.
+ * @param named the label's value or its suffix: `dev-app` or `app`. Default: the only cluster.
  */
 export async function findCluster(named: string | undefined): Promise<string> {
   const containers = await listContainers({ [projectLabel]: currentProject() });
@@ -33,27 +33,27 @@ export async function findCluster(named: string | undefined): Promise<string> {
 
 export function chosenFrom(running: readonly string[], named: string | undefined): string {
   const all = [...new Set(running)].sort();
-  const meant = all.filter(
+  const matches = all.filter(
     (cluster) => named === undefined || cluster === named || cluster.endsWith(`-${named}`),
   );
-  const [first] = meant;
-  if (first !== undefined && (meant.length === 1 || first === named)) return first;
+  const [first] = matches;
+  if (first !== undefined && (matches.length === 1 || first === named)) return first;
   if (all.length === 0) {
     throw new UserError(
       "No cluster of this program runs on the docker client's engine. Bring it up with `pulumi up`, or name its engine " +
         "in DOCKER_HOST.",
     );
   }
-  const fault =
+  const problem =
     named === undefined
       ? "Several clusters of this program run here"
       : `--cluster is ${JSON.stringify(named)}`;
-  throw new UserError(`${fault}; name one of ${all.join(", ")} with \`--cluster NAME\`.`);
+  throw new UserError(`${problem}; name one of ${all.join(", ")} with \`--cluster NAME\`.`);
 }
 
 /** A container of a member or of its app. */
 export interface StackContainer extends FoundContainer {
-  /** For people: `web-1` is a member, `web-1 app` the instance beside it, `web release` what runs `release`. */
+  /** The display name: `web-1` is a member, `web-1 app` its app instance, `web release` the `release` command. */
   readonly title: string;
   readonly isApp: boolean;
 }
@@ -76,11 +76,13 @@ export async function stackContainers(
     if (group === undefined) return [];
     const isRelease = role === releaseRole;
     const isApp = isRelease || role === appRole || role === jobRole;
-    const own = member.startsWith(`${prefix}-`) ? member.slice(prefix.length + 1) : member;
-    const short = isRelease ? group : own;
-    const isWanted = [short, `${prefix}-${short}`, group].some((one) => wanted.includes(one));
+    const memberName = member.startsWith(`${prefix}-`) ? member.slice(prefix.length + 1) : member;
+    const shortName = isRelease ? group : memberName;
+    const isWanted = [shortName, `${prefix}-${shortName}`, group].some((alias) =>
+      wanted.includes(alias),
+    );
     if (wanted.length > 0 && !isWanted) return [];
-    const title = isRelease ? `${short} release` : isApp ? `${short} app` : short;
+    const title = isRelease ? `${shortName} release` : isApp ? `${shortName} app` : shortName;
     return [{ ...container, isApp, title }];
   });
   return containers.sort((a, b) => compareNames(a.title, b.title));

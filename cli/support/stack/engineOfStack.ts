@@ -23,15 +23,15 @@ import type { StackSettings } from "./settings.ts";
 import { ownerOf, type Stack } from "./state.ts";
 
 /**
- * Makes this process and its children use the engine that the stack's configuration names. When it names
- * none, they use the one that the docker client would choose; of several, the first one that answers.
+ * Points this process and its children at the Docker engine in the stack's configuration, or at the first that responds
+ * if there are several. Without a configured engine, the Docker client's default applies.
  */
 export async function useEngineOf(stack: string, settings: StackSettings): Promise<void> {
   const { engines } = settings;
-  // While one is lost, the commands work with another.
-  const named = await firstAnswer(engines, async (one) => {
-    await onEngine(one, () => pingEngine(3000));
-    return one;
+  // While one engine is down, the commands use another.
+  const named = await firstAnswer(engines, async (candidate) => {
+    await onEngine(candidate, () => pingEngine(3000));
+    return candidate;
   }).catch(() => engines[0]);
   const engine = named ?? configuredEngine(settings);
   if (engine !== undefined) {
@@ -51,7 +51,7 @@ export async function useEngineOf(stack: string, settings: StackSettings): Promi
  */
 const sshParallelism = 8;
 
-/** Whether a stack's file names an engine. Pulumi, which reads such a file with its defaults, may not be there yet. */
+/** Whether a stack's file configures a Docker engine. Reads the file directly: Pulumi may not be installed yet. */
 export function namesEngine(stack: string): boolean {
   const file = configFile(stack);
   const text = existsSync(file) ? yamlText(file) : undefined;
@@ -77,24 +77,24 @@ export async function requireEngine(): Promise<void> {
   });
 }
 
-/** Says on standard error if what a command shows is the cluster of somebody else that has a stack of the same name. */
+/** Warns on standard error if the displayed cluster belongs to somebody else's stack of the same name. */
 export async function tellOther({ stack, env }: Stack): Promise<void> {
   if (isInstalled) return;
-  const { lease } = namesOf(project, stack);
-  const [state] = statesOf((await listVolumes()).filter(({ name }) => name === lease));
+  const { lease: ownershipRecord } = namesOf(project, stack);
+  const [state] = statesOf((await listVolumes()).filter(({ name }) => name === ownershipRecord));
   if (state?.backend === undefined || isSameBackend(state.backend, backendName(env))) return;
   tell(`This is ${whose(stack, state)}, which is not the current state.`);
 }
 
 /**
- * Makes sure that what is sent to a stack's members does not reach the cluster of somebody else that has a stack of the
- * same name: handlers act on it. A cluster from before there were identities is taken for the one that is meant.
+ * Ensures that events and queries, which trigger handlers, do not reach somebody else's stack of the same name. A
+ * cluster created before states had identities is assumed to be the user's.
  */
-export async function requireOwnCluster(place: Stack): Promise<void> {
-  const { stack, fault } = place;
-  // Without the state it is not known whose it is.
-  if (fault !== undefined) return;
-  const { labels } = ownerOf(place);
+export async function requireOwnCluster(target: Stack): Promise<void> {
+  const { stack, fault: stateError } = target;
+  // Without the state, the cluster's owner cannot be determined.
+  if (stateError !== undefined) return;
+  const { labels } = ownerOf(target);
   const states = statesOf(await listContainers(labelsOf(project, stack)));
   const foreign = states.find(
     ({ identity }) => identity !== undefined && identity !== labels[stateLabel],

@@ -12,26 +12,26 @@ export function passphraseSource(env: NodeJS.ProcessEnv): string {
     : passphraseVariable;
 }
 
-/** Recognizes a passphrase problem in Pulumi's error on a state: what it is, as the rest of a sentence, and the way out. */
-export function passphraseError(said: string, source: string) {
+/** Recognizes a passphrase error in Pulumi's output. Returns the problem, as the rest of a sentence, and the fix. */
+export function passphraseError(stderr: string, source: string) {
   const encrypted = "cannot be read: it is encrypted with";
-  const [, reason] = /unable to read PULUMI_CONFIG_PASSPHRASE_FILE: (.*)/.exec(said) ?? [];
+  const [, reason] = /unable to read PULUMI_CONFIG_PASSPHRASE_FILE: (.*)/.exec(stderr) ?? [];
   if (reason !== undefined) {
     const isMissing = reason.includes("no such file");
     return {
       what: `${encrypted} a passphrase, and ${source} ${isMissing ? "is missing" : `cannot be read: ${reason}`}`,
-      way: isMissing ? wayToPassphrase(source) : "to continue: let this user read that file",
+      way: isMissing ? passphraseAdvice(source) : "to continue: let this user read that file",
     };
   }
-  if (/incorrect passphrase|message authentication failed/.test(said)) {
+  if (/incorrect passphrase|message authentication failed/.test(stderr)) {
     const what = `${encrypted} a different passphrase from the one in ${source}`;
-    return { what, way: wayToPassphrase(source) };
+    return { what, way: passphraseAdvice(source) };
   }
   return undefined;
 }
 
-/** A clone's own passphrase is used where the variable is not set, so it may have been set in another shell only. */
-function wayToPassphrase(source: string): string {
+/** The clone's passphrase file is the fallback for the variable, which may have been set in another shell. */
+function passphraseAdvice(source: string): string {
   return source === passphraseVariable
     ? `to continue: set ${source} as it was when the stack was created, or unset it, if it was not set then`
     : `to continue: set ${passphraseVariable}, if it was set when the stack was created, or to what that file has in the ` +
@@ -39,8 +39,8 @@ function wayToPassphrase(source: string): string {
 }
 
 /**
- * Refuses to create a stack without a passphrase: this clone's own one is not made while there are states that another
- * one has encrypted.
+ * Refuses to create a stack without a passphrase. The clone's passphrase file is not generated while states encrypted
+ * with another passphrase exist.
  */
 export function requirePassphrase(env: NodeJS.ProcessEnv): void {
   const source = passphraseSource(env);

@@ -4,11 +4,11 @@ import { print } from "../../../lib/host/printable.ts";
 import { type Stack, stacksThatAreUp } from "./state.ts";
 
 /**
- * When no stack was named and others are up as well, asks whether the default one is meant.
+ * Asks the user to confirm the default stack when no stack was named and other stacks are up too.
  *
  * @param question for example `Destroy`; the stack's name follows.
- * @param command what to type instead, without the stack.
- * @param unchanged what is printed when it is not meant.
+ * @param command the command to suggest, without the stack.
+ * @param unchanged the message printed when the user declines.
  */
 export async function isDefaultMeant(
   { stack, env }: Stack,
@@ -26,25 +26,25 @@ export async function isDefaultMeant(
   );
 }
 
-interface Answering {
-  /** Whether the user has said yes in advance. */
+interface PromptOptions {
+  /** Whether the user has already confirmed on the command line. */
   readonly isSure?: boolean;
   /** What the user has to type for yes. Default: `y`. */
   readonly word?: string;
-  /** What is printed after another answer. */
+  /** The message printed when the user declines. */
   readonly unchanged?: string;
 }
 
-/** @param otherwise the error when there is no terminal: what to type instead. */
+/** @param nonInteractiveError the error when there is no terminal, which says what to run instead. */
 export async function askAtTerminal(
-  situation: string,
+  summary: string,
   question: string,
-  otherwise: string,
-  { isSure = false, word, unchanged = "Nothing was removed." }: Answering = {},
+  nonInteractiveError: string,
+  { isSure = false, word, unchanged = "Nothing was removed." }: PromptOptions = {},
 ): Promise<boolean> {
-  print(situation);
+  print(summary);
   if (isSure) return true;
-  if (!process.stdin.isTTY || !process.stdout.isTTY) throw new UserError(otherwise);
+  if (!process.stdin.isTTY || !process.stdout.isTTY) throw new UserError(nonInteractiveError);
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
   const hint = word === undefined ? "[y/N]" : `Type ${word} for yes:`;
   const answer = (await terminal.question(`${question} ${hint} `)).trim();

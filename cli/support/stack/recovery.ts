@@ -27,38 +27,38 @@ export async function finish(stack: string): Promise<void> {
 }
 
 /**
- * Releases the lock of a run that died, and forgets what it was doing: the program finds out itself what is left of it,
- * and Pulumi would warn in every later run. Only the embedded backend shows whose locks it has.
+ * Releases the lock of a run that died, and clears its pending operations: the program detects leftovers itself, and
+ * Pulumi would warn in every later run. Only the embedded backend reveals which process holds a lock.
  */
-export async function recover(place: Stack): Promise<void> {
-  const { stack, env, exists, isInterrupted } = place;
+export async function recover(target: Stack): Promise<void> {
+  const { stack, env, exists, isInterrupted } = target;
   if (!exists || !hasEmbeddedBackend(env)) return;
   if ((await deadLocks(stack)).length > 0) {
     print(`Releasing the lock of an earlier run on stack ${stack} that was interrupted.`);
     await runPulumi(["cancel", "--yes", "--stack", stack], env);
   }
-  if (isInterrupted) await editDeployment(place, () => ({ pending_operations: [] }));
+  if (isInterrupted) await editDeployment(target, () => ({ pending_operations: [] }));
 }
 
 /**
- * Removes the backend's record of a stack that has nothing any more, if the backend is the embedded one: its users did
- * not create the record either. Returns whether it did.
+ * Removes an empty stack from the embedded backend, whose users did not create the stack explicitly either. Returns
+ * whether the stack was removed.
  */
 export async function forget({ stack, env }: Stack): Promise<boolean> {
   if (!hasEmbeddedBackend(env)) return false;
-  // By force: an `up` that was refused leaves Pulumi's own records, such as the provider.
+  // --force is needed because a rejected `up` leaves Pulumi's own resources, such as the provider.
   const flags = ["--yes", "--preserve-config", "--force"];
   await runPulumi(["stack", "rm", ...flags, "--stack", stack], env);
   await removeCopies(stack);
   return true;
 }
 
-/** The lock files of Pulumi's file backend, unless a process that one of them names still runs, which is an error. */
+/** Returns the stack's lock files in Pulumi's file backend. Throws if a process that holds a lock is still running. */
 export async function deadLocks(stack: string): Promise<string[]> {
   const folder = join(ownFolder, "state", ".pulumi", "locks", "organization", project, stack);
   const files = (await readdir(folder).catch(() => [])).map((name) => join(folder, name));
   for (const file of files) {
-    const { pid } = await portProxyName(file);
+    const { pid } = await readLockFile(file);
     if (pid !== undefined && isPulumi(pid)) {
       throw new UserError(
         `Another run (process ${pid}) is working on stack ${stack}. Wait until it ends and try again.`,
@@ -68,8 +68,8 @@ export async function deadLocks(stack: string): Promise<string[]> {
   return files;
 }
 
-/** What Pulumi has written into a lock. It is empty for a moment, and for good if the host lost its power then. */
-async function portProxyName(lock: string): Promise<{ readonly pid?: number }> {
+/** Reads a Pulumi lock file. The file is briefly empty, and stays empty if the host loses power at that moment. */
+async function readLockFile(lock: string): Promise<{ readonly pid?: number }> {
   const read = () => readFile(lock, "utf8").catch(() => "{}");
   const text = (await read()) || (await pause(100).then(read)) || "{}";
   return JSON.parse(text) as { readonly pid?: number };

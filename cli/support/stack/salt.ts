@@ -14,38 +14,38 @@ import { project } from "../../../lib/naming/names.ts";
 import { ownFolder, configFiles, yamlText } from "../../../lib/host/projectFiles.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
 
-/** The texts of configuration files, by their paths. */
+/** The contents of configuration files, by path. */
 type ConfigFiles = Readonly<Record<string, string>>;
 
-/** Where each run notes what the files were when it began, so that the next one can restore them if it is killed. */
-const notes = join(ownFolder, "runs");
+/** Each run saves a snapshot of the files here, so that the next run can restore them if this run is killed. */
+const snapshotFolder = join(ownFolder, "runs");
 
 /**
  * Runs work that calls Pulumi, then removes the salts that Pulumi wrote. Also removes those left by a run that
  * was killed. Several runs may work at the same time.
  */
 export async function withoutSalts<T>(work: () => Promise<T>): Promise<T> {
-  await mkdir(notes, { recursive: true });
-  await cleanUpAfterTheDead();
+  await mkdir(snapshotFolder, { recursive: true });
+  await cleanUpKilledRuns();
   const before = readConfigFiles();
-  const note = join(notes, `${process.pid}.json`);
-  await replaceFile(note, JSON.stringify({ born: startTimeOf(process.pid), before }));
+  const snapshotFile = join(snapshotFolder, `${process.pid}.json`);
+  await replaceFile(snapshotFile, JSON.stringify({ born: startTimeOf(process.pid), before }));
   try {
     return await work();
   } finally {
     await restore(before);
-    await rm(note, { force: true });
+    await rm(snapshotFile, { force: true });
   }
 }
 
-async function cleanUpAfterTheDead(): Promise<void> {
-  for (const name of await readdir(notes)) {
+async function cleanUpKilledRuns(): Promise<void> {
+  for (const name of await readdir(snapshotFolder)) {
     const pid = Number(/^(\d+)\.json$/.exec(name)?.[1]);
     if (Number.isNaN(pid)) continue;
-    const file = join(notes, name);
+    const file = join(snapshotFolder, name);
     try {
-      const note = readFileSync(file, "utf8");
-      const { born, before } = JSON.parse(note) as { born: string; before: ConfigFiles };
+      const snapshot = readFileSync(file, "utf8");
+      const { born, before } = JSON.parse(snapshot) as { born: string; before: ConfigFiles };
       if (startTimeOf(pid) === born) continue;
       await restore(before);
       await rm(file, { force: true });
@@ -60,14 +60,14 @@ function readConfigFiles(): ConfigFiles {
   // Pulumi writes no file that it cannot read.
   return Object.fromEntries(
     configFiles().flatMap((file) => {
-      const text = textIfThere(file);
+      const text = readIfExists(file);
       return text === undefined ? [] : [[file, text]];
     }),
   );
 }
 
-/** Another run removes a file that has only a salt at any time. */
-function textIfThere(file: string): string | undefined {
+/** Another run may remove a file that contains only a salt at any time. */
+function readIfExists(file: string): string | undefined {
   try {
     return yamlText(file);
   } catch (error) {
@@ -85,21 +85,21 @@ async function restore(before: ConfigFiles): Promise<void> {
   }
 }
 
-/** Writes a file in one step, since another program may be reading it. */
+/** Writes a file atomically, since another program may be reading it. */
 export async function replaceFile(file: string, text: string): Promise<void> {
-  const made = `${file}.${process.pid}`;
-  await writeFile(made, text);
-  await rename(made, file);
+  const temporaryFile = `${file}.${process.pid}`;
+  await writeFile(temporaryFile, text);
+  await rename(temporaryFile, file);
 }
 
 /** A file's text without a salt that it does not need; undefined if Pulumi created the file only for the salt. */
-export function unsalted(former: string | undefined, text: string): string | undefined {
-  if (!saltLine.test(text) || (former !== undefined && saltLine.test(former))) return text;
-  const content = contentOf(text);
+export function unsalted(previous: string | undefined, text: string): string | undefined {
+  if (!saltLine.test(text) || (previous !== undefined && saltLine.test(previous))) return text;
+  const content = parseYaml(text);
   if (content === undefined || hasSecret(content)) return text;
   const rest = text.replace(saltLine, "");
-  if (former === undefined) return rest.trim() === "" ? undefined : rest;
-  return isDeepStrictEqual(meaningOf(former), meaningOf(rest)) ? former : rest;
+  if (previous === undefined) return rest.trim() === "" ? undefined : rest;
+  return isDeepStrictEqual(normalizeConfig(previous), normalizeConfig(rest)) ? previous : rest;
 }
 
 /** Whether a configuration file has a salt, and with it encrypted values. */
@@ -122,17 +122,17 @@ const number: ScalarTag = {
 };
 
 /** @returns undefined when the text is not valid YAML. */
-function contentOf(text: string): unknown {
+function parseYaml(text: string): unknown {
   try {
     const customTags = (tags: Tags): Tags => [number, "timestamp", ...tags];
-    return parse(text, (_, value) => writtenDate(value) ?? value, { merge: true, customTags });
+    return parse(text, (_, value) => parsePulumiDate(value) ?? value, { merge: true, customTags });
   } catch {
     return undefined;
   }
 }
 
 /** Reads a date in the form that Pulumi writes: `2020-01-01 00:00:00 +0000 UTC`. */
-function writtenDate(value: unknown): Date | undefined {
+function parsePulumiDate(value: unknown): Date | undefined {
   const [, day = "", time = "", hours = "", minutes = ""] =
     /^(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d(?:\.\d+)?) ([-+]\d\d)(\d\d) \S+$/.exec(String(value)) ?? [];
   const date = new Date(`${day}T${time}${hours}:${minutes}`);
@@ -143,11 +143,12 @@ function writtenDate(value: unknown): Date | undefined {
  * What a file means to Pulumi. When Pulumi writes the salt, it rewrites the whole file: with full keys, with
  * numbers and booleans as strings, and without the original formatting and anchors.
  */
-function meaningOf(text: string): object {
-  const content = (contentOf(text) ?? {}) as Readonly<Record<string, ConfigMap | null>>;
+function normalizeConfig(text: string): object {
+  const content = (parseYaml(text) ?? {}) as Readonly<Record<string, ConfigMap | null>>;
   const { environment, secretsprovider, encryptedkey, config } = content;
   const values = Object.entries({ ...config }).map(
-    ([key, value]) => [key.includes(":") ? key : `${project}:${key}`, textOf(value)] as const,
+    ([key, value]) =>
+      [key.includes(":") ? key : `${project}:${key}`, normalizeValue(value)] as const,
   );
   return { environment, secretsprovider, encryptedkey, config: Object.fromEntries(values) };
 }
@@ -157,7 +158,7 @@ type ConfigValue = string | number | boolean | object | null;
 type ConfigMap = Readonly<Record<string, ConfigValue>>;
 
 /** The string that Pulumi turns a scalar into; maps and lists are kept. */
-function textOf(value: ConfigValue): string | object {
+function normalizeValue(value: ConfigValue): string | object {
   if (value === null) return "";
   if (value instanceof Date) return value.toISOString();
   return typeof value === "object" ? value : String(value);

@@ -55,37 +55,37 @@ type ConfigValues = Readonly<
 >;
 
 /** The settings whose values the commands need, even when they are secrets. */
-const wanted = ["dockerHost", "dockerCertPath", "protect", "retainData", "keyRotation"];
+const requiredKeys = ["dockerHost", "dockerCertPath", "protect", "retainData", "keyRotation"];
 
 /** Asks Pulumi for the configuration of a stack, which need not exist. */
 export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promise<StackSettings> {
-  const faults = stackFileErrors(configFile(stack));
-  if (faults.length > 0) throw new SettingsError(faults);
+  const errors = stackFileErrors(configFile(stack));
+  if (errors.length > 0) throw new SettingsError(errors);
   try {
-    return await settingsIn(stack, env).catch(async (error: unknown) => {
+    return await loadSettings(stack, env).catch(async (error: unknown) => {
       if (!isNoStack(error)) throw error;
-      return await settingsIn(stack, await scratchBackend(stack, env));
+      return await loadSettings(stack, await scratchBackend(stack, env));
     });
   } catch (error) {
-    const said = reasonIn(error);
+    const reason = reasonIn(error);
     // Pulumi does not name the file.
-    const [, fault] = /invalid YAML file: yaml: (.*)/.exec(said) ?? [];
+    const [, yamlError] = /invalid YAML file: yaml: (.*)/.exec(reason) ?? [];
     throw new UserError(
-      fault === undefined
-        ? `Pulumi cannot read the configuration of stack ${stack}: ${said}`
-        : `${configFile(stack)} is not YAML: ${fault}`,
+      yamlError === undefined
+        ? `Pulumi cannot read the configuration of stack ${stack}: ${reason}`
+        : `${configFile(stack)} is not YAML: ${yamlError}`,
     );
   }
 }
 
-async function settingsIn(stack: string, env: NodeJS.ProcessEnv): Promise<StackSettings> {
-  const ask = async (...flags: string[]) => {
+async function loadSettings(stack: string, env: NodeJS.ProcessEnv): Promise<StackSettings> {
+  const readConfig = async (...flags: string[]) => {
     const text = await runPulumi(["config", "--json", ...flags, "--stack", stack], env);
     return JSON.parse(text) as ConfigValues;
   };
-  const values = await ask();
-  const isHidden = wanted.some((key) => values[`${project}:${key}`]?.secret);
-  return new StackSettings(isHidden ? await ask("--show-secrets") : values);
+  const values = await readConfig();
+  const hasRequiredSecret = requiredKeys.some((key) => values[`${project}:${key}`]?.secret);
+  return new StackSettings(hasRequiredSecret ? await readConfig("--show-secrets") : values);
 }
 
 /**
@@ -108,6 +108,6 @@ export async function scratchBackend(
   await runPulumi(init, ownPassphrase).catch((error: unknown) => {
     if (!hasSaid(error, /already exists/)) throw error;
   });
-  // Pulumi encrypts by the salt in the stack's file, which goes with the user's passphrase, or else by this state's.
+  // Pulumi uses the salt in the stack's file, which matches the user's passphrase, or else the scratch state's salt.
   return hasSalt(configFile(stack)) ? backend : ownPassphrase;
 }

@@ -11,33 +11,33 @@ type ProgramOutput = Pick<NonNullable<Parameters<typeof foreground>[2]>, "stdio"
 export function pulumi(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
-  output: ProgramOutput = ownOutput(),
+  output: ProgramOutput = defaultOutput(),
 ): Promise<number> {
   return withoutSalts(() => foreground("pulumi", args, { ...output, env, isApart: true }));
 }
 
 /**
- * Without a terminal the output passes through this process. Its reader may have enough of it, for example `head`: that
- * would end Pulumi in the middle of a change, but not what it has started.
+ * Without a terminal, the output passes through this process. The reader, for example `head`, may close the pipe early,
+ * which would kill Pulumi in the middle of a change and leave its child processes running.
  */
-function ownOutput(): ProgramOutput {
+function defaultOutput(): ProgramOutput {
   if (process.stdout.isTTY) return {};
   return {
     stdio: ["inherit", "pipe", "inherit"],
     started: ({ stdout }) => {
-      let isRead = true;
-      process.stdout.once("error", () => (isRead = false));
-      stdout!.on("data", (text: Buffer) => isRead && process.stdout.write(text));
+      let isPipeOpen = true;
+      process.stdout.once("error", () => (isPipeOpen = false));
+      stdout!.on("data", (text: Buffer) => isPipeOpen && process.stdout.write(text));
     },
   };
 }
 
-/** Gives Pulumi a text on its standard input; its output goes where this process's goes. */
+/** Writes data to Pulumi's standard input. Pulumi inherits the output streams. */
 export function withInput(text: Buffer): ProgramOutput {
   return {
     stdio: ["pipe", "inherit", "inherit"],
     started: ({ stdin }) => {
-      // Pulumi may have ended with an error before it reads it.
+      // Pulumi may exit with an error before it reads its input.
       stdin!.once("error", () => undefined);
       stdin!.end(text);
     },
@@ -73,7 +73,7 @@ export function isNoStack(error: unknown): boolean {
   return hasSaid(error, /no stack named .* found/);
 }
 
-/** Whether Pulumi has failed with such a message. */
+/** Whether Pulumi failed with a matching message. */
 export function hasSaid(error: unknown, message: RegExp): boolean {
   return error instanceof CommandError && message.test(error.stderr);
 }
@@ -91,25 +91,25 @@ export async function runPulumi(
     try {
       return await run("pulumi", [...args, "--non-interactive"], { timeout, env, input });
     } catch (error) {
-      if (!hasSaid(error, unreadable)) throw error;
-      if (attempt >= mostAttempts && !(await removeEmptyAttributes(env))) throw error;
+      if (!hasSaid(error, unreadableStateError)) throw error;
+      if (attempt >= maxAttempts && !(await removeEmptyAttributes(env))) throw error;
       await pause(100);
     }
   }
 }
 
-/** Why Pulumi has failed. Throws any other error again. */
+/** Returns Pulumi's error message. Rethrows any other error. */
 export function reasonIn(error: unknown): string {
   if (!(error instanceof CommandError)) throw error;
   return error.stderr.trim().replace(/^error: /, "") || error.message;
 }
 
-/** How often Pulumi is run if it meets a state that is being written. */
-const mostAttempts = 5;
+/** How many times Pulumi is run while the state is being written. */
+const maxAttempts = 5;
 
 /**
- * What Pulumi says when it could not read the state. While another Pulumi works on the stack, the file with the state's
- * attributes is empty for a moment at each step. It stays so if that Pulumi is killed at this moment.
+ * Pulumi's error for an unreadable state. While another Pulumi process updates the stack, the state's attributes file
+ * is briefly empty at each step. The file stays empty if that process is killed at that moment.
  * Source: `setAttrs` in https://github.com/google/go-cloud/blob/master/blob/fileblob/attrs.go
  */
-const unreadable = /failed to load checkpoint: EOF/;
+const unreadableStateError = /failed to load checkpoint: EOF/;

@@ -19,13 +19,13 @@ export function currentProject(): string {
   return isInstalled ? namePart(projectName()) : project;
 }
 
-/** What a backend has of a stack. */
+/** A stack's state in the backend. */
 export interface StackState {
-  /** With their secrets in plain text; none if there is no such stack, or if its state cannot be read. */
+  /** The resources, with secrets in plain text. Empty if the stack is missing or its state is unreadable. */
   readonly resources: readonly RecordedResource[];
   /** Whether the backend has the stack, and its state can be read. */
   readonly exists: boolean;
-  /** Whether the last run was interrupted while it was making something. */
+  /** Whether the last run was interrupted with pending operations. */
   readonly isInterrupted?: boolean;
   /** Why the state cannot be read, and what to do. */
   readonly fault?: string;
@@ -35,7 +35,7 @@ export const noState: StackState = { resources: [], exists: false };
 
 /** A stack with its configuration and state. */
 export interface Stack extends StackState {
-  /** Its name; in the folder of another program that of a cluster, as the label `serf.stack` has it. */
+  /** The stack's name; in an installed package, the cluster's `serf.stack` label. */
   readonly stack: string;
   readonly env: NodeJS.ProcessEnv;
   readonly settings: StackSettings;
@@ -46,7 +46,7 @@ export async function readState(stack: string, env: NodeJS.ProcessEnv): Promise<
     return await exportState(env, "--stack", stack);
   } catch (error) {
     if (isNoStack(error)) return noState;
-    return { ...noState, fault: await faultOf(stack, reasonIn(error), env) };
+    return { ...noState, fault: await explainStateError(stack, reasonIn(error), env) };
   }
 }
 
@@ -69,7 +69,7 @@ interface Deployment {
   readonly pending_operations?: readonly unknown[];
 }
 
-/** With the secrets, so that a missing or wrong passphrase is noticed first. */
+/** Exports the state with its secrets, so that a missing or wrong passphrase is detected early. */
 async function exportState(env: NodeJS.ProcessEnv, ...selection: readonly string[]) {
   const args = ["stack", "export", "--show-secrets", ...selection];
   // Null when the disk was full before the first resource was recorded.
@@ -80,17 +80,21 @@ async function exportState(env: NodeJS.ProcessEnv, ...selection: readonly string
   return { resources, exists: true, isInterrupted: pending.length > 0 };
 }
 
-async function faultOf(stack: string, said: string, env: NodeJS.ProcessEnv): Promise<string> {
+async function explainStateError(
+  stack: string,
+  reason: string,
+  env: NodeJS.ProcessEnv,
+): Promise<string> {
   const isEmbedded = hasEmbeddedBackend(env);
-  const fault = passphraseError(said, passphraseSource(env));
-  if (fault === undefined && (!isEmbedded || said.includes("permission denied"))) {
-    return `The state of stack ${stack} cannot be read: ${said}`;
+  const passphraseProblem = passphraseError(reason, passphraseSource(env));
+  if (passphraseProblem === undefined && (!isEmbedded || reason.includes("permission denied"))) {
+    return `The state of stack ${stack} cannot be read: ${reason}`;
   }
-  const { what, way } = fault ?? (await damageOf(stack, said));
+  const { what, way: advice } = passphraseProblem ?? (await describeDamage(stack, reason));
   return [
     `The state of stack ${stack} ${what}.`,
     "Nothing was changed. What you can do:",
-    ...(way === undefined ? [] : [`  - ${way}`]),
+    ...(advice === undefined ? [] : [`  - ${advice}`]),
     ...(isEmbedded
       ? [
           `  - to start over: npm stop -- --stack ${stack} --yes`,
@@ -103,12 +107,12 @@ async function faultOf(stack: string, said: string, env: NodeJS.ProcessEnv): Pro
   ].join("\n");
 }
 
-/** As of {@link passphraseError}, of a state that Pulumi cannot use. */
-async function damageOf(stack: string, said: string) {
+/** Describes a state that Pulumi cannot use, in the same shape as {@link passphraseError}. */
+async function describeDamage(stack: string, reason: string) {
   const file = stateFile(stack);
   const backup = await newestBackup(stack);
-  const [, json] = /(unexpected end of JSON input|invalid character .*)/.exec(said) ?? [];
-  const damage = json === undefined ? `cannot be used: ${said}` : `is not JSON: ${json}`;
+  const [, json] = /(unexpected end of JSON input|invalid character .*)/.exec(reason) ?? [];
+  const damage = json === undefined ? `cannot be used: ${reason}` : `is not JSON: ${json}`;
   return {
     what: `is damaged: ${file} ${damage}`,
     way: backup && `to continue with Pulumi's backup: cp ${backup} ${file}`,
@@ -126,7 +130,7 @@ export async function stacksThatAreUp(env: NodeJS.ProcessEnv): Promise<string[]>
     .map(({ name }) => name.split("/").at(-1)!);
 }
 
-/** Changes parts of what the backend has of a stack. Pulumi takes the backend's lock for it. */
+/** Edits a stack's state. Pulumi locks the backend for the import. */
 export async function editDeployment(
   { stack, env }: Stack,
   edit: (deployment: Deployment) => Deployment,
@@ -142,13 +146,13 @@ export async function editDeployment(
  * Refuses a state that cannot be read, and that of a stack that was renamed while it was up. `pulumi stack rename` changes only
  * the state: on the engine and the host, everything keeps the old name.
  */
-export function refuseUnusable({ stack, resources, fault }: Stack): void {
-  if (fault !== undefined) throw new UserError(fault);
-  const { stack: former = stack } = readRecordedState(resources);
-  if (former === stack) return;
+export function refuseUnusable({ stack, resources, fault: stateError }: Stack): void {
+  if (stateError !== undefined) throw new UserError(stateError);
+  const { stack: previousName = stack } = readRecordedState(resources);
+  if (previousName === stack) return;
   throw new UserError(
-    `Stack ${stack} was called ${former} when it was brought up, and its resources still have that name. ` +
-      `Rename it back: \`npm run pulumi -- stack rename ${former} --stack ${stack}\`. Or recreate it: ` +
+    `Stack ${stack} was called ${previousName} when it was brought up, and its resources still have that name. ` +
+      `Rename it back: \`npm run pulumi -- stack rename ${previousName} --stack ${stack}\`. Or recreate it: ` +
       `\`npm stop -- --stack ${stack}\`, then \`npm start -- --stack ${stack}\`.`,
   );
 }
@@ -157,47 +161,52 @@ export function notUp(stack: string): UserError {
   return new UserError(`${stackTitle(stack)} is not up; ${upCommand(stack)} brings it up.`);
 }
 
-/** What belongs to a state, under the name that the stack had when it was brought up. */
+/** The owner of a state's objects, under the name that the stack had when it was brought up. */
 export function ownerOf({ stack, resources }: Stack): Owner {
   return recordedOwner({ project: currentProject(), stack }, readRecordedState(resources));
 }
 
 /**
- * Tells which volumes outlive a stack: those of apps, and with `retainData` all but those that every `up` makes again. The
- * configuration may be in another clone, so the state counts as well.
+ * Returns a predicate for the volumes that outlive a stack: app volumes, and with `retainData` all volumes except those
+ * that every `up` recreates. The state counts too, because the configuration may be in another clone.
  *
- * @param removesAppData whether the user has said that the volumes of apps are removed, which `retainData` overrules.
+ * @param removesAppData whether the user asked to remove app volumes; `retainData` overrides this.
  */
-export function keptVolumes(place: Stack, removesAppData = false): (volume: string) => boolean {
-  const { settings, resources } = place;
-  const { labels } = ownerOf(place);
-  const isOfApp = (volume: string) => isAppVolume(labels, volume);
+export function keptVolumes(target: Stack, removesAppData = false): (volume: string) => boolean {
+  const { settings, resources } = target;
+  const { labels } = ownerOf(target);
+  const belongsToApp = (volume: string) => isAppVolume(labels, volume);
   const retainsData =
     settings.wants("retainData") ||
     resources.some(
-      ({ type, retainOnDelete, id = "" }) => type === volumeType && retainOnDelete && !isOfApp(id),
+      ({ type, retainOnDelete, id = "" }) =>
+        type === volumeType && retainOnDelete && !belongsToApp(id),
     );
-  const { volumes, lease } = namesOf(labels[projectLabel], labels[stackLabel]);
+  const { volumes, lease: ownershipRecord } = namesOf(labels[projectLabel], labels[stackLabel]);
   const engines = [undefined, ...settings.engines.map(({ name }) => name)];
-  const made = [lease, ...engines.map((engine) => volumesOn(volumes, engine).config)];
-  return (volume) => (retainsData ? !made.includes(volume) : isOfApp(volume) && !removesAppData);
+  const recreated = [
+    ownershipRecord,
+    ...engines.map((engine) => volumesOn(volumes, engine).config),
+  ];
+  return (volume) =>
+    retainsData ? !recreated.includes(volume) : belongsToApp(volume) && !removesAppData;
 }
 
 /**
- * What the state of another program's selected stack has of a cluster. Its resources have the names that they would have in a
- * stack of their own.
+ * Reads a cluster's part of the state of another program's selected stack. The resources get the names that they would
+ * have in a standalone stack.
  *
- * @param cluster the value of its label `serf.stack`.
+ * @param cluster the cluster's `serf.stack` label.
  */
 export async function readProgramState(cluster: string): Promise<StackState> {
   const state = await exportState(process.env).catch((error: unknown) => {
     throw new UserError(`The state of this program cannot be read: ${reasonIn(error)}`);
   });
-  const own = labelledResources(state.resources, cluster);
-  if (own.length === 0) {
+  const clusterResources = labelledResources(state.resources, cluster);
+  if (clusterResources.length === 0) {
     throw new UserError(
       `The selected stack has no cluster ${cluster}; select the one that has it with \`pulumi stack select\`.`,
     );
   }
-  return { ...state, resources: own };
+  return { ...state, resources: clusterResources };
 }

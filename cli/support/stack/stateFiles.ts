@@ -17,7 +17,7 @@ export function hasEmbeddedBackend(env: NodeJS.ProcessEnv): boolean {
 /** The file with a stack's state, which is compressed if the user has configured that. */
 export function stateFile(stack: string): string {
   const plain = join(stateFolder, "stacks", project, `${stack}.json`);
-  return ["", ".gz", ".zst"].map((ending) => plain + ending).find(existsSync) ?? plain;
+  return ["", ".gz", ".zst"].map((extension) => plain + extension).find(existsSync) ?? plain;
 }
 
 /** The newest of Pulumi's backups of the state that can be read and has resources. */
@@ -31,7 +31,7 @@ export async function newestBackup(stack: string): Promise<string | undefined> {
 
 function hasResources(file: string): boolean {
   try {
-    const { checkpoint } = JSON.parse(plainText(readFileSync(file))) as {
+    const { checkpoint } = JSON.parse(decompress(readFileSync(file))) as {
       readonly checkpoint?: { readonly latest?: { readonly resources?: readonly unknown[] } };
     };
     return (checkpoint?.latest?.resources ?? []).length > 0;
@@ -41,10 +41,10 @@ function hasResources(file: string): boolean {
 }
 
 /** Detects the compression by the first bytes, as Pulumi does. */
-function plainText(data: Buffer): string {
-  const begin = data.subarray(0, 4).toString("hex");
-  if (begin.startsWith("1f8b")) return gunzipSync(data).toString();
-  return (begin === "28b52ffd" ? zstdDecompressSync(data) : data).toString();
+function decompress(data: Buffer): string {
+  const magicBytes = data.subarray(0, 4).toString("hex");
+  if (magicBytes.startsWith("1f8b")) return gunzipSync(data).toString();
+  return (magicBytes === "28b52ffd" ? zstdDecompressSync(data) : data).toString();
 }
 
 /** Removes the backups that Pulumi keeps next to the state after it has removed a stack. */
@@ -56,10 +56,10 @@ export async function removeCopies(stack: string): Promise<void> {
 }
 
 /**
- * Removes the empty files with attributes from a backend in a folder. Pulumi reads a state without them, but not with an
- * empty one.
+ * Removes empty attributes files from a file backend. Pulumi can read a state whose attributes file is missing, but not
+ * empty.
  *
- * @returns whether there were any.
+ * @returns whether any file was removed.
  */
 export async function removeEmptyAttributes(env: NodeJS.ProcessEnv): Promise<boolean> {
   const backend = env["PULUMI_BACKEND_URL"] ?? "";

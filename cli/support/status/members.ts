@@ -1,4 +1,4 @@
-/** The members one by one, each with the app beside it. */
+/** The status of each member and group, with their apps. */
 import type { BalancedServer } from "../../../lib/apps/servers.ts";
 import { ask, membersSeenBy, type View } from "../../../lib/cluster/membership/views.ts";
 import {
@@ -14,69 +14,109 @@ import { roundTrip } from "../../../lib/serf/messages.ts";
 import { appTag } from "../../../lib/settings/apps/groups.ts";
 import type { DriftObservation } from "../drift/inspect.ts";
 
-export type MemberStatus = ReturnType<typeof membersOf>[number];
+export interface MemberStatus {
+  readonly name: string;
+  readonly group: string;
+  /** The Docker engine or Swarm node that runs the member; undefined for a single-host stack. */
+  readonly host: string | undefined;
+  readonly address: string;
+  /** Serf's status, or Docker's state if the member's container is not running. */
+  readonly status: string;
+  /** Undefined if the member has no app. */
+  readonly app: MemberApp | undefined;
+  readonly seenBy: Readonly<Record<string, number | string>>;
+}
 
-/** The expected members in their order, then those that nobody expects. */
-export function membersOf(found: Found, sights: Sights) {
-  const { expected, members = [], containers, servers = [] } = found;
+interface MemberApp {
+  /** Undefined if the user manages the container. */
+  readonly image: string | undefined;
+  /** Docker's state if the container is stopped, or else the balancer's status. */
+  readonly status: string;
+  /** Requests in the last second; undefined if the app is not behind a balancer. */
+  readonly rate: number | undefined;
+  /** Failed requests since the balancer started counting. */
+  readonly failed: number | undefined;
+}
+
+/** The expected members in order, followed by the unexpected members. */
+export function membersOf(observed: ObservedMembers, reachability: Reachability): MemberStatus[] {
+  const { expected, members = [], containers, servers = [] } = observed;
   const seen = new Map(members.map((member) => [member.name, member]));
   const names = new Set(expected.map(({ name }) => name));
   const others = members.filter(({ name, status }) => !names.has(name) && status !== "left");
   return [...expected, ...others].map(({ name, address, tags }) => {
     const group = tags["role"] ?? "";
-    const own = containers.find((one) => one.name === name);
+    const agentContainer = containers.find((container) => container.name === name);
     const instance = containers
       .filter(({ labels }) => labels[roleLabel] === appRole && labels[memberLabel] === name)
-      .toSorted((one, other) => Number(other.isRunning) - Number(one.isRunning))[0];
+      .toSorted((a, b) => Number(b.isRunning) - Number(a.isRunning))[0];
     const server =
-      appTag in tags ? servers.find((one) => one.backend === group && isOf(one, name)) : undefined;
+      appTag in tags
+        ? servers.find((candidate) => candidate.backend === group && isServerOf(candidate, name))
+        : undefined;
     const app = {
-      /** Undefined if the container is the user's own. */
       image: instance?.labels[appLabel],
-      /** The balancer's word for it, or else the engine's. */
-      status: stoppedAs(instance) ?? server?.status ?? "running",
-      /** The requests of the last second; undefined if no balancer sends it any. */
+      status: stoppedState(instance) ?? server?.status ?? "running",
       rate: server?.rate,
-      /** The requests that it has failed since the balancer began to count. */
       failed: server?.failed,
     };
     return {
       name,
       group,
-      /** The engine or the Swarm's node that runs it; undefined if the stack has one. */
-      host: tags["host"] ?? own?.labels[engineLabel],
+      host: tags["host"] ?? agentContainer?.labels[engineLabel],
       address,
-      /** Serf's word for it, or the engine's if its container does not run. */
-      status: stoppedAs(own) ?? seen.get(name)?.status ?? "missing",
-      /** Undefined if there is none beside it. */
+      status: stoppedState(agentContainer) ?? seen.get(name)?.status ?? "missing",
       app: instance || server ? app : undefined,
-      seenBy: sights.get(name) ?? {},
+      seenBy: reachability.get(name) ?? {},
     };
   });
 }
 
-/** The engine's word for a container that does not run; undefined if it runs, or if there is none. */
-function stoppedAs(container: Found["containers"][number] | undefined): string | undefined {
+/** Docker's state of a container that is not running; undefined if the container is running or missing. */
+function stoppedState(
+  container: ObservedMembers["containers"][number] | undefined,
+): string | undefined {
   return container?.isRunning === false ? (container.state ?? "stopped") : undefined;
 }
 
-/** The balancer leaves out what the names of all members begin with. */
-function isOf({ member }: BalancedServer, name: string): boolean {
+/** The balancer omits the prefix that all member names share. */
+function isServerOf({ member }: BalancedServer, name: string): boolean {
   return member === name || name.endsWith(`-${member}`);
 }
 
-// Answers whether a cluster and its apps are well, in as few lines as there are groups.
+// The health of a cluster and its apps, one row per group.
 
-export type GroupStatus = ReturnType<typeof groupsOf>[number];
+export interface GroupStatus {
+  readonly group: string;
+  readonly expected: number;
+  readonly alive: number;
+  readonly app: GroupApp | undefined;
+}
 
-/** What was found of a cluster; see `inspectForDrift`. */
-interface Found extends Pick<DriftObservation, "expected" | "members" | "containers"> {
-  /** What the balancer sees; undefined if there is none, or if it does not answer. */
+interface GroupApp {
+  /** The image names: several during a rollout, none if the user manages the containers. */
+  readonly images: readonly string[];
+  /** Undefined if the user manages the containers. */
+  readonly running: number | undefined;
+  /** How many instances receive requests; undefined if the app is not behind a balancer. */
+  readonly up: number | undefined;
+  /** Requests in the last second; undefined if the app is not behind a balancer. */
+  readonly rate: number | undefined;
+}
+
+/** The observed state of a cluster; see `inspectForDrift`. */
+interface ObservedMembers extends Pick<DriftObservation, "expected" | "members" | "containers"> {
+  /** The balancer's servers; undefined if there is no balancer, or it does not respond. */
   readonly servers: readonly BalancedServer[] | undefined;
 }
 
 /** The groups in the order of the expected members. */
-export function groupsOf({ expected, members = [], containers, servers }: Found) {
+export function groupsOf({
+  expected,
+  members = [],
+  containers,
+  servers,
+}: ObservedMembers): GroupStatus[] {
   const alive = new Set(members.filter(({ status }) => status === "alive").map(({ name }) => name));
   const groups = new Set(expected.map(({ tags }) => tags["role"] ?? ""));
   return [...groups].map((group) => {
@@ -85,23 +125,21 @@ export function groupsOf({ expected, members = [], containers, servers }: Found)
       ({ labels }) => labels[roleLabel] === appRole && labels[groupLabel] === group,
     );
     const isBalanced = wanted.some(({ tags }) => appTag in tags);
-    const own = isBalanced ? servers?.filter(({ backend }) => backend === group) : undefined;
+    const groupServers = isBalanced
+      ? servers?.filter(({ backend }) => backend === group)
+      : undefined;
     const hasInstances = instances.length > 0;
     const app = {
-      /** By name; several while a roll-out goes on, none if the containers are the user's own. */
       images: [...new Set(instances.flatMap(({ labels }) => labels[appLabel] ?? []))],
-      /** Undefined if the containers are the user's own. */
       running: hasInstances ? instances.filter(({ isRunning }) => isRunning).length : undefined,
-      /** How many get requests; undefined, as the next, if no balancer sends the app any. */
-      up: own?.filter(({ status }) => status === "up").length,
-      /** The requests of the last second. */
-      rate: own?.reduce((sum, { rate }) => sum + rate, 0),
+      up: groupServers?.filter(({ status }) => status === "up").length,
+      rate: groupServers?.reduce((sum, { rate }) => sum + rate, 0),
     };
     return {
       group,
       expected: wanted.length,
       alive: wanted.filter(({ name }) => alive.has(name)).length,
-      app: hasInstances || own !== undefined ? app : undefined,
+      app: hasInstances || groupServers !== undefined ? app : undefined,
     };
   });
 }
@@ -117,49 +155,49 @@ export function groupRows(groups: readonly GroupStatus[]): string[][] {
   return [["GROUP", "MEMBERS", "APP", "RUNNING", "GET REQUESTS", "REQUESTS/S"], ...rows];
 }
 
-// Who sees whom, and how fast.
+// Reachability and round-trip times between members.
 
 /**
- * By a member's name, then by the agents that were asked: the milliseconds of a round trip, or their word for the member if they
- * do not see it alive.
+ * By member name, then by queried agent: the round-trip time in milliseconds, or the member's status if the agent does
+ * not see it alive.
  */
-type Sights = ReadonlyMap<string, Readonly<Record<string, number | string>>>;
+type Reachability = ReadonlyMap<string, Readonly<Record<string, number | string>>>;
 
-/** Of a large cluster this many agents are asked. */
-const mostAsked = 10;
+/** The maximum number of agents that are queried. */
+const maxQueriedAgents = 10;
 
-/** Milliseconds until an agent must answer; one that does not is among the faults. */
+/** Milliseconds to wait for an agent. An unresponsive agent is reported as drift. */
 const answerTimeout = 1000;
 
 /** @param members as the first agent that answered sees them. */
 export async function sightsOf(
   members: readonly Member[],
   views: readonly View[],
-): Promise<Sights> {
+): Promise<Reachability> {
   const answers = await Promise.all(
-    views.slice(0, mostAsked).map(async (view) => {
+    views.slice(0, maxQueriedAgents).map(async (view) => {
       const found = await membersSeenBy(view, answerTimeout).catch(() => []);
       return { view, seen: new Map(found.map(({ name, status }) => [name, status])) };
     }),
   );
-  const asked = answers.filter(({ seen }) => seen.size > 0);
-  const [speaker] = asked;
-  if (speaker === undefined) return new Map();
+  const responding = answers.filter(({ seen }) => seen.size > 0);
+  const [firstResponder] = responding;
+  if (firstResponder === undefined) return new Map();
   const coordinateOf = (name: string) =>
-    ask(speaker.view, (agent) => agent.coordinate(name)).catch(() => undefined);
+    ask(firstResponder.view, (agent) => agent.coordinate(name)).catch(() => undefined);
   const coordinates = new Map(
     await Promise.all(members.map(async ({ name }) => [name, await coordinateOf(name)] as const)),
   );
   return new Map(
     members.map(({ name }) => {
-      const others = asked.filter(({ view }) => view.name !== name);
-      const sights = others.map(({ view, seen }) => {
-        const [one, other] = [coordinates.get(view.name), coordinates.get(name)];
+      const others = responding.filter(({ view }) => view.name !== name);
+      const entries = others.map(({ view, seen }) => {
+        const [from, to] = [coordinates.get(view.name), coordinates.get(name)];
         const status = seen.get(name) ?? "missing";
-        const isMeasured = status === "alive" && one !== undefined && other !== undefined;
-        return [view.name, isMeasured ? Number(roundTrip(one, other).toFixed(2)) : status] as const;
+        const isMeasured = status === "alive" && from !== undefined && to !== undefined;
+        return [view.name, isMeasured ? Number(roundTrip(from, to).toFixed(2)) : status] as const;
       });
-      return [name, Object.fromEntries(sights)];
+      return [name, Object.fromEntries(entries)];
     }),
   );
 }

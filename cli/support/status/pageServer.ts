@@ -1,6 +1,6 @@
 /**
- * Serves the page of `npm run status -- --serve` on loopback, read only. Sites in the same browser must not read it: they
- * get no CORS headers, and a name of theirs that leads to this machine (DNS rebinding) is refused.
+ * Serves the read-only page of `npm run status -- --serve` on loopback. Other sites in the same browser must not read
+ * the page: there are no CORS headers, and foreign host names (DNS rebinding) are rejected.
  */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -10,10 +10,10 @@ import { ownPath } from "../../../lib/host/packageFolder.ts";
 import { onOneLine, printable } from "../../../lib/host/printable.ts";
 import { headlineOf, isHealthy, noStatus, type Note, notesOn, type Status } from "./screen.ts";
 
-/** Always the same if it is free, so that an open page finds the next command. */
-const usualPort = 7380;
+/** A fixed port, so that an open page reconnects when the command is restarted. */
+const defaultPort = 7380;
 
-const types: Readonly<Record<string, string>> = {
+const contentTypes: Readonly<Record<string, string>> = {
   "index.html": "text/html",
   "page.css": "text/css",
   "page.mjs": "text/javascript",
@@ -31,14 +31,14 @@ const headers = {
 };
 
 export class PageServer {
-  readonly #server = createServer((request, response) => this.#answer(request, response));
+  readonly #server = createServer((request, response) => this.#handleRequest(request, response));
   readonly #viewers = new Set<ServerResponse>();
   #latest = "";
-  /** Is told when somebody opens the page. */
+  /** Called when somebody opens the page. */
   onViewer: () => void = () => undefined;
 
-  /** @param port default: {@link usualPort}, or any that is free. */
-  static async start(port = usualPort): Promise<PageServer> {
+  /** @param port default: {@link defaultPort}. Falls back to any free port. */
+  static async start(port = defaultPort): Promise<PageServer> {
     const page = new PageServer();
     const listen = (at: number) => once(page.#server.listen(at, "127.0.0.1"), "listening");
     await listen(port).catch((error: unknown) => {
@@ -56,12 +56,12 @@ export class PageServer {
     return this.#viewers.size > 0;
   }
 
-  /** Sends everybody who watches the new state of the page. */
+  /** Sends the page's new state to all viewers. */
   publish(state: PageState): void {
-    // Others choose the names of members: no two of them may look the same.
-    const safe = (_: string, value: unknown) =>
+    // Member names are untrusted: two different names must not look the same.
+    const sanitize = (_: string, value: unknown) =>
       typeof value === "string" ? onOneLine(value) : value;
-    this.#latest = `data: ${JSON.stringify(state, safe)}\n\n`;
+    this.#latest = `data: ${JSON.stringify(state, sanitize)}\n\n`;
     for (const viewer of this.#viewers) viewer.write(this.#latest);
   }
 
@@ -70,27 +70,30 @@ export class PageServer {
     this.#server.closeAllConnections();
   }
 
-  #answer({ method = "", url = "", headers: asked }: IncomingMessage, response: ServerResponse) {
+  #handleRequest(
+    { method = "", url = "", headers: requestHeaders }: IncomingMessage,
+    response: ServerResponse,
+  ) {
     const send = (status: number, type: string, content: string | Buffer) =>
       response
         .writeHead(status, { ...headers, "content-type": `${type}; charset=utf-8` })
         .end(content);
     const refuse = (status: number, reason: string) => send(status, "text/plain", `${reason}\n`);
-    const { host = "", "sec-fetch-site": site = "same-origin" } = asked;
+    const { host = "", "sec-fetch-site": site = "same-origin" } = requestHeaders;
     const file = url === "/" ? "index.html" : url.slice(1);
-    // The port may be another one, of a tunnel.
+    // Any port is accepted, because a tunnel may use a different port.
     if (!/^(localhost|127\.0\.0\.1)(:\d+)?$/i.test(host)) {
       refuse(403, `The host is "${host}", allowed are localhost and 127.0.0.1.`);
     } else if (method !== "GET") refuse(405, `The method is ${method}, allowed is GET.`);
-    else if (Object.hasOwn(types, file)) {
-      send(200, types[file]!, readFileSync(ownPath(`cli/page/${file}`)));
+    else if (Object.hasOwn(contentTypes, file)) {
+      send(200, contentTypes[file]!, readFileSync(ownPath(`cli/page/${file}`)));
     } else if (url !== "/state") refuse(404, "There is only one page, at /.");
-    // Another site could not read it, but would keep the looks at the cluster going.
+    // Another site could not read the response, but its request would keep the cluster polling active.
     else if (site !== "same-origin") refuse(403, "Only the page itself may ask for that.");
-    else this.#watch(response);
+    else this.#addViewer(response);
   }
 
-  #watch(response: ServerResponse): void {
+  #addViewer(response: ServerResponse): void {
     response.writeHead(200, { ...headers, "content-type": "text/event-stream" });
     response.write(this.#latest);
     this.#viewers.add(response);
@@ -99,11 +102,11 @@ export class PageServer {
   }
 }
 
-// What the page of `npm run status -- --serve` shows: the status as of `--json`, with the events beside it.
+// The page's content: the same status as `--json`, plus the events.
 
 export interface PageState {
   readonly title: string;
-  /** What the names of the stack's members begin with. */
+  /** The common prefix of the member names. */
   readonly prefix: string;
   readonly isHealthy: boolean;
   readonly notes: readonly Note[];
@@ -119,27 +122,30 @@ export interface PageEvent {
   readonly names: readonly string[];
 }
 
-/** @param found the status, or why there is none. */
+/** @param result the status, or the error that prevented reading it. */
 export function pageState(
   stack: string,
   prefix: string,
-  found: Status | Error,
+  result: Status | Error,
   isUnderMaintenance: boolean,
 ): Omit<PageState, "events"> {
-  if (found instanceof Error) {
-    const title = printable(found.message);
+  if (result instanceof Error) {
+    const title = printable(result.message);
     return { title, prefix, isHealthy: false, notes: [], status: noStatus };
   }
   return {
-    title: printable(headlineOf(stack, found)),
+    title: printable(headlineOf(stack, result)),
     prefix,
-    isHealthy: isHealthy(found),
-    notes: notesOn(found, isUnderMaintenance).map((one) => ({ ...one, text: printable(one.text) })),
-    status: found,
+    isHealthy: isHealthy(result),
+    notes: notesOn(result, isUnderMaintenance).map((note) => ({
+      ...note,
+      text: printable(note.text),
+    })),
+    status: result,
   };
 }
 
-/** The words for members after events that the next look confirms. */
+/** The member status that each event implies. The next poll confirms the status. */
 const outcomes: Readonly<Record<string, string>> = {
   "member-failed": "failed",
   "member-leave": "left",
@@ -147,7 +153,7 @@ const outcomes: Readonly<Record<string, string>> = {
   "container-pause": "paused",
 };
 
-/** The status with what an event says, until the next look: that takes a second on a busy machine. */
+/** Applies an event to the status without waiting for the next poll, which takes a second on a busy machine. */
 export function after({ type, names }: PageEvent, status: Status): Status {
   const outcome = outcomes[type];
   if (outcome === undefined) return status;

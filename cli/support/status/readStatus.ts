@@ -1,4 +1,4 @@
-/** Looks at a cluster once, for `npm run status` in all its forms. */
+/** Reads a cluster's status once, for every output format of `npm run status`. */
 import { unfinishedGroups } from "../../../lib/apps/releaseMarks.ts";
 import {
   balancedServers,
@@ -27,47 +27,47 @@ import { groupsOf, membersOf, sightsOf } from "./members.ts";
 import type { Status } from "./screen.ts";
 
 /** @throws UserError if no `up` has completed. */
-export async function look(place: Stack): Promise<Status> {
-  const { stack, fault } = place;
-  if (fault !== undefined) throw new UserError(fault);
-  const { hasServices } = readRecordedState(place.resources);
-  if (isComplete(place)) return await statusOf(await inspectForDrift(place), hasServices);
-  const [other] = (await unrecorded(place)).others;
-  if (other === undefined) throw notUp(stack);
+export async function look(target: Stack): Promise<Status> {
+  const { stack, fault: stateError } = target;
+  if (stateError !== undefined) throw new UserError(stateError);
+  const { hasServices } = readRecordedState(target.resources);
+  if (isComplete(target)) return await statusOf(await inspectForDrift(target), hasServices);
+  const [otherState] = (await unrecorded(target)).others;
+  if (otherState === undefined) throw notUp(stack);
   throw new UserError(
-    `The engine has ${whose(stack, other)}, which is not the current state. ${ownCommand("drift")} lists what it has.`,
+    `The engine has ${whose(stack, otherState)}, which is not the current state. ${ownCommand("drift")} lists what it has.`,
   );
 }
 
-async function statusOf(sight: DriftObservation, hasServices: boolean): Promise<Status> {
-  const { members = [], containers, views, balancers, faults } = sight;
-  const ask = <T>(question: (balancer: string) => Promise<T>) =>
-    answersOf(balancers, ({ name }) => question(name));
-  const clocks = containers.filter(
-    (one) => one.labels[roleLabel] === schedulerRole && one.isRunning,
+async function statusOf(observed: DriftObservation, hasServices: boolean): Promise<Status> {
+  const { members = [], containers, views, balancers, faults } = observed;
+  const queryBalancers = <T>(query: (balancer: string) => Promise<T>) =>
+    answersOf(balancers, ({ name }) => query(name));
+  const schedulers = containers.filter(
+    ({ labels, isRunning }) => labels[roleLabel] === schedulerRole && isRunning,
   );
-  const [answers, connections, certificates, sights, jobs, restarted, unfinished] =
+  const [answers, connections, certificates, reachability, jobs, restarted, unfinished] =
     await Promise.all([
-      ask(async (name) => ({ name, servers: await balancedServers(name) })),
-      ask(openConnections).then(connectionsOfAll),
-      ask(hostCertificates).then(certificatesOfAll),
+      queryBalancers(async (name) => ({ name, servers: await balancedServers(name) })),
+      queryBalancers(openConnections).then(connectionsOfAll),
+      queryBalancers(hostCertificates).then(certificatesOfAll),
       sightsOf(members, views),
-      jobsOf(clocks),
+      jobsOf(schedulers),
       restartedInstances(containers),
-      // No release marks the tasks of services. A container that an `up` removes meanwhile is no error.
+      // Releases do not mark Swarm tasks. A container that an `up` removes meanwhile is not an error.
       hasServices ? [] : unfinishedGroups(containers).catch(unknownIfRefused),
     ]);
-  const servers = serversOfAll(answers.map((one) => one.servers));
-  const found = { ...sight, servers };
+  const servers = serversOfAll(answers.map((answer) => answer.servers));
+  const withServers = { ...observed, servers };
   return {
-    groups: groupsOf(found),
-    members: membersOf(found, sights),
+    groups: groupsOf(withServers),
+    members: membersOf(withServers, reachability),
     ...jobs,
     restarted,
     unfinished,
     silent: balancers
       .map(({ name }) => name)
-      .filter((name) => !answers.some((one) => one.name === name)),
+      .filter((name) => !answers.some((answer) => answer.name === name)),
     faults,
     waiting: (servers ?? []).filter(({ status }) => status !== "up"),
     connections,

@@ -27,9 +27,9 @@ export interface Status {
   readonly silent?: readonly string[];
   /** The instances that get no requests. */
   readonly waiting: readonly BalancedServer[];
-  /** Those of the balancer; undefined if there is none, or if it does not answer. */
+  /** The balancer's connections; undefined if there is no balancer, or it does not respond. */
   readonly connections?: OpenConnections | undefined;
-  /** Those for HTTPS; undefined if the balancer does not answer, or if it is of an older version. */
+  /** The HTTPS certificates; undefined if the balancer does not respond or is an older version. */
   readonly certificates?: readonly HostCertificate[] | undefined;
   /** What the next `up` would repair. */
   readonly faults: readonly DriftRow[];
@@ -37,19 +37,24 @@ export interface Status {
 
 export const noStatus: Status = { groups: [], members: [], waiting: [], faults: [] };
 
-/** Whether every app has all of its instances, and there is nothing to say but that hosts have their certificates. */
+/** Whether every app has all of its instances, and there are no notes except for the list of healthy certificates. */
 export function isHealthy(status: Status): boolean {
-  const isWhole = ({ expected, app }: GroupStatus) => (app?.running ?? expected) >= expected;
-  const certificates = status.certificates?.filter((one) => isRefused(one) || isOverdue(one));
-  return status.groups.every(isWhole) && notesOn({ ...status, certificates }, false).length === 0;
+  const hasAllInstances = ({ expected, app }: GroupStatus) =>
+    (app?.running ?? expected) >= expected;
+  const certificates = status.certificates?.filter(
+    (certificate) => hasOrderFailed(certificate) || isOverdue(certificate),
+  );
+  return (
+    status.groups.every(hasAllInstances) && notesOn({ ...status, certificates }, false).length === 0
+  );
 }
 
 /** Whether the last order for a host has failed. */
-function isRefused({ fault }: HostCertificate): boolean {
-  return fault !== "";
+function hasOrderFailed({ fault: orderError }: HostCertificate): boolean {
+  return orderError !== "";
 }
 
-/** Something that people have to know, with rows of details. */
+/** A message for the user, with rows of details. */
 export interface Note {
   readonly text: string;
   readonly rows: readonly (readonly string[])[];
@@ -60,40 +65,40 @@ export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
   const { groups, jobs = [], waiting, connections, certificates = [], faults } = status;
   const { unfinished = [] } = status;
   const notes: Note[] = [];
-  const say = (text: string, rows: Note["rows"] = []) => notes.push({ text, rows });
+  const addNote = (text: string, rows: Note["rows"] = []) => notes.push({ text, rows });
   if (isUnderMaintenance) {
-    say("Every request gets the maintenance page, until `balancer.maintenance` is false.");
+    addNote("Every request gets the maintenance page, until `balancer.maintenance` is false.");
   }
   for (const balancer of status.silent ?? []) {
-    say(
+    addNote(
       `${balancer} runs, but HAProxy does not answer in it, and so clients get no answer either; ` +
         `${ownCommand("logs -- balancer")} shows why.`,
     );
   }
   if (connections && connections.open >= connections.most) {
-    say(
+    addNote(
       `All ${connections.most} connections of the balancer are taken, and new clients wait; raise ` +
         "balancer.maxConnections.",
     );
   }
   for (const { group, app } of groups) {
-    if (app?.up === 0) say(`Nothing answers the requests for ${group}.`);
+    if (app?.up === 0) addNote(`Nothing answers the requests for ${group}.`);
     if (app?.running === 0)
-      say(`${group} is down: no instance runs. ${upCommand()} brings it back.`);
+      addNote(`${group} is down: no instance runs. ${upCommand()} brings it back.`);
   }
   if (unfinished.length > 0) {
-    say(
+    addNote(
       `The release of ${unfinished.join(", ")} has not finished. Unless an \`up\` is still running, ${upCommand()} brings ` +
         "it to an end: it completes the release or rolls it back.",
     );
   }
   for (const { member, restarts, isCrashLooping } of status.restarted ?? []) {
     if (!isCrashLooping) continue;
-    say(
+    addNote(
       `The app of ${member} has just exited, and is at restart number ${restarts}; ${ownCommand(`logs -- ${member}`)} shows why.`,
     );
   }
-  for (const text of [...(status.schedulerErrors ?? []), ...jobs.flatMap(jobNotes)]) say(text);
+  for (const text of [...(status.schedulerErrors ?? []), ...jobs.flatMap(jobNotes)]) addNote(text);
   if (waiting.length > 0) {
     const rows = waiting.map(({ member, address, port, status, check }) => [
       member,
@@ -101,24 +106,26 @@ export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
       status,
       check,
     ]);
-    say("These instances get no requests:", rows);
+    addNote("These instances get no requests:", rows);
   }
   if (certificates.length > 0) {
-    const rows = certificates.map(({ host, until, fault }) => {
-      const state = until ? `valid until ${until.slice(0, 10)}` : fault ? "none" : "ordered";
-      return [host, state, fault];
+    const rows = certificates.map(({ host, until, fault: orderError }) => {
+      const state = until ? `valid until ${until.slice(0, 10)}` : orderError ? "none" : "ordered";
+      return [host, state, orderError];
     });
-    say(
-      certificates.some(isRefused)
+    addNote(
+      certificates.some(hasOrderFailed)
         ? "Certificates are missing. By `balancer.tls.email` they are ordered again, for which the authority asks http://HOST " +
             "at port 80; that has to lead to balancer.port:"
         : "HTTPS has certificates for these hosts:",
       rows,
     );
   }
-  const overdue = certificates.filter((one) => isOverdue(one)).map(({ host }) => host);
+  const overdue = certificates
+    .filter((certificate) => isOverdue(certificate))
+    .map(({ host }) => host);
   if (overdue.length > 0) {
-    say(
+    addNote(
       `The certificate of ${overdue.join(", ")} is overdue for renewal. Browsers refuse it once it has expired.`,
     );
   }
@@ -127,7 +134,7 @@ export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
       what,
       `${found}, ${declared.startsWith("not ") ? "" : "not "}${declared}`,
     ]);
-    say(`The next ${upCommand()} repairs:`, rows);
+    addNote(`The next ${upCommand()} repairs:`, rows);
   }
   return notes;
 }
