@@ -12,7 +12,7 @@ export function byUsage(standalone: string, inProgram: string): string {
   return isInstalled ? inProgram : standalone;
 }
 
-/** What a message calls the deployment, at the start of a sentence. */
+/** The deployment's name in a message, at the start of a sentence. */
 export function stackTitle(name: string): string {
   return `${byUsage("Stack", "Cluster")} ${name}`;
 }
@@ -25,7 +25,7 @@ export function configCommand(verb: "set" | "rm", args: string): string {
     : `npm run pulumi -- config ${verb} --stack ${stack} ${args}`;
 }
 
-/** How a setting gets a value, in backticks. */
+/** The command or argument that sets a value, in backticks. */
 export function assignment(key: string, value: string | number | boolean): string {
   const text = String(value);
   return `\`${byUsage(configCommand("set", `${pathOption(key)}${key} ${text}`), `${key}: ${text}`)}\``;
@@ -47,12 +47,12 @@ function pathOption(key: string): string {
   return key.includes(".") ? "--path " : "";
 }
 
-/** One of the commands that both usages have, with its arguments, in backticks. */
+/** One of the commands available both as an npm script and through `npx`, with its arguments, in backticks. */
 export function ownCommand(line: string): string {
   return `\`${byUsage("npm run", "npx serf-cluster")} ${line}\``;
 }
 
-/** @param stack default: the reader knows which one is meant. */
+/** @param stack omit it if the stack is clear from the context. */
 export function upCommand(stack?: string): string {
   return byUsage(
     `\`npm start${stack === undefined ? "" : ` -- --stack ${stack}`}\``,

@@ -5,36 +5,35 @@ import { join } from "node:path";
 import { ownFolder, projectPlaces } from "./projectFiles.ts";
 
 /**
- * Tells the backend that Pulumi uses here from all others: its address without credentials and options. If it is a folder,
- * with this host's name and, after `#`, the folder's number in its file system: a clone can be moved, and another one made
- * in its place.
+ * Identifies the current Pulumi backend: its URL without credentials and options. A file backend also gets the host
+ * name and, after `#`, the folder's inode number, because a clone can be moved and another created at the same path.
  */
 export function backendName(env: NodeJS.ProcessEnv): string {
-  const named = env["PULUMI_BACKEND_URL"] || projectPlaces().backend || loginIn(env);
-  const address = named || "https://api.pulumi.com";
+  const configuredUrl = env["PULUMI_BACKEND_URL"] || projectPlaces().backend || loginIn(env);
+  const address = configuredUrl || "https://api.pulumi.com";
   if (!URL.canParse(address)) return address;
   const { protocol, host, pathname } = new URL(address);
   const path = pathname.replace(/\/$/, "");
   if (protocol !== "file:") return `${protocol}//${host}${path}`;
-  // A clone's own backend can be lost with all that git ignores; the clone itself stays.
+  // A clone's local backend can be deleted with the other git-ignored files, so the inode is that of the clone.
   const folder = decodeURIComponent(path).replace(new RegExp(`/${ownFolder}/state$`), "");
-  const found = statSync(folder || "/", { throwIfNoEntry: false });
-  return `file://${hostname()}${path}${found === undefined ? "" : `#${found.ino}`}`;
+  const stats = statSync(folder || "/", { throwIfNoEntry: false });
+  return `file://${hostname()}${path}${stats === undefined ? "" : `#${stats.ino}`}`;
 }
 
-/** Whether two names mean the same backend: also a folder that was moved, or that two hosts share. */
-export function isSameBackend(one: string, other: string): boolean {
-  const [a, b] = [partsOf(one), partsOf(other)];
+/** Whether two names identify the same backend, including a folder that was moved, or that two hosts share. */
+export function isSameBackend(first: string, second: string): boolean {
+  const [a, b] = [partsOf(first), partsOf(second)];
   if (a.folder !== b.folder) return false;
   return a.path === b.path || (a.host === b.host && a.folder !== undefined);
 }
 
 /**
- * Whether a state that this backend does not have is lost, and not another one's. Pulumi's service has a stack of one name in
- * each organization, and Azure in each account.
+ * Whether a state that is missing from this backend is lost, rather than stored elsewhere. The same stack name can
+ * exist in each Pulumi Cloud organization, and in each Azure account.
  */
-export function isLostIn(here: string, backend: string): boolean {
-  return /^(file|s3|gs):/.test(here) && isSameBackend(backend, here);
+export function isLostIn(currentBackend: string, backend: string): boolean {
+  return /^(file|s3|gs):/.test(currentBackend) && isSameBackend(backend, currentBackend);
 }
 
 /** Whether other machines may use the backend as well. */
@@ -47,7 +46,7 @@ function partsOf(name: string) {
   return { host, path, folder };
 }
 
-/** The part of a backend's name that people know. */
+/** A backend's name without the inode number, for messages. */
 export function backendAddress(name: string): string {
   return name.replace(/#\d+$/, "");
 }
@@ -59,9 +58,9 @@ export function wayToShare(name: string): string {
     return "move that state to a backend that both reach";
   const address = host === undefined ? path : `file://${path}`;
   const [, clone] = new RegExp(`^file://(.*)/${ownFolder}/state$`).exec(address) ?? [];
-  const way = `set PULUMI_BACKEND_URL=${address} and`;
-  if (clone === undefined) return `${way} the passphrase of that state`;
-  return `${way} PULUMI_CONFIG_PASSPHRASE_FILE=${decodeURIComponent(clone)}/${ownFolder}/passphrase`;
+  const advice = `set PULUMI_BACKEND_URL=${address} and`;
+  if (clone === undefined) return `${advice} the passphrase of that state`;
+  return `${advice} PULUMI_CONFIG_PASSPHRASE_FILE=${decodeURIComponent(clone)}/${ownFolder}/passphrase`;
 }
 
 /** The folder where an installed Pulumi keeps its plugins and its login. */
@@ -78,7 +77,7 @@ export function loginIn(env: NodeJS.ProcessEnv): string | undefined {
   }
 }
 
-/** Who runs this program: the user of this machine, or in a workflow on GitHub the user who has caused it. */
+/** The local user or, in a GitHub Actions workflow, the user who triggered the run. */
 export function currentUser(
   env: NodeJS.ProcessEnv = process.env,
   account = nameOfUser() || env["USER"] || "unknown",
@@ -86,7 +85,7 @@ export function currentUser(
   const { GITHUB_ACTOR: actor, SUDO_USER: caller } = env;
   if (actor) return actor;
   if (account !== "root") return account;
-  // Everybody who administers a host is root there.
+  // All administrators of a host share the root account.
   if (caller && caller !== "root") return caller;
   const { stdout } = spawnSync("git", ["config", "user.name"], { env, encoding: "utf8" });
   // Without git there is no output at all.
@@ -97,7 +96,7 @@ function nameOfUser(): string | undefined {
   try {
     return userInfo().username;
   } catch {
-    // A user without an entry in the list of users, as in a container.
+    // A user without an entry in /etc/passwd, as in a container.
     return undefined;
   }
 }

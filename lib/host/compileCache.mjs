@@ -1,5 +1,4 @@
-// Loaded before a program, so that compiled code, mostly TypeScript, is reused by the next run. test/bench/README.md has
-// the figures.
+// Preloaded so that the next run reuses compiled code, mostly TypeScript. See test/bench/README.md for measurements.
 import module from "node:module";
 import { join } from "node:path";
 import "./nodeVersion.mjs";

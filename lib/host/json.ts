@@ -1,4 +1,4 @@
-/** The value that a text holds as JSON; undefined if it holds none. */
+/** Parses JSON; undefined if the string is not valid JSON. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -9,21 +9,21 @@ import { startTimeOf } from "./startTime.mjs";
  * @template T
  * @param {string} path the lock's file
  * @param {() => Promise<T>} task
- * @param {{ isQuiet?: boolean }} [options] whether it waits without saying so; default: no
+ * @param {{ isQuiet?: boolean }} [options] whether to wait without a message; default: no
  * @returns {Promise<T>}
  */
 export async function withLock(path, task, { isQuiet = false } = {}) {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  let waiting = isQuiet;
-  while (!(await take(path))) {
-    const holder = await portProxyName(path);
-    if (holder !== undefined && startTimeOf(holder.pid) !== holder.born) {
-      await removeDead(path, holder);
+  let suppressNotice = isQuiet;
+  while (!(await tryAcquire(path))) {
+    const owner = await readOwner(path);
+    if (owner !== undefined && startTimeOf(owner.pid) !== owner.born) {
+      await removeStaleLock(path, owner);
       continue;
     }
-    if (holder !== undefined && !waiting) {
-      console.error(`waiting for another run (process ${holder.pid})`);
-      waiting = true;
+    if (owner !== undefined && !suppressNotice) {
+      console.error(`waiting for another run (process ${owner.pid})`);
+      suppressNotice = true;
     }
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
@@ -35,45 +35,46 @@ export async function withLock(path, task, { isQuiet = false } = {}) {
 }
 
 /** @param {string} path */
-async function take(path) {
-  // The file is linked into place with its content, so that the lock never exists without a holder.
-  const own = `${path}.${randomUUID()}`;
-  await writeFile(own, JSON.stringify({ pid: process.pid, born: startTimeOf(process.pid) }));
+async function tryAcquire(path) {
+  // The file is linked into place with its content, so that the lock never exists without an owner.
+  const tempFile = `${path}.${randomUUID()}`;
+  await writeFile(tempFile, JSON.stringify({ pid: process.pid, born: startTimeOf(process.pid) }));
   try {
-    await link(own, path);
+    await link(tempFile, path);
     return true;
   } catch (error) {
     if (/** @type {NodeJS.ErrnoException} */ (error).code === "EEXIST") return false;
     throw error;
   } finally {
-    await rm(own, { force: true });
+    await rm(tempFile, { force: true });
   }
 }
 
-/** @typedef {{ pid: number, born: string }} Holder */
+/** @typedef {{ pid: number, born: string }} LockOwner */
 
 /** @param {string} path */
-async function portProxyName(path) {
-  // There is none when it was just released.
+async function readOwner(path) {
+  // The file is missing if the lock was just released.
   const text = await readFile(path, "utf8").catch(() => undefined);
-  return text === undefined ? undefined : /** @type {Holder} */ (JSON.parse(text));
+  return text === undefined ? undefined : /** @type {LockOwner} */ (JSON.parse(text));
 }
 
 /**
- * Two processes may find the lock dead, and one may have taken it again before the other removes it. So the file is
+ * Two processes may find the lock stale, and one may have reacquired it before the other removes it. So the file is
  * renamed to a unique name and checked again.
  *
  * @param {string} path
- * @param {Holder} dead
+ * @param {LockOwner} deadOwner
  */
-async function removeDead(path, dead) {
-  const aside = `${path}.${randomUUID()}`;
+async function removeStaleLock(path, deadOwner) {
+  const movedFile = `${path}.${randomUUID()}`;
   try {
-    await rename(path, aside);
+    await rename(path, movedFile);
   } catch {
     return;
   }
-  const found = await portProxyName(aside);
-  if (found?.pid === dead.pid && found.born === dead.born) await rm(aside, { force: true });
-  else await rename(aside, path);
+  const currentOwner = await readOwner(movedFile);
+  if (currentOwner?.pid === deadOwner.pid && currentOwner.born === deadOwner.born)
+    await rm(movedFile, { force: true });
+  else await rename(movedFile, path);
 }

@@ -7,46 +7,46 @@ import { pathToFileURL } from "node:url";
 /** Whether this is the compiled package, and not the project itself. */
 export const isInstalled = import.meta.filename.endsWith(".js");
 
-/** The folder of the package, without links. */
+/** The folder of the package, with symlinks resolved. */
 export const packageFolder = join(import.meta.dirname, "..", "..", ...(isInstalled ? [".."] : []));
 
 /**
- * Whether Pulumi has started this process by one of its SDK's scripts, for a program or as a plugin. It then runs in the
- * same folder as Pulumi's plugins. An inline program of the Automation API runs anywhere.
+ * Whether Pulumi started this process through an SDK script, as a program or as a plugin. The process then has the same
+ * working directory as Pulumi's plugins. An inline Automation API program can run anywhere.
  */
 export const isStartedByPulumi = () =>
   /@pulumi[\\/]pulumi[\\/]cmd[\\/]run(-plugin)?\b/.test(process.argv[1] ?? "");
 
 /**
- * The path of a file of this package, by which Pulumi's plugins find it. It is relative, so that a state has no path of
- * a particular machine, except in an inline program.
+ * The path at which Pulumi's plugins find a file of this package. Except in an inline program the path is relative, so
+ * that the state has no machine-specific paths.
  */
 export function ownPath(path: string): string {
   return isInstalled ? pluginPath(join(packageFolder, path)) : path;
 }
 
-/** The path by which Pulumi's plugins find a file of this machine, as for {@link ownPath}. */
+/** The path by which Pulumi's plugins find a local file, as for {@link ownPath}. */
 export function pluginPath(path: string): string {
-  const isRelated = isAbsolute(path) && (!isInstalled || isStartedByPulumi());
-  return isRelated ? relative(process.cwd(), path).split(sep).join("/") : path;
+  const needsRelativePath = isAbsolute(path) && (!isInstalled || isStartedByPulumi());
+  return needsRelativePath ? relative(process.cwd(), path).split(sep).join("/") : path;
 }
 
 /**
- * The command line that runs one of the programs in `programs`, with its arguments. If this package is installed, the
- * JavaScript `first` runs before the program is loaded.
+ * The command line that runs a helper script from `programs`, with its arguments. If this package is installed, the
+ * JavaScript in `prelude` runs before the script is loaded.
  */
-export function programLine(program: string, first = ""): string {
+export function programLine(program: string, prelude = ""): string {
   if (!isInstalled) {
     const file = program.replace(/^\w+/, "programs/$&.ts");
     return `node --import=./lib/host/compileCache.mjs ${file}`;
   }
   runner ??= runnerImport();
-  return `node -e "${first}${runner}" ${program}`;
+  return `node -e "${prelude}${runner}" ${program}`;
 }
 
 let runner: string | undefined;
 
-/** The expression that loads `programs/run.ts`. States record it and need it again, perhaps with another version. */
+/** The expression that loads `programs/run.ts`. It is stored in the state, and may later run with another version. */
 function runnerImport(): string {
   if (!isStartedByPulumi())
     return `import('${pathToFileURL(ownPath("dist/programs/run.js")).href}')`;
@@ -55,23 +55,23 @@ function runnerImport(): string {
     createRequire(join(folder, "index.js")).resolve("serf-cluster/run");
     return "import('serf-cluster/run')";
   } catch {
-    // The program depends on a package that depends on this one, and pnpm shows it only to that package.
+    // The program depends on a package that depends on this one, and pnpm exposes this one only to that package.
     const path = linkedPath(folder, packageFolder) ?? ownPath("");
     return `import(url.pathToFileURL(fs.realpathSync.native('${path}/dist/programs/run.js')))`;
   }
 }
 
 /**
- * The path from a folder to a package on which its own package depends, directly or through others. It goes over the links
- * that pnpm and workspaces make, and so stays the same when another version is behind them. A `..` in it is the folder above
- * the one to which a link leads: only the system resolves it, and Node.js's functions for paths do not.
+ * The path from a folder to one of its direct or transitive dependencies. The path follows the symlinks that pnpm and
+ * workspaces create, so it is stable across versions. A `..` in it means the parent of a symlink's target: only the
+ * operating system resolves that correctly, Node.js's path functions do not.
  *
- * @param target without links.
+ * @param target with symlinks resolved.
  */
 export function linkedPath(start: string, target: string): string | undefined {
-  /** By folders without links, the paths that lead there. */
+  /** The symlinked path to each real folder. */
   const paths = new Map([[realpathSync(start), "."]]);
-  // Those that are added meanwhile follow, so the shortest path is found.
+  // Entries added during the loop are visited too. This breadth-first search finds the shortest path.
   for (const [folder, path] of paths) {
     for (const name of dependenciesOf(folder)) {
       const found = findPackage(name, folder, path);
@@ -91,26 +91,27 @@ function dependenciesOf(folder: string): string[] {
 }
 
 /** Looks for a package where Node.js does: in this folder and in those above it. */
-function findPackage(name: string, folder: string, path: string): Place | undefined {
+function findPackage(name: string, folder: string, path: string): PackageLocation | undefined {
   const found = join(folder, "node_modules", name);
   if (existsSync(found)) {
     return { folder: realpathSync(found), path: `${path}/node_modules/${name}` };
   }
-  const above = dirname(folder);
-  return above === folder ? undefined : findPackage(name, above, `${path}/..`);
+  const parent = dirname(folder);
+  return parent === folder ? undefined : findPackage(name, parent, `${path}/..`);
 }
 
-type Place = Readonly<{ folder: string; path: string }>;
+type PackageLocation = Readonly<{ folder: string; path: string }>;
 
-// Packages without which no program can remove anything: Pulumi destroys a stack also where nobody has installed them.
+// The helper scripts need these packages to remove anything, but Pulumi also destroys a stack if they are not
+// installed.
 
 const advice =
   "The packages without which the cluster cannot be removed are missing; run `npm ci`, or the same of your package " +
   "manager, and then `pulumi destroy` again.";
 
 /**
- * The command that fails with a sentence if packages are missing. It says so by itself where this package is one of them.
- * The sentence is in a variable, since Pulumi prints the line of a command that fails.
+ * The command that fails with advice if packages are missing, including this package itself. The advice is in an
+ * environment variable, because Pulumi prints the command line of a failed command.
  */
 export const packagesCommand = () => ({
   line: programLine(
@@ -120,7 +121,7 @@ export const packagesCommand = () => ({
   environment: { SERF_ADVICE: advice },
 });
 
-/** @throws Error with that sentence if a package is missing on which this one depends. */
+/** @throws Error with the advice if a dependency of this package is missing. */
 export function refuseMissingPackages(): void {
   const content = readFileSync(join(packageFolder, "package.json"), "utf8");
   const { dependencies } = JSON.parse(content) as { readonly dependencies: object };

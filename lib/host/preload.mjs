@@ -1,6 +1,5 @@
-// Runs in the program's process before Pulumi's SDK is loaded; Pulumi.yaml names it. It makes the program start
-// faster, for which test/bench/README.md has the figures, and exit if nobody reads its output. It does not change what
-// the program declares.
+// Runs in the program's process before Pulumi's SDK is loaded; see Pulumi.yaml. It speeds up the start (measured in
+// test/bench/README.md) and exits the process if its output is closed. It does not change the declared resources.
 import "./compileCache.mjs";
 import { withLoopback } from "./proxies.mjs";
 import { stubUnusedModules } from "./sdkPatches.mjs";

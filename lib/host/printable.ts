@@ -1,43 +1,43 @@
 /**
- * Makes text that others have written safe to print: members choose their names and tags, apps their answers and logs.
- * Unicode's own properties, which Node.js keeps up to date, say which characters act on a terminal or are not seen.
+ * Makes untrusted text safe to print: members choose their names and tags, and apps their responses and logs. Unicode
+ * properties, which Node.js keeps up to date, identify the characters that control a terminal or are invisible.
  */
 import { stripVTControlCharacters } from "node:util";
 
-/** Control characters except tabs and line ends, and what turns the direction of text or ends a line elsewhere. */
-const acting = /(?![\n\t])\p{Cc}|\p{Bidi_Control}|\p{Zl}|\p{Zp}|\p{Cs}/gu;
+/** Control characters except tabs and newlines, bidirectional controls, Unicode line breaks and lone surrogates. */
+const controlCharacters = /(?![\n\t])\p{Cc}|\p{Bidi_Control}|\p{Zl}|\p{Zp}|\p{Cs}/gu;
 
-/** What could end a line or a column, or is not seen, so that two names would look the same. */
-const misleading = /(?! )\p{Z}|\p{C}|\p{Default_Ignorable_Code_Point}/gu;
+/** Characters that could end a line or a column, or are invisible and could make two names look the same. */
+const misleadingCharacters = /(?! )\p{Z}|\p{C}|\p{Default_Ignorable_Code_Point}/gu;
 
-/** Text of several lines, on which nothing acts. What is escaped in JSON still means the same there. */
+/** Escapes control characters in multi-line text. The escapes are valid in JSON strings, so JSON keeps its meaning. */
 export function printable(text: string): string {
-  return text.replaceAll("\r\n", "\n").replaceAll(acting, escaped);
+  return text.replaceAll("\r\n", "\n").replaceAll(controlCharacters, escapeCharacter);
 }
 
-/** A name, a value or a sentence, which stays on its line. */
+/** Escapes a name, value or sentence so that it stays on one line. */
 export function onOneLine(text: string): string {
-  return text.replaceAll(misleading, escaped);
+  return text.replaceAll(misleadingCharacters, escapeCharacter);
 }
 
-/** The end of a log or of a command's output, so that none of its lines looks like a message of ours. */
+/** Indents the tail of a log or of a command's output, so that no line looks like one of this project's messages. */
 export function quoted(log: string): string {
   return printable(stripVTControlCharacters(log)).replaceAll(/^/gm, "  ");
 }
 
-function escaped(character: string): string {
+function escapeCharacter(character: string): string {
   const short = { "\n": "\\n", "\r": "\\r", "\t": "\\t" }[character];
   const hex = (unit: string) => unit.charCodeAt(0).toString(16).padStart(4, "0");
   return short ?? character.replaceAll(/[^]/g, (unit) => `\\u${hex(unit)}`);
 }
 
-// All that the commands print goes through here, whoever has written it.
+// All output of the commands goes through these functions, whatever its source.
 
 export function print(text: string): void {
   console.log(printable(text));
 }
 
-/** Prints on standard error what is no part of the result. */
+/** Prints a message that is not part of the result to standard error. */
 export function tell(text: string): void {
   console.error(printable(text));
 }

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 
 /**
- * What is in use in this network namespace, according to the Linux kernel.
+ * The subnets and ports in use in this network namespace, according to the Linux kernel.
  *
  * Sources: https://www.kernel.org/doc/html/latest/networking/proc_net_tcp.html, proc_net_route(5)
  */
@@ -21,11 +21,11 @@ export async function readProcNet(): Promise<{
 /** The state LISTEN. */
 export const tcpListen = "0A";
 
-/** The local ports in a table such as /proc/net/tcp: of a state or of any, and of certain sockets or of all. */
+/** The local ports in a table such as /proc/net/tcp: optionally filtered by state and by socket inode. */
 export function portsIn(table: string, state?: string, inodes?: ReadonlySet<string>): number[] {
-  return rowsOf(table).flatMap(([, local = "", , found, , , , , , inode = ""]) => {
+  return rowsOf(table).flatMap(([, local = "", , rowState, , , , , , inode = ""]) => {
     const [, port] = /:([\dA-F]{4})$/.exec(local) ?? [];
-    const isWanted = (state ?? found) === found && (inodes?.has(inode) ?? true);
+    const isWanted = (state ?? rowState) === rowState && (inodes?.has(inode) ?? true);
     return port === undefined || !isWanted ? [] : [parseInt(port, 16)];
   });
 }

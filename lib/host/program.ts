@@ -1,11 +1,11 @@
-/** What the programs of the folder `programs` share: their input, and how they end. */
+/** Input, output and error handling shared by the helper scripts in `programs`. */
 import { text } from "node:stream/consumers";
 import { parseJson } from "./json.ts";
 import { print, printable } from "./printable.ts";
 
 /**
- * Runs a program's main function. Prints its result as JSON, or the message of its error. That goes to standard output as
- * well: Pulumi shows what a command has written to standard error while it runs, and when it fails all of its output.
+ * Runs a helper script's main function, and prints its result as JSON or its error message. Errors also go to standard
+ * output: Pulumi shows a command's standard error while it runs, and all of its output when it fails.
  */
 export async function printResult(main: () => unknown): Promise<void> {
   try {
@@ -17,28 +17,28 @@ export async function printResult(main: () => unknown): Promise<void> {
   }
 }
 
-type Work = (input: never) => unknown;
+type Command = (input: never) => unknown;
 
-/** Runs a program with the JSON of its standard input; if it has several commands, that of its first argument. */
-export function answerInput(work: Work | Readonly<Record<string, Work>>): Promise<void> {
+/** Runs a helper script with the JSON on its standard input. If it has subcommands, the first argument selects one. */
+export function answerInput(handler: Command | Readonly<Record<string, Command>>): Promise<void> {
   return printResult(async () => {
     const input = JSON.parse(await text(process.stdin)) as never;
-    return await (typeof work === "function" ? work : commandAmong(work))(input);
+    return await (typeof handler === "function" ? handler : selectCommand(handler))(input);
   });
 }
 
-function commandAmong(works: Readonly<Record<string, Work>>): Work {
+function selectCommand(commands: Readonly<Record<string, Command>>): Command {
   const [, , command = "missing"] = process.argv;
-  const names = Object.keys(works);
-  if (names.includes(command)) return works[command]!;
+  const names = Object.keys(commands);
+  if (names.includes(command)) return commands[command]!;
   const allowed = new Intl.ListFormat("en-GB").format(names);
   throw new Error(`The command is ${command}; allowed are ${allowed}.`);
 }
 
-/** What the command's last run has printed, which its provider puts into a variable; in the first run `first`. */
-export function lastResult<Result>(first: Result): Result {
+/** The output of the command's previous run, which the provider passes in a variable; `initial` on the first run. */
+export function lastResult<Result>(initial: Result): Result {
   const { PULUMI_COMMAND_STDOUT: text } = process.env;
-  return text === undefined ? first : (JSON.parse(text) as Result);
+  return text === undefined ? initial : (JSON.parse(text) as Result);
 }
 
 export function inputFrom(variable: string): unknown {

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { UserError } from "./errors.ts";
 
-/** Where the project's file says that things are. Errors as of {@link readYaml}. */
+/** The locations configured in Pulumi.yaml. Throws like {@link readYaml}. */
 export function projectPlaces() {
   // A unit test or an inline program may run in any folder.
   const text = existsSync("Pulumi.yaml") ? readYaml("Pulumi.yaml") : "{}";
@@ -14,18 +14,18 @@ export function projectPlaces() {
     readonly stackConfigDir?: string | null;
   };
   return {
-    /** Its address; undefined: that of Pulumi's login. */
+    /** The backend's URL; undefined means the backend of `pulumi login`. */
     backend: backend?.url || undefined,
     /** The folder with the stacks' files. */
     stackFolder: stackConfigDir || ".",
   };
 }
 
-/** The folder of the project to which another one belongs, as Pulumi finds it: the nearest with a project's file. */
+/** The nearest folder at or above `folder` that has a Pulumi.yaml, which is how Pulumi finds a project. */
 export function projectFolder(folder: string): string | undefined {
   if (existsSync(join(folder, "Pulumi.yaml"))) return folder;
-  const above = dirname(folder);
-  return above === folder ? undefined : projectFolder(above);
+  const parent = dirname(folder);
+  return parent === folder ? undefined : projectFolder(parent);
 }
 
 export function projectName(): string {
@@ -56,9 +56,9 @@ export function readYaml(file: string): string {
   const text = yamlText(file);
   if (text !== undefined) return text;
   const lines = readFileSync(file, "latin1").split("\n");
-  const wrong = lines.findIndex((line) => !isUtf8(Buffer.from(line, "latin1"))) + 1;
+  const lineNumber = lines.findIndex((line) => !isUtf8(Buffer.from(line, "latin1"))) + 1;
   throw new UserError(
-    `${file} is not in UTF-8: line ${wrong} has characters in another encoding, such as a code ` +
+    `${file} is not in UTF-8: line ${lineNumber} has characters in another encoding, such as a code ` +
       "page of Windows; save the file in UTF-8.",
   );
 }
@@ -69,7 +69,7 @@ export function yamlText(file: string): string | undefined {
   const mark = bytes.toString("hex", 0, 2);
   const encoding = { fffe: "utf-16le", feff: "utf-16be" }[mark] ?? "utf-8";
   try {
-    // With the mark, so that a file can be restored as it was.
+    // Keeps the byte-order mark, so that a file can be restored as it was.
     return new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
     return undefined;

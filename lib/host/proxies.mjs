@@ -24,7 +24,7 @@ export function hasProxy(env) {
 }
 
 /**
- * What makes Node.js and its child processes use the proxies that the environment names, but not for loopback
+ * The variables that make Node.js and its child processes use the configured proxies, except for loopback
  * (https://nodejs.org/api/cli.html#node_use_env_proxy1).
  *
  * @param {NodeJS.ProcessEnv} env

@@ -1,7 +1,7 @@
 /**
- * The command line of the Pulumi that runs this program. Pulumi tells a program only whether it is a preview, although it
- * runs it for `refresh --run-program` and `destroy --run-program` too, and holds it to a saved plan. Where the command line
- * cannot be read, as on Windows or in an inline program, the program behaves as in a plain `up`.
+ * The command line of the Pulumi process that runs this program. Pulumi tells a program only whether it is a preview,
+ * although it also runs the program for `refresh --run-program` and `destroy --run-program`, and can enforce a saved
+ * plan. If the command line cannot be read, as on Windows or in an inline program, the program assumes a plain `up`.
  */
 import { spawnSync } from "node:child_process";
 import { readFileSync, readlinkSync } from "node:fs";
@@ -19,7 +19,7 @@ export interface PulumiCommand {
 export const planVariable = "PULUMI_OPTION_PLAN";
 
 /** The language host is between Pulumi and the program, and so may be the shim of a version manager. */
-const mostAncestors = 4;
+const maxAncestors = 4;
 
 let cached: PulumiCommand | undefined;
 
@@ -41,7 +41,10 @@ const operations: ReadonlyMap<string, PulumiCommand["operation"]> = new Map([
   ["dn", "destroy"],
 ]);
 
-/** An option's value can look like a command, as in `pulumi -s destroy up`. In doubt it is an `up`, which checks the most. */
+/**
+ * An option's value can look like a command, as in `pulumi -s destroy up`. Ambiguous arguments count as `up`, which has
+ * the most checks.
+ */
 export function parsePulumiArguments(args: readonly string[]): PulumiCommand {
   const mayBeUp = args.some((word) => ["up", "update", "watch", "preview"].includes(word));
   const operation = mayBeUp ? undefined : args.map((word) => operations.get(word)).find(Boolean);
@@ -60,7 +63,7 @@ interface Ancestor {
 }
 
 function findPulumi(): Ancestor | undefined {
-  for (let pid = process.ppid, left = mostAncestors; left > 0 && pid > 0; left--) {
+  for (let pid = process.ppid, left = maxAncestors; left > 0 && pid > 0; left--) {
     const ancestor = process.platform === "linux" ? readFromProc(pid) : readFromPs(pid);
     if (ancestor === undefined || basename(ancestor.program) === "pulumi") return ancestor;
     pid = ancestor.parent;

@@ -5,7 +5,7 @@ import { setTimeout as pause } from "node:timers/promises";
 export class CommandError extends Error {
   override readonly name = "CommandError";
   readonly stderr: string;
-  /** What it had printed until then. */
+  /** The standard output up to the failure. */
   readonly stdout: string;
 
   constructor(command: string, stdout: string, stderr: string, cause: ExecFileException) {
@@ -17,7 +17,7 @@ export class CommandError extends Error {
 }
 
 export interface RunOptions {
-  /** Timeout in milliseconds, after which it is killed. Default: 10,000. */
+  /** Timeout in milliseconds, after which the process is killed. Default: 10,000. */
   readonly timeout?: number | undefined;
   readonly env?: NodeJS.ProcessEnv;
   readonly input?: string | undefined;
@@ -53,33 +53,39 @@ export function docker(
   return run("docker", args, { timeout, env: clientEnvironment(env) });
 }
 
-/** Without what makes the docker client treat images differently from Pulumi's provider and the engine's API. */
+/**
+ * Removes the variables that make the docker client treat images differently from Pulumi's provider and the engine's
+ * API.
+ */
 export function clientEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const kept = { ...env };
-  // It refuses images that are built here, since nobody has signed them.
-  delete kept["DOCKER_CONTENT_TRUST"];
-  // It selects images for a platform other than the engine's.
-  delete kept["DOCKER_DEFAULT_PLATFORM"];
-  return kept;
+  const filtered = { ...env };
+  // Content trust rejects locally built images, because they are unsigned.
+  delete filtered["DOCKER_CONTENT_TRUST"];
+  // This variable selects images for a platform other than the engine's.
+  delete filtered["DOCKER_DEFAULT_PLATFORM"];
+  return filtered;
 }
 
 export { pause };
 
-/** Looks every 300 ms until what is found will do, or the time in milliseconds is up. Returns what was found last. */
-export async function pollUntil<Found>(
-  willDo: (found: Found) => boolean,
-  time: number,
-  look: () => Promise<Found>,
-): Promise<Found> {
-  const deadline = Date.now() + time;
+/** Polls every 300 ms until `isDone` accepts the result or `timeout` milliseconds pass. Returns the last result. */
+export async function pollUntil<Result>(
+  isDone: (result: Result) => boolean,
+  timeout: number,
+  poll: () => Promise<Result>,
+): Promise<Result> {
+  const deadline = Date.now() + timeout;
   for (;;) {
-    const found = await look();
-    if (willDo(found) || Date.now() > deadline) return found;
+    const result = await poll();
+    if (isDone(result) || Date.now() > deadline) return result;
     await pause(300);
   }
 }
 
-/** Processes at most `limit` items at once. After an error it starts no other, and throws it when all work has ended. */
+/**
+ * Processes at most `limit` items at once. After an error no new item is started, and the first error is thrown when
+ * the running items have finished.
+ */
 export async function forEachParallel<T>(
   items: readonly T[],
   limit: number,
@@ -98,7 +104,7 @@ export async function forEachParallel<T>(
   if (errors.length > 0) throw errors[0];
 }
 
-/** Returns a function that runs work after all earlier work with the same key has ended, whether that failed or not. */
+/** Returns a function that serializes work by key: each call waits until earlier work has succeeded or failed. */
 export function inTurn(): (key: unknown, work: () => Promise<void>) => Promise<void> {
   const last = new Map<unknown, Promise<void>>();
   return (key, work) => {
@@ -108,12 +114,15 @@ export function inTurn(): (key: unknown, work: () => Promise<void>) => Promise<v
   };
 }
 
-/** The first answer of those that are asked one after the other; `undefined` is none. If none answers, the last error is thrown. */
-export async function firstAnswer<One, Answer>(
-  [one, ...others]: readonly One[],
-  ask: (one: One) => Promise<Answer | undefined>,
+/**
+ * Queries the candidates in order, and returns the first result that is not `undefined`. Only an error of the last
+ * candidate is thrown.
+ */
+export async function firstAnswer<Candidate, Answer>(
+  [candidate, ...others]: readonly Candidate[],
+  query: (candidate: Candidate) => Promise<Answer | undefined>,
 ): Promise<Answer | undefined> {
-  if (one === undefined) return undefined;
-  if (others.length === 0) return await ask(one);
-  return (await ask(one).catch(() => undefined)) ?? (await firstAnswer(others, ask));
+  if (candidate === undefined) return undefined;
+  if (others.length === 0) return await query(candidate);
+  return (await query(candidate).catch(() => undefined)) ?? (await firstAnswer(others, query));
 }

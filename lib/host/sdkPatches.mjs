@@ -1,6 +1,6 @@
-// All patches to Pulumi's SDK. They apply only in the processes of this project's own program and policy pack, never in a program
-// that uses `SerfCluster`. Each patch does nothing if the SDK no longer has what it replaces. test/bench/README.md says what they save.
-// Not by name: an old Node.js would fail on the import, before nodeVersion.mjs can explain.
+// All patches to Pulumi's SDK. They apply only in this project's own program and policy pack, never in a program that
+// uses `SerfCluster`. A patch does nothing if its target no longer exists. test/bench/README.md has the savings.
+// A default import, because an old Node.js would fail on a named import before nodeVersion.mjs can explain why.
 import module from "node:module";
 import { fileURLToPath } from "node:url";
 
@@ -11,8 +11,8 @@ import { fileURLToPath } from "node:url";
 const lazy = ["typescript", "@npmcli/arborist", "./automation"];
 
 /**
- * Packages from which the SDK reads functions and classes as soon as it loads them: a reader of package files and
- * the exporters of traces. They are loaded at the first call.
+ * Packages from which the SDK reads functions and classes as soon as it loads them: a package.json normalizer and
+ * the trace exporters. They are loaded at the first call.
  */
 const lazyFunctions = [
   "normalize-package-data",
@@ -24,13 +24,13 @@ const lazyFunctions = [
   "@opentelemetry/sdk-trace-node",
 ];
 
-/** @type {Map<string, (path: string) => string>} what generates the source of a package's stub from its path, by name. */
+/** @type {Map<string, (path: string) => string>} by specifier, the generator of a stub's source from the real path. */
 const stubs = new Map([
   // Translates stack traces with source maps, and the SDK captures a stack trace for each promise. Node.js runs this
   // program's source directly, so there is nothing to translate.
   ["source-map-support/register", () => ""],
-  // Makes the process its own debugger, which takes a message for each script that it loads. It tells in which file a
-  // function is that cannot be sent to a provider; the SDK loads it anyway when it serializes one.
+  // Attaches an inspector to the process, which costs a message for each loaded script. The hooks only locate functions
+  // that cannot be serialized for a provider, and the SDK loads them anyway when it serializes a function.
   ["../../runtime/closure/v8Hooks", () => "exports.isInitializedAsync = () => Promise.resolve();"],
   ...lazy.map((name) => /** @type {const} */ ([name, lazyModule])),
   ...lazyFunctions.map((name) => /** @type {const} */ ([name, lazyFunction])),
@@ -52,7 +52,7 @@ export function stubCompiler() {
 
 /**
  * @param {(specifier: string) => ((path: string) => string) | undefined} stubFor
- * @param {boolean} needsPath whether the stub loads the real module later. Otherwise that need not be installed.
+ * @param {boolean} needsPath whether the stub loads the real module later. Otherwise it need not be installed.
  */
 function stubImportsOfSdk(stubFor, needsPath = true) {
   /** @type {Map<string, string>} by URL. */
@@ -93,7 +93,7 @@ function lazyFunction(path) {
 }
 
 /**
- * Keeps the loaded SDK from logging secrets, and from collecting stack traces that nobody reads.
+ * Keeps the loaded SDK from logging secrets, and from collecting unused stack traces.
  *
  * @param {{ readonly log: object, readonly Resource: object }} sdk
  */
@@ -103,14 +103,14 @@ export function patchLoadedSdk({ log, Resource }) {
   // with `--logtostderr` from `--verbose=3` on.
   // Source: "RPC finished" in https://github.com/pulumi/pulumi/blob/v3.259.0/sdk/nodejs/runtime/resource.ts
   replaceFunction(log, "debug", () => () => Promise.resolve());
-  // The state would have a stack trace of each resource's declaration, with the paths of this machine. Pulumi writes the
-  // state after each resource, so a tenth less of it makes an `up` faster as well.
+  // The state would hold a stack trace of each resource's declaration, with local paths. Pulumi writes the state after
+  // each resource, so a 10% smaller state also speeds up `up`.
   replaceFunction(Resource, "callsites", () => () => []);
 }
 
 /**
- * The SDK captures a stack trace for each of its promises, about 30 for each resource, which takes longer than all else that a
- * program does. It prints them only if it is asked for leaks, so they are captured only then.
+ * The SDK captures a stack trace for each of its promises, about 30 per resource, which takes longer than the rest of
+ * the program. It prints them only when debugging promise leaks, so they are captured only then.
  */
 export function skipPromiseStacks() {
   if (process.env["PULUMI_DEBUG_PROMISE_LEAKS"]) return;
@@ -150,7 +150,7 @@ function internalModule(path) {
 const isPatch = Symbol.for("serf-cluster.patch");
 
 /**
- * Does nothing unless the object has such a function, and lets it be replaced.
+ * Does nothing if the object has no such function, or if the property is read-only.
  *
  * @param {object} owner
  * @param {string} name

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 
 /**
- * Distinguishes a process that runs from a later one with the same pid: the kernel's boot ID and the process's start time in
- * clock ticks. Without /proc it is the same for all processes.
+ * Distinguishes a running process from a later one with the same pid: the kernel's boot ID and the process's start time
+ * in clock ticks. Without /proc it is the same for all processes.
  *
  * @param {number} pid
  */

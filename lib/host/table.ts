@@ -3,7 +3,7 @@ import { onOneLine } from "./printable.ts";
 
 /** A table with aligned columns; the first row is the heading. No cell can look like a row or a column of its own. */
 export function formatTable(texts: readonly (readonly string[])[]): string {
-  const rows = texts.map((row) => row.map(cellOf));
+  const rows = texts.map((row) => row.map(escapeCell));
   const widths = widthsOf(rows);
   const lines = rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)));
   return lines.map((line) => line.join("  ").trimEnd()).join("\n");
@@ -14,12 +14,12 @@ function widthsOf(rows: readonly (readonly string[])[]): number[] {
   return heading.map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
 }
 
-/** Only columns have more than one space between them, apart from what a cell begins with. */
-function cellOf(text: string): string {
+/** Escapes repeated spaces, except leading ones, so that only columns are separated by several spaces. */
+function escapeCell(text: string): string {
   return onOneLine(text).replaceAll(/(?<=\S {1,1000}) /g, "\\u0020");
 }
 
-/** Breaks each cell that is wider than this into several rows, at spaces where it has some. */
+/** Breaks each cell that is wider than `width` into several rows, at spaces where possible. */
 export function wrapCells(rows: readonly (readonly string[])[], width: number): string[][] {
   const line = new RegExp(`\\S.{0,${width - 1}}(?!\\S)|\\S{${width}}`, "g");
   return rows.flatMap((row) => {
@@ -29,9 +29,11 @@ export function wrapCells(rows: readonly (readonly string[])[], width: number): 
   });
 }
 
-/** A Markdown table of texts that others may have written; the first row is the heading. */
+/** A Markdown table of untrusted strings; the first row is the heading. */
 export function markdownTable(rows: readonly (readonly string[])[]): string {
-  const [heading = [], ...body] = rows.map((row) => row.map((cell) => escaped(inertLine(cell))));
+  const [heading = [], ...body] = rows.map((row) =>
+    row.map((cell) => escapePipes(inertLine(cell))),
+  );
   return markdownRows([heading, heading.map(() => "---"), ...body]);
 }
 
@@ -40,7 +42,7 @@ export function paddedMarkdownTable(
   rows: readonly (readonly string[])[],
   isRight: (column: number) => boolean,
 ): string {
-  const cells = rows.map((row) => row.map(escaped));
+  const cells = rows.map((row) => row.map(escapePipes));
   const widths = widthsOf(cells);
   const pad = (cell: string, column: number) =>
     isRight(column) ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!);
@@ -53,7 +55,7 @@ function markdownRows(rows: readonly (readonly string[])[]): string {
   return rows.map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
-/** A backslash before the `|` would take the meaning from the one that is added. */
-function escaped(cell: string): string {
+/** A backslash before the `|` would cancel the escaping backslash. */
+function escapePipes(cell: string): string {
   return cell.replaceAll(/\\(?=\\*\|)/g, "&#92;").replaceAll("|", "\\|");
 }

@@ -1,6 +1,6 @@
 /**
- * Work that must not stop half way. On Ctrl-C Pulumi kills a command without a warning, so the command only starts a
- * worker in a session of its own. The worker notices when the command is gone, and can still clean up.
+ * Runs work that must not be interrupted halfway. On Ctrl-C Pulumi kills a command without warning, so the command only
+ * starts a worker in a separate session. The worker detects that the command is gone, and can still clean up.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -24,14 +24,14 @@ export async function runWorker(script: string): Promise<number> {
   return code ?? 1;
 }
 
-/** In a worker: a signal that aborts when its command has been killed, or when the worker is asked to end. */
+/** In a worker: a signal that aborts when its command has been killed, or when the worker is asked to stop. */
 export function interruption(): AbortSignal {
   const controller = new AbortController();
   const interrupt = () => controller.abort();
   for (const event of ["disconnect", "SIGINT", "SIGTERM", "SIGHUP"]) process.on(event, interrupt);
   if (process.send !== undefined && !process.connected) interrupt();
   process.channel?.unref();
-  // Pulumi may be gone as well, and nobody reads the output then.
+  // Pulumi may be gone as well, which closes the output.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
   return controller.signal;
 }

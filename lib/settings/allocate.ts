@@ -5,7 +5,7 @@ import { overlaps, planSubnet, prefixFor, type SubnetPlan, subnetsIn } from "../
 /** Leaves the choice of a setting's value to this project. */
 export const auto = "auto";
 
-/** What a stack uses of its host. */
+/** The subnet and the host ports that a stack uses. */
 export interface Allocation {
   readonly subnet: SubnetPlan;
   readonly gossipPort: number;
@@ -14,7 +14,7 @@ export interface Allocation {
 
 export type Wanted = { readonly [Key in keyof Allocation]: Allocation[Key] | typeof auto };
 
-/** The parts that the state records, since the last deployment created them. */
+/** The values that the last deployment recorded in the state. */
 export interface RecordedAllocation {
   /** In CIDR notation. */
   readonly subnet?: string | undefined;
@@ -22,7 +22,7 @@ export interface RecordedAllocation {
   readonly rpcPort?: number | undefined;
 }
 
-/** What others use. */
+/** Subnets and ports that are already in use. */
 export interface UsedAddresses {
   /** In CIDR notation. */
   readonly subnets: readonly string[];
@@ -31,10 +31,10 @@ export interface UsedAddresses {
 
 export const noUsedAddresses: UsedAddresses = { subnets: [], ports: new Set() };
 
-export function together(...all: readonly UsedAddresses[]): UsedAddresses {
+export function together(...usages: readonly UsedAddresses[]): UsedAddresses {
   return {
-    subnets: all.flatMap(({ subnets }) => subnets),
-    ports: new Set(all.flatMap(({ ports }) => [...ports])),
+    subnets: usages.flatMap(({ subnets }) => subnets),
+    ports: new Set(usages.flatMap(({ ports }) => [...ports])),
   };
 }
 
@@ -42,32 +42,33 @@ interface AllocationInput {
   readonly stack: string;
   /** The number of joiners for which a subnet must have room. */
   readonly joiners: number;
-  /** The number of apps' containers for which it must have room as well. */
+  /** The number of app containers for which the subnet must also have room. */
   readonly instances: number;
   readonly recorded: RecordedAllocation;
   readonly taken: UsedAddresses;
 }
 
 /**
- * Chooses what is `auto`. What the state records stays. Otherwise the stack's name gives the place in the pools at
- * which the search for a free value begins, so that stacks that are brought up at the same moment rarely choose the
- * same. If all are taken, it is the first one of the search, which is then reported as taken.
+ * Resolves the `auto` values. Values recorded in the state are kept. Otherwise the search for a free value starts at a
+ * pool offset derived from the stack's name, so that stacks deployed concurrently rarely collide. If the pool is
+ * exhausted, the first candidate is returned, and is later reported as taken.
  */
-export function allocate(wanted: Wanted, place: AllocationInput): Allocation {
-  const { stack, joiners, instances, recorded, taken } = place;
+export function allocate(wanted: Wanted, input: AllocationInput): Allocation {
+  const { stack, joiners, instances, recorded, taken } = input;
   const slot = createHash("sha256").update(stack).digest().readUInt32BE() % poolSize;
-  const choose = <T>(pool: readonly T[], isTaken: (one: T) => boolean): T => {
+  const choose = <T>(pool: readonly T[], isTaken: (candidate: T) => boolean): T => {
     const start = Math.floor((slot * pool.length) / poolSize);
     const candidates = [...pool.slice(start), ...pool.slice(0, start)];
-    return candidates.find((one) => !isTaken(one)) ?? candidates[0]!;
+    return candidates.find((candidate) => !isTaken(candidate)) ?? candidates[0]!;
   };
   const port = (key: keyof typeof portPools) =>
     wanted[key] === auto
-      ? (recorded[key] ?? choose(portPools[key], (one) => taken.ports.has(one)))
+      ? (recorded[key] ?? choose(portPools[key], (candidate) => taken.ports.has(candidate)))
       : wanted[key];
   const subnet = () => {
-    const prefix = Math.min(usualPrefix, prefixFor(joiners, instances));
-    const isTaken = (one: string) => taken.subnets.some((other) => overlaps(one, other));
+    const prefix = Math.min(defaultPrefix, prefixFor(joiners, instances));
+    const isTaken = (candidate: string) =>
+      taken.subnets.some((other) => overlaps(candidate, other));
     return planSubnet(choose(subnetsIn(subnetPool, prefix), isTaken))!;
   };
   return {
@@ -86,12 +87,12 @@ export function allocate(wanted: Wanted, place: AllocationInput): Allocation {
 export const subnetPool = "10.83.0.0/16";
 
 /** The prefix of a subnet from the pool, unless the stack has more members or apps than fit. */
-const usualPrefix = 24;
+const defaultPrefix = 24;
 
-/** How many subnets of the usual size there are, and ports of each kind. */
+/** The number of default-size subnets in the pool, and of ports in each port pool. */
 const poolSize = 256;
 
-/** The pools of ports. They are below the ports that Linux and Docker assign by themselves, from 32768. */
+/** The port pools. They are below the ephemeral range of Linux and Docker, which starts at 32768. */
 export const portPools = {
   gossipPort: portsFrom(23_000),
   rpcPort: portsFrom(24_000),

@@ -1,10 +1,10 @@
-/** The settings as arguments of a cluster in another program. */
+/** The settings as arguments of the `SerfCluster` component. */
 import type { Setting } from "./values/kinds.ts";
 import type { Report } from "./values/reader.ts";
 import { appSettings } from "./apps/app.ts";
 import { table } from "./table.ts";
 
-/** The settings that are no arguments, with the reason as the end of a sentence. */
+/** The settings that are not arguments, with the reason as the end of a sentence. */
 export const notArguments: Partial<Record<keyof typeof table, string>> = {
   hostAgentIn: "the host's agent runs in a container",
   requireGossipKey: "gossipKey can be set",
@@ -13,11 +13,11 @@ export const notArguments: Partial<Record<keyof typeof table, string>> = {
   ttl: "it ends with the program's stack",
 };
 
-/** What differs from the defaults of a stack's configuration, for a cluster on one engine. */
+/** The defaults that differ from those of a stack's configuration, for a cluster on one engine. */
 export const argumentDefaults = { hostAgent: "false", hostAgentIn: "container" } as const;
 
 function defaultsFor({ swarm, engines }: Readonly<Record<string, unknown>>) {
-  // There the hosts' agents remove members that are lost.
+  // In a Swarm the host agents are needed to remove lost members.
   if (swarm === "services") return {};
   const { hostAgent } = argumentDefaults;
   return Array.isArray(engines) && engines.length > 0 ? { hostAgent } : argumentDefaults;
@@ -26,16 +26,20 @@ function defaultsFor({ swarm, engines }: Readonly<Record<string, unknown>>) {
 /** The arguments that stay secret: in the state, and on the engine. */
 export const secretArguments: readonly string[] = ["gossipKey", "secrets", "registryPassword"];
 
-/** What an output is at a path such as `groups`, `web`, `app`, `image`; undefined where a plain value is needed. */
+/**
+ * The type that a Pulumi output has at a path such as `groups`, `web`, `app`, `image`; undefined where a plain value is
+ * required.
+ */
 export function inputAt(path: readonly string[]): Setting<unknown>["type"] | undefined {
-  const depth = path[0] !== "groups" ? 1 : path[2] === "app" ? 4 : 3;
+  const depthInGroup = path[2] === "app" ? 4 : 3;
+  const depth = path[0] === "groups" ? depthInGroup : 1;
   const settings: Readonly<Record<string, Setting<unknown>>> = depth === 4 ? appSettings : table;
   const setting = settings[path[depth - 1] ?? ""];
   if (!setting?.argument?.includes("pulumi.Input")) return undefined;
   return path.length === depth ? setting.type : "string";
 }
 
-/** The arguments in the form of a stack's configuration. Those that are settings, but not of such a cluster, are faults. */
+/** Converts the arguments to a stack configuration. Settings that are not arguments are reported as errors. */
 export function configurationOf(
   args: Readonly<Record<string, unknown>>,
   report: Report,

@@ -5,7 +5,7 @@ import { matching, type SettingsReader } from "./values/reader.ts";
 import { exactText, isPlainKey, readText, readTexts } from "./strings.ts";
 
 export interface Engine extends NamedEngine {
-  /** What a group's `on` is compared with. Default: none. */
+  /** The labels that a group's `on` is matched against. Default: none. */
   readonly labels: Readonly<Record<string, string>>;
 }
 
@@ -18,7 +18,7 @@ export function enginesFor(
   );
 }
 
-/** The settings of an engine. Those whose meaning is empty must be set. */
+/** The settings of an engine. Those with an empty `meaning` are required. */
 export const engineSettings = {
   name: {
     argument: "string",
@@ -32,7 +32,7 @@ export const engineSettings = {
   host: {
     argument: "string",
     description: "Its address",
-    // None of several engines is the docker client's.
+    // An entry of `engines` cannot default to the docker client's engine.
     allowed: allowedEngineHosts.replace(/, or empty.*/, ""),
     meaning: "",
     parse: (received: string) => {
@@ -57,28 +57,31 @@ export const engineSettings = {
 export const engineKeys = new Intl.ListFormat("en-GB").format(Object.keys(engineSettings));
 
 export function readEngines(reader: SettingsReader, key: string): Engine[] {
-  const engines = reader.withinEach(key, engineKeys).flatMap((own): Engine[] => {
-    const [name, host] = (["name", "host"] as const).map((part) => {
-      const isText = readText(own, part, own.values[part] ?? "", exactText) !== undefined;
-      return isText ? own.readRequired(part, engineSettings[part]) : undefined;
+  const engines = reader.withinEach(key, engineKeys).flatMap((engineReader): Engine[] => {
+    const [name, host] = (["name", "host"] as const).map((field) => {
+      const isText =
+        readText(engineReader, field, engineReader.values[field] ?? "", exactText) !== undefined;
+      return isText ? engineReader.readRequired(field, engineSettings[field]) : undefined;
     });
     const { allowed, parse } = engineSettings.certPath;
-    const certPath = own.read<string | undefined>("certPath", undefined, {
+    const certPath = engineReader.read<string | undefined>("certPath", undefined, {
       allowed: `${allowed}, for a host that begins with tcp://`,
       parse: (received) => (host?.startsWith("tcp://") ? parse(received) : undefined),
     });
-    // Whoever only asks the engines needs no labels.
-    const isReachable = own.faults.length === 0;
-    own.refuseOthers(Object.keys(engineSettings));
-    const labels = readNodeLabels(own, "labels");
+    // Invalid labels do not drop the engine: callers that only query it need no labels.
+    const isReachable = engineReader.faults.length === 0;
+    engineReader.refuseOthers(Object.keys(engineSettings));
+    const labels = readNodeLabels(engineReader, "labels");
     if (!isReachable) return [];
     return [{ name: name!, host: host!, ...(certPath !== undefined && { certPath }), labels }];
   });
-  for (const part of ["name", "host"] as const) {
-    const all = engines.map((engine) => engine[part]);
-    const twice = all.find((value, index) => all.indexOf(value) < index);
-    if (twice !== undefined) {
-      reader.report(`${key} has the ${part} ${JSON.stringify(twice)} twice, but they must differ`);
+  for (const field of ["name", "host"] as const) {
+    const values = engines.map((engine) => engine[field]);
+    const duplicate = values.find((value, index) => values.indexOf(value) < index);
+    if (duplicate !== undefined) {
+      reader.report(
+        `${key} has the ${field} ${JSON.stringify(duplicate)} twice, but they must differ`,
+      );
     }
   }
   return engines;

@@ -13,15 +13,15 @@ export interface DeclaredEvent {
 }
 
 export function readEvents(reader: SettingsReader, key: string): DeclaredEvent[] {
-  return reader.withinEach(key, "name, payload and coalesce").flatMap((own) => {
-    own.refuseOthers(["name", "payload", "coalesce"]);
-    const { name: given, payload: content = "" } = own.values;
-    const name = readText(own, "name", given, exactText);
-    const payload = readText(own, "payload", content, exactText);
-    const coalesce = own.read("coalesce", false, truth);
+  return reader.withinEach(key, "name, payload and coalesce").flatMap((eventReader) => {
+    eventReader.refuseOthers(["name", "payload", "coalesce"]);
+    const { name: rawName, payload: rawPayload = "" } = eventReader.values;
+    const name = readText(eventReader, "name", rawName, exactText);
+    const payload = readText(eventReader, "payload", rawPayload, exactText);
+    const coalesce = eventReader.read("coalesce", false, truth);
     if (name === undefined || payload === undefined) return [];
-    for (const fault of eventErrors({ name, payload: Buffer.from(payload) })) {
-      reader.report(`${own.prefix.slice(0, -1)}: ${fault}`);
+    for (const error of eventErrors({ name, payload: Buffer.from(payload) })) {
+      reader.report(`${eventReader.prefix.slice(0, -1)}: ${error}`);
     }
     return [{ name, payload, coalesce }];
   });

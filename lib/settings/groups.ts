@@ -17,7 +17,7 @@ export interface JoinerGroup {
 /** The group of the setting `joiners`. */
 export const plainGroup = "joiner";
 
-/** The most joiners of a stack: a Linux bridge has 1024 ports. */
+/** The maximum number of joiners in a stack: a Linux bridge has 1024 ports. */
 export const maxJoiners = 1000;
 
 export function joinerNames(groups: readonly JoinerGroup[], prefix: string): string[] {
@@ -26,7 +26,7 @@ export function joinerNames(groups: readonly JoinerGroup[], prefix: string): str
   );
 }
 
-/** With the seed and the host, which has an address on the bridge even without an agent. */
+/** Includes the seed and the host, which has an address on the bridge even without an agent. */
 export function agentsOnHost(groups: readonly JoinerGroup[]): number {
   return groups.reduce((sum, { count }) => sum + count, 2);
 }

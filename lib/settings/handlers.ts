@@ -8,13 +8,13 @@ import { quote, type Report, SettingsReader } from "./values/reader.ts";
 /** A script that a handler can name. */
 export interface HandlerFile {
   readonly name: string;
-  /** The setting `handlerFolder`, if it is from there. Default: it is from `docker/handlers`. */
+  /** The `handlerFolder` setting, if the script is in that folder. Default: `docker/handlers`. */
   readonly folder?: string;
   readonly isExecutable: boolean;
 }
 
-/** Serf's events about members. */
-const memberEvents = ["join", "leave", "failed", "update", "reap"].map((what) => `member-${what}`);
+/** Serf's membership events. */
+const memberEvents = ["join", "leave", "failed", "update", "reap"].map((kind) => `member-${kind}`);
 
 /** See ParseEventFilter in Serf's cmd/serf/command/agent/event_handler.go. */
 const allowedEvents = `${memberEvents.join(", ")}, user, user:NAME, query, query:NAME and *`;
@@ -24,22 +24,25 @@ export interface Handler {
   readonly name: string;
   /** In the form of Serf's `event_handlers`; at least one. */
   readonly events: readonly string[];
-  /** Seconds after which it is stopped, from 1 to 300. Default: 5. */
+  /** Timeout in seconds, from 1 to 300. Default: 5. */
   readonly timeout: number;
 }
 
-/** The default events of the handlers that come with the project. */
-const usual: ReadonlyMap<string, readonly string[]> = new Map([
+/** The default events of the built-in handlers. */
+const builtInEvents: ReadonlyMap<string, readonly string[]> = new Map([
   ["hosts", memberEvents],
   ["load", ["query:load"]],
 ]);
 
-/** `hosts` is not among them: it runs in every container for every change of the members, too much for many on one host. */
+/**
+ * `hosts` is off by default: it runs in every container on every membership change, which overloads a host with many
+ * members.
+ */
 const defaults = { load: true };
 
-const builtIn = "docker/handlers";
+const builtInFolder = "docker/handlers";
 
-export const handlerForm = `a map from scripts in ${builtIn} to events, for example {"deploy":"user:deploy"}`;
+export const handlerForm = `a map from scripts in ${builtInFolder} to events, for example {"deploy":"user:deploy"}`;
 
 /**
  * Reads the setting `handlers`: a map from names of scripts to an event, several events (a list, or a comma-separated
@@ -47,24 +50,24 @@ export const handlerForm = `a map from scripts in ${builtIn} to events, for exam
  * project, `true` selects their default events.
  *
  * @param folder where missing scripts belong.
- * @returns the handlers sorted by name; they are valid if no fault was reported.
+ * @returns the handlers sorted by name; they are valid if no error was reported.
  */
 export function parseHandlers(
   configured: Readonly<Record<string, unknown>>,
   files: readonly HandlerFile[],
   report: Report,
-  folder = builtIn,
+  folder = builtInFolder,
 ): readonly Handler[] {
-  const all: Readonly<Record<string, unknown>> = { ...defaults, ...configured };
-  return Object.keys(all)
+  const handlers: Readonly<Record<string, unknown>> = { ...defaults, ...configured };
+  return Object.keys(handlers)
     .sort()
     .flatMap((name) => {
-      const isOff = isFlag(all[name], false);
+      const isOff = isFlag(handlers[name], false);
       // A handler can be turned off even if its file is missing.
-      if (isOff && usual.has(name)) return [];
-      const fault = fileError(name, name in configured, files, folder);
-      if (fault !== undefined) report(fault);
-      return isOff ? [] : [parseHandler(name, all[name], report)];
+      if (isOff && builtInEvents.has(name)) return [];
+      const error = fileError(name, name in configured, files, folder);
+      if (error !== undefined) report(error);
+      return isOff ? [] : [parseHandler(name, handlers[name], report)];
     });
 }
 
@@ -89,15 +92,15 @@ function fileError(
     );
   }
   const key = `handlers.${name}`;
-  const file = files.find((one) => one.name === name);
+  const file = files.find((candidate) => candidate.name === name);
   if (file === undefined) {
-    const there = files.map((one) => one.name).sort();
+    const available = files.map((candidate) => candidate.name).sort();
     return isConfigured
-      ? `${key} ${missingScript(folder, name)} ${there.join(", ") || "none"}`
-      : `${key} is on by default, but there is no file ${builtIn}/${name}; ` +
+      ? `${key} ${missingScript(folder, name)} ${available.join(", ") || "none"}`
+      : `${key} is on by default, but there is no file ${builtInFolder}/${name}; ` +
           `restore it or ${setAdvice(key, false)}`;
   }
-  const path = `${file.folder ?? builtIn}/${name}`;
+  const path = `${file.folder ?? builtInFolder}/${name}`;
   return file.isExecutable ? undefined : `${key} is not executable; run \`chmod +x ${path}\``;
 }
 
@@ -105,12 +108,13 @@ const seconds = { ...wholeNumber(1, 300), allowed: "a whole number of seconds fr
 
 function parseHandler(name: string, value: unknown, report: Report): Handler {
   const key = `handlers.${name}`;
-  const isUsual = usual.has(name) && isFlag(value, true);
-  const parts = isMap(value) ? value : isUsual ? {} : { on: value };
-  const own = new SettingsReader(parts, `${key}.`, report);
-  own.refuseOthers(["on", "timeout"]);
-  const timeout = own.read("timeout", 5, seconds);
-  const { on = usual.get(name) } = parts;
+  const usesDefaultEvents = builtInEvents.has(name) && isFlag(value, true);
+  const shorthand = usesDefaultEvents ? {} : { on: value };
+  const parts = isMap(value) ? value : shorthand;
+  const reader = new SettingsReader(parts, `${key}.`, report);
+  reader.refuseOthers(["on", "timeout"]);
+  const timeout = reader.read("timeout", 5, seconds);
+  const { on = builtInEvents.get(name) } = parts;
   const texts = [on].flat();
   const events = texts.every((text) => typeof text === "string")
     ? texts.flatMap((text) => text.split(",").map((event) => event.trim()))
@@ -122,14 +126,14 @@ function parseHandler(name: string, value: unknown, report: Report): Handler {
     report(`${key} is ${quote(value)}, allowed is ${allowed}`);
   }
   events.forEach((event, index) => {
-    const fault = eventError(event, index, events);
-    if (fault !== undefined) report(`${key} has the event ${JSON.stringify(event)}${fault}`);
+    const error = eventError(event, index, events);
+    if (error !== undefined) report(`${key} has the event ${JSON.stringify(event)}${error}`);
   });
   return { name, events, timeout };
 }
 
-/** Why a handler cannot have one of its events, as the rest of a sentence. */
-function eventError(event: string, index: number, all: readonly string[]): string | undefined {
+/** Why an event is invalid for a handler, as the end of the error message. */
+function eventError(event: string, index: number, events: readonly string[]): string | undefined {
   // Serf splits an entry at its first equals sign, and the part before it at commas.
   const isNamed = /^(user|query):[^\s,=\u0000-\u001f\u007f]+$/.test(event);
   if (!isNamed && ![...memberEvents, "user", "query", "*"].includes(event)) {
@@ -139,8 +143,8 @@ function eventError(event: string, index: number, all: readonly string[]): strin
   if (event.startsWith("query:_serf_")) {
     return ", but Serf itself answers the queries that begin with _serf_";
   }
-  if (all.indexOf(event) < index) return " more than once";
-  const wider = all.find(
+  if (events.indexOf(event) < index) return " more than once";
+  const wider = events.find(
     (other) => other !== event && (other === "*" || event.startsWith(`${other}:`)),
   );
   return wider && `, which ${JSON.stringify(wider)} includes; Serf would run it twice`;
@@ -152,39 +156,41 @@ function isFlag(value: unknown, flag: boolean): boolean {
 }
 
 /**
- * The scripts that handlers can name, and what is wrong with the user's folder.
+ * The scripts that handlers can name, and the validation errors of the user's folder.
  *
- * @param own the setting `handlerFolder` as configured.
- * @param secretFileIn finds a file with secrets of the deployment that the image would get from a folder.
+ * @param userFolder the setting `handlerFolder` as configured.
+ * @param secretFileIn finds a file with deployment secrets that would be copied from a folder into the image.
  */
 export function findHandlers(
   dir: string,
-  own: string | undefined,
+  userFolder: string | undefined,
   secretFileIn: (folder: string) => string | undefined,
 ): { readonly files: readonly HandlerFile[]; readonly faults: readonly string[] } {
   const files = readHandlerFiles(dir);
-  // Other paths are refused where the settings are read.
-  if (!own || !isInProject(own)) return { files, faults: [] };
-  const setting = `handlerFolder is ${quote(own)}`;
-  const isThere = statSync(own, { throwIfNoEntry: false })?.isDirectory() ?? false;
-  const found = isThere ? readHandlerFiles(own).map((file) => ({ ...file, folder: own })) : [];
-  const secret = isThere ? secretFileIn(own) : undefined;
-  const faults = [
-    !isThere && `${setting}, but there is no such folder; create it, or name another`,
-    ...found
+  // Other paths are rejected when the settings are parsed.
+  if (!userFolder || !isInProject(userFolder)) return { files, faults: [] };
+  const setting = `handlerFolder is ${quote(userFolder)}`;
+  const exists = statSync(userFolder, { throwIfNoEntry: false })?.isDirectory() ?? false;
+  const userFiles = exists
+    ? readHandlerFiles(userFolder).map((file) => ({ ...file, folder: userFolder }))
+    : [];
+  const secretFile = exists ? secretFileIn(userFolder) : undefined;
+  const errors = [
+    !exists && `${setting}, but there is no such folder; create it, or name another`,
+    ...userFiles
       .filter(({ name }) => files.some((file) => file.name === name))
       .map(
         ({ name }) =>
           `${setting}, whose file ${name} has the name of a built-in handler; rename it`,
       ),
-    secret !== undefined &&
-      `${setting}, and the image would get ${secret} from there, which holds secrets of this deployment; name a folder ` +
+    secretFile !== undefined &&
+      `${setting}, and the image would get ${secretFile} from there, which holds secrets of this deployment; name a folder ` +
         "with nothing but handlers",
   ];
-  return { files: [...files, ...found], faults: faults.filter((fault) => fault !== false) };
+  return { files: [...files, ...userFiles], faults: errors.filter((error) => error !== false) };
 }
 
-/** Whether a path is relative and leads to a folder of the project. */
+/** Whether a path is relative and stays inside the project. */
 export function isInProject(path: string): boolean {
   return /^[^/~]/.test(path) && !path.split("/").includes("..");
 }
@@ -204,7 +210,7 @@ export function readHandlerFiles(
     }));
 }
 
-/** The middle of the error for a handler without a script; the names of the existing ones follow. */
+/** The middle of the error for a handler without a script; the names of the existing scripts follow. */
 function missingScript(folder: string, name: string): string {
   const inFolder = `has no file ${folder}/${name}; there are`;
   // The folder of the built-in handlers is inside the installed package, where users add nothing.

@@ -14,14 +14,14 @@ import { matching, type SettingsReader } from "./values/reader.ts";
 
 export const allContainers = "the containers of the agents are replaced; apps keep running";
 
-/** The seconds of a ttl; undefined if the text is none. */
+/** Converts a `ttl` to seconds; undefined if the string is invalid. */
 export function ttlSeconds(text: string): number | undefined {
   const units: Readonly<Record<string, number>> = { m: 60, h: 3600, d: 86_400 };
   const [, count, unit = ""] = /^([1-9]\d{0,4})([mhd])$/.exec(text) ?? [];
   return count === undefined ? undefined : Number(count) * units[unit]!;
 }
 
-/** What a container can be limited to, with the defaults for agents. */
+/** A container's resource limits, with the defaults for agents. */
 export const limitSettings = {
   memory: integer([32, 65536], {
     description: "Memory in MiB",
@@ -41,7 +41,7 @@ export const limitSettings = {
   }),
 };
 
-/** @param read whether what is not set has its default, or is left out. */
+/** @param read decides whether unset limits get their default or are omitted. */
 export function limits<T>(
   read: (settings: typeof limitSettings, reader: SettingsReader) => T,
   described: Pick<Setting<T>, "description" | "meaning" | "change">,
@@ -52,17 +52,20 @@ export function limits<T>(
     argument: "SerfLimitsArgs",
     allowed: `a map with memory, ${memory.allowed} MiB, and cpus, ${cpus.allowed}`,
     read: (reader, key) => {
-      const own = reader.within(key);
-      own.refuseOthers(Object.keys(limitSettings));
-      return read(limitSettings, own);
+      const limitsReader = reader.within(key);
+      limitsReader.refuseOthers(Object.keys(limitSettings));
+      return read(limitSettings, limitsReader);
     },
   });
 }
 
-/** A group of joiners can have its own. */
+/** A group of joiners can override these settings. */
 export const imageSettings = {
   serfVersion: oneOf(
-    [defaultSerfVersion, ...Object.keys(serfChecksums).filter((one) => one !== defaultSerfVersion)],
+    [
+      defaultSerfVersion,
+      ...Object.keys(serfChecksums).filter((version) => version !== defaultSerfVersion),
+    ],
     { description: "The Serf release in the image", change: baseImage.change },
     refusedSerf,
   ),
@@ -114,7 +117,7 @@ export const swarmSettings = {
   }),
 };
 
-const changesLease = "an empty volume that nothing mounts is replaced";
+const changesOwnershipRecord = "an empty volume that nothing mounts is replaced";
 
 export const leaseSettings = {
   owner: optionalText({
@@ -122,7 +125,7 @@ export const leaseSettings = {
     meaning: "who brought it up first",
     allowed: "at most 64 letters, digits, spaces and characters of . _ @ + -",
     parse: matching(/^[\p{L}\p{N}][\p{L}\p{N} ._@+-]{0,63}$/u),
-    change: changesLease,
+    change: changesOwnershipRecord,
   }),
   ttl: optionalText({
     description:
@@ -130,6 +133,6 @@ export const leaseSettings = {
     meaning: "never",
     allowed: "a whole number of minutes, hours or days, for example 90m, 8h or 3d",
     parse: (received) => (ttlSeconds(received) === undefined ? undefined : received),
-    change: changesLease,
+    change: changesOwnershipRecord,
   }),
 };

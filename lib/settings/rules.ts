@@ -17,13 +17,13 @@ import { tagErrors } from "./readGroups.ts";
 import type { DeploymentFacts, Settings } from "./types.ts";
 import { quote } from "./values/reader.ts";
 
-/** @param isHere whether the engine is on this Linux host. */
+/** @param isLocal whether the engine is on this Linux host. */
 export function contradictions(
   settings: Settings,
-  place: DeploymentFacts,
-  isHere: boolean,
+  facts: DeploymentFacts,
+  isLocal: boolean,
 ): string[] {
-  const { stack, isSecret = (key) => key === "gossipKey" } = place;
+  const { stack, isSecret = (key) => key === "gossipKey" } = facts;
   const { subnet, groups, hostAgent, hostAgentIn, rpcPort, gossipPort, gossipKey } = settings;
   const { dockerHost, dockerCertPath, publishAddress } = settings;
   const names = groups.map(({ name }) => name);
@@ -46,7 +46,7 @@ export function contradictions(
           "set it without --secret, or remove it",
       ),
     settings.tuneKernel &&
-      !isHere &&
+      !isLocal &&
       "tuneKernel is true, but the kernel can be tuned from here only if the engine is on this Linux host; " +
         setAdvice("tuneKernel", false),
     !isStackName(stack) &&
@@ -63,16 +63,16 @@ export function contradictions(
         `${groups.length > 1 ? "joiners and groups have" : "joiners is"} ${joiners}, but subnet ${subnet.cidr} ` +
           `has room for ${subnet.capacity - hosts}; choose a subnet of /${prefixFor(joiners + hosts)} or larger`,
     ...tagErrors(settings.tags, groups),
-    ...appErrors(settings, place),
-    ...autonamingErrors(settings, place.autonaming),
+    ...appErrors(settings, facts),
+    ...autonamingErrors(settings, facts.autonaming),
     settings.join === "gateway" &&
       !hostAgent &&
       "join is gateway, but hostAgent is false, and with gateway all members join the host's agent; " +
         `${setAdvice("hostAgent", true)} or ${assignment("join", "ip")}`,
     hostAgent &&
       hostAgentIn === "process" &&
-      !isHere &&
-      `hostAgentIn is process, but ${whyNoProcess(settings, place)}; ${setAdvice("hostAgentIn", "auto")} or ` +
+      !isLocal &&
+      `hostAgentIn is process, but ${whyNoProcess(settings, facts)}; ${setAdvice("hostAgentIn", "auto")} or ` +
         assignment("hostAgent", false),
     dockerCertPath !== undefined &&
       !dockerHost?.startsWith("tcp://") &&
@@ -91,12 +91,12 @@ export function contradictions(
       gossipPort === settings.hostAgentPort &&
       `gossipPort and hostAgentPort are both ${gossipPort}, but publishAddress is ${publishAddress}, ` +
         `which includes the host's agent at ${subnet.gateway}; ${chooseOther("hostAgentPort", gossipPort)}`,
-  ].filter((fault) => typeof fault === "string");
+  ].filter((error) => typeof error === "string");
 }
 
 /** Why the host's agent cannot be a process, as a part of a sentence. */
-function whyNoProcess({ dockerHost }: Settings, place: DeploymentFacts): string {
-  const { platform, engine, elsewhere } = place;
+function whyNoProcess({ dockerHost }: Settings, facts: DeploymentFacts): string {
+  const { platform, engine, elsewhere } = facts;
   if (platform !== "linux")
     return `on ${platform} this machine cannot reach the containers' network`;
   const host = dockerHost ?? engine?.host ?? defaultHost;
@@ -104,13 +104,13 @@ function whyNoProcess({ dockerHost }: Settings, place: DeploymentFacts): string 
   return `the engine ${where}, where no process can be started from here`;
 }
 
-/** The end of a message on a port that cannot be used. */
+/** The advice that ends an error message about an unusable port. */
 export function chooseOther(setting: string, port: number): string {
   const other = port < 65535 ? port + 1 : port - 1;
   return `choose another, for example ${assignment(setting, other)}`;
 }
 
-/** Pulumi's own setting `pulumi:autonaming`; what is more specific precedes the rest. */
+/** Pulumi's own setting `pulumi:autonaming`; more specific levels take precedence. */
 interface Naming {
   readonly mode?: string;
   readonly pattern?: string;
@@ -119,29 +119,27 @@ interface Naming {
 }
 
 /**
- * Refuses names without a random part for what must exist beside its successor. Pulumi would delete it first, also if it had
- * a name from us: https://github.com/pulumi/pulumi/blob/v3.276.0/pkg/resource/autonaming/strategy.go
+ * Rejects names without a random part for resources that must coexist with their replacement. Pulumi would delete such
+ * a resource first, even if it has an explicit name:
+ * https://github.com/pulumi/pulumi/blob/v3.276.0/pkg/resource/autonaming/strategy.go
  *
- * @param text the setting's value as JSON. Default: Pulumi's own names, which are random.
+ * @param json the setting's value. Default: Pulumi's own names, which are random.
  */
-function autonamingErrors({ swarm, groups }: Settings, text = "{}"): string[] {
-  const naming = JSON.parse(text) as Naming;
+function autonamingErrors({ swarm, groups }: Settings, json = "{}"): string[] {
+  const naming = JSON.parse(json) as Naming;
   const hasApps = groups.some(({ app }) => app && hasInstances(app));
-  const succeeded =
-    swarm === "services"
-      ? [serviceType, serviceConfigType, secretType]
-      : hasApps
-        ? [containerType]
-        : [];
-  return [...new Set(succeeded.flatMap((type) => namingError(type, naming) ?? []))];
+  const containerTypes = hasApps ? [containerType] : [];
+  const replacedTypes =
+    swarm === "services" ? [serviceType, serviceConfigType, secretType] : containerTypes;
+  return [...new Set(replacedTypes.flatMap((type) => namingError(type, naming) ?? []))];
 }
 
 function namingError(type: string, naming: Naming): string | undefined {
   const docker = naming.providers?.["docker"];
-  const ofDocker = ".providers.docker";
+  const dockerPath = ".providers.docker";
   const levels: readonly (readonly [string, Naming | undefined])[] = [
-    [`${ofDocker}.resources["${type}"]`, docker?.resources?.[type]],
-    [ofDocker, docker],
+    [`${dockerPath}.resources["${type}"]`, docker?.resources?.[type]],
+    [dockerPath, docker],
     ["", naming],
   ];
   const randomPart = /\$\{(uuid|(hex|alphanum|string|num)\(\d+\))\}/;
@@ -149,12 +147,12 @@ function namingError(type: string, naming: Naming): string | undefined {
     const value = mode ?? pattern;
     if (value === undefined) continue;
     if (mode === "default" || randomPart.test(pattern ?? "")) return undefined;
-    const [key, better] =
+    const [key, suggestion] =
       mode === undefined ? ["pattern", `'${value}-\${hex(7)}'`] : ["mode", "default"];
     return (
       `pulumi:autonaming${path}.${key} is ${value}, allowed are names with a random part, since Pulumi would otherwise ` +
       "remove what runs before its successor does; run " +
-      `\`${configCommand("set", `--path 'pulumi:autonaming${path || ofDocker}.${key}' ${better}`)}\`, which renames nothing that exists`
+      `\`${configCommand("set", `--path 'pulumi:autonaming${path || dockerPath}.${key}' ${suggestion}`)}\`, which renames nothing that exists`
     );
   }
   return undefined;

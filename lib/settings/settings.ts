@@ -13,101 +13,103 @@ import type { Configured, DeploymentFacts, Settings } from "./types.ts";
 import { readAll } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
 
-/** The configuration is invalid. The message contains every fault. */
+/** The configuration is invalid. The message lists every error. */
 export class SettingsError extends Error {
   override readonly name = "SettingsError";
   readonly faults: readonly string[];
 
-  constructor(faults: readonly string[]) {
+  constructor(errors: readonly string[]) {
     const subject = byUsage("The configuration has", "The arguments have");
     super(
-      faults.length === 1
-        ? `${subject} an error: ${String(faults[0])}`
-        : `${subject} ${faults.length} errors:\n${faults.map((fault) => `  - ${fault}`).join("\n")}`,
+      errors.length === 1
+        ? `${subject} an error: ${String(errors[0])}`
+        : `${subject} ${errors.length} errors:\n${errors.map((error) => `  - ${error}`).join("\n")}`,
     );
-    this.faults = faults;
+    this.faults = errors;
   }
 }
 
 /**
  * @param values by key, without the project's namespace. Unset keys are absent.
- * @throws SettingsError with every fault: the key, the value received and what is allowed.
+ * @throws SettingsError with every error: the key, the value received and what is allowed.
  */
 export function parseSettings(
   values: Readonly<Record<string, string>>,
-  place: DeploymentFacts,
+  facts: DeploymentFacts,
 ): Settings {
   const reader = new SettingsReader(values);
   const configured = readAll(table, reader);
   reader.refuseOthers(Object.keys(table));
   const folder = reader.textOf("handlerFolder");
-  const handlers = parseHandlers(configured.handlers, place.handlerFiles, reader.report, folder);
-  const isHere = isEngineHere(configured, place);
-  const settings = { ...settle(configured, place, isHere), handlers };
-  const faults = [
-    ...(place.fileErrors ?? []),
+  const handlers = parseHandlers(configured.handlers, facts.handlerFiles, reader.report, folder);
+  const isLocal = isEngineOnThisHost(configured, facts);
+  const settings = { ...resolveSettings(configured, facts, isLocal), handlers };
+  const errors = [
+    ...(facts.fileErrors ?? []),
     ...reader.faults,
-    ...contradictions(settings, place, isHere).filter(
-      (fault) => !followsFrom(reader.faults, fault),
+    ...contradictions(settings, facts, isLocal).filter(
+      (error) => !followsFrom(reader.faults, error),
     ),
-    ...topologyErrors(settings, values, place.isSecret),
+    ...topologyErrors(settings, values, facts.isSecret),
   ];
-  if (faults.length > 0) throw new SettingsError(faults);
+  if (errors.length > 0) throw new SettingsError(errors);
   return settings;
 }
 
 /**
- * Whether a contradiction may only be due to a refused setting, which has its default instead: it names that setting, or
- * what that setting is a part of.
+ * Whether a contradiction may be a side effect of a rejected setting, which falls back to its default. That is assumed
+ * if the contradiction names the setting or one of its parents.
  */
-function followsFrom(refusals: readonly string[], contradiction: string): boolean {
-  const named = contradiction.split(" ").filter((word) => word.includes("."));
-  const refused = refusals.map((fault) => fault.slice(0, fault.indexOf(" ")));
-  return refused.some((key) => named.some((name) => key === name || key.startsWith(`${name}.`)));
+function followsFrom(readErrors: readonly string[], contradiction: string): boolean {
+  const mentionedKeys = contradiction.split(" ").filter((word) => word.includes("."));
+  const rejectedKeys = readErrors.map((error) => error.slice(0, error.indexOf(" ")));
+  return rejectedKeys.some((key) =>
+    mentionedKeys.some((name) => key === name || key.startsWith(`${name}.`)),
+  );
 }
 
-function isEngineHere({ dockerHost }: Configured, place: DeploymentFacts): boolean {
-  const { platform, engine, elsewhere, recordedHostAgentIn } = place;
+function isEngineOnThisHost({ dockerHost }: Configured, facts: DeploymentFacts): boolean {
+  const { platform, engine, elsewhere, recordedHostAgentIn } = facts;
   if (recordedHostAgentIn !== undefined) return recordedHostAgentIn === "process";
-  const isLocal = isLocalEngine(dockerHost ?? engine?.host);
-  return platform === "linux" && isLocal && elsewhere === undefined;
+  const hasLocalAddress = isLocalEngine(dockerHost ?? engine?.host);
+  return platform === "linux" && hasLocalAddress && elsewhere === undefined;
 }
 
 /** Resolves the settings that depend on other settings or on where the engine is. */
-function settle(
+function resolveSettings(
   configured: Configured,
-  place: DeploymentFacts,
-  isHere: boolean,
+  facts: DeploymentFacts,
+  isLocal: boolean,
 ): Omit<Settings, "handlers"> {
   const { groups, hostAgentIn, maxUnavailable } = configured;
   const joiners = configured.joiners ?? (groups.length > 0 ? 0 : 3);
-  const automatic = isHere ? "process" : "container";
-  const plain = { tags: {}, image: {}, on: {} };
-  const all = [
-    { ...plain, name: plainGroup, count: joiners },
+  const defaultHostAgentKind = isLocal ? "process" : "container";
+  const groupDefaults = { tags: {}, image: {}, on: {} };
+  const allGroups = [
+    { ...groupDefaults, name: plainGroup, count: joiners },
     ...groups,
     ...(configured.balancer
-      ? [{ ...plain, name: balancerGroup, count: configured.balancer.count ?? 1 }]
+      ? [{ ...groupDefaults, name: balancerGroup, count: configured.balancer.count ?? 1 }]
       : []),
   ];
-  const { stack, recorded = {}, taken } = place;
+  const { stack, recorded = {}, taken } = facts;
   return {
     ...configured,
     ...allocate(configured, {
       stack,
-      joiners: all.reduce((sum, { count }) => sum + count, configured.engines.length),
+      joiners: allGroups.reduce((sum, { count }) => sum + count, configured.engines.length),
       instances: maxInstances(groups),
       recorded,
-      taken: withOwnPorts(configured, taken),
+      taken: withConfiguredPorts(configured, taken),
     }),
-    groups: all,
-    hostAgentIn: hostAgentIn === "auto" ? automatic : hostAgentIn,
+    groups: allGroups,
+    hostAgentIn: hostAgentIn === "auto" ? defaultHostAgentKind : hostAgentIn,
     maxUnavailable: maxUnavailable === "all" ? undefined : maxUnavailable,
   };
 }
 
-/** Adds the configured ports, so that no other port of the stack is chosen to be the same. */
-function withOwnPorts(
+/** Adds the configured ports to the used ones, so that no automatically chosen port collides with them. */
+function withConfiguredPorts(
   configured: Configured,
   taken: UsedAddresses = noUsedAddresses,
 ): UsedAddresses {
@@ -117,14 +119,14 @@ function withOwnPorts(
   return together(taken, { subnets: [], ports: new Set(ports.filter((port) => port !== auto)) });
 }
 
-/** The several engines in a stack's configuration, as far as they are valid. */
+/** The valid entries of the `engines` setting. */
 export function configuredEngines(values: Readonly<Record<string, string>>): readonly Engine[] {
   return readAll(table, new SettingsReader(values)).engines;
 }
 
 /** The engine in a stack's configuration, if it is valid. It is needed before the configuration is validated. */
 export function configuredEngine(values: Readonly<Record<string, string>>): EngineHost | undefined {
-  const all = readAll(table, new SettingsReader(values));
-  const { engines, dockerHost: host, dockerCertPath: certPath } = all;
+  const configured = readAll(table, new SettingsReader(values));
+  const { engines, dockerHost: host, dockerCertPath: certPath } = configured;
   return engines[0] ?? (host === undefined ? undefined : { host, certPath });
 }

@@ -1,4 +1,4 @@
-/** What is wrong with a stack's file as a whole, where Pulumi says nothing. */
+/** Errors in a stack's configuration file that Pulumi does not report. */
 import { existsSync } from "node:fs";
 import { isPair, parse, parseDocument, visit } from "yaml";
 import { readYaml } from "../host/projectFiles.ts";
@@ -10,13 +10,13 @@ export function stackFileErrors(file: string): string[] {
   return existsSync(file) ? errorsIn(file, readYaml(file)) : [];
 }
 
-/** Other keys beside the section `config` may be the user's own, for example a map that the section merges. */
+/** Other top-level keys are allowed: they may be the user's own, for example a map that `config` merges. */
 export function errorsIn(file: string, text: string): string[] {
   let content: unknown;
   try {
     content = parse(text, { merge: true });
   } catch {
-    // Pulumi reports what is not YAML.
+    // Pulumi reports invalid YAML.
   }
   if (!isMap(content)) return [];
   const misplaced = Object.keys(content)
@@ -26,12 +26,12 @@ export function errorsIn(file: string, text: string): string[] {
         `${file} has ${key} outside of its section config, where Pulumi ignores it; move it, indented, below the ` +
         "line `config:`",
     );
-  return [...misplaced, ...respelledTexts(text)];
+  return [...misplaced, ...respellingErrors(text)];
 }
 
-/** The texts of apps of which Pulumi passes on something else, such as 7 for 007. Only the file has the original. */
-function respelledTexts(text: string): string[] {
-  const faults: string[] = [];
+/** Errors for app values that Pulumi would alter, such as 007 to 7. Only the file has the original spelling. */
+function respellingErrors(text: string): string[] {
+  const errors: string[] = [];
   visit(parseDocument(text), {
     Scalar(key, { type, source = "" }, path) {
       const keys = path.filter(isPair).map((pair) => String(pair.key));
@@ -43,15 +43,15 @@ function respelledTexts(text: string): string[] {
         ["environment", "command"].includes(kind);
       if (key === "key" || !isText || type !== "PLAIN" || !isRespelled(source)) return;
       const entry = ["groups", ...keys.slice(2, 6)].join(".");
-      faults.push(
+      errors.push(
         `${entry} has ${source}, which YAML takes for a number and spells differently; quote it`,
       );
     },
   });
-  return faults;
+  return errors;
 }
 
-/** Whether Go's YAML reads a text as a whole number that it would write in another way. */
+/** Whether Go's YAML parser reads a string as an integer that it would print differently. */
 function isRespelled(text: string): boolean {
   const isNumber =
     /^[-+]?(0x[\da-f_]+|0o?[0-7_]+|0b[01_]+|\d[\d_]*|\d[\d_]*(\.[\d_]*)?e[-+]?\d+)$/i.test(text);

@@ -1,19 +1,19 @@
-/** Texts as YAML and Pulumi pass them on, and settings that are lists and maps of them. */
+/** Strings as YAML and Pulumi deliver them, and settings that are lists or maps of strings. */
 import { byUsage, configCommand } from "../host/advice.ts";
 import { isMap, parseJson } from "../host/json.ts";
 import { json, type Setting } from "./values/kinds.ts";
 import { type Form, quote, type SettingsReader } from "./values/reader.ts";
 
-/** What a change of an app does that its containers are made from. */
+/** The effect of changing a setting that an app's containers are created from. */
 export const newInstances = "new instances start; the old ones end when the new ones answer";
 
-/** The same where only one of the two may run. */
+/** Like {@link newInstances}, for apps whose old and new instances must not overlap. */
 export const successors = "the old instances end, and new ones start in their place";
 
 type Described = Pick<Setting<unknown>, "description" | "allowed"> &
   Partial<Pick<Setting<unknown>, "argument" | "change">>;
 
-/** A list of texts; numbers and booleans, as YAML has them, count as text. */
+/** A list of strings. YAML numbers and booleans are converted to strings. */
 export function texts(described: Described) {
   return json<readonly string[]>("array", {
     argument: "readonly string[]",
@@ -36,22 +36,22 @@ export function textsByName(described: Described, names: Form<string>, values?: 
   });
 }
 
-/** Reads a map from names to strings, and refuses each entry by itself. */
+/** Reads a map from names to strings, and reports each invalid entry separately. */
 export function readTexts(
   reader: SettingsReader,
   key: string,
   names: Form<string>,
   values: Form<string> = { allowed: "a string", parse: (text) => text },
-  spelling = plainText,
+  toText = plainText,
 ): Record<string, string> {
   const entries = Object.entries(reader.readMap(key)).flatMap(([name, value]) => {
     const setting = `${key}.${name}`;
     if (names.parse(name) === undefined) {
-      const found = `${reader.prefix}${key} has the name ${quote(name)}`;
-      reader.report(`${found}, allowed are ${names.allowed}`);
+      const problem = `${reader.prefix}${key} has the name ${quote(name)}`;
+      reader.report(`${problem}, allowed are ${names.allowed}`);
       return [];
     }
-    const text = readText(reader, setting, value, spelling);
+    const text = readText(reader, setting, value, toText);
     if (text === undefined) return [];
     const isAllowed = values.parse(text) !== undefined;
     if (!isAllowed) reader.refuse(setting, text, values.allowed);
@@ -65,14 +65,14 @@ export function readText(
   reader: SettingsReader,
   key: string,
   value: unknown,
-  spelling = plainText,
+  toText = plainText,
 ): string | undefined {
-  const text = spelling(value);
+  const text = toText(value);
   if (text === undefined) reader.report(textError(`${reader.prefix}${key}`, value));
   return text;
 }
 
-/** Reads the setting `secrets`, whose values no message ever contains. */
+/** Reads the `secrets` setting. Error messages never contain its values. */
 export function readSecrets(reader: SettingsReader, key: string): Readonly<Record<string, string>> {
   const values = parseJson(reader.textOf(key) ?? "{}");
   if (!isMap(values)) {
@@ -99,7 +99,7 @@ export function isSecretName(text: string): boolean {
   return /^[\w.-]+$/.test(text);
 }
 
-/** How a secret is set: by standard input, since other users see a program's arguments. */
+/** The command that sets a secret. It reads standard input, because other users can see a process's arguments. */
 export function setSecret(name: string): string {
   return byUsage(
     `\`${configCommand("set", `--secret --path secrets.${name}`)}\``,
@@ -108,7 +108,7 @@ export function setSecret(name: string): string {
 }
 
 /**
- * The fault of a value that is no text.
+ * The error for a value that is not a string.
  *
  * YAML turns unquoted text into numbers, booleans and dates, and Pulumi passes on the result: 1.10 becomes 1.1, 007
  * becomes 7, True becomes true. The original spelling is lost.
@@ -117,34 +117,34 @@ function textError(key: string, value: unknown): string {
   if (value === null || value === undefined) {
     return `${key} has no value; set one, or "" for an empty string`;
   }
-  const found = `${key} is ${JSON.stringify(value)}`;
-  if (typeof value === "object") return `${found}, allowed is a string`;
+  const problem = `${key} is ${JSON.stringify(value)}`;
+  if (typeof value === "object") return `${problem}, allowed is a string`;
   const reason =
     typeof value === "string"
       ? "which Pulumi has made from an unquoted date"
       : "which is not a string, and YAML may have changed its spelling";
   return (
-    `${found}, ${reason}; quote it in the stack's file, or run ` +
+    `${problem}, ${reason}; quote it in the stack's file, or run ` +
     `${byUsage(`\`${configCommand("set", `--path --type string ${key} TEXT`)}\``, "a string")}`
   );
 }
 
-/** Go's format of a time; see `unmarshalObject` in Pulumi's sdk/go/common/resource/config/object.go. */
+/** Go's time format; see `unmarshalObject` in Pulumi's sdk/go/common/resource/config/object.go. */
 const pulumiDate = /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(\.\d+)? [+-]\d{4} \S+$/;
 
-/** Whether a key cannot have been an unquoted number, boolean or null, whose spelling YAML does not keep either. */
+/** Whether a key cannot have been an unquoted number, boolean or null, whose spelling YAML also loses in keys. */
 export function isPlainKey(key: string): boolean {
   return !/^(true|false|-inf|nan|[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?)$/i.test(key);
 }
 
-/** The text of a value that must be a string. */
+/** The value if it was written as a string, otherwise undefined. */
 export function exactText(value: unknown): string | undefined {
   return typeof value === "string" && !pulumiDate.test(value) ? value : undefined;
 }
 
 /**
- * The text of a value that may be written without quotes; undefined if it has several spellings. `stackFile.ts` finds the
- * whole numbers that were written in another way.
+ * Converts a value that may be unquoted to a string; undefined if its spelling is ambiguous. `stackFile.ts` detects
+ * integers that were spelled differently.
  */
 function plainText(value: unknown): string | undefined {
   const isPlain = typeof value === "boolean" || Number.isSafeInteger(value);

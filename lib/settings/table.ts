@@ -1,4 +1,4 @@
-/** All settings. `npm run generate` writes from them what Pulumi.yaml and the documents say. */
+/** All settings. `npm run generate` writes their descriptions into Pulumi.yaml and the documentation. */
 import { allowedEngineHosts } from "../docker/host.ts";
 import { allowedSubnets, isAddress, planSubnet } from "../docker/subnet.ts";
 import { allowedGuests, gossipPort as agentPort, isGuestName, profiles } from "../serf/config.ts";
@@ -37,7 +37,7 @@ const rotates = "the key rotates; nothing is restarted";
 const added = "joiners are added or removed; no other member is touched";
 const hostAgentOnly = "the host's agent is restarted";
 const seedOnly = "the seed's container is replaced";
-const anotherEngine =
+const movesToAnotherEngine =
   "the stack moves to another engine: destroy it first, unless it is another manager of its Swarm";
 
 /** Adds `auto` to the allowed values, and makes it the default. */
@@ -114,9 +114,9 @@ export const table = {
     description: "The address of the Docker engine",
     meaning: "the docker client's engine",
     allowed: allowedEngineHosts,
-    change: anotherEngine,
+    change: movesToAnotherEngine,
   }),
-  dockerCertPath: optionalText({ ...engineSettings.certPath, change: anotherEngine }),
+  dockerCertPath: optionalText({ ...engineSettings.certPath, change: movesToAnotherEngine }),
   engines: json("array", {
     argument: "readonly SerfEngineArgs[]",
     description:
@@ -162,7 +162,7 @@ export const table = {
     allowed: "a map from scripts to the events that they handle",
     change:
       "running agents reload it; a new or changed script is part of a new image, which replaces the members",
-    // The scripts that there are decide what is allowed in it; see settings.ts.
+    // The allowed values depend on which scripts exist; see settings.ts.
     read: (reader, key) =>
       reader.textOf(key) === undefined ? {} : reader.within(key, handlerForm).values,
   }),
@@ -187,8 +187,8 @@ export const table = {
     read: (reader, key) =>
       reader.readList(key).flatMap((name, index) => {
         if (isGuestName(name)) return [name];
-        const found = `${key}[${index}] is ${JSON.stringify(name)}`;
-        reader.report(`${found}, allowed is a name with a letter or a digit`);
+        const problem = `${key}[${index}] is ${JSON.stringify(name)}`;
+        reader.report(`${problem}, allowed is a name with a letter or a digit`);
         return [];
       }),
   }),

@@ -1,4 +1,4 @@
-/** What is wrong where members run: as services of a Swarm, in containers on several engines, or on one. */
+/** Validation rules for each topology: Swarm services, containers on several engines, or a single engine. */
 import { isDeepStrictEqual } from "node:util";
 import { configCommand, setAdvice, unsetAdvice } from "../host/advice.ts";
 import { type App, appSettings } from "./apps/app.ts";
@@ -9,8 +9,8 @@ import type { DeploymentFacts, Settings } from "./types.ts";
 import { readAll } from "./values/kinds.ts";
 import { quote, SettingsReader } from "./values/reader.ts";
 
-/** Where members run: why settings have no meaning there, and why no gateway can be joined. */
-interface Place {
+/** Where members run, with the reasons why some settings do not apply and why `join: gateway` is unavailable. */
+interface Topology {
   readonly name: string;
   readonly meaningless: Partial<Record<keyof typeof table, string>>;
   readonly joining?: string;
@@ -18,7 +18,7 @@ interface Place {
 
 const noAddress = "a service's ports are published on all addresses of its nodes, so none is";
 
-const services: Place = {
+const services: Topology = {
   name: "swarm is services",
   meaningless: {
     gossipPort: noAddress,
@@ -37,7 +37,7 @@ const noPort = "members reach each other on the cluster's network, so no port is
 const separate =
   "the agents of the hosts are containers with addresses of their own on the cluster's network";
 
-const severalEngines: Place = {
+const severalEngines: Topology = {
   name: "engines are set",
   meaningless: {
     gossipPort: noPort,
@@ -54,7 +54,7 @@ const severalEngines: Place = {
 
 const noPull = "one engine does not pull the image";
 
-const oneEngine: Place = {
+const oneEngine: Topology = {
   name: "neither engines nor swarm is set",
   meaningless: {
     registry: noPull,
@@ -77,18 +77,18 @@ export function topologyErrors(
         `Swarm; ${unsetAdvice("engines")} or ${unsetAdvice("swarm")}`,
     ];
   }
-  const ofContainers = engines.length > 0 ? severalEngines : oneEngine;
-  const { name: place, meaningless, joining } = isServices ? services : ofContainers;
+  const containerTopology = engines.length > 0 ? severalEngines : oneEngine;
+  const { name: topology, meaningless, joining } = isServices ? services : containerTopology;
   return [
     ...Object.entries(meaningless)
       .filter(([key]) => values[key] && values[key] !== table[key as keyof typeof table].default)
       .map(([key, reason]) => {
         const value = /^registry(User|Password)$/.test(key) ? "set" : quote(values[key]);
-        return `${key} is ${value}, but ${place}, and ${reason}; ${unsetAdvice(key)}`;
+        return `${key} is ${value}, but ${topology}, and ${reason}; ${unsetAdvice(key)}`;
       }),
     isSpread(settings) &&
       settings.registry === undefined &&
-      `${place}, but registry is not set, from which the nodes pull the image; ` +
+      `${topology}, but registry is not set, from which the nodes pull the image; ` +
         `${setAdvice("registry", "registry.example:5000/serf")} with your own`,
     registryUser !== undefined &&
       registryPassword === undefined &&
@@ -113,8 +113,8 @@ export function topologyErrors(
       ),
     settings.join === "gateway" &&
       joining !== undefined &&
-      `join is gateway, but ${place}, ${joining}; ${unsetAdvice("join")}`,
-  ].filter((fault) => typeof fault === "string");
+      `join is gateway, but ${topology}, ${joining}; ${unsetAdvice("join")}`,
+  ].filter((error) => typeof error === "string");
 }
 
 /** Whether members run on several hosts: on several engines, or on the nodes of a Swarm. */
@@ -122,9 +122,9 @@ export function isSpread({ engines, swarm }: Pick<Settings, "engines" | "swarm">
   return engines.length > 0 || swarm === "services";
 }
 
-// What an app cannot have where its instances run on several hosts, and why, with what to do.
+// App settings that are unsupported on several hosts, each with the reason and the fix.
 
-const onSeveralHosts = {
+const unsupportedOnSeveralHosts = {
   sharedVolumes:
     "the instances run on several hosts, each with volumes of its own; remove it, and keep these files in a storage that " +
     "all hosts reach",
@@ -132,36 +132,36 @@ const onSeveralHosts = {
     "only on one engine apps can have networks of their own; remove it, or give the app a stack of its own",
 };
 
-const ofServices = (reason: string) =>
+const serviceRefusal = (reason: string) =>
   `swarm is services, and ${reason}; remove it, or list the nodes in engines instead`;
 
-const asServices = {
-  volumes: ofServices("Swarm may start a task on a node that does not have its data"),
-  assets: ofServices("Swarm starts the tasks before they can get files"),
-  minUptime: ofServices("Swarm decides when a task is running"),
-  stopFirst: ofServices("the new service of an app is healthy before the old one stops"),
-  release: ofServices("Swarm starts the instances by itself, so run the command before `up`"),
-  schedule: ofServices("Swarm starts a task again or never, but not on a schedule"),
-  // A Swarm replaces the balancers, and one with a fault in its configuration answers nobody.
-  haproxy: ofServices("HAProxy cannot check it before it replaces what runs"),
+const unsupportedAsServices = {
+  volumes: serviceRefusal("Swarm may start a task on a node that does not have its data"),
+  assets: serviceRefusal("Swarm starts the tasks before they can get files"),
+  minUptime: serviceRefusal("Swarm decides when a task is running"),
+  stopFirst: serviceRefusal("the new service of an app is healthy before the old one stops"),
+  release: serviceRefusal("Swarm starts the instances by itself, so run the command before `up`"),
+  schedule: serviceRefusal("Swarm starts a task again or never, but not on a schedule"),
+  // Swarm replaces the balancers, and a balancer with an invalid configuration serves no requests.
+  haproxy: serviceRefusal("HAProxy cannot check it before it replaces what runs"),
 };
 
 const emptyApp = readAll(appSettings, new SettingsReader({}));
 
-/** What an app cannot have where its instances run, as the rest of a sentence. */
+/** Errors for app settings that the topology does not support, without the app's key prefix. */
 export function appTopologyErrors(app: App, settings: Settings): string[] {
-  const refused: Partial<Record<keyof App, string>> = {
-    ...(isSpread(settings) && onSeveralHosts),
-    ...(settings.swarm === "services" && asServices),
+  const unsupported: Partial<Record<keyof App, string>> = {
+    ...(isSpread(settings) && unsupportedOnSeveralHosts),
+    ...(settings.swarm === "services" && unsupportedAsServices),
   };
-  // Without a balancer nobody reads the lines of HAProxy's configuration.
-  return (Object.keys(refused) as (keyof App)[])
+  // Without a balancer the HAProxy configuration lines are unused.
+  return (Object.keys(unsupported) as (keyof App)[])
     .filter((key) => key !== "haproxy" || settings.balancer)
     .filter((key) => !isDeepStrictEqual(app[key], emptyApp[key]))
     .map((key) => {
-      // Commands and lines for HAProxy may have a password.
+      // Commands and HAProxy lines may contain a password.
       const value = key === "release" || key === "haproxy" ? "set" : quote(app[key]);
-      return `${key} is ${value}, but ${refused[key]!}`;
+      return `${key} is ${value}, but ${unsupported[key]!}`;
     });
 }
 
@@ -169,13 +169,13 @@ export function balancerTopologyErrors(balancer: Balancer, settings: Settings): 
   if (!isSpread(settings)) return [];
   const { address, count, haproxy, stats, tls } = balancer;
   const isServices = settings.swarm === "services";
-  const place = isServices
+  const topology = isServices
     ? "swarm is services, where each node has a balancer"
     : "engines are set, and two balancers share the ports of one host";
   const published = "but swarm is services, whose ports are open on all addresses of their nodes";
   return [
     count !== undefined &&
-      `balancer.count is ${count}, but ${place}; ${unsetAdvice("balancer.count")}`,
+      `balancer.count is ${count}, but ${topology}; ${unsetAdvice("balancer.count")}`,
     isServices &&
       tls?.authority &&
       `balancer.tls.email is ${tls.authority.email}, but swarm is services, where each node has a balancer of its own, ` +
@@ -188,6 +188,8 @@ export function balancerTopologyErrors(balancer: Balancer, settings: Settings): 
       stats !== undefined &&
       `balancer.stats is ${stats}, ${published}, and the statistics are not for everybody; ` +
         unsetAdvice("balancer.stats"),
-    isServices && haproxy !== undefined && `balancer.haproxy is set, but ${asServices.haproxy}`,
-  ].filter((fault) => typeof fault === "string");
+    isServices &&
+      haproxy !== undefined &&
+      `balancer.haproxy is set, but ${unsupportedAsServices.haproxy}`,
+  ].filter((error) => typeof error === "string");
 }

@@ -11,7 +11,7 @@ export type Configured = Values<typeof table>;
 /** A process on this machine, or a container on the host network of the engine's host. */
 export type HostAgentKind = Exclude<Configured["hostAgentIn"], "auto">;
 
-/** A valid configuration, in which the settings are resolved that depend on others or on the place of deployment. */
+/** A valid configuration, with the settings resolved that depend on other settings or on the environment. */
 export interface Settings
   extends
     Omit<
@@ -19,7 +19,7 @@ export interface Settings
       "joiners" | "groups" | "handlers" | "hostAgentIn" | "maxUnavailable" | keyof Allocation
     >,
     Allocation {
-  /** All groups of joiners; the first one is that of the setting `joiners`, the last one the balancer's if there is one. */
+  /** All groups of joiners. The first is the group of the `joiners` setting; the balancer's group, if any, is last. */
   readonly groups: readonly AppGroup[];
   readonly handlers: readonly Handler[];
   readonly hostAgentIn: HostAgentKind;
@@ -35,29 +35,36 @@ export interface ClusterSettings extends Omit<
   readonly groups: readonly JoinerGroup[];
 }
 
-/** The place of a deployment. */
+/** Facts about the environment of a deployment that validation depends on. */
 export interface DeploymentFacts {
   readonly stack: string;
   readonly platform: NodeJS.Platform;
   /** The scripts that handlers can name. */
   readonly handlerFiles: readonly HandlerFile[];
-  /** What is wrong with the stack's file as a whole. Default: nothing. */
+  /** File-level errors of the stack's configuration file. Default: none. */
   readonly fileErrors?: readonly string[];
   /** The docker client's engine. Default: the one at the local socket. */
   readonly engine?: EngineHost | undefined;
-  /** Why the engine is not on this Linux host, although its address is local; see `whyElsewhere`. Default: it may be. */
+  /**
+   * Why the engine is not on this Linux host although its address is local; see `whyElsewhere`. Default: no known
+   * reason.
+   */
   readonly elsewhere?: string | undefined;
-  /** Where the host's agent runs according to the state, if the engine cannot be asked. Default: the engine decides. */
+  /**
+   * Where the host agent runs according to the state, if the engine is unreachable. Default: derived from the engine.
+   */
   readonly recordedHostAgentIn?: HostAgentKind | undefined;
   /** The subnet and the ports according to the state. Default: none. */
   readonly recorded?: RecordedAllocation;
-  /** The subnets and ports of others. Default: none, or the engine has not been asked. */
+  /** The subnets and ports already in use. Default: none, or the engine was not queried. */
   readonly taken?: UsedAddresses | undefined;
   /** The value of `pulumi:autonaming` as JSON. Default: not set. */
   readonly autonaming?: string | undefined;
-  /** The bytes of the file at a path; `folder`, or undefined if there is nothing. Default: there is a small file. */
+  /**
+   * A file's size in bytes; `folder` for a folder, undefined if the path does not exist. Default: assumes a small file.
+   */
   readonly sizeOf?: (path: string) => number | "folder" | undefined;
-  /** A file with secrets of the deployment that an image could get. Default: there is none. */
+  /** Finds a file with deployment secrets that could be copied into an image. Default: finds none. */
   readonly secretFileIn?: (folder: string, dockerfile?: string) => string | undefined;
   /** Whether Pulumi stores a setting, or a part of it, encrypted. Default: only the gossip key. */
   readonly isSecret?: (key: string) => boolean;

@@ -1,4 +1,4 @@
-/** The setting `app` of a group: the container of the user's own that runs beside each of its members. */
+/** The setting `app` of a group: the user's container that runs beside each member. */
 import { haproxyLines } from "./balancer.ts";
 import {
   flag,
@@ -24,7 +24,7 @@ const hostName: Form<string> = {
   parse: (received) => matching(hostPattern)(received)?.toLowerCase(),
 };
 
-const otherRoute = "the balancer reloads; no request fails";
+const reloadsBalancer = "the balancer reloads; no request fails";
 
 const port = wholeNumber(1, 65535);
 
@@ -43,7 +43,10 @@ function volumes(description: string, change: string, names = volumeName) {
   );
 }
 
-/** In MB, of all `files` of an app. Pulumi keeps their content in the state, and needs about 60 times as much memory. */
+/**
+ * The total size limit of an app's `files`, in MB. Pulumi stores their content in the state, and needs about 60 times
+ * as much memory.
+ */
 export const filesLimit = 10;
 
 export const appSettings = {
@@ -61,7 +64,7 @@ export const appSettings = {
     meaning: "none; then image or build must be set",
     allowed: "the name or a network alias of containers, for example api",
     parse: matching(/^[a-zA-Z0-9][\w.-]*$/),
-    change: otherRoute,
+    change: reloadsBalancer,
   }),
   port: optionalText({
     ...port,
@@ -74,7 +77,7 @@ export const appSettings = {
     meaning: "the port accepts connections",
     allowed: "a path that begins with /, without spaces",
     parse: matching(/^\/\S*$/),
-    change: otherRoute,
+    change: reloadsBalancer,
   }),
   host: {
     type: "string",
@@ -83,9 +86,9 @@ export const appSettings = {
     allowed: `${hostName.allowed}; or a list of them`,
     default: "",
     meaning: "any",
-    change: otherRoute,
+    change: reloadsBalancer,
     read: (reader, key) => {
-      // An empty list is no host name either: the app would get all requests.
+      // An empty list is rejected as well: the app would get all requests.
       if (!/^\[[^\]]/.test(reader.textOf(key) ?? "")) {
         return reader.read<string | undefined>(key, undefined, hostName);
       }
@@ -95,20 +98,20 @@ export const appSettings = {
   } satisfies Setting<string | readonly string[] | undefined>,
   redirect: flag(false, {
     description: "Whether requests for its other host names are redirected to the first",
-    change: otherRoute,
+    change: reloadsBalancer,
   }),
   path: optionalText({
     description: "With what the path of these requests begins",
     meaning: "any",
     allowed: "a path that begins with /, of letters, digits and characters of . _ ~ / -",
     parse: matching(/^\/[\w.~/-]*$/),
-    change: otherRoute,
+    change: reloadsBalancer,
   }),
   stripPath: flag(false, {
     description: "Whether the app gets these requests without that beginning",
-    change: otherRoute,
+    change: reloadsBalancer,
   }),
-  haproxy: haproxyLines("these requests", otherRoute),
+  haproxy: haproxyLines("these requests", reloadsBalancer),
   tcp: optionalText({
     ...port,
     description: "The balancer's port for an app that does not speak HTTP",
@@ -117,7 +120,7 @@ export const appSettings = {
   }),
   internal: flag(false, {
     description: "Whether only other apps reach it, although it has a check",
-    change: otherRoute,
+    change: reloadsBalancer,
   }),
   after: texts({
     description: "The groups whose apps must answer before it starts",
@@ -176,7 +179,7 @@ export const appSettings = {
   detachedVolumes: volumes(
     "Previous entries of volumes or sharedVolumes without whose data the app may start; the volumes stay on the engine",
     "nothing by itself",
-    // The volume for a folder of an image is named after the folder.
+    // A volume that an image declares is named after its folder.
     { allowed: "letters, digits and dashes", parse: matching(/^[a-zA-Z0-9-]+$/) },
   ),
   assets: optionalText({
@@ -240,7 +243,7 @@ export function secretsOf({ secrets, secretEnvironment }: App): string[] {
   return [...new Set([...secrets, ...Object.values(secretEnvironment)])];
 }
 
-/** Whether the cluster runs the app's containers, and not its user. */
+/** Whether the app's containers are managed by the cluster rather than by the user. */
 export function hasInstances({ container }: App): boolean {
   return container === undefined;
 }

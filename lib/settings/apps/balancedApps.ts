@@ -1,35 +1,38 @@
-/** What a balancer knows of the apps that it sends requests to. */
+/** The balancer's view of the apps that it routes requests to. */
 
-/** The app of a group, as far as the balancer has to know it. */
+/** The parts of a group's app that the balancer needs. */
 export interface BalancedApp {
   readonly group: string;
-  /** The path that an instance answers with a status from 200 to 399 when it works. Default: it accepts connections. */
+  /** The health check path; a status from 200 to 399 is healthy. Default: a TCP connection check. */
   readonly check?: string | undefined;
-  /** The host name of the requests that it gets, or several; `*.` stands for all names below one. Default: any. */
+  /** The host name or names routed to the app; `*.` matches all subdomains. Default: any. */
   readonly host?: string | readonly string[] | undefined;
-  /** Whether requests with another of these names are redirected to the first. Default: they are not. */
+  /** Whether requests for the other host names are redirected to the first. Default: no. */
   readonly redirect?: true | undefined;
-  /** How the path of the requests that it gets begins. Default: any. */
+  /** The path prefix routed to the app. Default: any. */
   readonly path?: string | undefined;
-  /** Whether it gets them without that beginning. Default: it gets them as they are. */
+  /** Whether the prefix is stripped from requests. Default: no. */
   readonly stripPath?: true | undefined;
-  /** Lines of HAProxy's own language for these requests. Default: none. */
+  /** Raw HAProxy configuration lines for the app's requests. Default: none. */
   readonly haproxy?: string | undefined;
-  /** The host's port whose TCP connections it gets, instead of HTTP requests. */
+  /** The host port whose TCP connections are forwarded to the app, instead of HTTP requests. */
   readonly tcp?: number | undefined;
-  /** The port for them in the balancer's container. Default: it follows from the order of the host's ports. */
+  /** The matching port in the balancer's container. Default: derived from the order of the host ports. */
   readonly tcpInside?: number | undefined;
-  /** The port at which its {@link instances} listen. */
+  /** The port on which the app's {@link instances} listen. */
   readonly port?: number | undefined;
-  /** Whether it is checked, but gets no requests. Default: no. */
+  /** Whether the app is health-checked, but gets no requests. Default: no. */
   readonly isInternal?: boolean | undefined;
-  /** The network that it has instead of the cluster's. */
+  /** The network that the app uses instead of the cluster's. */
   readonly network?: string | undefined;
   /** The instances that the cluster runs in containers of its own. Default: none. */
   readonly instances?: readonly BalancedInstance[] | undefined;
-  /** `HOST:PORT` on the cluster's network of others, which the program in the folder `balancer` looks for. Default: none. */
+  /**
+   * `HOST:PORT` of unmanaged instances on the cluster's network, which the Go program in
+   * `components/apps/images/balancer` discovers. Default: none.
+   */
   readonly hosts?: readonly string[] | undefined;
-  /** The names of the user's own agents, whose tags may name more of them; * stands for any characters. Default: none. */
+  /** The names of the user's own agents, whose tags may announce more instances; `*` is a wildcard. Default: none. */
   readonly guests?: readonly string[] | undefined;
 }
 
@@ -37,8 +40,8 @@ export interface BalancedApp {
 export interface BalancedInstance {
   /** For example `web-1`. */
   readonly id: string;
-  /** Its name on the cluster's network that no other container ever has, for example the start of its ID. */
+  /** A name on the cluster's network that is never reused by another container, for example a prefix of its ID. */
   readonly host: string;
-  /** Where it answered last. */
+  /** The address at which the instance last responded. */
   readonly address: string;
 }

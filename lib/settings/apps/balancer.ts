@@ -1,4 +1,4 @@
-/** The setting `balancer`. What HAProxy is told of it is in `config.ts`. */
+/** The `balancer` setting. `lib/apps/balancer/config.ts` generates HAProxy's configuration from it. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { ContainerLimits } from "../../docker/limits.ts";
@@ -12,6 +12,7 @@ import {
   readAll,
   type Setting,
   text,
+  type Values,
   wholeNumber,
 } from "../values/kinds.ts";
 import { SettingsReader } from "../values/reader.ts";
@@ -161,8 +162,8 @@ function isCertificate(pem: string): boolean {
 }
 
 /**
- * A setting that is undefined instead of its default. The states of running stacks have the balancer's settings, so a new one
- * must be undefined as long as it is not set.
+ * Makes a setting undefined when it has its default. Deployed stacks store the balancer's settings in their state, so a
+ * new setting must be undefined while it is unset.
  */
 function unlessDefault<T>(setting: Setting<T>): Setting<T | undefined> {
   return {
@@ -174,10 +175,10 @@ function unlessDefault<T>(setting: Setting<T>): Setting<T | undefined> {
   };
 }
 
-/** Lines of HAProxy's own language. It checks them itself; see `lib/apps/balancer/deliver.ts`. */
-export function haproxyLines(what: string, change: string) {
+/** Raw HAProxy configuration lines. HAProxy validates them; see `lib/apps/balancer/deliver.ts`. */
+export function haproxyLines(subject: string, change: string) {
   return optionalText({
-    description: `Lines of HAProxy's configuration for ${what}`,
+    description: `Lines of HAProxy's configuration for ${subject}`,
     meaning: "none",
     allowed: "lines that HAProxy accepts",
     parse: (received) => received,
@@ -186,62 +187,79 @@ export function haproxyLines(what: string, change: string) {
 }
 
 /** The setting `balancer`, with its defaults. */
-export type Balancer = NonNullable<ReturnType<typeof parseBalancer>>;
+export interface Balancer extends Values<typeof balancerSettings> {
+  readonly tls: BalancerTls | undefined;
+}
 
 /** The setting `balancer.tls`. */
-export type BalancerTls = NonNullable<ReturnType<typeof parseTls>>;
+export interface BalancerTls {
+  readonly port: number;
+  readonly certificate: string | undefined;
+  /** The ACME server that issues certificates for the hosts that `certificate` does not cover. */
+  readonly authority?: {
+    readonly email: string;
+    readonly directory: string;
+    readonly root: string | undefined;
+  };
+  readonly redirect: boolean;
+}
 
 /**
  * Reads the setting `balancer`.
  *
  * @param value as configured: the {@link balancerSettings}, and `tls` with the {@link tlsSettings}.
- * @param report receives each fault as a sentence that begins with the setting.
+ * @param report receives each error as a sentence that begins with the setting.
  * @returns undefined if there is no balancer.
  */
 export function parseBalancer(
   value: Readonly<Record<string, unknown>>,
-  report: (fault: string) => void,
-) {
+  report: (error: string) => void,
+): Balancer | undefined {
   if (Object.keys(value).length === 0) return undefined;
-  const own = new SettingsReader(value, "balancer.", report);
-  own.refuseOthers([...Object.keys(balancerSettings), "tls"]);
-  const { count, port, address, image, ...others } = readAll(balancerSettings, own);
+  const reader = new SettingsReader(value, "balancer.", report);
+  reader.refuseOthers([...Object.keys(balancerSettings), "tls"]);
+  const { count, port, address, image, ...others } = readAll(balancerSettings, reader);
   if (count !== undefined && others.stats === ports[1]) {
     report(
       `balancer.stats is ${others.stats}, but balancer.count is ${count}, and the second balancer has the next port; choose a lower one`,
     );
   }
-  const tls = parseTls(own.readMap("tls"), report);
-  // In the order in which the states of running stacks have them.
+  const tls = parseTls(reader.readMap("tls"), report);
+  // The key order matches the state of deployed stacks.
   return { count, port, address, tls, ...others, image };
 }
 
-function parseTls(value: Readonly<Record<string, unknown>>, report: (fault: string) => void) {
+function parseTls(
+  value: Readonly<Record<string, unknown>>,
+  report: (error: string) => void,
+): BalancerTls | undefined {
   if (Object.keys(value).length === 0) return undefined;
-  const own = new SettingsReader(value, "balancer.tls.", report);
-  own.refuseOthers(Object.keys(tlsSettings));
-  const all = readAll(tlsSettings, own);
-  const { email, directory, directoryRoot: root, redirect, ...others } = all;
-  if ((others.certificate ?? own.textOf("email")) === undefined) {
+  const reader = new SettingsReader(value, "balancer.tls.", report);
+  reader.refuseOthers(Object.keys(tlsSettings));
+  const configured = readAll(tlsSettings, reader);
+  const { email, directory, directoryRoot: root, redirect, ...others } = configured;
+  if ((others.certificate ?? reader.textOf("email")) === undefined) {
     report(
       "balancer.tls has neither email nor certificate; set email to your address, and certificates are ordered for all hosts",
     );
   }
   return {
     ...others,
-    // The ACME server that issues certificates for the hosts of which `certificate` is not.
     ...(email !== undefined && { authority: { email, directory, root } }),
     redirect,
   };
 }
 
-/** KiB for a connection: 40 as long as it has requests, and 12 as a silent websocket. */
-const perConnection = 40;
+/** KiB per connection: 40 while it carries requests. An idle WebSocket needs 12. */
+const memoryPerConnection = 40;
 
 /** MiB for the agent, and for the HAProxy processes apart from their connections. */
-const idle = 128;
+const baseMemory = 128;
 
 export function balancerLimits({ maxConnections }: Balancer): ContainerLimits {
-  // Up to two processes from before a reload keep theirs.
-  return { memory: idle + Math.ceil((2 * maxConnections * perConnection) / 1024), cpus: 4 };
+  // Up to two processes from before a reload keep their connections.
+  return {
+    memory: baseMemory + Math.ceil((2 * maxConnections * memoryPerConnection) / 1024),
+    cpus: 4,
+  };
 }

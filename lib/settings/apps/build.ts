@@ -1,4 +1,4 @@
-/** The setting `build` of an app: a folder, or a map with the words that Docker Compose has for it. */
+/** The setting `build` of an app: a folder, or a map with Docker Compose's keys. */
 import { normalize } from "node:path/posix";
 import type { ImageSource } from "../../docker/images/buildContext.ts";
 import { newInstances, texts, textsByName } from "../strings.ts";
@@ -8,7 +8,7 @@ import { matching } from "../values/reader.ts";
 const context = {
   description: "The folder that the build can read",
   allowed: "the path of a folder, for example ./web, ../web, /srv/web or ~/web",
-  // `~ann` would be the home folder of somebody else.
+  // `~ann` would be another user's home folder.
   parse: matching(/^(?!~(?!\/))[^\n]+$/),
   change: newInstances,
 };
@@ -75,11 +75,12 @@ export const buildSetting: Setting<ImageSource | undefined> = {
       const folder = reader.read<string | undefined>(key, undefined, form);
       return folder === undefined ? undefined : { context: folder, args: {} };
     }
-    const own = reader.within(key);
-    own.refuseOthers(Object.keys(buildSettings));
-    const { context: folder = "", secrets, ssh, ...others } = readAll(buildSettings, own);
+    const buildReader = reader.within(key);
+    buildReader.refuseOthers(Object.keys(buildSettings));
+    const { context: folder = "", secrets, ssh, ...others } = readAll(buildSettings, buildReader);
     for (const [index, entry] of ssh.entries()) {
-      if (!sshEntry.pattern.test(entry)) own.refuse(`ssh[${index}]`, entry, sshEntry.allowed);
+      if (!sshEntry.pattern.test(entry))
+        buildReader.refuse(`ssh[${index}]`, entry, sshEntry.allowed);
     }
     return {
       context: folder,

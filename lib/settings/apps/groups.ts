@@ -16,9 +16,8 @@ export interface AppGroup extends JoinerGroup {
 export const balancerGroup = "balancer";
 
 /**
- * The tag of members that have an app: the port at which it answers, and how it is reached. The app of a member of this
- * project has a name on the cluster's network that follows from its member's, so `80` is enough; `HOST:80` names another
- * host, and `:80` the address of the member itself.
+ * The tag that holds the address of a member's app. For this project's members the app's network name derives from the
+ * member's name, so `80` is enough. `HOST:80` names another host, and `:80` the member's own address.
  */
 export const appTag = "app";
 
@@ -28,17 +27,17 @@ export function appTags({ app }: AppGroup): Record<string, string> {
   return { [appTag]: container === undefined ? String(port) : `${container}:${port}` };
 }
 
-/** How many containers of apps there can be: while an app changes, the old and the new ones run at the same time. */
+/** The maximum number of app containers. During a release the old and the new instances run at the same time. */
 export function maxInstances(groups: readonly AppGroup[]): number {
   return (
     2 * groups.reduce((sum, { app, count }) => sum + (app && hasInstances(app) ? count : 0), 0)
   );
 }
 
-/** The names on the engine of the networks that apps have for themselves; that of the cluster begins them. */
+/** The Docker names of the apps' dedicated networks, prefixed with the name of the cluster's network. */
 export function appNetworks(groups: readonly AppGroup[], network: string): string[] {
-  const own = new Set(groups.flatMap(({ app }) => app?.network ?? []));
-  return [...own].map((name) => `${network}-${name}`);
+  const names = new Set(groups.flatMap(({ app }) => app?.network ?? []));
+  return [...names].map((name) => `${network}-${name}`);
 }
 
 /** The apps that a balancer can send requests to: all but workers. */
@@ -47,62 +46,68 @@ export function balancedApps(groups: readonly AppGroup[]): BalancedApp[] {
     if (app?.port === undefined) return [];
     const { port, check, host, path, tcp, container, haproxy, network } = app;
     const hosts = container !== undefined && count > 0 ? [`${container}:${port}`] : [];
-    // What is not set is left out, so that it changes nothing of a running stack.
+    // Unset options are omitted, so that they cause no diff in a deployed stack.
     const redirect = app.redirect || undefined;
     const stripPath = app.stripPath || undefined;
     const isInternal = app.internal || undefined;
-    const ways = { host, redirect, path, stripPath, tcp, isInternal, haproxy, network };
-    return [{ group, port, check, ...ways, hosts }];
+    const routing = { host, redirect, path, stripPath, tcp, isInternal, haproxy, network };
+    return [{ group, port, check, ...routing, hosts }];
   });
 }
 
 export function readApp(group: SettingsReader): App {
-  const own = group.within("app", "a map with image or build, port and others");
-  const app = readAll(appSettings, own);
-  own.refuseOthers(Object.keys(appSettings));
-  // A setting that was refused would count as missing.
-  const others = own.faults.length === 0 ? combinationErrors(app, Object.keys(own.values)) : [];
-  for (const fault of others) group.report(`${group.prefix}app${fault}`);
+  const appReader = group.within("app", "a map with image or build, port and others");
+  const app = readAll(appSettings, appReader);
+  appReader.refuseOthers(Object.keys(appSettings));
+  // A rejected setting would be reported again as missing.
+  const conflicts =
+    appReader.faults.length === 0 ? combinationErrors(app, Object.keys(appReader.values)) : [];
+  for (const error of conflicts) group.report(`${group.prefix}app${error}`);
   return app;
 }
 
-/** What can be set for containers that the cluster does not run. */
-const ofAnyContainer = [
+/** The settings that also apply to containers that the cluster does not manage. */
+const unmanagedContainerKeys = [
   ...["image", "build", "container", "port", "check", "host", "redirect", "path", "stripPath"],
   ...["haproxy", "tcp", "internal"],
 ];
 
-/** What does not fit together, as the rest of a sentence; the keys are those of all that is set. */
+/** Errors for conflicting settings, without the app's key prefix. `keys` lists the settings that are set. */
 function combinationErrors(app: App, keys: readonly string[]): string[] {
   const { image, container, port, check, host, path, tcp, schedule } = app;
   const [build, haproxy] = [app.build?.context, app.haproxy && "set"];
   const shown = { image, build, container, check, host, path, tcp, haproxy };
-  const having = (...settings: (keyof typeof shown)[]) =>
+  const describeSet = (...settings: (keyof typeof shown)[]) =>
     settings
       .filter((key) => shown[key] !== undefined)
       .map((key) => `${key} is ${String(shown[key])}`);
-  const [source, another] = having("image", "build", "container");
-  const [fromOutside] = having("host", "path", "tcp");
-  const [needsPort] = having("container", "check", "host", "path", "tcp", "haproxy");
-  const [needsHttp] = having("check", "host", "path");
+  const [source, secondSource] = describeSet("image", "build", "container");
+  const [externalRoute] = describeSet("host", "path", "tcp");
+  const [needsPort] = describeSet("container", "check", "host", "path", "tcp", "haproxy");
+  const [needsHttp] = describeSet("check", "host", "path");
   const folders = [app.volumes, app.sharedVolumes].flatMap(Object.values<string>);
-  const shared = folders.find((folder, index) => folders.indexOf(folder) !== index);
-  const twice = Object.keys(app.secretEnvironment).find((name) => name in app.environment);
-  const ofOthers = ["port", "after", "release", "stopFirst", "minUptime"].find((key) =>
+  const duplicateFolder = folders.find((folder, index) => folders.indexOf(folder) !== index);
+  const duplicateVariable = Object.keys(app.secretEnvironment).find(
+    (name) => name in app.environment,
+  );
+  const nonJobKey = ["port", "after", "release", "stopFirst", "minUptime"].find((key) =>
     keys.includes(key),
   );
-  const ofSchedule = Object.keys(scheduleSettings).find(
+  const jobOnlyKey = Object.keys(scheduleSettings).find(
     (key) => key !== "schedule" && keys.includes(key),
   );
   return [
     app.internal &&
-      fromOutside &&
-      `.internal is true, but ${fromOutside}, which is for requests from outside; remove one`,
+      externalRoute &&
+      `.internal is true, but ${externalRoute}, which is for requests from outside; remove one`,
     source === undefined &&
       " has no image, build or container; set one of them, for example image: nginx:1.29",
-    another && `.${source!}, and ${another}, but an app has one of them; remove the other`,
-    shared && `.volumes has ${shared} twice, but a folder has one volume; choose another folder`,
-    twice && `.secretEnvironment has ${twice}, and so has environment; remove it from one of them`,
+    secondSource &&
+      `.${source!}, and ${secondSource}, but an app has one of them; remove the other`,
+    duplicateFolder &&
+      `.volumes has ${duplicateFolder} twice, but a folder has one volume; choose another folder`,
+    duplicateVariable &&
+      `.secretEnvironment has ${duplicateVariable}, and so has environment; remove it from one of them`,
     needsPort && port === undefined && `.${needsPort}, but port is not set; set the app's port`,
     app.redirect &&
       (typeof host !== "object" || isWildcard(host[0]!)) &&
@@ -115,17 +120,17 @@ function combinationErrors(app: App, keys: readonly string[]): string[] {
       needsHttp &&
       `.${needsHttp}, but tcp is ${tcp}, and only HTTP has it; remove one`,
     schedule !== undefined &&
-      ofOthers &&
-      `.schedule is set, but a job gets no requests and has no part in a release; remove ${ofOthers}`,
+      nonJobKey &&
+      `.schedule is set, but a job gets no requests and has no part in a release; remove ${nonJobKey}`,
     schedule === undefined &&
       container === undefined &&
-      ofSchedule &&
-      `.${ofSchedule} is set, but schedule is not; set it, for example "0 3 * * *"`,
+      jobOnlyKey &&
+      `.${jobOnlyKey} is set, but schedule is not; set it, for example "0 3 * * *"`,
     ...(container === undefined ? [] : keys)
-      .filter((key) => !ofAnyContainer.includes(key))
+      .filter((key) => !unmanagedContainerKeys.includes(key))
       .map(
         (key) =>
           `.${key} is set, but ${container!} is a container of your own, which it does not concern; remove it`,
       ),
-  ].filter((fault) => typeof fault === "string");
+  ].filter((error) => typeof error === "string");
 }

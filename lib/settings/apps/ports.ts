@@ -5,9 +5,9 @@ import type { Balancer } from "./balancer.ts";
 export const httpPort = 8080;
 export const httpsPort = 8443;
 export const statsPort = 8404;
-/** Of HAProxy's own commands; only programs in the container reach it. */
+/** The port of HAProxy's runtime API; reachable only inside the container. */
 export const statusPort = 8405;
-/** Where the program in the folder `balancer` answers an ACME server; only HAProxy reaches it. */
+/** The port on which `components/apps/images/balancer` answers ACME challenges; only HAProxy reaches it. */
 export const challengePort = 8406;
 
 /** The first port in the container for TCP connections of apps. */
@@ -19,7 +19,7 @@ export function tcpPorts(apps: readonly BalancedApp[]) {
     .flatMap(({ group, tcp: port, tcpInside }) =>
       port === undefined ? [] : [{ group, port, tcpInside }],
     )
-    .sort((one, other) => one.port - other.port)
+    .sort((a, b) => a.port - b.port)
     .map(({ group, port, tcpInside }, index) => ({
       group,
       port,
@@ -27,7 +27,7 @@ export function tcpPorts(apps: readonly BalancedApp[]) {
     }));
 }
 
-/** The ports of the host that the balancer takes: each with the setting that names it, and the port in the container. */
+/** The host ports that the balancer publishes, each with its setting and its container port. */
 export function wantedPorts(
   { address, port, tls, stats, count = 1 }: Balancer,
   apps: readonly BalancedApp[],
@@ -37,9 +37,9 @@ export function wantedPorts(
     wanted.push({ setting: "balancer.tls.port", address, port: tls.port, internal: httpsPort });
   }
   for (let index = 0; stats !== undefined && index < count; index++) {
-    // Whoever reaches the statistics can read them, so they are not for other hosts.
-    const place = { address: "127.0.0.1", port: stats + index, internal: statsPort };
-    wanted.push({ setting: "balancer.stats", ...place });
+    // The statistics have no authentication, so they are published only on loopback.
+    const binding = { address: "127.0.0.1", port: stats + index, internal: statsPort };
+    wanted.push({ setting: "balancer.stats", ...binding });
   }
   for (const { group, ...ports } of tcpPorts(apps)) {
     wanted.push({ setting: `groups.${group}.app.tcp`, address, ...ports });

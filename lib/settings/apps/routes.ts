@@ -6,19 +6,19 @@ import { wantedPorts } from "./ports.ts";
 
 /** The requests that an app gets for one of its host names. */
 export interface Route {
-  /** Unlike that of any other route. */
+  /** Unique among all routes. */
   readonly name: string;
   readonly app: BalancedApp;
   /** Default: any. */
   readonly host: string | undefined;
 }
 
-/** The routes of HTTP requests, the first that fits first: by the most exact host name, then by the longest path. */
+/** The HTTP routes in matching order: the most specific host name first, then the longest path. */
 export function httpRoutes(apps: readonly BalancedApp[]): Route[] {
-  // A host name has up to 253 letters.
-  const exactness = (host = "") => (host === "" || isWildcard(host) ? host.length : 1000);
+  // A host name has up to 253 characters.
+  const specificity = (host = "") => (host === "" || isWildcard(host) ? host.length : 1000);
   const rank = ({ host, app: { path = "" } }: Route) =>
-    1_000_000 * exactness(host) + withoutSlash(path).length;
+    1_000_000 * specificity(host) + withoutSlash(path).length;
   return httpApps(apps)
     .flatMap((app) =>
       hostsOf(app).map((host, index) => ({
@@ -27,10 +27,10 @@ export function httpRoutes(apps: readonly BalancedApp[]): Route[] {
         host,
       })),
     )
-    .sort((one, other) => rank(other) - rank(one) || (one.name < other.name ? -1 : 1));
+    .sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : 1));
 }
 
-/** The host names of requests from outside for which an ACME server issues certificates: without wildcards. */
+/** The external host names for which an ACME server issues certificates. Wildcards are excluded. */
 export function certifiedHosts(apps: readonly BalancedApp[]): string[] {
   const hosts = httpRoutes(apps).flatMap(({ host }) => host ?? []);
   return [...new Set(hosts)].filter((host) => !isWildcard(host)).sort();
@@ -41,7 +41,7 @@ export function hostsOf({ host }: Pick<BalancedApp, "host">): readonly (string |
   return typeof host === "object" ? host : [host];
 }
 
-/** The first that is no wildcard: the app knows itself by it. */
+/** The app's canonical host name: the first that is not a wildcard. */
 export function mainHost(app: Pick<BalancedApp, "host">): string | undefined {
   return hostsOf(app).find((host) => host !== undefined && !isWildcard(host));
 }
@@ -55,30 +55,33 @@ function httpApps(apps: readonly BalancedApp[]): BalancedApp[] {
   return [...chosen, ...(silent.length === 1 ? silent : [])];
 }
 
-/** The apps with a port to which the balancer sends nothing, although their settings do not say so. */
+/** The apps that have a port and are not marked `internal`, but get no traffic from the balancer. */
 export function internalApps(apps: readonly BalancedApp[]): BalancedApp[] {
   const http = httpApps(apps);
   return apps.filter((app) => app.tcp === undefined && !app.isInternal && !http.includes(app));
 }
 
 /**
- * An app wants HTTP requests if it has a check, a host or a path. One that has only a port may as well be a database. It is
- * `silent` if it could be the one for all other requests: if no app has them, and no other has a host of its own.
+ * An app is `chosen` for HTTP requests if it has a check, a host or a path. An app with only a port might be a
+ * database. Such an app is `silent` if it could be the default backend: no chosen app is the default, and none has a
+ * host.
  */
 function candidates(apps: readonly BalancedApp[]) {
   const http = apps.filter(({ tcp, isInternal }) => tcp === undefined && !isInternal);
-  const wants = ({ check, host, path }: BalancedApp) => (check ?? host ?? path) !== undefined;
-  const chosen = http.filter(wants);
-  const isWhole = chosen.some(({ host, path }) => host !== undefined || path === undefined);
-  return { chosen, silent: isWhole ? [] : http.filter((app) => !wants(app)) };
+  const wantsHttp = ({ check, host, path }: BalancedApp) => (check ?? host ?? path) !== undefined;
+  const chosen = http.filter(wantsHttp);
+  const hasDefaultOrHost = chosen.some(
+    ({ host, path }) => host !== undefined || path === undefined,
+  );
+  return { chosen, silent: hasDefaultOrHost ? [] : http.filter((app) => !wantsHttp(app)) };
 }
 
-/** The faults of apps that want the same requests, and of ports that are wanted twice. */
+/** Errors for apps that claim the same requests, and for ports that are claimed twice. */
 export function routeErrors(balancer: Balancer, apps: readonly BalancedApp[]): string[] {
   const { chosen, silent } = candidates(apps);
-  const faults: string[] = [];
+  const errors: string[] = [];
   if (silent.length > 1) {
-    faults.push(
+    errors.push(
       `${silent.map(({ group }) => `groups.${group}.app`).join(" and ")} have only a port, which does not say who gets ` +
         "the requests from outside; give that one a check, for example " +
         `${assignment(`groups.${silent[0]!.group}.app.check`, "/")}`,
@@ -88,19 +91,19 @@ export function routeErrors(balancer: Balancer, apps: readonly BalancedApp[]): s
   const claim = (wanted: string, setting: string, advice: string) => {
     const owner = owners.get(wanted);
     if (owner === undefined) owners.set(wanted, setting);
-    else faults.push(`${owner} and ${setting} both want ${wanted}; ${advice}`);
+    else errors.push(`${owner} and ${setting} both want ${wanted}; ${advice}`);
   };
   for (const app of chosen) {
     const advice = "give one of them another host or path, or make it internal";
-    for (const wanted of wantedBy(app)) claim(wanted, `groups.${app.group}.app`, advice);
+    for (const wanted of claimedRequests(app)) claim(wanted, `groups.${app.group}.app`, advice);
   }
   for (const { setting, port } of wantedPorts(balancer, apps)) {
     claim(`port ${port}`, setting, "choose another port for one of them");
   }
-  return faults;
+  return errors;
 }
 
-function wantedBy(app: BalancedApp): string[] {
+function claimedRequests(app: BalancedApp): string[] {
   const { path } = app;
   return hostsOf(app).map((host) => {
     if (host === undefined && path === undefined) return "the requests that no other app gets";

@@ -14,23 +14,23 @@ import { type AppGroup, appTag, balancedApps, maxInstances } from "./groups.ts";
 import { wantedPorts } from "./ports.ts";
 import { certifiedHosts, hostsOf, internalApps, isWildcard, routeErrors } from "./routes.ts";
 
-export function appErrors(settings: Settings, place: DeploymentFacts): string[] {
+export function appErrors(settings: Settings, facts: DeploymentFacts): string[] {
   const { groups, secrets, subnet } = settings;
   const names = Object.keys(secrets);
-  const most = maxInstances(groups);
+  const peakInstances = maxInstances(groups);
   return [
     ...balancerErrors(settings),
     ...afterErrors(groups),
     names.length > 0 &&
-      !place.isSecret?.("secrets") &&
+      !facts.isSecret?.("secrets") &&
       `secrets has ${names.join(", ")} in plain text, where anybody who can read the stack's configuration can see it; ` +
         `choose another value, and set it with ${setSecret(names[0]!)}`,
-    ...groups.flatMap((group) => groupErrors(group, settings, place)),
-    most > dynamicCapacity(subnet) &&
-      `groups have ${most / 2} instances of apps, and while one changes there are twice as many, but subnet ` +
+    ...groups.flatMap((group) => groupErrors(group, settings, facts)),
+    peakInstances > dynamicCapacity(subnet) &&
+      `groups have ${peakInstances / 2} instances of apps, and while one changes there are twice as many, but subnet ` +
         `${subnet.cidr} has ${dynamicCapacity(subnet)} addresses for them; choose a subnet of ` +
-        `/${prefixFor(0, most)} or larger`,
-  ].filter((fault) => typeof fault === "string");
+        `/${prefixFor(0, peakInstances)} or larger`,
+  ].filter((error) => typeof error === "string");
 }
 
 function groupErrors(
@@ -46,7 +46,7 @@ function groupErrors(
   const secretFile = build && !isMissing && secretFileIn?.(build.context, build.dockerfile);
   const isUnknown = (secret: string) => !Object.hasOwn(settings.secrets, secret);
   const known = Object.keys(settings.secrets).join(", ") || "there is none";
-  // Without the value: users put the secret itself there.
+  // The message omits the value, because users put the secret itself there by mistake.
   const notAName = (key: string) =>
     `${setting}.${key} is not the name of an entry of secrets (${known}); store the value with ${setSecret("NAME")}, and put NAME here`;
   const unknownSecrets = (key: string, names: readonly string[]) =>
@@ -58,8 +58,8 @@ function groupErrors(
           : notAName(`${key}[${names.indexOf(secret)}]`),
       );
   return [
-    ...appTopologyErrors(app, settings).map((fault) => `${setting}.${fault}`),
-    // Nobody else could ask whether the app answers.
+    ...appTopologyErrors(app, settings).map((error) => `${setting}.${error}`),
+    // Only the balancer could run the app's health check on that network.
     network &&
       !isSpread(settings) &&
       port !== undefined &&
@@ -71,7 +71,7 @@ function groupErrors(
     secretFile &&
       `${setting}.build is ${build.context}, and the image could get ${secretFile} from there, which holds secrets of this ` +
         "deployment; name a folder with nothing but the app, for example ./web",
-    ...filesErrors(app, sizeOf).map((fault) => `${setting}.files ${fault}`),
+    ...filesErrors(app, sizeOf).map((error) => `${setting}.files ${error}`),
     appTag in tags &&
       port !== undefined &&
       `groups.${name}.tags.${appTag} is ${JSON.stringify(tags[appTag])}, but the group has an app, whose port is in ` +
@@ -84,14 +84,14 @@ function groupErrors(
   ];
 }
 
-/** Each as the rest of a sentence that begins with the setting. */
+/** The errors of `files`, without the setting's key. */
 function filesErrors({ files }: App, sizeOf: NonNullable<DeploymentFacts["sizeOf"]>): string[] {
   const entries = Object.entries(files).map(([path, source]) => ({
     path,
     source,
     size: sizeOf(source),
   }));
-  const faults = entries.flatMap(({ path, source, size }) => {
+  const errors = entries.flatMap(({ path, source, size }) => {
     if (size === undefined)
       return `has ${path}: ${source}, but there is no such file; name another`;
     return size === "folder"
@@ -99,7 +99,7 @@ function filesErrors({ files }: App, sizeOf: NonNullable<DeploymentFacts["sizeOf
       : [];
   });
   const megabytes = entries.reduce((sum, { size }) => sum + Number(size), 0) / 2 ** 20;
-  if (faults.length > 0 || megabytes <= filesLimit) return faults;
+  if (errors.length > 0 || megabytes <= filesLimit) return errors;
   const { source } = entries.toSorted((a, b) => Number(b.size) - Number(a.size))[0]!;
   return [
     `has ${Math.ceil(megabytes)} MB, allowed are ${filesLimit} MB together; copy ${source} into the image instead`,
@@ -107,15 +107,17 @@ function filesErrors({ files }: App, sizeOf: NonNullable<DeploymentFacts["sizeOf
 }
 
 function afterErrors(groups: readonly AppGroup[]): string[] {
-  const afterOf = ({ app }: AppGroup) => app?.after ?? [];
-  const faults = groups
+  const dependenciesOf = ({ app }: AppGroup) => app?.after ?? [];
+  const errors = groups
     .flatMap((group) =>
-      afterOf(group).map((name) => {
+      dependenciesOf(group).map((name) => {
         const setting = `groups.${group.name}.app.after has ${quote(name)}`;
-        const other = groups.find((one) => one.name === name);
+        const other = groups.find((candidate) => candidate.name === name);
         if (other?.app === undefined) {
-          const all = groups.filter((one) => one.app && one !== group).map((one) => one.name);
-          return `${setting}, allowed are the other groups with an app: ${all.join(", ") || "there is none"}`;
+          const allowedNames = groups
+            .filter((candidate) => candidate.app && candidate !== group)
+            .map((candidate) => candidate.name);
+          return `${setting}, allowed are the other groups with an app: ${allowedNames.join(", ") || "there is none"}`;
         }
         if (!hasInstances(other.app)) {
           return `${setting}, whose container is your own, and may start at any time; remove it`;
@@ -126,21 +128,22 @@ function afterErrors(groups: readonly AppGroup[]): string[] {
         return other.count === 0 && `${setting}, but groups.${name}.count is 0; remove one of them`;
       }),
     )
-    .filter((fault) => fault !== false);
-  if (faults.length > 0) return faults;
-  // Whoever waits for nobody, and for whom nobody waits, is in no circle; then the same holds for others.
-  const circle = groups.reduce(
+    .filter((error) => error !== false);
+  if (errors.length > 0) return errors;
+  // A group without dependencies or without dependents is not in a cycle. Removing such groups repeatedly leaves the
+  // cycles.
+  const cycle = groups.reduce(
     (rest) =>
       rest.filter(
         (group) =>
-          rest.some(({ name }) => afterOf(group).includes(name)) &&
-          rest.some((other) => afterOf(other).includes(group.name)),
+          rest.some(({ name }) => dependenciesOf(group).includes(name)) &&
+          rest.some((other) => dependenciesOf(other).includes(group.name)),
       ),
     groups,
   );
-  if (circle.length === 0) return [];
-  const links = circle.map(
-    (group) => `groups.${group.name}.app.after is ${afterOf(group).join(", ")}`,
+  if (cycle.length === 0) return [];
+  const links = cycle.map(
+    (group) => `groups.${group.name}.app.after is ${dependenciesOf(group).join(", ")}`,
   );
   return [`${links.join(", and ")}, so that each waits for itself; remove one`];
 }
@@ -149,7 +152,7 @@ function balancerErrors(settings: Settings): string[] {
   const { groups, balancer } = settings;
   if (balancer === undefined) return [];
   const apps = balancedApps(groups);
-  const misplaced = balancerTopologyErrors(balancer, settings);
+  const topologyErrors = balancerTopologyErrors(balancer, settings);
   return [
     ...routeErrors(balancer, apps),
     apps.length === 0 &&
@@ -157,28 +160,28 @@ function balancerErrors(settings: Settings): string[] {
         unsetAdvice("balancer"),
     ...portErrors(settings, apps),
     certificateError(settings),
-    balancer.tls?.authority && misplaced.length === 0 && orderError(balancer.tls, apps),
-    ...misplaced,
-  ].filter((fault) => typeof fault === "string");
+    balancer.tls?.authority && topologyErrors.length === 0 && acmeError(balancer.tls, apps),
+    ...topologyErrors,
+  ].filter((error) => typeof error === "string");
 }
 
-/** The ports of the balancer that the cluster itself takes. */
+/** Errors for balancer ports that collide with the cluster's own ports. */
 function portErrors(settings: Settings, apps: readonly BalancedApp[]): string[] {
-  // Only on one engine they are ports of the host.
+  // The cluster uses host ports only on a single engine.
   if (isSpread(settings)) return [];
   const { balancer, gossipPort, rpcPort, hostAgent } = settings;
-  const own = new Map([[gossipPort, "gossipPort"]]);
-  if (hostAgent) own.set(rpcPort, "rpcPort");
+  const clusterPorts = new Map([[gossipPort, "gossipPort"]]);
+  if (hostAgent) clusterPorts.set(rpcPort, "rpcPort");
   return wantedPorts(balancer!, apps)
-    .filter(({ port }) => own.has(port))
+    .filter(({ port }) => clusterPorts.has(port))
     .map(
       ({ setting, port }) =>
-        `${own.get(port)!} and ${setting} are both ${port}, but they must differ`,
+        `${clusterPorts.get(port)!} and ${setting} are both ${port}, but they must differ`,
     );
 }
 
-/** What has no certificate although an authority is to issue them. */
-function orderError({ certificate, authority }: BalancerTls, apps: readonly BalancedApp[]) {
+/** The error if ACME is configured but cannot issue the certificates that the apps need. */
+function acmeError({ certificate, authority }: BalancerTls, apps: readonly BalancedApp[]) {
   const email = `balancer.tls.email is ${authority!.email}`;
   const wildcard = apps.flatMap(hostsOf).find((host = "") => isWildcard(host));
   if (wildcard !== undefined && certificate === undefined) {
@@ -205,25 +208,25 @@ function certificateError({ balancer, secrets }: Settings): string | undefined {
   if (pem === undefined) {
     return `balancer.tls.certificate is ${name}, which is not in secrets; ${advice}`;
   }
-  const fault = pemError(pem);
-  return fault && `secrets.${name} ${fault}; ${advice}`;
+  const error = pemError(pem);
+  return error && `secrets.${name} ${error}; ${advice}`;
 }
 
-/** What visitors of the apps will notice. An `up` goes on, since it may mend something else. */
+/** Problems that visitors of the apps will notice. They do not stop an `up`, which may fix something else. */
 export function appWarnings({ balancer, secrets }: Settings, now = new Date()): string[] {
   const name = balancer?.tls?.certificate;
   const pem = name && secrets[name];
-  // HAProxy serves the first one.
-  const until = pem && pem !== unknownText && new Date(certificatesIn(pem)[0]!.validTo);
-  const isReached = balancer?.port === 80 && !balancer.address.startsWith("127.");
+  // HAProxy serves the first certificate.
+  const expiry = pem && pem !== unknownText && new Date(certificatesIn(pem)[0]!.validTo);
+  const isPublicOnPort80 = balancer?.port === 80 && !balancer.address.startsWith("127.");
   return [
-    until &&
-      until < now &&
-      `secrets.${name} has a certificate that expired on ${until.toISOString().slice(0, 10)}, and browsers refuse it. ` +
+    expiry &&
+      expiry < now &&
+      `secrets.${name} has a certificate that expired on ${expiry.toISOString().slice(0, 10)}, and browsers refuse it. ` +
         `Renew it; set it with ${setSecret(name)}`,
-    // Who has named a proxy in front knows what that has to pass on.
+    // A user who configured a trusted proxy knows what it has to forward.
     balancer?.tls?.authority &&
-      !isReached &&
+      !isPublicOnPort80 &&
       balancer.trustedProxies.length === 0 &&
       `balancer.tls.email has certificates ordered, for which the authority asks at port 80 of each host. balancer.port is ${balancer.port} ` +
         `and balancer.address is ${balancer.address}, so something in front has to pass its requests on; or set them to 80 and 0.0.0.0.`,
@@ -245,7 +248,7 @@ export function pemError(pem: string): string | undefined {
     return "has \\n as two letters where its lines should end, as forms and variables pass it on";
   }
   try {
-    // An empty text would count as not given.
+    // An empty string would count as a missing option.
     const text = `${pem}\n`;
     createSecureContext({ cert: text, key: text });
   } catch (error) {
@@ -254,7 +257,7 @@ export function pemError(pem: string): string | undefined {
   }
   const [first, ...others] = certificatesIn(pem);
   const keys = pem.match(/-----BEGIN [A-Z ]*PRIVATE KEY-----/g) ?? [];
-  // Those of authorities only lead from the first one to its root.
+  // CA certificates only form the chain from the first certificate to its root.
   const second = others.find(
     ({ ca, fingerprint256 }) =>
       fingerprint256 !== first!.fingerprint256 && (!ca || keys.length > 1),

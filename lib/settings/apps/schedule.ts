@@ -1,4 +1,4 @@
-/** When a job runs: the five fields of a crontab. The program in the folder `clock` reads what is written here. */
+/** Job schedules in five-field crontab syntax. `components/apps/images/scheduler` reads the normalized form. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { packageFolder } from "../../host/packageFolder.ts";
@@ -9,7 +9,7 @@ const fields = [
   ["hour", 0, 23],
   ["day", 1, 31],
   ["month", 1, 12],
-  // Sunday is 0, and 7 as well.
+  // Both 0 and 7 mean Sunday.
   ["weekday", 0, 7],
 ] as const;
 
@@ -28,7 +28,7 @@ const shortcuts = new Map([
   ["@annually", "0 0 1 1 *"],
 ]);
 
-/** The most days that each month can have. */
+/** The maximum number of days in each month. */
 const monthLengths = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
 const newRun = "counts from the next run on";
@@ -59,67 +59,70 @@ export const scheduleSettings = {
 };
 
 /**
- * @returns each field as `*` or as a list of numbers, and then `and` if two lists of days and of weekdays both have to fit;
- *   undefined if it is no schedule.
+ * @returns each field as `*` or as a list of numbers, followed by `and` if both the day list and the weekday list must
+ *   match; undefined if the schedule is invalid.
  */
 export function parseSchedule(text: string): string | undefined {
   if (scheduleError(text) !== undefined) return undefined;
-  const words = wordsIn(text);
+  const words = splitFields(text);
   const lists = words.map((word, at) => (word === "*" ? word : valuesOf(word, at).join()));
   const needsBoth = !isEitherDay(words) && lists[2] !== "*" && lists[4] !== "*";
   return [...lists, ...(needsBoth ? ["and"] : [])].join(" ");
 }
 
-/** What is wrong with a schedule, as the rest of a sentence. */
+/** Why a schedule is invalid, as the end of the error message. */
 export function scheduleError(text: string): string | undefined {
-  const words = wordsIn(text);
+  const words = splitFields(text);
   if (words[0]!.startsWith("@")) return `the shortcuts are ${[...shortcuts.keys()].join(", ")}`;
   if (words.length !== fields.length) return `it has ${words.length} of the 5 fields`;
   const values = words.map(valuesOf);
-  const wrong = values.findIndex(({ length }) => length === 0);
-  if (wrong >= 0) {
-    const [name, least, most] = fields[wrong]!;
-    return `its ${name} is ${words[wrong]!}, and ${name}s are ${least} to ${most}`;
+  const invalidIndex = values.findIndex(({ length }) => length === 0);
+  if (invalidIndex >= 0) {
+    const [name, min, max] = fields[invalidIndex]!;
+    return `its ${name} is ${words[invalidIndex]!}, and ${name}s are ${min} to ${max}`;
   }
   const [, , days = [], months = []] = values;
-  const comes = months.some((month) => days.some((day) => day <= monthLengths[month - 1]!));
-  return comes || isEitherDay(words) ? undefined : "that day never comes";
+  const dateExists = months.some((month) => days.some((day) => day <= monthLengths[month - 1]!));
+  return dateExists || isEitherDay(words) ? undefined : "that day never comes";
 }
 
-/** As in cron, one of the day and the weekday is enough, unless either field begins with `*`. */
+/** As in cron, either the day or the weekday must match, unless either field begins with `*`. */
 function isEitherDay([, , day = "", , weekday = ""]: readonly string[]): boolean {
   return !day.startsWith("*") && !weekday.startsWith("*");
 }
 
-/** Whether the scheduler knows a time zone. Node.js has its own list, with other names and in any case. */
+/** Whether the scheduler knows a time zone. Node.js's own list has other names and is case-insensitive. */
 export function isTimeZone(text: string): boolean {
-  const zones = readFileSync(join(packageFolder, "components/apps/images/scheduler/zones.txt"), "utf8");
+  const zones = readFileSync(
+    join(packageFolder, "components/apps/images/scheduler/zones.txt"),
+    "utf8",
+  );
   return zones.trim().split(/\s+/).includes(text);
 }
 
-function wordsIn(text: string): string[] {
+function splitFields(text: string): string[] {
   return (shortcuts.get(text.trim()) ?? text).trim().split(/\s+/);
 }
 
-/** The numbers that a field allows, in order; none if it has a fault. */
+/** The numbers that a field allows, in order; empty if the field is invalid. */
 function valuesOf(word: string, index: number): number[] {
-  const [name, least, most] = fields[index]!;
+  const [name, min, max] = fields[index]!;
   const numbered = word.replaceAll(/(?<![\w/])[a-z]{3}\b/gi, (named, at: number) => {
     const position = valueNames[name]?.indexOf(named.toLowerCase()) ?? -1;
     // As in FRI-SUN.
     if (position === 0 && name === "weekday" && word[at - 1] === "-" && !/sun-sun/i.test(word))
       return "7";
-    return position < 0 ? named : String(least + position);
+    return position < 0 ? named : String(min + position);
   });
   const parts = numbered.split(",").map((part) => {
-    const found = /^(?:(\d+)|(?:\*|(\d+)-(\d+))(?:\/(\d+))?)$/.exec(part);
-    if (found === null) return [];
-    const [, only, first = only ?? least, last = only ?? most, every = 1] = found;
+    const match = /^(?:(\d+)|(?:\*|(\d+)-(\d+))(?:\/(\d+))?)$/.exec(part);
+    if (match === null) return [];
+    const [, only, first = only ?? min, last = only ?? max, every = 1] = match;
     const [from, to, step] = [first, last, every].map(Number) as [number, number, number];
-    if (from < least || to > most || from > to || step < 1) return [];
+    if (from < min || to > max || from > to || step < 1) return [];
     return Array.from({ length: Math.floor((to - from) / step) + 1 }, (_, at) => from + at * step);
   });
   if (parts.some(({ length }) => length === 0)) return [];
   const values = parts.flat().map((value) => (name === "weekday" ? value % 7 : value));
-  return [...new Set(values)].sort((one, other) => one - other);
+  return [...new Set(values)].sort((a, b) => a - b);
 }

@@ -3,14 +3,14 @@ import { type Form, matching, type SettingsReader } from "./reader.ts";
 
 /** The definition of a setting. Its key is that of its entry in the table. */
 export interface Setting<T> {
-  /** What the value is; Pulumi passes maps and lists on as JSON. */
+  /** The type of the value. Pulumi passes maps and lists as JSON. */
   readonly type: "string" | "object" | "array";
   /**
-   * Its TypeScript type as an argument of another program. Types of maps begin with `Serf` and stand in
-   * cli/development/argumentTypes.ts. Default: it is no argument, for a reason that lib/settings/arguments.ts has.
+   * The TypeScript type of the matching `SerfCluster` argument. Map types begin with `Serf` and are declared in
+   * cli/development/argumentTypes.ts. Default: not an argument; lib/settings/arguments.ts gives the reason.
    */
   readonly argument?: string;
-  /** What it is for, as the beginning of a sentence. */
+  /** The purpose of the setting, as the beginning of a sentence. */
   readonly description: string;
   /** The allowed values, as the rest of that sentence. */
   readonly allowed: string;
@@ -20,11 +20,11 @@ export interface Setting<T> {
   readonly meaning?: string;
   /** The effect of a change on a running cluster. */
   readonly change: string;
-  /** Reports what is not allowed to the reader, and then returns the default. */
+  /** Reads the value. An invalid value is reported to the reader, and the default is returned. */
   readonly read: (reader: SettingsReader, key: string) => T;
 }
 
-/** The argument of a map of texts that may be outputs, also as a whole. */
+/** The argument type of a string map. Both the map and its values may be Pulumi outputs. */
 export const inputMap = "pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>";
 
 /** The documentation of a setting of any kind. By default a change has no effect on a running cluster. */
@@ -93,7 +93,7 @@ export function flag(fallback: boolean, setting: Described): Setting<boolean> {
   });
 }
 
-/** One of several words, the first by default. The reasons say why certain others are not allowed. */
+/** An enumeration whose default is the first value. `reasons` explains why specific other values are rejected. */
 export function oneOf<T extends string>(
   allowed: readonly [T, ...T[]],
   setting: Described,
@@ -123,11 +123,11 @@ export type Values<T extends Table> = { readonly [Key in keyof T]: ReturnType<T[
 
 /** Reads the value of each of a table's settings. */
 export function readAll<T extends Table>(table: T, reader: SettingsReader): Values<T> {
-  const values = Object.entries(table).map(([key, one]) => [key, one.read(reader, key)]);
+  const values = Object.entries(table).map(([key, setting]) => [key, setting.read(reader, key)]);
   return Object.fromEntries(values) as Values<T>;
 }
 
-/** Reads what is set of a table's settings, without defaults. */
+/** Reads only the settings of a table that are set, without applying defaults. */
 export function readGiven<T extends Table>(table: T, reader: SettingsReader): Partial<Values<T>> {
   const given = Object.entries(table).filter(([key]) => reader.textOf(key) !== undefined);
   return readAll(Object.fromEntries(given), reader) as Partial<Values<T>>;

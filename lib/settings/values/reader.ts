@@ -1,45 +1,45 @@
 import { isMap, parseJson } from "../../host/json.ts";
 
-/** What a text may be, and how it is read. */
+/** The allowed values of a string, and its parser. */
 export interface Form<T> {
   readonly allowed: string;
-  /** Adds an explanation to the fault of a particular text. Default: none. */
+  /** Adds an explanation to the error for a specific value. Default: none. */
   readonly refusal?: (text: string) => string | undefined;
-  /** Returns undefined if the text is not allowed. */
+  /** Returns undefined if the value is invalid. */
   readonly parse: (text: string) => T | undefined;
 }
 
-/** Receives a fault: a sentence that begins with the setting. */
-export type Report = (fault: string) => void;
+/** Receives a validation error: a sentence that begins with the setting's key. */
+export type Report = (error: string) => void;
 
-/** Reads the texts that a pattern describes, as they are. */
+/** A parser that returns strings that match the pattern unchanged. */
 export function matching(pattern: RegExp): Form<string>["parse"] {
   return (text) => (pattern.test(text) ? text : undefined);
 }
 
-/** Reads configured values, and collects a fault for each one that is not allowed. */
+/** Reads configured values, and collects an error for each invalid value. */
 export class SettingsReader {
   readonly faults: string[] = [];
   readonly values: Readonly<Record<string, unknown>>;
   readonly prefix: string;
-  readonly #outer: Report | undefined;
+  readonly #reportToParent: Report | undefined;
 
   /**
-   * @param prefix precedes each key in a fault.
-   * @param outer gets the faults as well.
+   * @param prefix precedes each key in error messages.
+   * @param reportToParent also receives each error.
    */
-  constructor(values: Readonly<Record<string, unknown>>, prefix = "", outer?: Report) {
+  constructor(values: Readonly<Record<string, unknown>>, prefix = "", reportToParent?: Report) {
     this.values = values;
     this.prefix = prefix;
-    this.#outer = outer;
+    this.#reportToParent = reportToParent;
   }
 
-  readonly report: Report = (fault) => {
-    this.faults.push(fault);
-    this.#outer?.(fault);
+  readonly report: Report = (error) => {
+    this.faults.push(error);
+    this.#reportToParent?.(error);
   };
 
-  /** A value as text; undefined if it is not set. */
+  /** A value as a string; undefined if it is not set. */
   textOf(key: string): string | undefined {
     const value = this.values[key];
     // Pulumi requires a default for every declared key; an empty string means no value.
@@ -57,9 +57,9 @@ export class SettingsReader {
     return parsed ?? fallback;
   }
 
-  /** Reads what has no default; undefined if it has a fault. */
+  /** Reads a setting without a default; undefined if it is missing or invalid. */
   readRequired<T>(key: string, form: Form<T>): T | undefined {
-    // YAML makes null of a key without a value.
+    // YAML parses a key without a value as null.
     if ((this.values[key] ?? "") !== "") return this.read<T | undefined>(key, undefined, form);
     this.report(`${this.prefix}${key} is not set, allowed is ${form.allowed}`);
     return undefined;
@@ -73,14 +73,14 @@ export class SettingsReader {
     return this.within(key).values;
   }
 
-  /** The settings in a map. If it is none, that is one of their faults. */
+  /** A reader for a nested map. If the value is not a map, the returned reader has that error. */
   within(key: string, allowed = "a map"): SettingsReader {
     const { [key]: given = {} } = this.values;
     const value = parseJson(asText(given));
     const name = `${this.prefix}${key}`;
-    const own = new SettingsReader(isMap(value) ? value : {}, `${name}.`, this.report);
-    if (!isMap(value)) own.report(`${name} is ${quote(asText(given))}, allowed is ${allowed}`);
-    return own;
+    const nested = new SettingsReader(isMap(value) ? value : {}, `${name}.`, this.report);
+    if (!isMap(value)) nested.report(`${name} is ${quote(asText(given))}, allowed is ${allowed}`);
+    return nested;
   }
 
   readList(key: string): readonly unknown[] {
@@ -91,7 +91,7 @@ export class SettingsReader {
     return this.read(key, [], { allowed: "a list", parse });
   }
 
-  /** The settings in each map of a list, with their names for a fault. */
+  /** A reader for each map in a list. `names` lists the expected keys for the error message. */
   withinEach(key: string, names: string): SettingsReader[] {
     return this.readList(key).flatMap((value, index) => {
       const item = `${key}[${index}]`;
@@ -101,7 +101,7 @@ export class SettingsReader {
     });
   }
 
-  /** Reads a list of strings, and refuses each by itself. */
+  /** Reads a list of strings, and reports each invalid item separately. */
   readEach<T>(key: string, allowed: string, parse: Form<T>["parse"]): T[] {
     return this.readList(key).flatMap((value, index) => {
       const parsed = parse(asText(value));
@@ -123,7 +123,7 @@ function asText(value: unknown): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }
 
-/** A value as shown in a fault: a text in quotes, and anything else as it is written. */
+/** Formats a value for an error message: strings in quotes, other values as JSON. */
 export function quote(value: unknown): string {
   const text = asText(value);
   const shown = text.length > 100 ? `${text.slice(0, 100)}…` : text;
