@@ -18,7 +18,7 @@ export class AppVolumes {
     return [...volumes, ...(namesakes?.volumes ?? [])];
   }
 
-  /** The state has those that an app's settings name, or once did. */
+  /** The state has the volumes that an app's settings declare, or once did. */
   recorded(name: string): RecordedVolume | undefined {
     return this.#recorded.get(name);
   }

@@ -7,7 +7,7 @@ import { onEngine } from "../docker/scope.ts";
 import { dnsName, type InstanceContainer, instanceState } from "./instances.ts";
 import type { AppRelease, Balancing } from "./releaseInput.ts";
 
-/** @throws Error if a balancer's HAProxy refuses lines that users have set. A release asks it before it starts anything. */
+/** @throws Error if HAProxy rejects custom configuration lines. A release checks them before it starts anything. */
 export async function checkLines(balancing: Balancing | undefined): Promise<void> {
   if (balancing === undefined) return;
   const { balancers, settings, apps, subnet } = balancing;
@@ -16,8 +16,8 @@ export async function checkLines(balancing: Balancing | undefined): Promise<void
       onEngine(engine, () => lineErrors(container, settings, apps, subnet)),
     ),
   );
-  const faults = [...new Set(found.flat())];
-  if (faults.length > 0) throw new Error(`${faults.join("\n")}\nNothing was released.`);
+  const errors = [...new Set(found.flat())];
+  if (errors.length > 0) throw new Error(`${errors.join("\n")}\nNothing was released.`);
 }
 
 /** Gives all balancers the configuration with the instances of the release. */
@@ -27,33 +27,35 @@ export async function switchTraffic(
   labels: Labels,
 ): Promise<void> {
   const directed = apps.map(async (app) => {
-    const own = released.find(({ group }) => group === app.group);
-    const instances = own?.instances.map((one) => balanced(one, own));
+    const appRelease = released.find(({ group }) => group === app.group);
+    const instances = appRelease?.instances.map((instance) =>
+      toBalancedInstance(instance, appRelease),
+    );
     return { ...app, instances: instances && (await Promise.all(instances)) };
   });
   const directedApps = await Promise.all(directed);
-  // Two of them are on the same engine, and share its volumes.
-  const { engine, ...place } = balancers[0]!;
+  // Multiple balancers are on the same engine and share their volumes.
+  const { engine, ...target } = balancers[0]!;
   const containers = balancers.map(({ container }) => container);
   await onEngine(engine, async () => {
-    // One that is alone listens for holders of its ports as well: they come with a second balancer, before the next release.
-    const count = settings.count ?? ((await hasReadinessMarker(place.container)) ? 1 : undefined);
+    // A single balancer also listens for port proxies, which arrive with a second balancer, before the next release.
+    const count = settings.count ?? ((await hasReadinessMarker(target.container)) ? 1 : undefined);
     const config = balancerConfig({ ...settings, count }, directedApps, subnet);
-    await deliverConfig({ ...place, containers, config, certificate, labels });
+    await deliverConfig({ ...target, containers, config, certificate, labels });
   });
 }
 
 /**
- * How the balancer finds an instance: by its container, so that no other one gets its requests. Containers that come one after
- * the other are found by their member's name, also while one takes over.
+ * How the balancer addresses an instance: by container, so that no other container gets its requests. Containers that
+ * cannot run side by side are addressed by their member's name, which stays valid during the handover.
  */
-async function balanced(
+async function toBalancedInstance(
   { id, member, container, engine }: InstanceContainer,
   { stopFirst, sharedVolumes }: AppRelease,
 ): Promise<BalancedInstance> {
   const { address, volumes } = await onEngine(engine, () =>
     instanceState(container, sharedVolumes),
   );
-  const isAlone = volumes.length > 0 || stopFirst;
-  return { id, host: isAlone ? `${member}.internal` : dnsName(container), address };
+  const isExclusive = volumes.length > 0 || stopFirst;
+  return { id, host: isExclusive ? `${member}.internal` : dnsName(container), address };
 }

@@ -1,6 +1,6 @@
 /**
- * The folders in which an image keeps data, by its instruction VOLUME. The engine makes a new volume for each container
- * there, which is empty. So each instance has one of its own instead, which its containers use one after the other.
+ * The folders that an image declares with VOLUME. Docker would create a new, empty volume there for each container, so
+ * each instance gets a named volume instead, which its successive containers use.
  */
 import { agentsAmong } from "../docker/found.ts";
 import { findImage, unknownIfRefused } from "../docker/images/pull.ts";
@@ -24,29 +24,30 @@ interface DataFolders {
 /**
  * The volumes for the folders that the app's settings do not name.
  *
- * @param image its ID.
- * @param prefix what the names of the instance's volumes begin with.
- * @param former the instance's container in the state.
+ * @param image the image's ID.
+ * @param prefix the name prefix of the instance's volumes.
+ * @param recordedInstance the instance's container in the state.
  */
 export async function dataFolders(
   image: string,
   instance: InstanceData,
   prefix: string,
-  former: RecordedInstance | undefined,
+  recordedInstance: RecordedInstance | undefined,
 ): Promise<DataFolders> {
   const { declared, detached, previous: served } = instance;
   const folders = await keptFolders(image);
-  const recorded = [...(former?.volumes ?? [])].map(([path, name]) => ({ path, name }));
-  // A container from before instances had volumes for these folders has some that only the engine knows of.
-  const mounted = former && (await volumesOf(former.container).catch(unknownIfRefused));
+  const recorded = [...(recordedInstance?.volumes ?? [])].map(([path, name]) => ({ path, name }));
+  // A container that predates these named volumes has anonymous volumes, which are not in the state.
+  const mounted =
+    recordedInstance && (await volumesOf(recordedInstance.container).catch(unknownIfRefused));
   const unnamed = (mounted ?? [])
-    .filter(([path, name]) => isAnonymous(name) && !former?.volumes.has(path))
+    .filter(([path, name]) => isAnonymous(name) && !recordedInstance?.volumes.has(path))
     .map(([path, name]) => ({ path, name, isDeclared: false }));
   const previous = served && [...served, ...unnamed];
-  const isGivenUp = ({ path, name }: Mount) =>
+  const isAbandoned = ({ path, name }: Mount) =>
     detached[entryOf(name, instance.group).key] === path ||
     declared.some((mount) => mount.name === name);
-  const continued = [...recorded, ...unnamed].filter((mount) => !isGivenUp(mount));
+  const continued = [...recorded, ...unnamed].filter((mount) => !isAbandoned(mount));
   // Another image may keep its data elsewhere: it must not start without the data that is there.
   const isOfImage = ({ path, name }: Mount) => !folders || name === volumeOf(prefix, path);
   const paths = new Set([
@@ -91,48 +92,48 @@ function volumeOf(prefix: string, path: string): string {
 }
 
 /**
- * Copies the data that is in volumes with names of the engine into those that the instances get the next time. Containers from
- * before instances had volumes for such folders go on with them, and the engine deletes them with the container.
+ * Copies the data in anonymous volumes into the named volumes that the instances get next time. Containers that predate
+ * the named volumes still use anonymous ones, which Docker deletes with the container.
  */
 export async function keepUnnamedData(labels: Labels): Promise<void> {
-  const own = await listOwnContainers(labels);
-  const instances = own.filter(
+  const containers = await listOwnContainers(labels);
+  const instances = containers.filter(
     ({ labels }) => labels[roleLabel] === appRole && labels[memberLabel] !== undefined,
   );
   // Of two containers of an instance the one that runs has the newer data.
-  for (const one of instances.toSorted((a, b) => Number(a.isRunning) - Number(b.isRunning))) {
+  for (const instance of instances.toSorted((a, b) => Number(a.isRunning) - Number(b.isRunning))) {
     // An engine that does not answer must not look like an instance without data.
-    const unnamed = (await volumesOf(one.id)).filter(
+    const unnamed = (await volumesOf(instance.id)).filter(
       ([path, name]) => isAnonymous(name) && !isTemporary(path),
     );
     if (unnamed.length === 0) continue;
-    const [agent] = agentsAmong(own);
+    const [agent] = agentsAmong(containers);
     if (agent === undefined) {
       throw new UserError(
-        `The data of ${one.name} is in a volume that the engine deletes with it, and nothing is there that could copy it; run ` +
+        `The data of ${instance.name} is in a volume that the engine deletes with it, and nothing is there that could copy it; run ` +
           `${upCommand()} first. If the stack's state is lost, save the data with ` +
-          `\`docker cp ${one.name}:${unnamed[0]![0]} FOLDER\`, and remove the container with \`docker rm --force ${one.name}\`.`,
+          `\`docker cp ${instance.name}:${unnamed[0]![0]} FOLDER\`, and remove the container with \`docker rm --force ${instance.name}\`.`,
       );
     }
     const { Image } = await inspect(agent.id);
-    await stopContainer(one.id, longest);
+    await stopContainer(instance.id, migrationTimeout);
     for (const [path, from] of unnamed) {
-      const name = volumeOf(one.labels[memberLabel]!, path);
+      const name = volumeOf(instance.labels[memberLabel]!, path);
       // Where a newer container has that volume, it has the newer data.
       if ((await findContainers({ volume: [name] })).length > 0) continue;
       await createVolume(name, labels);
       const mounts = [`--volume=${from}:/from:ro`, `--volume=${name}:/to`];
       const options = ["--rm", "--user=0", "--network=none", "--entrypoint=sh", ...mounts];
       const copy = "find /to -mindepth 1 -maxdepth 1 -exec rm -rf {} \\; && cp -a /from/. /to";
-      await docker(["run", ...options, Image, "-c", copy], longest * 1000);
+      await docker(["run", ...options, Image, "-c", copy], migrationTimeout * 1000);
     }
   }
 }
 
-/** Seconds that an app may take for its end, and its data for the way. */
-const longest = 86_400;
+/** Timeout in seconds for stopping an app, and for copying its data. */
+const migrationTimeout = 86_400;
 
-/** The folders of a container that are volumes, and the names of these. */
+/** The volume mounts of a container, as pairs of path and volume name. */
 async function volumesOf(container: string): Promise<[string, string][]> {
   const { Mounts } = await inspect(container);
   return Mounts.flatMap(({ Destination, Name }) =>

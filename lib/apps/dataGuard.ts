@@ -1,8 +1,8 @@
 /**
  * An app never starts without its data, unless its setting `detachedVolumes` says so.
  *
- * Most cases follow from the settings alone, and are refused before anything is created. The others depend on the folders in
- * which the image keeps data, and are refused as soon as the image is known.
+ * Most cases follow from the settings alone, and are refused before anything is created. The others depend on the
+ * folders in which the image keeps data, and are refused as soon as the image is known.
  */
 import type { App } from "../settings/apps/app.ts";
 import { isAnonymous, isTemporary } from "./instances.ts";
@@ -14,14 +14,14 @@ export interface Mount {
 }
 
 export interface PreviousMount extends Mount {
-  /** Whether the settings had named it. Otherwise the image keeps data in that folder. */
+  /** Whether the settings declared the mount. Otherwise it comes from a VOLUME instruction of the image. */
   readonly isDeclared: boolean;
 }
 
-/** A volume with an instance's name that its engine has. */
+/** An existing volume that is named after an instance. */
 interface StoredVolume {
   readonly name: string;
-  /** Where the settings had it when it was created. Undefined for a folder of an image, and if an older version created it. */
+  /** The mount path when the volume was created. Undefined for an image's VOLUME, or if an older version created it. */
   readonly path: string | undefined;
 }
 
@@ -30,7 +30,7 @@ export interface InstanceData {
   readonly detached: App["detachedVolumes"];
   /** The mounts that the settings name now. */
   readonly declared: readonly Mount[];
-  /** Those of the instance's last released container; undefined if there is none, as after a destroy. */
+  /** The mounts of the instance's last released container; undefined if there is none, as after a destroy. */
   readonly previous: readonly PreviousMount[] | undefined;
   readonly stored: readonly StoredVolume[];
   /** The engine that the instance is leaving. Default: it stays. */
@@ -39,14 +39,14 @@ export interface InstanceData {
 
 /** What an instance's image adds. */
 export interface ImageData {
-  /** The folders in which it keeps data. */
+  /** The paths of the image's VOLUME instructions. */
   readonly folders: readonly string[];
-  /** The mounts for those of them that the settings do not name. */
+  /** The mounts for the folders that the settings do not declare. */
   readonly mounts: readonly Mount[];
 }
 
 /**
- * Says which data an instance would start without; a sentence each, with both ways out.
+ * Returns a message for each volume that an instance would start without, with how to keep or give up the data.
  *
  * @param image default: not known yet.
  */
@@ -62,7 +62,7 @@ export function dataLosses(instance: InstanceData, image?: ImageData): string[] 
     return hasMoved ? (image?.folders.includes(path) ?? false) : isDeclared;
   };
   const previous = instance.previous ?? mountsAsStored(instance);
-  const lost = [...previous.filter(isLost), ...(image ? passedOver(instance, image) : [])];
+  const lost = [...previous.filter(isLost), ...(image ? unusedVolumes(instance, image) : [])];
   const isConfirmed = ({ path, name }: Mount) =>
     !isAnonymous(name) && detached[entryOf(name, group).key] === path;
   return lost
@@ -70,20 +70,21 @@ export function dataLosses(instance: InstanceData, image?: ImageData): string[] 
     .map((mount) => describeLoss(mount, instance));
 }
 
-/** What the labels of the volumes say of the last container. */
+/** The last container's mounts, reconstructed from the volumes' labels. */
 function mountsAsStored({ stored, declared }: InstanceData): PreviousMount[] {
   const isInPlace = (path: string) =>
     declared.some(
       (mount) =>
-        mount.path === path && stored.some((one) => one.name === mount.name && one.path === path),
+        mount.path === path &&
+        stored.some((volume) => volume.name === mount.name && volume.path === path),
     );
   return stored.flatMap(({ name, path }) =>
     path === undefined || isInPlace(path) ? [] : [{ name, path, isDeclared: true }],
   );
 }
 
-/** The volumes without a known folder that an instance without a container would leave unused, while it gets a new one. */
-function passedOver(
+/** The volumes with an unknown path that an instance without a container would leave unused while it gets a new one. */
+function unusedVolumes(
   { group, previous, stored, declared, detached }: InstanceData,
   image: ImageData,
 ) {
@@ -91,12 +92,14 @@ function passedOver(
   const empty = mounts.find(({ name }) => !stored.some((volume) => volume.name === name));
   if (previous !== undefined || empty === undefined) return [];
   return stored
-    .filter(({ name, path }) => path === undefined && !mounts.some((one) => one.name === name))
+    .filter(({ name, path }) => path === undefined && !mounts.some((mount) => mount.name === name))
     .filter(({ name }) => !Object.hasOwn(detached, entryOf(name, group).key))
     .map(({ name }): Mount => ({ name, path: empty.path }));
 }
 
-/** The entry of the settings that a volume is named after: `PREFIX-GROUP-INDEX-KEY`, with the index 0 if it is shared. */
+/**
+ * The entry of the settings that a volume is named after: `PREFIX-GROUP-INDEX-KEY`, with the index 0 if it is shared.
+ */
 export function entryOf(
   volume: string,
   group: string,

@@ -20,8 +20,8 @@ export interface Senders {
 const requestTime = 10_000;
 
 /**
- * @param address the instance's.
- * @returns how many connections are still open when the seconds are over.
+ * @param address the instance's IP address.
+ * @returns how many connections are still open at the timeout.
  */
 export async function drain(
   address: string,
@@ -30,29 +30,33 @@ export async function drain(
 ): Promise<number> {
   const deadline = Date.now() + seconds * 1000;
   for (;;) {
-    const peers = await Promise.all([ask(balancers, peersOf), ask(proxies, proxiedPeers)]);
+    const peers = await Promise.all([
+      queryRunning(balancers, peersOf),
+      queryRunning(proxies, proxiedPeers),
+    ]);
     const open = peers.flat(2).filter((peer) => peer === address).length;
-    // A client that connected before the switch may send its first request now, and the previous HAProxy process routes it.
+    // A client that connected before the switch may send its first request now, and the previous HAProxy process routes
+    // it.
     const mayGetMore = async () =>
       Date.now() < switchedAt + requestTime &&
-      (await ask(balancers, hasOldWorker)).includes(true);
+      (await queryRunning(balancers, hasOldWorker)).includes(true);
     if (Date.now() >= deadline || (open === 0 && !(await mayGetMore()))) return open;
     await pause(pollInterval);
   }
 }
 
-/** The answers of the containers that run. The others have no connections. */
-async function ask<T>(
+/** Queries the running containers. Stopped containers have no connections. */
+async function queryRunning<T>(
   containers: readonly Container[],
-  question: (container: string) => Promise<T>,
+  query: (container: string) => Promise<T>,
 ): Promise<T[]> {
-  const answers = containers.map(async ({ container, engine }) => {
+  const results = containers.map(async ({ container, engine }) => {
     try {
-      return [await onEngine(engine, () => question(container))];
+      return [await onEngine(engine, () => query(container))];
     } catch (error) {
       if (error instanceof EngineError) return [];
       throw error;
     }
   });
-  return (await Promise.all(answers)).flat(1);
+  return (await Promise.all(results)).flat(1);
 }

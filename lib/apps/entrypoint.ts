@@ -1,6 +1,6 @@
 /**
- * What runs in the container of an app before the image's own program: a shell that waits for other apps, and one that makes
- * variables of secrets. Each becomes what follows it.
+ * Entrypoint wrappers that run before the image's own command: a shell that waits for other apps, and a shell that
+ * turns secrets into environment variables. Each one replaces itself with the next command.
  */
 import { engine, EngineError } from "../docker/api.ts";
 import type { EngineImage } from "../docker/images/pull.ts";
@@ -8,10 +8,10 @@ import type { EngineImage } from "../docker/images/pull.ts";
 /** Where the secrets of an app are in its container, as with Docker Compose and Swarm. */
 export const secretsFolder = "/run/secrets";
 
-/** What has to be in the image. */
+/** The shell that the image must have. */
 export const shell = "/bin/sh";
 
-/** What the shells call themselves in their messages, and by which they are known. */
+/** The shells' `$0`, which appears in their messages and identifies them in an entrypoint. */
 const [waitingName, readingName] = ["after", "secretEnvironment"];
 
 /** Another app, as the network of an instance names it. */
@@ -21,11 +21,11 @@ export interface OtherApp {
 }
 
 /** Seconds after which an instance starts although another app does not answer. */
-const waitingTime = 300;
+const waitTimeout = 300;
 
 /**
- * The entry point that waits until other apps accept connections. After a restart of its host an engine starts all containers
- * at once.
+ * The entry point that waits until other apps accept connections. After a restart of its host an engine starts all
+ * containers at once.
  */
 export function waitingEntry(others: readonly OtherApp[]): string[] {
   const lines = [
@@ -41,20 +41,20 @@ export function waitingEntry(others: readonly OtherApp[]): string[] {
     "  end=$(($(date +%s) + $3))",
     "  until answers $1 $2 2> /dev/null || [ $(date +%s) -gt $end ]; do sleep 1; done",
     "}",
-    ...others.map(({ host, port }) => `wait_for ${host} ${port} ${waitingTime}`),
+    ...others.map(({ host, port }) => `wait_for ${host} ${port} ${waitTimeout}`),
     'exec "$@"',
   ];
   return [shell, "-c", lines.join("\n"), waitingName];
 }
 
 /**
- * The entry point that sets the variables. An engine shows those of a container to everybody who may inspect it, so the container
- * gets their texts as files.
+ * The entrypoint that sets environment variables from secrets. Anyone who may inspect a container can see its
+ * variables, so the container gets the values as files.
  */
 export function readingEntry(variables: Readonly<Record<string, string>>): string[] {
   const lines = Object.entries(variables).map(
     ([name, secret]) =>
-      // Without the dot a shell would take line ends off the end.
+      // Without the dot, the shell would strip trailing newlines.
       `${name}=$(cat ${secretsFolder}/${secret} && echo .) || exit; export ${name}="\${${name}%.}"`,
   );
   return [shell, "-c", [...lines, 'exec "$@"'].join("\n"), readingName];
@@ -67,8 +67,8 @@ export function readingEntryIn(entry: readonly string[] | null): readonly string
 }
 
 /**
- * What sets the variables again that a shell may have dropped: dash passes on none with a name such as `discovery.type`. Empty if
- * there are none.
+ * The command that restores variables that a shell may have dropped: dash does not pass on names such as
+ * `discovery.type`. Empty if there are none.
  *
  * @param variables as `NAME=value`. Of two with the same name the later one counts.
  */
@@ -82,18 +82,18 @@ export function isWaitingEntry(entry: readonly string[]): boolean {
 }
 
 /**
- * What a container runs behind such a shell: another entry point makes the engine leave out the image's own, and its
- * arguments.
+ * The command that a container runs after these wrappers. Overriding the entrypoint makes Docker ignore the image's own
+ * entrypoint and arguments.
  *
  * @param command the arguments instead of the image's own; empty if there are none.
- * @param variables those of the container, as `NAME=value`.
- * @param former what the container had before. Default: an engine that cannot say what the image has is an error.
+ * @param variables the container's environment, as `NAME=value`.
+ * @param previous the container's previous command. Without it, a failure to inspect the image is an error.
  */
 export async function programBehind(
   image: string,
   command: readonly string[],
   variables: readonly string[],
-  former?: readonly string[],
+  previous?: readonly string[],
 ): Promise<readonly string[]> {
   try {
     const found = await engine({ method: "GET", path: `/images/${image}/json` });
@@ -101,7 +101,7 @@ export async function programBehind(
     const program = [...(Entrypoint ?? []), ...(command.length > 0 ? command : (Cmd ?? []))];
     return [...restoringEntry([...(Env ?? []), ...variables]), ...program];
   } catch (error) {
-    if (former !== undefined && error instanceof EngineError) return former;
+    if (previous !== undefined && error instanceof EngineError) return previous;
     throw error;
   }
 }

@@ -12,23 +12,25 @@ import type { App } from "../settings/apps/app.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 import type { Version } from "./versions.ts";
 
-/** The files of the project that an app gets. The state has their content, and not where they were. */
+/**
+ * The project files that are copied into an app's containers. The state stores their content, not their source paths.
+ */
 export function readFiles({ files }: App) {
   return Object.entries(files).map(([path, source]) => {
-    const place = expandHome(source);
+    const sourcePath = expandHome(source);
     return {
       /** In the container. */
       path,
       /** In base64. */
-      content: readFileSync(place, "base64"),
-      isExecutable: (statSync(place).mode & constants.S_IXUSR) !== 0,
+      content: readFileSync(sourcePath, "base64"),
+      isExecutable: (statSync(sourcePath).mode & constants.S_IXUSR) !== 0,
     };
   });
 }
 
 /**
- * Gives the files of the former version to the instances that have never run. Their names change with their content, and a browser
- * that has a page of that version asks for them.
+ * Copies the previous version's assets into the instances that have never run. Asset names change with their content,
+ * and a browser that has a page of the previous version still requests the old names.
  */
 export async function addPreviousAssets(
   { apps, labels }: ReleaseInput,
@@ -37,17 +39,17 @@ export async function addPreviousAssets(
   for (const { group, assets: folder, instances } of apps) {
     if (folder === undefined) continue;
     const references = earlier.flatMap((version) => version[group]?.reference ?? []);
-    for (const { container, engine: place } of instances) {
-      await onEngine(place, async () => {
+    for (const { container, engine: instanceEngine } of instances) {
+      await onEngine(instanceEngine, async () => {
         const { Image: image, State } = await inspect(container);
         if (State.Status !== "created") return;
         const images = await Promise.all(references.map(findImage));
-        const former = images.find((one) => one !== undefined && one.Id !== image);
-        if (former === undefined) return;
-        const own = await getArchive(container, folder);
-        const added = await filesIn(former.Id, folder, labels);
-        // Its own ones last, since some may have the same name.
-        for (const body of [added, own]) {
+        const previousImage = images.find((found) => found !== undefined && found.Id !== image);
+        if (previousImage === undefined) return;
+        const ownAssets = await getArchive(container, folder);
+        const previousAssets = await filesIn(previousImage.Id, folder, labels);
+        // The instance's own assets go last, so that they win if names collide.
+        for (const body of [previousAssets, ownAssets]) {
           if (body !== undefined) await putArchive(container, dirname(folder), body);
         }
       });
@@ -55,7 +57,7 @@ export async function addPreviousAssets(
   }
 }
 
-/** A file or a folder of an image as an archive, which the engine shows only in a container; undefined if there is none. */
+/** Reads a file or folder of an image as an archive; undefined if it is missing. Docker needs a container for this. */
 export async function filesIn(
   image: string,
   path: string,
@@ -63,7 +65,7 @@ export async function filesIn(
 ): Promise<Buffer | undefined> {
   const body = {
     Image: image,
-    // Some images name no program; it is never started.
+    // Some images have no command. The container is never started.
     Cmd: ["-"],
     Labels: { ...labels, [roleLabel]: "writer" },
     HostConfig: { NetworkMode: "none" },

@@ -1,4 +1,4 @@
-/** Talks to the container that holds the stable address of a group; `components/apps/images/proxy` has its program. */
+/** Controls the proxy that has a group's stable address. Its source is in `components/apps/images/proxy`. */
 import { anyHost } from "./balancer/backends.ts";
 import { putFiles } from "../docker/archive.ts";
 import { logsOfExited } from "../cluster/containers/lifecycle.ts";
@@ -15,7 +15,9 @@ export interface RoutedInstance extends Pick<CheckedInstance, "container" | "che
 /** Milliseconds. The proxy checks the instances before it replies. */
 const routeTimeout = 30_000;
 
-/** Returns when new connections to the group's name go to these instances. Pulumi creates a proxy without starting it. */
+/**
+ * Returns when new connections to the group's name go to these instances. Pulumi creates a proxy without starting it.
+ */
 export async function routeTo(
   proxy: string,
   group: string,

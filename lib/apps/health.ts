@@ -1,4 +1,7 @@
-/** Whether the instances of apps are healthy. Releases, the end of every `up`, `status` and `drift` share this definition. */
+/**
+ * Whether the instances of apps are healthy. Releases, the end of every `up`, `status` and `drift` share this
+ * definition.
+ */
 import { containerLog } from "../docker/exec.ts";
 import { engineTime } from "../docker/engineInfo.ts";
 import { onEngine } from "../docker/scope.ts";
@@ -13,14 +16,14 @@ import {
 } from "./instances.ts";
 import type { AppRelease } from "./releaseInput.ts";
 
-/** An instance, and what it has to pass. */
+/** An instance and its health check. */
 export interface CheckedInstance extends Omit<InstanceContainer, "member"> {
   readonly group: string;
   /** Undefined for a worker, which must only run. */
   readonly check: AppCheck | undefined;
   /** The container on its network that runs the check. */
   readonly askedBy: string;
-  /** In seconds, as the next. Undefined: the setting's default. */
+  /** In seconds, like `startTimeout`. Undefined: the setting's default. */
   readonly minUptime: number | undefined;
   readonly startTimeout: number;
 }
@@ -45,7 +48,10 @@ export function checkedInstances(app: AppRelease): CheckedInstance[] {
   });
 }
 
-/** Whether Docker keeps restarting a container: after each restart it has to run 10 s longer to count as stable, up to a minute. */
+/**
+ * Whether Docker keeps restarting a container: after each restart it has to run 10 s longer to count as stable, up to a
+ * minute.
+ */
 export function isCrashLooping(
   {
     isRestarting,
@@ -80,12 +86,16 @@ export function awaitHealthy(
       if (restarts > first.restarts + 1 || (isRestarting && isLate)) {
         return { what: `keeps exiting, and was restarted ${restarts} times`, hasEnded: true };
       }
-      const fault = check && !isRestarting ? await probeApp(address, check, askedBy) : undefined;
-      if (fault !== undefined && isLate) {
+      const probeFailure =
+        check && !isRestarting ? await probeApp(address, check, askedBy) : undefined;
+      if (probeFailure !== undefined && isLate) {
         const where = `at port ${check!.port}${check!.path ?? ""}`;
-        return { what: `${fault} ${where}, and ${startTimeout} s are over`, hasEnded: false };
+        return {
+          what: `${probeFailure} ${where}, and ${startTimeout} s are over`,
+          hasEnded: false,
+        };
       }
-      if (fault === undefined && (await isStable(state, uptime))) return undefined;
+      if (probeFailure === undefined && (await isStable(state, uptime))) return undefined;
       await pause(pollInterval);
     }
   });
@@ -117,7 +127,10 @@ export async function logEnding(container: string, lines = 12): Promise<string> 
   return ending === "" ? "Its log is empty." : `Its log ends:\n${quoted(ending)}`;
 }
 
-/** Keeps only the first frame of each stack trace of Node.js, Java, .NET and Ruby. Their error message comes before the frames. */
+/**
+ * Keeps only the first frame of each stack trace of Node.js, Java, .NET and Ruby. Their error message comes before the
+ * frames.
+ */
 export function withoutStackFrames(log: string): string {
   const isFrame = (line = "") => /^\s+(at|from) \S/.test(line);
   const lines = log.split("\n");

@@ -7,11 +7,11 @@ import type { App } from "../settings/apps/app.ts";
 import { mainHost } from "../settings/apps/routes.ts";
 import { anyHost } from "./balancer/backends.ts";
 
-/** An instance of an app, and the container that was made for it. */
+/** An instance of an app and its container. */
 export interface InstanceContainer {
   /** For example `web-1`. */
   readonly id: string;
-  /** The member beside which it runs, which is also the name of that one's container. */
+  /** The member beside which the instance runs. This is also the name of the member's container. */
   readonly member: string;
   /** The container's ID on the engine. */
   readonly container: string;
@@ -19,20 +19,20 @@ export interface InstanceContainer {
   readonly engine?: NamedEngine | undefined;
 }
 
-/** The engine's own, in seconds. */
-const usualStopTimeout = 10;
+/** Docker's default, in seconds. */
+const defaultStopTimeout = 10;
 
 /** Whether the content of a folder may be lost at any time, by the Filesystem Hierarchy Standard. */
 export function isTemporary(folder: string): boolean {
   return /^\/(tmp|run|var\/(tmp|run|cache))(\/|$)/.test(folder);
 }
 
-/** Whether the engine has named a volume. It deletes such a one with the container for which it was made. */
+/** Whether a volume is anonymous. Docker deletes an anonymous volume with the container that it was created for. */
 export function isAnonymous(volume: string): boolean {
   return /^[0-9a-f]{64}$/.test(volume);
 }
 
-/** What an engine says of the container of an instance. */
+/** The inspected state of an instance's container. */
 export interface InstanceState {
   /** Also while it is paused, and while Docker waits to restart it. */
   readonly isRunning: boolean;
@@ -41,18 +41,18 @@ export interface InstanceState {
   /** How often Docker has restarted it after it exited by itself. */
   readonly restarts: number;
   readonly restartsAlways: boolean;
-  /** In milliseconds of the engine's clock, as the next. */
+  /** In milliseconds by the Docker host's clock, like `startedAt`. */
   readonly createdAt: number;
   readonly startedAt: number;
-  /** Of the last run, if it does not run. */
+  /** The exit code of the last run, if the container is not running. */
   readonly exitCode: number;
-  /** On its network; empty if it does not run. */
+  /** The IP address on its network; empty if the container is not running. */
   readonly address: string;
-  /** Its names on that network. */
+  /** Its aliases on that network. */
   readonly aliases: readonly string[];
   /** The names of the volumes with its data. */
   readonly volumes: readonly string[];
-  /** Seconds that it has to stop. */
+  /** In seconds. */
   readonly stopTimeout: number;
 }
 
@@ -79,7 +79,7 @@ export async function instanceState(
       const isScratch = isAnonymous(Name) && isTemporary(Destination);
       return Type !== "volume" || isScratch || shared.includes(Name) ? [] : [Name];
     }),
-    stopTimeout: Config.StopTimeout ?? usualStopTimeout,
+    stopTimeout: Config.StopTimeout ?? defaultStopTimeout,
   };
 }
 
@@ -91,27 +91,27 @@ export function dnsName(container: string): string {
 /**
  * Starts a container, unless it runs.
  *
- * @param setting the one with its app.
+ * @param setting the path of the app's setting, for error messages.
  */
 export async function startContainer(container: string, setting: string): Promise<void> {
   try {
     await engine({ method: "POST", path: `/containers/${container}/start`, timeout: 60_000 });
   } catch (error) {
-    const [, program, fault] =
+    const [, program, reason] =
       /exec: "(.*?)": (.*?)(: unknown)?$/.exec((error as EngineError).reason) ?? [];
     if (program === undefined) throw error;
-    throw new Error(`${setting}: the image cannot run ${program}: ${fault!}`, { cause: error });
+    throw new Error(`${setting}: the image cannot run ${program}: ${reason!}`, { cause: error });
   }
 }
 
-// Finds out whether an instance of an app can take requests, from inside the cluster's network.
+// Health checks, which run from inside the cluster's network.
 
-/** What an app must answer. */
+/** The health check of an app. */
 export interface AppCheck {
   readonly port: number;
-  /** Default: it accepts connections. */
+  /** Default: the app only has to accept connections. */
   readonly path?: string | undefined;
-  /** The host name that the request names. Default: {@link anyHost}. */
+  /** The request's Host header. Default: {@link anyHost}. */
   readonly host?: string | undefined;
 }
 
@@ -121,17 +121,17 @@ export function checkOf(app: App): AppCheck | undefined {
   return port === undefined ? undefined : { port, path, host: mainHost(app) };
 }
 
-/** Milliseconds that an app may take to answer. */
-const answerTimeout = 5000;
+/** Response timeout in milliseconds. */
+const responseTimeout = 5000;
 
 /** A status line is far shorter. */
-const longestLine = 8192;
+const maxLineLength = 8192;
 
 /**
- * Sends one request from a container on the same network. It is the one that HAProxy sends as well.
+ * Sends the same health check request as HAProxy, from a container on the same network.
  *
  * @param from the container of a member.
- * @returns undefined if the app answers as it should, else what it does instead.
+ * @returns undefined if the check passes, otherwise a description of the failure.
  */
 export async function probeApp(
   address: string,
@@ -142,9 +142,10 @@ export async function probeApp(
     const connection = await connectFrom(from, address, port);
     if (path === undefined) return void connection.destroy();
     const request = `GET ${path} HTTP/1.1\r\nhost: ${host}\r\nconnection: close\r\n\r\n`;
-    const hasLine = (answer: string) => answer.includes("\n") || answer.length > longestLine;
-    const answer = await askThrough(connection, request, answerTimeout, hasLine);
-    return answer === "" ? "does not answer" : statusFailure(answer.split("\n")[0]!);
+    const hasLine = (response: string) =>
+      response.includes("\n") || response.length > maxLineLength;
+    const response = await askThrough(connection, request, responseTimeout, hasLine);
+    return response === "" ? "does not answer" : statusFailure(response.split("\n")[0]!);
   } catch (error) {
     return error instanceof ConnectionError
       ? `does not answer: ${error.message}`
@@ -152,7 +153,7 @@ export async function probeApp(
   }
 }
 
-/** The fault in the first line of an answer by HTTP. */
+/** Describes the failure in an HTTP status line; undefined for a status below 400. */
 export function statusFailure(line: string): string | undefined {
   const [, status, reason] = /^HTTP\/\d\.\d (\d{3}) ?(.*?)\r?\n?$/.exec(line) ?? [];
   if (status === undefined) return "does not answer by HTTP";
@@ -161,19 +162,19 @@ export function statusFailure(line: string): string | undefined {
 
 // The connections of a container, as the kernel lists them: also those of HAProxy's processes from before a reload.
 
-/** The addresses to which the programs of a container are connected, or try to be, each as often as it has a connection. */
+/** The remote addresses of a container's established and opening connections, one entry per connection. */
 export async function peersOf(container: string): Promise<string[]> {
   return peersIn(await execute(container, ["cat", "/proc/net/tcp"]));
 }
 
-/** Whether a balancer's HAProxy has processes from before a reload: beside its first one, and the one that takes new connections. */
+/** Whether HAProxy still has workers from before a reload, in addition to its master and the current worker. */
 export async function hasOldWorker(balancer: string): Promise<boolean> {
   return (await execute(balancer, ["pidof", "haproxy"])).trim().split(/\s+/).length > 2;
 }
 
 /**
- * The kernel's numbers for an established connection, and for one that waits for the first answer. A busy server may let a client
- * try again after a second.
+ * The kernel's codes for the TCP states ESTABLISHED and SYN_SENT. With a busy server, a client may have to retry after
+ * a second.
  */
 const [established, opening] = ["01", "02"];
 

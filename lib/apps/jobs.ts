@@ -1,6 +1,6 @@
 /**
- * Jobs are apps with a schedule. A release leaves a job's previous container to the scheduler, which lets its run finish and keeps
- * the result.
+ * Jobs are apps with a schedule. A release leaves a job's previous container to the scheduler, which lets its run
+ * finish and keeps the result.
  */
 import { removeContainers } from "../cluster/containers/lifecycle.ts";
 import { listOwnContainers } from "../docker/inventory.ts";
@@ -11,10 +11,12 @@ export interface JobRemovalInput {
   readonly group: string;
 }
 
-/** Also of one that runs. */
+/** Removes a job's containers, even if they are running. */
 export async function removeJob({ labels, group }: JobRemovalInput): Promise<void> {
-  const own = await listOwnContainers(labels);
+  const containers = await listOwnContainers(labels);
   await removeContainers(
-    own.filter((one) => one.labels[roleLabel] === jobRole && one.labels[groupLabel] === group),
+    containers.filter(
+      (found) => found.labels[roleLabel] === jobRole && found.labels[groupLabel] === group,
+    ),
   );
 }

@@ -10,7 +10,7 @@ import { logEnding } from "./health.ts";
 import { type InstanceState, instanceState, startContainer } from "./instances.ts";
 import type { AppRelease, ReleaseCommand, ReleaseInput } from "./releaseInput.ts";
 
-/** As many lines of the command's output are shown. */
+/** How many lines of the command's output are shown. */
 const shownLines = 40;
 
 /** @throws Error with the command's output if it fails. */
@@ -20,21 +20,21 @@ export async function runMigration(
   { labels, engines }: ReleaseInput,
 ): Promise<void> {
   const setting = `groups.${group}.app.release`;
-  // A run that a killed `up` has left would work on the same data. Stopping it could leave a migration half done.
+  // A command left running by a killed `up` would use the same data. Stopping it could leave a migration half done.
   await onEach(engines, async () => {
-    const left = (await listOwnContainers(labels)).filter(
+    const leftovers = (await listOwnContainers(labels)).filter(
       ({ isRunning, labels }) =>
         isRunning && labels[roleLabel] === releaseRole && labels[groupLabel] === group,
     );
-    for (const { id } of left) {
+    for (const { id } of leftovers) {
       tell(`${setting}: the command of an interrupted \`up\` is still running; waiting for it.`);
-      const ending = describeEnding(await finish(id, timeout, stopTimeout), timeout);
+      const ending = describeEnding(await waitForExit(id, timeout, stopTimeout), timeout);
       tell(`${setting}: that command ${ending}. It now runs again.`);
     }
   });
   await onEngine(engine, async () => {
     await startContainer(container, `groups.${group}.app`);
-    const state = await finish(container, timeout, stopTimeout);
+    const state = await waitForExit(container, timeout, stopTimeout);
     if (state.isRunning || state.exitCode !== 0) {
       const log = await logEnding(container, shownLines);
       throw new Error(`${setting}: the command ${describeEnding(state, timeout)}. ${log}`);
@@ -44,8 +44,8 @@ export async function runMigration(
   });
 }
 
-/** Waits for a container's exit, and stops it after the timeout. Returns its state before that; both times are in seconds. */
-async function finish(container: string, timeout: number, stopTimeout: number) {
+/** Waits for a container to exit, or stops it after the timeout and returns its earlier state. Times are in seconds. */
+async function waitForExit(container: string, timeout: number, stopTimeout: number) {
   const hasExited = ({ isRunning }: InstanceState) => !isRunning;
   const state = await pollUntil(hasExited, timeout * 1000, () => instanceState(container));
   if (state.isRunning) await stopContainer(container, stopTimeout);

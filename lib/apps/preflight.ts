@@ -54,7 +54,7 @@ export async function findConflicts(wanted: WantedApps, inventory: Inventory): P
   ];
 }
 
-/** Only of images that the stack does not have yet: whoever deploys other changes needs no BuildKit. */
+/** Checks only images that the stack does not have yet, so that deploying other changes needs no BuildKit. */
 async function buildErrors(wanted: WantedApps): Promise<string[]> {
   const errors: string[] = [];
   for (const { name: group, app } of wanted.settings.groups) {
@@ -86,10 +86,10 @@ async function socketErrors({ settings, apps }: WantedApps): Promise<(string | u
 }
 
 /**
- * Finds the data of apps of another stack, whose name and group together give the same name: the group `a-db` of `dev` and
- * the group `db` of `dev-a`. The app would work on it.
+ * Finds volumes of another stack whose stack and group names combine to the same name, such as the group `a-db` of
+ * `dev` and the group `db` of `dev-a`. The app would use the other stack's data.
  *
- * @param joiners the volumes have the names of their resources, which in another program begin with the cluster's.
+ * @param joiners volumes are named after their resources, which in another program have the cluster's name as a prefix.
  */
 export function takenData(
   { groups }: Pick<Settings, "groups">,
@@ -107,32 +107,34 @@ export function takenData(
 
 async function balancerPortErrors(
   { balancer, groups }: Settings,
-  own: readonly FoundContainer[],
+  stackContainers: readonly FoundContainer[],
 ): Promise<string[]> {
   if (balancer === undefined) return [];
-  const faults = wantedPorts(balancer, balancedApps(groups)).map(
+  const errors = wantedPorts(balancer, balancedApps(groups)).map(
     async ({ setting, address, port }) => {
-      const code = await tryPublishing(own, address, port);
+      const code = await tryPublishing(stackContainers, address, port);
       if (code === undefined) return [];
       return code === "EADDRNOTAVAIL"
         ? `balancer.address is ${address}, which is not an address of this host; choose one of them`
         : takenPort(setting, address, port, code);
     },
   );
-  return [...new Set((await Promise.all(faults)).flat())];
+  return [...new Set((await Promise.all(errors)).flat())];
 }
 
-/** Lines of HAProxy's language that a running balancer refuses, unless another image is about to replace it. */
+/** Custom HAProxy lines that a running balancer rejects, unless another image is about to replace that balancer. */
 export async function haproxyLineErrors(
   { balancer, groups, subnet }: Pick<Settings, "balancer" | "groups" | "subnet">,
-  own: readonly Pick<FoundContainer, "id" | "isRunning" | "labels">[],
+  stackContainers: readonly Pick<FoundContainer, "id" | "isRunning" | "labels">[],
   images: readonly string[],
 ): Promise<string[]> {
-  const running = own.find((one) => one.isRunning && one.labels[groupLabel] === balancerGroup);
+  const running = stackContainers.find(
+    (container) => container.isRunning && container.labels[groupLabel] === balancerGroup,
+  );
   if (balancer === undefined || running === undefined) return [];
-  const faults = await lineErrors(running.id, balancer, balancedApps(groups), subnet);
-  if (faults.length === 0) return [];
+  const errors = await lineErrors(running.id, balancer, balancedApps(groups), subnet);
+  if (errors.length === 0) return [];
   const path = `/containers/${running.id}/json`;
   const { Config } = (await engine({ method: "GET", path })) as { Config: { Image: string } };
-  return images.includes(Config.Image) ? faults : [];
+  return images.includes(Config.Image) ? errors : [];
 }

@@ -1,11 +1,14 @@
 /**
- * An `up` is one release: the balancers switch all apps to their new containers at the same moment, or the release is rolled back.
+ * An `up` is one release: the balancers switch all apps to their new containers at the same moment, or the release is
+ * rolled back.
  *
- * Pulumi creates the new containers beside the old ones without starting them, and deletes the old ones at its end. What lies
- * between is here: the candidates start, the balancers switch once all of them are healthy, and the old containers stop after
- * their last request. Two containers that claim the same, such as a volume, never run at the same time.
+ * Pulumi creates the new containers beside the old ones without starting them, and deletes the old ones at the end of
+ * the `up`. This module does the steps in between: the candidates start, the balancers switch once all of them are
+ * healthy, and the old containers stop after their last request. Two containers that claim the same resource, such as a
+ * volume, never run at the same time.
  *
- * An app with volumes is the exception. Its new version may have upgraded the data, so once it is healthy it is never rolled back.
+ * An app with volumes is the exception. Its new version may have upgraded the data, so once it is healthy it is never
+ * rolled back.
  */
 import { type Outcome, rollbackError } from "./releaseOutcome.ts";
 
@@ -14,18 +17,18 @@ export interface AppContainer {
   readonly container: string;
   readonly group: string;
   readonly isRunning: boolean;
-  /** Whether a release has taken it over. The engine then starts it again when it ends, or after a restart of the host. */
+  /** Whether a release has accepted the container. Docker then restarts it after an exit or a host reboot. */
   readonly isReleased: boolean;
   /** The volumes that only one running container may have. */
   readonly volumes: readonly string[];
-  /** What else only one running container may have. */
+  /** Other resources that only one running container may have. */
   readonly claims: readonly string[];
 }
 
 export interface ReleasedApp {
   readonly group: string;
   readonly instances: readonly Pick<AppContainer, "container">[];
-  /** The groups whose apps must be healthy before it starts, without a circle. Default: none. */
+  /** The groups whose apps must be healthy before this app starts. Must not form a cycle. Default: none. */
   readonly after?: readonly string[] | undefined;
   /** How many instances that stop before their successors start may be down at once. Default: one after the other. */
   readonly atOnce?: number | undefined;
@@ -33,47 +36,48 @@ export interface ReleasedApp {
 
 /** Why an instance was not accepted. */
 export interface Refusal {
-  /** A sentence, or several. */
+  /** One or more sentences. */
   readonly reason: string;
-  /** Whether it exited by itself. It may have needed another one that was not ready yet. */
+  /** Whether the instance exited by itself. It may depend on another instance that was not ready yet. */
   readonly hasEnded: boolean;
 }
 
-/** What a release changes: the containers, by their IDs, and what leads to them. Calls take effect in their order. */
+/** What a release changes: the containers, by ID, and the routing to them. Calls take effect in order. */
 export interface Site {
   /** Every container of the stack's apps. */
   containers(): Promise<readonly AppContainer[]>;
-  /** Runs what an app needs once before its first instance of a version starts, and throws if that fails. */
+  /** Runs an app's `release` command before the first instance of a version starts. Throws if the command fails. */
   prepare(group: string): Promise<void>;
-  /** A candidate first gets its files that lie in volumes. */
+  /** Before a candidate starts, its staged files are copied into its volumes. */
   start(container: string): Promise<void>;
-  /** Lets it stop in its own time. */
+  /** Stops a container gracefully, within its own stop timeout. */
   stop(container: string): Promise<void>;
-  /** Gives volumes the files back that these stopped candidates have replaced. */
+  /** Restores the files in volumes that these stopped candidates have replaced. */
   restoreFiles(candidates: readonly string[]): Promise<void>;
-  /** Makes these the released containers, and all others not, in one step; see {@link AppContainer}. */
+  /** Marks exactly these containers as released, in one step; see {@link AppContainer}. */
   setReleased(containers: readonly string[]): Promise<void>;
   /** Records, for rollbacks and later releases, that these groups have their declared version. */
   record(groups: readonly string[]): Promise<void>;
   /**
-   * Waits until a running instance passes its health check, unless it is released and was not started anew.
+   * Waits until a running instance passes its health check, unless it is released and was already running.
    *
    * @throws as soon as the signal aborts.
    */
   tryOut(container: string, signal: AbortSignal): Promise<Refusal | undefined>;
   /** Waits for the health checks of released containers, and says what is wrong with those that fail. */
   findUnhealthy(containers: readonly string[]): Promise<readonly string[]>;
-  /** Lets a group's name lead to these containers, and to those on standby while none of them runs. */
+  /** Routes a group's name to these containers, or to the standby containers while none of these is running. */
   route(group: string, containers: readonly string[], standby: readonly string[]): Promise<void>;
-  /** Lets the balancers send all requests to the declared instances from now on, those of all apps from the same moment. */
+  /** Switches the balancers to the declared instances, for all apps at the same moment. */
   changeOver(): Promise<void>;
-  /** Waits until a container has no request left, for as long as its app allows. */
+  /** Waits until a container has finished its requests, up to its app's stop timeout. */
   drain(container: string): Promise<void>;
 }
 
 /**
  * @param signal rolls the release back, unless all new instances have passed their health checks by then.
- * @throws Error with the reason of each instance that was not accepted, and with what is serving or down after the rollback.
+ * @throws Error with the reason of each instance that was not accepted, and with what is serving or down after the
+ * rollback.
  */
 export async function release(
   apps: readonly ReleasedApp[],
@@ -117,12 +121,13 @@ class Release {
     // Before anything starts: Docker must not restart a candidate that exits.
     await site.setReleased(this.#fallback());
     try {
-      await each(this.#apps, (app) => this.#route(app));
+      await runAll(this.#apps, (app) => this.#route(app));
       await this.#startInOrder(declared);
-      // Without the conflicting ones: after a restart of the host, Docker must not start two containers on the same data.
+      // Without the conflicting ones: after a restart of the host, Docker must not start two containers on the same
+      // data.
       const conflicting = declared.flatMap((id) => this.#conflictsOf(id));
-      const beside = this.#fallback().filter((id) => !conflicting.includes(id));
-      await site.setReleased([...new Set([...declared, ...beside])]);
+      const nonConflicting = this.#fallback().filter((id) => !conflicting.includes(id));
+      await site.setReleased([...new Set([...declared, ...nonConflicting])]);
       await site.changeOver();
     } catch (error) {
       const isInterrupted = this.#signal.aborted && error === this.#signal.reason;
@@ -130,9 +135,9 @@ class Release {
     }
     await site.record(this.#apps.map(({ group }) => group));
     await site.setReleased(declared);
-    await each(this.#apps, ({ group, instances }) => site.route(group, idsOf(instances), []));
+    await runAll(this.#apps, ({ group, instances }) => site.route(group, idsOf(instances), []));
     const previous = this.#undeclared().filter((found) => found.isRunning || found.isReleased);
-    await each(idsOf(previous), async (id) => {
+    await runAll(idsOf(previous), async (id) => {
       await site.drain(id);
       await site.stop(id);
     });
@@ -144,56 +149,56 @@ class Release {
       const startable = waiting.filter(
         (id) => !this.#appOf.get(id)!.after?.some((group) => unready.has(group)),
       );
-      // What can fail without stopping anything comes first.
-      const beside = startable.filter((id) => this.#conflictsOf(id).length === 0);
-      if (beside.length > 0) await this.#tryAll(beside);
-      else await each(this.#apps, (app) => this.#replaceInBatches(app, startable));
+      // Start with the candidates that can fail without any downtime.
+      const nonConflicting = startable.filter((id) => this.#conflictsOf(id).length === 0);
+      if (nonConflicting.length > 0) await this.#tryAll(nonConflicting);
+      else await runAll(this.#apps, (app) => this.#replaceInBatches(app, startable));
       waiting = waiting.filter((id) => !this.#passed.has(id));
     }
   }
 
-  /** Lets an app's candidates take the place of containers that have to stop first. */
+  /** Replaces the containers that have to stop before an app's candidates can start. */
   async #replaceInBatches(app: ReleasedApp, candidates: readonly string[]): Promise<void> {
-    const own = idsOf(app.instances).filter((id) => candidates.includes(id));
-    if (own.length === 0) return;
+    const appCandidates = idsOf(app.instances).filter((id) => candidates.includes(id));
+    if (appCandidates.length === 0) return;
     await this.#prepare(app);
-    for (const batch of inBatches(own, app.atOnce ?? 1)) {
+    for (const batch of inBatches(appCandidates, app.atOnce ?? 1)) {
       this.#signal.throwIfAborted();
       const conflicting = batch.flatMap((id) => this.#conflictsOf(id));
       for (const id of conflicting) this.#displaced.add(id);
       await this.#route(app);
-      await each(conflicting, (id) => this.#site.stop(id));
+      await runAll(conflicting, (id) => this.#site.stop(id));
       for (let waiting = batch; waiting.length > 0;) {
         await this.#tryAll(waiting);
         waiting = waiting.filter((id) => !this.#passed.has(id));
       }
     }
-    if (!own.some((id) => this.#hasTakenOverData(id))) return;
+    if (!appCandidates.some((id) => this.#hasTakenOverData(id))) return;
     this.#kept.push(app);
     await this.#site.setReleased(this.#fallback());
     await this.#site.record(this.#kept.map(({ group }) => group));
   }
 
   /**
-   * Starts candidates. One that exits may have needed another, such as its database: it is left for another try as long as
-   * others have become healthy meanwhile.
+   * Starts candidates. A candidate that exits may depend on another, such as its database, so it is left for a retry as
+   * long as other candidates have become healthy meanwhile.
    */
   async #tryAll(instances: readonly string[]): Promise<void> {
-    const refusals: Refusal[] = [];
-    await each(instances, async (id) => {
+    const rejections: Refusal[] = [];
+    await runAll(instances, async (id) => {
       const app = this.#appOf.get(id)!;
       if (this.#isCandidate(id)) {
         await this.#prepare(app);
         this.#signal.throwIfAborted();
         await this.#site.start(id);
       }
-      const refusal = await this.#site.tryOut(id, this.#signal);
-      if (refusal !== undefined) return void refusals.push(refusal);
+      const rejection = await this.#site.tryOut(id, this.#signal);
+      if (rejection !== undefined) return void rejections.push(rejection);
       this.#passed.add(id);
       await this.#route(app);
     });
-    if (refusals.length === instances.length || refusals.some(({ hasEnded }) => !hasEnded)) {
-      throw new Error(refusals.map(({ reason }) => reason).join("\n"));
+    if (rejections.length === instances.length || rejections.some(({ hasEnded }) => !hasEnded)) {
+      throw new Error(rejections.map(({ reason }) => reason).join("\n"));
     }
   }
 
@@ -227,12 +232,12 @@ class Release {
       // A group's proxy that has failed must not keep the previous containers from starting.
       const routing = this.#apps.map(({ group }) => site.route(group, this.#fallbackOf(group), []));
       await Promise.allSettled(routing);
-      await each(rejected, async (id) => {
+      await runAll(rejected, async (id) => {
         if (this.#passed.has(id) && this.#conflictsOf(id).length === 0) await site.drain(id);
         await site.stop(id);
       });
       await site.restoreFiles(rejected);
-      await each(fallback, (id) => site.start(id));
+      await runAll(fallback, (id) => site.start(id));
       await Promise.all(routing);
       const unhealthy = await site.findUnhealthy(fallback);
       const isPrevious = (id: string) => !kept.includes(this.#found.get(id)!.group);
@@ -267,10 +272,10 @@ class Release {
 
   /** The containers that have to stop before a declared one starts. */
   #conflictsOf(id: string): string[] {
-    const own = this.#found.get(id);
-    if (own === undefined || !this.#isCandidate(id)) return [];
+    const candidate = this.#found.get(id);
+    if (candidate === undefined || !this.#isCandidate(id)) return [];
     const conflicts = ({ volumes, claims }: AppContainer) =>
-      overlap(volumes, own.volumes) || overlap(claims, own.claims);
+      overlap(volumes, candidate.volumes) || overlap(claims, candidate.claims);
     return idsOf(this.#undeclared().filter(conflicts));
   }
 
@@ -280,8 +285,8 @@ class Release {
   }
 }
 
-/** Waits until all work has ended, also if some has failed: work that is still running could not be undone. */
-async function each<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
+/** Waits for all work to finish, even after a failure: work that is still running could not be undone. */
+async function runAll<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
   const results = await Promise.allSettled(items.map(work));
   const failed = results.find((result) => result.status === "rejected");
   if (failed !== undefined) throw failed.reason;

@@ -16,7 +16,9 @@ export interface ReleaseInput {
   readonly apps: readonly AppRelease[];
   /** Default: the stack has no balancer. */
   readonly balancing?: Balancing | undefined;
-  /** The serial number of a release that Pulumi did not record. A change of it runs the release again. Default: none. */
+  /**
+   * The serial number of a release that Pulumi did not record. A change of it runs the release again. Default: none.
+   */
   readonly unrecorded?: number | undefined;
 }
 
@@ -25,7 +27,7 @@ export interface AppRelease
   extends ReleasedApp, Pick<App, "assets" | "startTimeout" | "stopTimeout"> {
   readonly stopFirst?: boolean | undefined;
   readonly instances: readonly InstanceContainer[];
-  /** What is done once before a new version starts, such as a database's migration. Default: nothing. */
+  /** The command that runs once before a new version starts, such as a database migration. Default: none. */
   readonly release?: ReleaseCommand | undefined;
   /** Default: a worker, which must only run. */
   readonly check?: AppCheck | undefined;
@@ -45,10 +47,10 @@ export interface ReleaseCommand extends Pick<InstanceContainer, "container" | "e
   readonly timeout: number;
 }
 
-/** Who sends which requests to the apps. */
+/** The balancers and their routing configuration. */
 export interface Balancing {
   readonly settings: Balancer;
-  /** Of the cluster's network. */
+  /** The subnet of the cluster's network. */
   readonly subnet: Pick<SubnetPlan, "cidr" | "gateway">;
   /** Without the instances of the apps that are released. */
   readonly apps: readonly BalancedApp[];

@@ -1,4 +1,7 @@
-/** An interrupted release outlives Pulumi, and so Pulumi's lock, until it is rolled back. This lock makes others wait for it. */
+/**
+ * An interrupted release outlives Pulumi, and so Pulumi's lock, until it is rolled back. This lock makes others wait
+ * for it.
+ */
 import { existsSync } from "node:fs";
 import type { Labels } from "../naming/labels.ts";
 import { lockPath } from "../naming/locks.ts";

@@ -17,10 +17,10 @@ export type ReleaseMarks = ReadonlyMap<string, boolean>;
 /** Without `.json`, which the configuration of a group with this name would have. */
 const marksFile = "released-containers";
 
-/** Docker's time for what has not happened. */
+/** Docker's timestamp for an event that has not happened. */
 const never = "0001-01-01T00:00:00Z";
 
-/** @param containers all of a state's, on any number of engines. The result has those of apps. */
+/** @param containers all containers of a state, on any number of engines. The result has only app containers. */
 export async function readMarks(containers: readonly FoundContainer[]): Promise<ReleaseMarks> {
   const parts = await onTheirEngines(containers, async (agent, instances) => {
     const files = agent && (await readFiles(agent.id));
@@ -66,13 +66,13 @@ export function parseMarks(text = ""): ReleaseMarks {
   );
 }
 
-/** For a new container, and for one from before there were marks: a release then left nothing but the restart policy. */
+/** For new containers, and for those that predate the marks, when a release only set the restart policy. */
 async function isReleasedWithoutMark(container: string): Promise<boolean> {
   const { State, HostConfig } = await inspect(container);
   return State.StartedAt !== never && HostConfig.RestartPolicy.Name === "always";
 }
 
-/** Does work on each engine that has containers of apps. It gets an agent there, which has the volume. */
+/** Runs `work` on each engine that has app containers, with an agent there that mounts the configuration volume. */
 function onTheirEngines<T>(
   containers: readonly FoundContainer[],
   work: (agent: FoundContainer | undefined, instances: readonly FoundContainer[]) => Promise<T>,

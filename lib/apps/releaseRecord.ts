@@ -1,8 +1,8 @@
 /**
  * What a release leaves for the next one, and for `npm run rollback`.
  *
- * The release prints its record, which Pulumi stores. Pulumi stores nothing of a command that fails or is interrupted, so the
- * release also writes the record into each engine's configuration volume as soon as a new version is serving.
+ * The release prints its record, which Pulumi stores. Pulumi stores nothing of a command that fails or is interrupted,
+ * so the release also writes the record into each engine's configuration volume as soon as a new version is serving.
  */
 import type { Labels } from "../naming/labels.ts";
 import { readFiles, writeBeside } from "../cluster/containers/configVolume.ts";
@@ -18,7 +18,7 @@ export type Checks = Readonly<Record<string, AppCheck | null>>;
 export interface ReleaseRecord {
   /** Counts the releases. Default: 0. */
   readonly serial?: number;
-  /** What the released instances have passed. Undefined if there was no release. */
+  /** The health checks that the released instances have passed. Undefined if there was no release. */
   readonly checks: Checks | undefined;
   /** The newest first. */
   readonly versions: readonly Version[];
@@ -31,15 +31,17 @@ export interface ReleaseRecord {
 /** Without `.json`, which the configuration of a group with this name would have. */
 const recordFile = "release-record";
 
-/** @param text what the last release has printed: until it wrote down versions, only the checks. */
+/** @param text the last release's output. Releases that predate the version history printed only the checks. */
 export function readRecord(text: unknown): ReleaseRecord {
-  const found = typeof text === "string" ? parseJson(text) : undefined;
-  if (!isMap(found)) return { checks: undefined, versions: [] };
-  const isWhole = Array.isArray(found["versions"]);
-  return isWhole ? (found as unknown as ReleaseRecord) : { checks: found as Checks, versions: [] };
+  const parsed = typeof text === "string" ? parseJson(text) : undefined;
+  if (!isMap(parsed)) return { checks: undefined, versions: [] };
+  const hasVersions = Array.isArray(parsed["versions"]);
+  return hasVersions
+    ? (parsed as unknown as ReleaseRecord)
+    : { checks: parsed as Checks, versions: [] };
 }
 
-/** @param files those of a configuration volume; undefined if it could not be read. */
+/** @param files the files of a configuration volume; undefined if it could not be read. */
 export function newerRecord(
   record: ReleaseRecord,
   files: ReadonlyMap<string, string> | undefined,
@@ -49,8 +51,8 @@ export function newerRecord(
 }
 
 /**
- * @param record that of the state.
- * @param containers all of a state's, on any number of engines.
+ * @param record the record in the state.
+ * @param containers all containers of a state, on any number of engines.
  */
 export async function latestRecord(
   record: ReleaseRecord,

@@ -37,12 +37,15 @@ export async function runRelease(
   const record = async (groups: readonly string[]) => {
     const released = apps.filter(({ group }) => groups.includes(group));
     // Until the whole release has succeeded, the other apps have their previous version.
-    const isWhole = released.length === apps.length;
+    const isComplete = released.length === apps.length;
     const checks = Object.fromEntries(released.map(({ group, check = null }) => [group, check]));
-    const version = { ...(!isWhole && earlier[0]), ...(await declaredVersion(released, earlier)) };
+    const version = {
+      ...(!isComplete && earlier[0]),
+      ...(await declaredVersion(released, earlier)),
+    };
     current = {
       serial: (current.serial ?? 0) + 1,
-      checks: isWhole ? checks : previous.checks && { ...previous.checks, ...checks },
+      checks: isComplete ? checks : previous.checks && { ...previous.checks, ...checks },
       versions: lastVersions(version, earlier),
       engines: input.engines,
       unrecorded: input.unrecorded,

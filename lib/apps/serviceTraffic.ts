@@ -1,4 +1,4 @@
-/** Waits until an app that is a service of a Swarm gets requests, and its former service none. */
+/** Waits until an app's Swarm service gets requests and its previous service gets none. */
 import { createHmac } from "node:crypto";
 import { ask, membersSeenBy, type View } from "../cluster/membership/views.ts";
 import { type SwarmTasksInput, waitForTasks } from "../cluster/swarm/convergence.ts";
@@ -16,14 +16,14 @@ import type { AppRelease } from "./releaseInput.ts";
 
 export interface ServiceTraffic
   extends SwarmTasksInput, Pick<AppRelease, "group" | "check" | "startTimeout" | "stopTimeout"> {
-  /** Whether balancers send requests to it. They then check it, and it has no `check` here. */
+  /** Whether balancers send requests to the app. They then run its health check, and `check` is undefined. */
   readonly isBalanced: boolean;
 }
 
-/** Milliseconds between two looks at an instance. */
+/** Milliseconds between two health checks of an instance. */
 const pollInterval = 500;
 
-/** How many lines of the log of an instance that does not answer are shown. */
+/** How many log lines of an unhealthy instance are shown. */
 const logLines = 10;
 
 /** Waits until all instances of a service are healthy, and otherwise says why not, with the end of a task's log. */
@@ -34,22 +34,22 @@ export async function findServiceFailure(input: ServiceTraffic): Promise<string 
   if (!isBalanced && check === undefined) return undefined;
   const addresses = tasks.expected.map(({ address }) => address);
   const [view] = (await localViews(input.labels)) as [View];
-  const [fault] =
+  const [failure] =
     check === undefined
-      ? await order(view, ["await", group], addresses, startTimeout)
-      : await faultsOf(addresses, check, view.name, startTimeout);
-  if (fault === undefined) return undefined;
+      ? await commandBalancers(view, ["await", group], addresses, startTimeout)
+      : await probeInstances(addresses, check, view.name, startTimeout);
+  if (failure === undefined) return undefined;
   const instance = (await runningInstances(input)).find(({ address }) =>
     addresses.includes(address!),
   );
   const log = await taskLog(instance?.id ?? "", logLines);
   return (
-    `${fault[0]} ${isBalanced ? "sends it no requests: " : ""}${fault[1]}. Fix the setting or the app, and run \`up\` again.` +
+    `${failure[0]} ${isBalanced ? "sends it no requests: " : ""}${failure[1]}. Fix the setting or the app, and run \`up\` again.` +
     (log === "" ? "" : ` The log of an instance ends:\n${quoted(log)}`)
   );
 }
 
-/** Those of the former service as well. */
+/** Includes the tasks of the previous service. */
 async function runningInstances(input: ServiceTraffic): Promise<SwarmTask[]> {
   return (await readSwarm(input)).tasks.filter(
     ({ isRunning, address, labels }) =>
@@ -71,69 +71,69 @@ export async function waitForTraffic(input: ServiceTraffic): Promise<void> {
   const addresses = (await runningInstances(input)).map(({ address }) => address!);
   const previous = addresses.filter((address) => !current.includes(address));
   const [view] = (await localViews(input.labels)) as [View];
-  // Whoever has requests left at the deadline loses them when Pulumi deletes the service.
-  await order(view, ["drain"], previous, stopTimeout);
+  // Requests that are still open at the deadline fail when Pulumi deletes the service.
+  await commandBalancers(view, ["drain"], previous, stopTimeout);
 }
 
 /**
- * Waits as {@link waitForTraffic} does, and then ends the former instances. Pulumi deletes their service only if all else in
- * the `up` succeeds, and balancers do not leave them out for ever.
+ * Waits like {@link waitForTraffic}, and then stops the previous instances. Pulumi deletes their service only if the
+ * rest of the `up` succeeds, and balancers do not exclude them forever.
  */
 export async function takeOver(input: ServiceTraffic): Promise<void> {
   await waitForTraffic(input);
   const current = input.services.map(({ name }) => name);
-  const own = { ...input.labels, [roleLabel]: appRole, [groupLabel]: input.group };
-  const services = await listInSwarm("service", own);
+  const serviceLabels = { ...input.labels, [roleLabel]: appRole, [groupLabel]: input.group };
+  const services = await listInSwarm("service", serviceLabels);
   for (const { id } of services.filter(({ name }) => !current.includes(name))) {
     const { Version, Spec } = (await engine({ method: "GET", path: `/services/${id}` })) as {
       readonly Version: { readonly Index: number };
       readonly Spec: object;
     };
-    const wanted = { version: String(Version.Index), registryAuthFrom: "spec" };
+    const parameters = { version: String(Version.Index), registryAuthFrom: "spec" };
     const body = { ...Spec, Mode: { Replicated: { Replicas: 0 } } };
-    await engine({ method: "POST", path: `/services/${id}/update?${query(wanted)}`, body });
+    await engine({ method: "POST", path: `/services/${id}/update?${query(parameters)}`, body });
   }
 }
 
-/** What instances do instead of answering in time, by their addresses. */
-async function faultsOf(
+/** The health check failures that remain at the timeout, by instance address. */
+async function probeInstances(
   addresses: readonly string[],
   check: AppCheck,
   from: string,
   seconds: number,
 ): Promise<Map<string, string>> {
   const deadline = Date.now() + seconds * 1000;
-  const faults = new Map<string, string>();
+  const failures = new Map<string, string>();
   await Promise.all(
     addresses.map(async (address) => {
       for (;;) {
-        const fault = await probeApp(address, check, from);
-        if (fault === undefined) return;
-        if (Date.now() > deadline) return faults.set(address, fault);
+        const failure = await probeApp(address, check, from);
+        if (failure === undefined) return;
+        if (Date.now() > deadline) return failures.set(address, failure);
         await pause(pollInterval);
       }
     }),
   );
-  return faults;
+  return failures;
 }
 
-// Gives orders to the balancers of a Swarm by a query: most of their containers are on other nodes.
+// Sends commands to a Swarm's balancers as Serf queries, since most of their containers are on other nodes.
 
 /** With more, a query would be longer than Serf allows. */
-const mostAddresses = 32;
+const maxAddresses = 32;
 
-/** Seconds that an answer has to arrive, after the balancer's own deadline. */
-const patience = 5;
+/** Extra seconds for a response to arrive after the balancer's own deadline. */
+const responseGrace = 5;
 
 /**
- * Lets all balancers that are alive do something with the servers at some addresses.
+ * Sends a command about the servers at these addresses to all live balancers.
  *
  * @param view any agent of the cluster.
- * @param command `await` and the backend returns when they get requests, `drain` when they have none left.
- * @param seconds after which it returns in any case.
+ * @param command `await` with a backend returns when the servers get requests, `drain` when they have none left.
+ * @param seconds the timeout.
  * @returns what went wrong, by the balancer's name; empty if nothing did.
  */
-async function order(
+async function commandBalancers(
   view: View,
   [command, ...backend]: readonly ["await", string] | readonly ["drain"],
   addresses: readonly string[],
@@ -143,36 +143,36 @@ async function order(
   const balancers = members.filter(
     ({ status, tags }) => status === "alive" && tags["role"] === balancerGroup,
   );
-  const faults = new Map<string, string>();
-  if (balancers.length === 0) return faults;
-  for (let first = 0; first < addresses.length; first += mostAddresses) {
-    const some = addresses.slice(first, first + mostAddresses);
-    const line = [command, "--timeout", `${seconds}s`, ...backend, ...some].join(" ");
-    const payload = await signed(view.name, line);
+  const failures = new Map<string, string>();
+  if (balancers.length === 0) return failures;
+  for (let first = 0; first < addresses.length; first += maxAddresses) {
+    const batch = addresses.slice(first, first + maxAddresses);
+    const line = [command, "--timeout", `${seconds}s`, ...backend, ...batch].join(" ");
+    const payload = await signCommand(view.name, line);
     const missing = new Set(balancers.map(({ name }) => name));
     await ask(view, async (agent) => {
       const query = {
         name: "balancer",
         payload: Buffer.from(payload),
         tags: { role: `^${balancerGroup}$` },
-        timeout: seconds + patience,
+        timeout: seconds + responseGrace,
       };
       for await (const { type, from, payload } of agent.query(query)) {
         if (type !== "response") continue;
         missing.delete(from);
-        const fault = Buffer.from(payload).toString();
-        if (fault !== "") faults.set(from, fault);
+        const failure = Buffer.from(payload).toString();
+        if (failure !== "") failures.set(from, failure);
         if (missing.size === 0) return;
       }
     });
-    for (const name of missing) faults.set(name, "does not answer");
+    for (const name of missing) failures.set(name, "does not answer");
   }
-  return faults;
+  return failures;
 }
 
-/** An order as `components/apps/images/balancer/orders.go` reads it: only who can read the agents' RPC token can give one. */
-async function signed(agent: string, order: string): Promise<string> {
+/** Signs a command for `components/apps/images/balancer/orders.go`. The key is the agents' RPC token. */
+async function signCommand(agent: string, command: string): Promise<string> {
   const token = (await execute(agent, ["cat", tokenPath])).trim();
-  const text = `${Math.floor(Date.now() / 1000)} ${order}`;
+  const text = `${Math.floor(Date.now() / 1000)} ${command}`;
   return `${createHmac("sha256", token).update(text).digest("hex")} ${text}`;
 }

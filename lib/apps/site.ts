@@ -1,4 +1,4 @@
-/** The containers of a stack's apps on its engines, and what leads to them: the real thing that a release changes. */
+/** The Docker implementation of {@link Site}: a stack's app containers and the routing to them. */
 import { isDeepStrictEqual } from "node:util";
 import { engine } from "../docker/api.ts";
 import { agentsAmong, type FoundContainer } from "../docker/found.ts";
@@ -23,11 +23,11 @@ import { installStagedFiles, restoreReplacedFiles } from "./volumeFiles.ts";
 
 export interface DockerSiteArgs {
   readonly input: ReleaseInput;
-  /** All containers of the stack's state, also on engines that are being taken out. */
+  /** All containers of the stack's state, including those on engines that are being removed. */
   readonly containers: readonly FoundContainer[];
   /**
-   * The health checks that the released instances have passed. Undefined: not known. They are then taken as they are, since an
-   * unhealthy one must not prevent the release that fixes it.
+   * The health checks that the released instances have passed. If undefined, those instances are not checked again,
+   * since an unhealthy instance must not block the release that fixes it.
    */
   readonly passedChecks: Checks | undefined;
   readonly record: Site["record"];
@@ -43,13 +43,13 @@ interface FoundInstance extends FoundContainer {
 /** How many containers get a new restart policy at once. */
 const parallelUpdates = 8;
 
-/** Seconds that the previous instance of an app that has been taken out has for its health check. */
+/** Health check timeout in seconds for the previous instance of a removed app. */
 const defaultStartTimeout = 60;
 
 export class DockerSite implements Site {
   readonly #args: DockerSiteArgs;
   readonly #apps: ReadonlyMap<string, AppRelease>;
-  /** By container, as the next two. */
+  /** Keyed by container ID, like the next two maps. */
   readonly #declared: ReadonlyMap<string, CheckedInstance>;
   readonly #found = new Map<string, FoundInstance>();
   readonly #restartsAlways = new Map<string, boolean>();
@@ -66,7 +66,9 @@ export class DockerSite implements Site {
     const { apps } = args.input;
     this.#args = args;
     this.#apps = new Map(apps.map((app) => [app.group, app]));
-    this.#declared = new Map(apps.flatMap(checkedInstances).map((one) => [one.container, one]));
+    this.#declared = new Map(
+      apps.flatMap(checkedInstances).map((instance) => [instance.container, instance]),
+    );
   }
 
   async containers(): Promise<AppContainer[]> {
@@ -93,13 +95,15 @@ export class DockerSite implements Site {
     });
   }
 
-  /** With `stopFirst` an instance claims its member. A group that appears while another disappears may be that one, renamed. */
+  /** With `stopFirst` an instance claims its member. A group that is added while another is removed may be a rename. */
   #claimsOf({ group, labels }: FoundInstance): string[] {
     const app = this.#apps.get(group);
     const renamed = "a renamed group";
     if (app === undefined) return labels[stopFirstLabel] === undefined ? [] : [renamed];
     if (!app.stopFirst) return [];
-    const hasRun = [...this.#found.values()].some((one) => one.group === group && one.isReleased);
+    const hasRun = [...this.#found.values()].some(
+      (other) => other.group === group && other.isReleased,
+    );
     return [labels[memberLabel]!, ...(hasRun ? [] : [renamed])];
   }
 
@@ -120,7 +124,7 @@ export class DockerSite implements Site {
   }
 
   async stop(id: string): Promise<void> {
-    // Its own timeout: the settings may say something else by now, or have no such app any more.
+    // Use the container's own timeout: the setting may have changed, or the app may have been removed.
     const { engine, details } = this.#found.get(id)!;
     await onEngine(engine, () => stopContainer(id, details.stopTimeout));
   }
@@ -130,11 +134,13 @@ export class DockerSite implements Site {
     const newestFirst = [...this.#found.values()].sort(
       (a, b) => b.details.createdAt - a.details.createdAt,
     );
-    // What is older than a released container has been superseded, and so has its backup.
+    // Candidates older than a released container are superseded, and so are their backups.
     const settled = new Set<string>();
     for (const { id, group, engine } of newestFirst) {
       if (!candidates.includes(id)) settled.add(group);
-      const [agent] = agentsAmong(containers.filter((one) => one.engine?.name === engine?.name));
+      const [agent] = agentsAmong(
+        containers.filter((container) => container.engine?.name === engine?.name),
+      );
       if (settled.has(group) || agent === undefined) continue;
       await onEngine(engine, async () =>
         restoreReplacedFiles(id, (await inspect(agent.id)).Image, input.labels),
@@ -147,7 +153,8 @@ export class DockerSite implements Site {
     const marks = new Map(all.map((id) => [id, released.includes(id)]));
     const others = all.filter((id) => !marks.get(id));
     return this.#inTurn(this, async () => {
-      // In this order Docker never restarts a container that is not marked as released, wherever this process is killed.
+      // In this order Docker never restarts a container that is not marked as released, wherever this process is
+      // killed.
       await this.#setRestartPolicy(others, false);
       if (!isDeepStrictEqual(marks, this.#marks)) {
         await writeMarks(this.#args.containers, marks, this.#args.input.labels);
@@ -203,7 +210,7 @@ export class DockerSite implements Site {
         agent.engine?.name === engine?.name &&
         agent.networks?.some((network) => networks.includes(network)),
     );
-    const asker = neighbours.find(({ name }) => name === member) ?? neighbours[0];
+    const prober = neighbours.find(({ name }) => name === member) ?? neighbours[0];
     const app = this.#apps.get(group);
     return {
       id: member.slice(Math.max(0, member.lastIndexOf(`${group}-`))),
@@ -211,7 +218,7 @@ export class DockerSite implements Site {
       container: id,
       engine,
       check: this.#args.passedChecks?.[group] ?? undefined,
-      askedBy: asker?.name ?? member,
+      askedBy: prober?.name ?? member,
       minUptime: app?.minUptime,
       startTimeout: app?.startTimeout ?? defaultStartTimeout,
     };

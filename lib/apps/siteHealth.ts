@@ -12,7 +12,7 @@ const parallelChecks = 16;
 /** Milliseconds in which a balancer notices that an instance is healthy. It has to find its address first. */
 const noticeTime = 10_000;
 
-/** Waits until everything is healthy, and otherwise says what is not: a sentence for each instance or balancer. */
+/** Waits until everything is healthy, or returns a message for each unhealthy instance or balancer. */
 export async function findUnhealthy(
   instances: readonly CheckedInstance[],
   balancers: Balancing["balancers"] = [],
@@ -24,12 +24,12 @@ export async function findUnhealthy(
     if (failure !== undefined) failures.set(instance, await describeFailure(instance, failure));
     else healthy.add(instance.id);
   });
-  const ofBalancers = balancers.map(({ container, engine }) =>
+  const balancerChecks = balancers.map(({ container, engine }) =>
     onEngine(engine, () => balancerFailures(container, healthy)),
   );
   return [
     ...instances.flatMap((instance) => failures.get(instance) ?? []),
-    ...(await Promise.all(ofBalancers)).flat(),
+    ...(await Promise.all(balancerChecks)).flat(),
   ];
 }
 

@@ -38,7 +38,7 @@ export async function resolveTag(lookup: TagLookup): Promise<ResolvedTag> {
   const { image, recorded, login, followsTag, planned, mayPull } = lookup;
   const unchanged = { triggers: recorded.triggers };
   if (image === unknownText) return unchanged;
-  // Somebody may have removed it since, and Pulumi would go on with its ID.
+  // Somebody may have removed the image since, and Pulumi would keep using its ID.
   if (mayPull && (await findImage(recorded.id)) === undefined) await pullImage(lookup, login);
   const isImmutable = /@|^sha256:/.test(image);
   if (isImmutable || !followsTag) return unchanged;
@@ -51,8 +51,8 @@ export async function resolveTag(lookup: TagLookup): Promise<ResolvedTag> {
 }
 
 /**
- * The ID that containers get for an image: the one that they have, if that is the same image. A refresh or a saved plan can give
- * the image's resource the ID of another index.
+ * The image ID for new containers: the deployed ID, if it is the same image. A refresh or a saved plan can give the
+ * image's resource the ID of another index.
  *
  * @param deployed undefined if there is no container yet.
  */

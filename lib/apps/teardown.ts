@@ -7,7 +7,8 @@ import { awaitRunningRelease } from "./releaseLock.ts";
 export const preparedVariable = "SERF_DESTROY_PREPARED";
 
 /**
- * The first step of a destroy: waits for a running release, and saves the data that Docker would delete with the containers.
+ * The first step of a destroy: waits for a running release, and saves the data that Docker would delete with the
+ * containers.
  *
  * @throws UserError if a container that Pulumi does not manage would make the destroy fail halfway.
  */

@@ -1,6 +1,6 @@
 /**
- * The versions of a site: which images its apps had together. The release writes them down, so that `npm run rollback` can go
- * back to the former one, and so that the images of older ones are removed.
+ * The versions of a site: the images that its apps ran together. The release records them, so that `npm run rollback`
+ * can return to the previous version and the images of older versions can be removed.
  */
 import { engine, pingEngine } from "../docker/api.ts";
 import type { FoundContainer } from "../docker/found.ts";
@@ -31,9 +31,9 @@ import type { InstanceContainer } from "./instances.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 
 export interface AppImage {
-  /** The one that the settings named. Of a built image it has a hash of the content. */
+  /** The image name from the settings. For a built image it contains a hash of the content. */
   readonly name: string;
-  /** By what an engine finds it, whatever the name means by now: its digest in a registry, or else its ID. */
+  /** Identifies the image even if its tag has moved: its registry digest, or else its ID. */
   readonly reference: string;
   /** Whether the cluster has pulled it; all other images that it has not built are the user's. */
   readonly isPulled: boolean;
@@ -41,31 +41,33 @@ export interface AppImage {
   readonly spec?: string | undefined;
 }
 
-/** Milliseconds for an engine that has been taken out to answer. */
+/** Ping timeout in milliseconds for an engine that has been removed from the settings. */
 const removedEngineTimeout = 6000;
 
 /**
- * The engines that have been taken out since the last release, and still have its containers. One that does not answer is lost:
- * its user has said so, or the `up` would have been refused.
+ * The engines that were removed from the settings since the last release and still have its containers. An unreachable
+ * engine is lost: the user has confirmed that, or the `up` would have been refused.
  */
 export async function removedEngines(
   { engines }: Pick<ReleaseInput, "engines">,
   earlier: readonly NamedEngine[] = [],
 ): Promise<readonly NamedEngine[]> {
-  // Without the setting `engines` nothing tells which of the earlier ones is the only one now.
-  const former = engines.length === 0 ? [] : removedFrom(earlier, engines);
-  const pings = former.map((one) => onEngine(one, () => pingEngine(removedEngineTimeout)));
-  const answers = await Promise.allSettled(pings);
-  return former.filter((_, index) => answers[index]!.status === "fulfilled");
+  // Without the setting `engines`, it is unknown which of the earlier engines is the remaining one.
+  const removed = engines.length === 0 ? [] : removedFrom(earlier, engines);
+  const pings = removed.map((removedEngine) =>
+    onEngine(removedEngine, () => pingEngine(removedEngineTimeout)),
+  );
+  const results = await Promise.allSettled(pings);
+  return removed.filter((_, index) => results[index]!.status === "fulfilled");
 }
 
-/** The versions until now. A stack whose releases have recorded none has the one that runs. */
+/** The version history. If no release has recorded any, the running version is the only one. */
 export async function earlierVersions(
   recorded: readonly Version[],
   containers: readonly FoundContainer[],
 ): Promise<readonly Version[]> {
   const running = containers
-    .filter((one) => one.isRunning && one.labels[roleLabel] === appRole)
+    .filter((container) => container.isRunning && container.labels[roleLabel] === appRole)
     .map(({ id, labels, engine }) => ({ group: labels[groupLabel]!, container: id, engine }));
   return recorded.length === 0 && running.length > 0 ? [await versionOf(running, [])] : recorded;
 }
@@ -84,20 +86,21 @@ export function declaredVersion(
 /** The images of all apps, by their groups. */
 export type Version = Readonly<Record<string, AppImage>>;
 
-/** How many former versions keep their images. */
+/** How many previous versions keep their images. */
 const keptVersions = 2;
 
 /** Set for an `up` that rolls back to the previous version. */
 export const rollbackVariable = "SERF_ROLLBACK";
 
-/** The images that a rollback gives to the apps; undefined if none has had another one. An app that is new keeps its own. */
-export function previousVersion([now = {}, ...earlier]: readonly Version[]): Version | undefined {
-  const former = earlier.find((one) =>
-    Object.entries(now).some(
-      ([group, { reference }]) => (one[group]?.reference ?? reference) !== reference,
+/** The images that a rollback restores; undefined if no app has had another image. A new app keeps its image. */
+export function previousVersion([current = {}, ...earlier]: readonly Version[]):
+  Version | undefined {
+  const previous = earlier.find((version) =>
+    Object.entries(current).some(
+      ([group, { reference }]) => (version[group]?.reference ?? reference) !== reference,
     ),
   );
-  return former && { ...now, ...former };
+  return previous && { ...current, ...previous };
 }
 
 /** The groups that run with other settings than when the site got this version. */
@@ -115,31 +118,38 @@ export function reconfiguredGroups(
   );
 }
 
-/** The last versions after a release, the newest first. One to which the site has gone back is listed once. */
-export function lastVersions(now: Version, earlier: readonly Version[]): Version[] {
-  const others = earlier.filter((one) =>
-    Object.entries(one).some(([group, { reference }]) => now[group]?.reference !== reference),
+/** The version history after a release, newest first. A version that the site has returned to is listed once. */
+export function lastVersions(current: Version, earlier: readonly Version[]): Version[] {
+  const others = earlier.filter((version) =>
+    Object.entries(version).some(
+      ([group, { reference }]) => current[group]?.reference !== reference,
+    ),
   );
   const isSameVersion = others[0] !== earlier[0];
   const pulled = new Set(
-    earlier.flatMap(Object.values<AppImage>).flatMap((one) => (one.isPulled ? one.reference : [])),
+    earlier
+      .flatMap(Object.values<AppImage>)
+      .flatMap((image) => (image.isPulled ? image.reference : [])),
   );
-  // The engine had it already when the site went back to it.
-  const known = Object.entries(now).map(([group, one]) => {
-    const isPulled = one.isPulled || pulled.has(one.reference);
-    const spec = (isSameVersion && earlier[0]?.[group]?.spec) || one.spec;
-    return [group, { ...one, isPulled, spec }];
+  // After a rollback the image was already on the engine, but it still counts as pulled.
+  const known = Object.entries(current).map(([group, image]) => {
+    const isPulled = image.isPulled || pulled.has(image.reference);
+    const spec = (isSameVersion && earlier[0]?.[group]?.spec) || image.spec;
+    return [group, { ...image, isPulled, spec }];
   });
   return [Object.fromEntries(known) as Version, ...others].slice(0, 1 + keptVersions);
 }
 
-interface Place extends Pick<InstanceContainer, "container" | "engine"> {
+interface AppInstance extends Pick<InstanceContainer, "container" | "engine"> {
   readonly group: string;
   readonly isPulled?: boolean | undefined;
 }
 
-async function versionOf(places: readonly Place[], earlier: readonly Version[]): Promise<Version> {
-  const found = places.map(({ group, container, engine, isPulled = false }) =>
+async function versionOf(
+  instances: readonly AppInstance[],
+  earlier: readonly Version[],
+): Promise<Version> {
+  const found = instances.map(({ group, container, engine, isPulled = false }) =>
     onEngine(engine, async () => {
       const { Image: id, Config } = await inspect(container);
       const image = await findImage(id);
@@ -155,21 +165,25 @@ async function versionOf(places: readonly Place[], earlier: readonly Version[]):
 /**
  * See {@link AppImage.reference}.
  *
- * @param known the references of earlier versions. An image keeps its own when it gains or loses a digest.
- * @param isAlone whether the stack has no other engine, which could only find the image by a digest.
+ * @param known the references of earlier versions. An image keeps its reference when it gains or loses a digest.
+ * @param isSingleEngine whether the stack has only one engine. Other engines could find the image only by digest.
  */
-function referenceOf(image: EngineImage, known: readonly string[], isAlone: boolean): string {
+function referenceOf(
+  image: EngineImage,
+  known: readonly string[],
+  isSingleEngine: boolean,
+): string {
   // Some engines give a digest to an image that they have built, which no registry has.
   const mayBeLocal = hasUnknownOrigin(image) || image.Config.Labels?.[stackLabel] !== undefined;
-  const digests = isAlone && mayBeLocal ? [] : registryDigests(image);
+  const digests = isSingleEngine && mayBeLocal ? [] : registryDigests(image);
   const isOwn = (reference: string) =>
     digests.includes(reference) || reference.split("@").at(-1) === image.Id;
   return known.find(isOwn) ?? digests[0] ?? image.Id;
 }
 
 /**
- * Removes the images of versions that are not kept: those that this state has built, and those that it has pulled. An image that
- * any container has stays, and so does one with another name, which is its user's.
+ * Removes the images that this state has built or pulled for versions that are no longer kept. An image stays if any
+ * container uses it, or if it has another tag, which makes it the user's.
  */
 export async function removeOldImages(
   labels: Labels,
@@ -180,24 +194,26 @@ export async function removeOldImages(
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
   const imagesOf = (versions: readonly Version[]) => versions.flatMap(Object.values<AppImage>);
   // Containerd's image store forgets an image's repository when its tag moves on. The digest is the ID there.
-  const look = async ({ reference }: AppImage) =>
+  const findByReference = async ({ reference }: AppImage) =>
     (await findImage(reference)) ?? (await findImage(reference.split("@").at(-1)!));
-  const find = async (images: readonly AppImage[]) =>
-    (await Promise.all(images.map(look))).filter((one) => one !== undefined);
+  const findAll = async (images: readonly AppImage[]) =>
+    (await Promise.all(images.map(findByReference))).filter((image) => image !== undefined);
   const known = new Set(imagesOf(earlier).map(({ name }) => nameOnEngine(name)));
   await onEach(engines, async () => {
-    // Those of jobs and of the clock are in no version.
+    // The images of jobs and of the scheduler belong to no version.
     const containers = await engine({ method: "GET", path: "/containers/json?all=1" });
-    const used = (containers as readonly { readonly ImageID: string }[]).map((one) => one.ImageID);
-    const needed = new Set([...(await find(imagesOf(kept))).map(({ Id }) => Id), ...used]);
+    const used = (containers as readonly { readonly ImageID: string }[]).map(
+      ({ ImageID }) => ImageID,
+    );
+    const needed = new Set([...(await findAll(imagesOf(kept))).map(({ Id }) => Id), ...used]);
     const local = imagesOf(kept).flatMap(({ reference }) =>
       reference.includes("@") ? [] : reference,
     );
     await addKeptTags(labels, local);
     await removeKeptTags(labels, [...needed]);
-    const pulled = (await find(imagesOf(earlier).filter(({ isPulled }) => isPulled)))
+    const pulled = (await findAll(imagesOf(earlier).filter(({ isPulled }) => isPulled)))
       .filter(
-        ({ Id, RepoTags }) => !needed.has(Id) && (RepoTags ?? []).every((one) => known.has(one)),
+        ({ Id, RepoTags }) => !needed.has(Id) && (RepoTags ?? []).every((tag) => known.has(tag)),
       )
       .map(({ Id }) => Id);
     const built = (await listImages(labels)).flatMap((found) => {

@@ -1,9 +1,9 @@
 /**
  * Entries of the setting `files` that lie in a volume.
  *
- * Pulumi writes files when it creates a container, while the previous one still uses the volume. So these go into a staging
- * folder of the container's own. The release copies them into the volume just before the container starts, and a rollback
- * restores what was there. The backup is in the container too, so that it survives a release that is killed.
+ * Pulumi writes files when it creates a container, while the previous one still uses the volume. So these go into a
+ * staging folder of the container's own. The release copies them into the volume just before the container starts, and
+ * a rollback restores what was there. The backup is in the container too, so that it survives a release that is killed.
  */
 import { basename, dirname, normalize } from "node:path/posix";
 import { engine } from "../docker/api.ts";
@@ -30,12 +30,12 @@ export async function installStagedFiles(container: string): Promise<void> {
   const staged = await filesOfArchive(await getArchive(container, stagingFolder));
   for (const { path: name, content, mode } of staged) {
     const path = name.slice(basename(stagingFolder).length);
-    const present = await getArchive(container, path);
-    const [file] = await filesOfArchive(present);
+    const existing = await getArchive(container, path);
+    const [file] = await filesOfArchive(existing);
     // Another instance may have put it into a shared volume, and be reading it now.
     if (file?.content.equals(content) && file.mode === mode) continue;
     // After an earlier attempt to start, the backup already has the original.
-    const replaced = { [path]: present?.toString("base64") ?? null };
+    const replaced = { [path]: existing?.toString("base64") ?? null };
     await writeBackup(container, { ...replaced, ...(await readBackup(container)) });
     await putFiles(container, "/", [{ path: path.slice(1), content, mode }]);
   }

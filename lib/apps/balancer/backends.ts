@@ -3,19 +3,19 @@ import { hostsOf, mainHost, withoutSlash } from "../../settings/apps/routes.ts";
 import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import type { Balancer } from "../../settings/apps/balancer.ts";
 
-/** The host name in the checks of an app that has none. */
+/** The Host header in the health checks of an app without a host. */
 export const anyHost = "localhost";
 
 /**
- * How a server is checked, in HAProxy's options for servers. An instance that is starting is asked four times a second, so
- * that it gets requests as soon as it answers. One that has failed once, perhaps in a busy moment, is asked again as soon,
- * and gets no more requests after three failures.
+ * HAProxy's health check options for a server. A starting instance is checked four times a second, so that it gets
+ * requests as soon as it is ready. After one failure, perhaps in a busy moment, an instance is rechecked just as
+ * quickly, and after three it gets no more requests.
  */
 export const checkOptions = "check inter 500ms fastinter 250ms downinter 250ms rise 1 fall 3";
 
 /**
- * The engine's DNS, which knows the containers. One that is restarted has another address, and its last one may soon be
- * another container's. As long as the DNS itself is silent the last address stands.
+ * Docker's embedded DNS. A restarted container gets a new address, and its old address may soon belong to another
+ * container. While the DNS itself does not respond, the last address stays valid.
  */
 export const resolvers = `\
 resolvers engine
@@ -27,39 +27,42 @@ resolvers engine
     hold other 1h
 `;
 
-/** Whether the program in the folder `balancer` adds servers to those of the configuration. */
+/** Whether the Go program in `components/apps/images/balancer` adds servers to the configured ones. */
 export function isFollowed({ hosts = [], guests = [] }: BalancedApp): boolean {
   return hosts.length + guests.length > 0;
 }
 
 /**
- * The lines of an app's instances. HAProxy takes them for up until their checks fail, and those that it had before a reload
- * in the state in which they were. It knows them by a name, which therefore tells each container and port apart. Those with
- * an underscore are of the program in the folder `balancer`.
+ * The `server` lines of an app's instances. HAProxy treats new servers as up until their checks fail, and keeps the
+ * state of existing servers across a reload. It matches servers by name, so a name is unique to a container and port.
+ * Names with an underscore belong to the balancer's Go program.
  */
-function servers(app: BalancedApp): Lines {
+function serverLines(app: BalancedApp): Lines {
   const { port, instances = [] } = app;
   return [
-    // That program writes it for the others.
+    // The balancer's Go program writes this line itself for the apps that it adds servers to.
     instances.length > 0 && !isFollowed(app) && "load-server-state-from-file global",
-    // Who waits for an instance that hangs is sent to another one, if there is one.
+    // Requests that wait for a hung instance are sent to another instance, if there is one.
     instances.length > 1 && "default-server on-marked-down shutdown-sessions",
     ...instances.map(({ id, host, address }) => {
-      const at = `${host}:${port!}`;
-      return `server ${id}:${at} ${at} ${checkOptions} resolvers engine resolve-prefer ipv4 ${firstAddress}${address}`;
+      const endpoint = `${host}:${port!}`;
+      return `server ${id}:${endpoint} ${endpoint} ${checkOptions} resolvers engine resolve-prefer ipv4 ${initAddressOption}${address}`;
     }),
   ];
 }
 
 /** After a reload an instance gets requests at once: at the address that HAProxy had for it, or at this one. */
-const firstAddress = "init-addr last,";
+const initAddressOption = "init-addr last,";
 
 /**
- * The configuration for a balancer that starts later, perhaps with its host. The addresses may then be those of other apps,
- * so it waits for the DNS.
+ * The configuration for a balancer that starts later, perhaps with its host. The addresses may then be those of other
+ * apps, so it waits for the DNS.
  */
 export function withoutAddresses(config: string): string {
-  return config.replaceAll(new RegExp(`${firstAddress}[\\d.]+`, "g"), `${firstAddress}none`);
+  return config.replaceAll(
+    new RegExp(`${initAddressOption}[\\d.]+`, "g"),
+    `${initAddressOption}none`,
+  );
 }
 
 /** The lines of a section; those that are false are left out. */
@@ -101,21 +104,21 @@ export function backend(app: BalancedApp, pendingFile: string | undefined): stri
       `http-request replace-path ${quoted(`^${prefix.replaceAll(".", "\\.")}/*(.*)$`)} ${quoted("/\\1")}`,
     // Before the servers, which `default-server` has to precede.
     ...ownLines(app).lines,
-    ...servers(app),
+    ...serverLines(app),
   ]);
 }
 
-/** A text as one word of HAProxy's configuration. */
+/** Quotes a string as one word of HAProxy's configuration. */
 export function quoted(text: string): string {
   return `'${text.replaceAll("'", `'"'"'`)}'`;
 }
 
-// The lines of HAProxy's own language that users have set, each with a comment that says where it is from.
+// Custom HAProxy lines from the settings, each with a comment that names its source.
 
 type Owner = Pick<Balancer, "haproxy"> | Pick<BalancedApp, "haproxy" | "group">;
 
 /** The words that begin a section of HAProxy's configuration. */
-const sections =
+const sectionStart =
   /^(acme|backend|cache|crt-store|defaults|fcgi-app|frontend|global|http-errors|listen|log-forward|log-profile|mailers|peers|program|resolvers|ring|traces|userlist)\b/;
 
 /** The setting with an owner's lines. */
@@ -123,7 +126,9 @@ export function settingOf(owner: Owner): string {
   return "group" in owner ? `groups.${owner.group}.app.haproxy` : "balancer.haproxy";
 }
 
-/** HAProxy does not apply `default-server` to servers that are added while it runs, so they get its options themselves. */
+/**
+ * HAProxy does not apply `default-server` to servers that are added while it runs, so they get its options themselves.
+ */
 export function serverOptions(app: BalancedApp): string {
   return (app.haproxy ?? "")
     .split("\n")
@@ -132,8 +137,8 @@ export function serverOptions(app: BalancedApp): string {
 }
 
 /**
- * An owner's lines for its own section: all before the first that begins another one. The sections that follow, such as a
- * `userlist`, stand at the end of the configuration.
+ * Splits an owner's custom lines at the first line that begins a new section. The sections that follow, such as a
+ * `userlist`, go at the end of the configuration.
  */
 export function ownLines(owner: Owner) {
   const all = (owner.haproxy ?? "").split("\n").flatMap((text, index) => {
@@ -141,7 +146,7 @@ export function ownLines(owner: Owner) {
     const isEmpty = line === "" || line.startsWith("#");
     return isEmpty ? [] : [`${line} # ${settingOf(owner)}, line ${index + 1}`];
   });
-  const end = all.findIndex((line) => sections.test(line));
+  const end = all.findIndex((line) => sectionStart.test(line));
   return end < 0
     ? { lines: all, others: [] }
     : { lines: all.slice(0, end), others: all.slice(end) };

@@ -1,4 +1,6 @@
-/** HAProxy's configuration for a cluster's apps. The program in the folder `balancer` adds the servers. */
+/**
+ * HAProxy's configuration for a cluster's apps. The Go program in `components/apps/images/balancer` adds the servers.
+ */
 import type { SubnetPlan } from "../../docker/subnet.ts";
 import { configFolder } from "../../serf/config.ts";
 import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
@@ -35,10 +37,10 @@ export const balancerConfigFile = "haproxy.json";
 /** The file in the same folder with the certificates and the private key for HTTPS. */
 export const certificateFile = "balancer.pem";
 
-/** Where the program in the folder `balancer` keeps what an ACME server issues; see `certificates.go` there. */
+/** Where the balancer stores ACME certificates; see `components/apps/images/balancer/certificates.go`. */
 export const certificateFolder = "/var/lib/certificates";
 
-/** Where it puts the certificates for HAProxy, and the list of hosts that have none yet. */
+/** Where the balancer puts the certificates for HAProxy, and the list of hosts that have none yet. */
 const [servedFolder, pendingFile] = ["/tmp/served", "/tmp/pending"];
 
 /**
@@ -55,10 +57,10 @@ export function balancerConfig(
   const notFound = "No app is configured for this host and path.";
   const ownSections = [balancer, ...apps].flatMap((owner) => ownLines(owner).others);
   const config = [
-    general(balancer),
+    globalSections(balancer),
     httpFrontend(balancer, apps),
     ...(balancer.stats === undefined ? [] : [statsFrontend(subnet, apps)]),
-    ...tcpPorts(apps).map((one) => tcpFrontend(balancer, one)),
+    ...tcpPorts(apps).map((tcpPort) => tcpFrontend(balancer, tcpPort)),
     ...(apps.some(({ instances = [] }) => instances.length > 0) ? [resolvers] : []),
     ...apps.map((app) => backend(app, authority && pendingFile)),
     section("backend no_app", [
@@ -73,29 +75,31 @@ export function balancerConfig(
     const { group, hosts = [], guests = [] } = app;
     return [group, { options: checkOptions + serverOptions(app), hosts, guests }];
   });
-  // An address alone is a range as well.
-  const others = balancer.guestNetworks.map((one) => (one.includes("/") ? one : `${one}/32`));
+  // A single address is a /32 range.
+  const guestRanges = balancer.guestNetworks.map((range) =>
+    range.includes("/") ? range : `${range}/32`,
+  );
   return JSON.stringify({
     config,
-    networks: [subnet.cidr, ...others],
+    networks: [subnet.cidr, ...guestRanges],
     apps: Object.fromEntries(followed) as object,
     ...(authority && { authority: { ...authority, hosts: certifiedHosts(apps) } }),
   });
 }
 
 /**
- * How many requests a client may have at once on one HTTP/2 connection; further ones wait in the browser. HAProxy gives a
- * connection a buffer for each, and one that uploads to a slow app fills them all: with 100, its default, 130 uploads took
- * more than the container's memory.
+ * How many requests a client may have at once on one HTTP/2 connection; further ones wait in the browser. HAProxy gives
+ * a connection a buffer for each, and one that uploads to a slow app fills them all: with 100, its default, 130 uploads
+ * took more than the container's memory.
  */
-const streams = 20;
+const maxStreams = 20;
 
-/** More sockets than this no container may have. */
-const mostSockets = 1_000_000;
+/** The most sockets that a container may have. */
+const maxSockets = 1_000_000;
 
-function general({ maxConnections, answerTimeout, idleTimeout }: Balancer): string {
-  // Beside that of the client each request needs a socket to its app. HAProxy has two for each of these.
-  const sockets = Math.min((1 + streams) * maxConnections, mostSockets);
+function globalSections({ maxConnections, answerTimeout, idleTimeout }: Balancer): string {
+  // Each request needs a socket to its app, in addition to the client's. HAProxy allows two sockets per `maxconn`.
+  const sockets = Math.min((1 + maxStreams) * maxConnections, maxSockets);
   return `\
 global
     # How many sockets there may be, in pairs. The frontends have the setting maxConnections.
@@ -103,7 +107,7 @@ global
     no strict-limits
     # Cookies and other headers of a request have to fit into one buffer, as with nginx, which takes 32 kB.
     tune.bufsize 32768
-    tune.h2.max-concurrent-streams ${streams}
+    tune.h2.max-concurrent-streams ${maxStreams}
 .if version_atleast(3.1)
     # Otherwise it has as many as for 100 requests.
     tune.h2.fe.rxbuf 64k
@@ -141,72 +145,78 @@ defaults
 `;
 }
 
-// Names of groups have no underscore, so those of the frontends differ from all backends, as HAProxy 3.3 wants it.
+// Group names have no underscore, so frontend names differ from all backend names, as HAProxy 3.3 requires.
 
 function httpFrontend(balancer: Balancer, apps: readonly BalancedApp[]): string {
   const { tls, maintenance, accessLog = false } = balancer;
-  const own = ownLines(balancer).lines;
-  const isProving = tls?.authority !== undefined;
-  const challenge = isProving ? [`use_backend acme_challenge if ${isChallenge}`] : [];
-  // HAProxy warns of rules for requests that follow those for backends.
-  const isSentFirst = own.some((line) => line.startsWith("use_backend"));
+  const customLines = ownLines(balancer).lines;
+  const usesAcme = tls?.authority !== undefined;
+  const challenge = usesAcme ? [`use_backend acme_challenge if ${isChallenge}`] : [];
+  // HAProxy warns about `http-request` rules that follow `use_backend` rules.
+  const hasCustomRouting = customLines.some((line) => line.startsWith("use_backend"));
   const rules = [
-    ...origin(balancer, apps),
-    ...(isSentFirst ? [...challenge, ...own] : [...own, ...challenge]),
+    ...forwardingRules(balancer, apps),
+    ...(hasCustomRouting ? [...challenge, ...customLines] : [...customLines, ...challenge]),
     ...routes(apps),
   ];
   return section("frontend http_in", [
     ...binds(balancer, httpPort, balancer.port),
-    ...(tls ? bindsOfHttps(balancer, tls) : []),
+    ...(tls ? httpsBinds(balancer, tls) : []),
     accessLog && "log stdout format raw local0",
     accessLog && "option httplog",
-    // None of the rules for requests that follow counts for it.
-    isProving && `http-request allow if ${isChallenge}`,
+    // ACME challenges skip the `http-request` rules that follow.
+    usesAcme && `http-request allow if ${isChallenge}`,
     maintenance &&
       `http-request return status 503 content-type text/html hdr Retry-After 60 string ${quoted(maintenancePage)}`,
     ...(maintenance ? challenge : rules),
   ]);
 }
 
-/** The request by which an ACME server finds out that a host name leads here. */
+/** Matches the ACME HTTP-01 challenge, which verifies that a host name points here. */
 const isChallenge = "{ path_beg /.well-known/acme-challenge/ }";
 
-function bindsOfHttps(balancer: Balancer, { port, certificate, authority }: BalancerTls): string[] {
-  // Before any is issued HAProxy starts only if it may refuse clients that ask for another name.
-  const own = certificate === undefined ? "strict-sni" : `crt ${configFolder}/${certificateFile}`;
+function httpsBinds(balancer: Balancer, { port, certificate, authority }: BalancerTls): string[] {
+  // Until a certificate is issued, HAProxy starts only with `strict-sni`, which rejects clients for unknown names.
+  const certificateOption =
+    certificate === undefined ? "strict-sni" : `crt ${configFolder}/${certificateFile}`;
   const issued = authority === undefined ? "" : ` crt ${servedFolder}`;
   return binds(balancer, httpsPort, port).map(
-    (bind) => `${bind} ssl ${own}${issued} alpn h2,http/1.1`,
+    (bind) => `${bind} ssl ${certificateOption}${issued} alpn h2,http/1.1`,
   );
 }
 
 const maintenancePage =
   '<!doctype html><html lang="en"><title>Maintenance</title><h1>Under maintenance</h1><p>Please try again later.</p></html>';
 
-/** What tells the apps who has sent a request, and how; and what sends all clients to HTTPS, if that is wanted. */
-function origin({ tls, trustedProxies }: Balancer, apps: readonly BalancedApp[]): string[] {
+/** The rules that set the X-Forwarded headers, and the redirect to HTTPS if it is enabled. */
+function forwardingRules(
+  { tls, trustedProxies }: Balancer,
+  apps: readonly BalancedApp[],
+): string[] {
   const isTrusted = trustedProxies.length > 0 && `{ src ${trustedProxies.join(" ")} }`;
   const unlessTrusted = isTrusted ? ` unless ${isTrusted}` : "";
-  const unlessTold = (header: string) =>
+  const unlessForwarded = (header: string) =>
     isTrusted ? ` unless ${isTrusted} { req.hdr(${header}) -m found }` : "";
   const lines = [
     "# What a client itself says of its origin cannot be trusted.",
     `http-request del-header X-Forwarded- -m beg${unlessTrusted}`,
     `http-request del-header Forwarded${unlessTrusted}`,
     `http-request del-header X-Real-IP${unlessTrusted}`,
-    `http-request set-header X-Forwarded-For %[src]${unlessTold("X-Forwarded-For")}`,
-    `http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]${unlessTold("X-Forwarded-Proto")}`,
+    `http-request set-header X-Forwarded-For %[src]${unlessForwarded("X-Forwarded-For")}`,
+    `http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]${unlessForwarded("X-Forwarded-Proto")}`,
   ];
   if (!tls?.redirect) return lines;
   const except = ["{ req.hdr(X-Forwarded-Proto) -i https }"];
-  // Those that have no certificate by then stay with HTTP.
+  // Hosts without a certificate stay on HTTP.
   if (tls.certificate === undefined) {
     lines.push(...certifiedHosts(apps).map((host) => `acl certified ${isHost(host)}`));
     except.push("!certified");
   }
   if (tls.authority) except.push(`{ req.hdr(host),host_only -i -f ${pendingFile} }`);
-  const place = `https://%[req.hdr(host),host_only]${tls.port === 443 ? "" : `:${tls.port}`}`;
-  lines.push(`http-request redirect code 308 prefix ${place} unless ${except.join(" || ")}`);
+  const redirectTarget = `https://%[req.hdr(host),host_only]${tls.port === 443 ? "" : `:${tls.port}`}`;
+  lines.push(
+    `http-request redirect code 308 prefix ${redirectTarget} unless ${except.join(" || ")}`,
+  );
   return lines;
 }
 
@@ -214,10 +224,10 @@ function isHost(host: string): string {
   return `req.hdr(host),host_only -i ${isWildcard(host) ? `-m end ${quoted(host.slice(1))}` : quoted(host)}`;
 }
 
-/** What chooses the app of a request. */
+/** The rules that route a request to an app. */
 function routes(apps: readonly BalancedApp[]): string[] {
   const lines: string[] = [];
-  let others = "no_app";
+  let defaultBackend = "no_app";
   for (const { name, app, host } of httpRoutes(apps)) {
     const conditions: string[] = [];
     if (host !== undefined) {
@@ -230,13 +240,16 @@ function routes(apps: readonly BalancedApp[]): string[] {
       lines.push(`acl path_${name} path_beg ${quoted(`${path}/`)}`);
       conditions.push(`path_${name}`);
     }
-    if (conditions.length === 0) others = app.group;
+    if (conditions.length === 0) defaultBackend = app.group;
     else lines.push(`use_backend ${app.group} if ${conditions.join(" ")}`);
   }
-  return [...lines, `default_backend ${others}`];
+  return [...lines, `default_backend ${defaultBackend}`];
 }
 
-/** Docker publishes its port on the host's loopback. The apps reach it on the cluster's network, and have no business there. */
+/**
+ * Docker publishes the stats port on the host's loopback. Apps could reach it on the cluster's network, so they are
+ * rejected.
+ */
 function statsFrontend(
   { cidr, gateway }: Pick<SubnetPlan, "cidr" | "gateway">,
   apps: readonly BalancedApp[],
@@ -252,10 +265,15 @@ function statsFrontend(
   ]);
 }
 
-function tcpFrontend(
-  balancer: Balancer,
-  { group, port, internal }: ReturnType<typeof tcpPorts>[number],
-): string {
+interface TcpFrontendPort {
+  readonly group: string;
+  /** The host port. */
+  readonly port: number;
+  /** The container port. */
+  readonly internal: number;
+}
+
+function tcpFrontend(balancer: Balancer, { group, port, internal }: TcpFrontendPort): string {
   return section(`frontend ${group}_tcp`, [
     "mode tcp",
     ...binds(balancer, internal, port),

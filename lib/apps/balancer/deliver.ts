@@ -42,38 +42,41 @@ const reloadTimeout = 30_000;
 const unlimited = 1_000_000;
 
 /**
- * Writes the files, and has the balancers reload them, which closes no connection that has a request.
+ * Writes the files and reloads the balancers, without closing any connection that has a request.
  *
- * @throws EngineError that says why HAProxy refuses them. It goes on as before, also when its container starts again.
+ * @throws EngineError with HAProxy's reason for rejecting the files. The previous configuration stays active, even
+ * after a container restart.
  */
 export async function deliverConfig(input: BalancerConfigInput): Promise<void> {
   const { config, certificate, containers } = input;
   await withWriter(input, async (writer) => {
-    const former = await readFiles(writer);
+    const previousFiles = await readFiles(writer);
     const wanted = new Map([[balancerConfigFile, config]]);
-    // Nobody keeps the private key of a certificate that is not used any more.
-    if (former.has(certificateFile) || certificate !== undefined) {
+    // Erase the private key of a certificate that is no longer used.
+    if (previousFiles.has(certificateFile) || certificate !== undefined) {
       wanted.set(certificateFile, certificate ?? "");
     }
     try {
       await write(writer, wanted);
       const reloads = await Promise.allSettled(containers.map(reload));
-      const refused = reloads.find((one) => one.status === "rejected");
-      if (refused !== undefined) throw refused.reason;
+      const failed = reloads.find((result) => result.status === "rejected");
+      if (failed !== undefined) throw failed.reason;
       await write(writer, [[balancerConfigFile, withoutAddresses(config)]]);
     } catch (error) {
       await write(
         writer,
-        [...former].filter(([name]) => wanted.has(name)),
+        [...previousFiles].filter(([name]) => wanted.has(name)),
       );
-      // Also those that have refused it: one that only took too long may still go over to it.
+      // Reload the balancers that failed too: one that only timed out may still switch to the new configuration.
       await Promise.allSettled(containers.map(reload));
       throw error;
     }
   });
 }
 
-/** The private key is for a group that only the balancer's image has, beside the agents' own; see its Dockerfile. */
+/**
+ * The private key is readable by a group that only the balancer's image adds to the agents' own; see its Dockerfile.
+ */
 async function write(
   writer: string,
   files: Iterable<readonly [name: string, content: string]>,
@@ -85,9 +88,9 @@ async function write(
 }
 
 /**
- * Lets HAProxy go on with the present files. The process that has the connections until then closes all that have no request
- * at that moment: one that has just been opened as well, whose first request is on its way. So new ones wait before HAProxy
- * for a moment. Its clients open a kept one again. It is one script, so that an interrupted `up` cannot leave them waiting.
+ * Reloads HAProxy with the current files. The old process closes all idle connections, including one that was just
+ * opened and whose first request is in flight, so new connections are briefly held back. Clients reopen keep-alive
+ * connections themselves. This is a single script, so that an interrupted `up` cannot leave connections waiting.
  */
 const reloadScript = `
 hold() {
@@ -100,7 +103,7 @@ balancer reload && exit
 hold ${unlimited}
 exit 1`;
 
-/** A container that does not run reads them when it starts. */
+/** A stopped container reads the files when it starts. */
 async function reload(container: string): Promise<void> {
   try {
     await execute(container, ["sh", "-c", reloadScript], reloadTimeout);
@@ -113,36 +116,39 @@ async function reload(container: string): Promise<void> {
 
 /** Whether a balancer runs, but has no configuration yet. */
 export async function isUnconfigured(container: string): Promise<boolean> {
-  const look = execute(container, ["test", "!", "-e", `${configFolder}/${balancerConfigFile}`]);
-  return await look.then(
+  const test = execute(container, ["test", "!", "-e", `${configFolder}/${balancerConfigFile}`]);
+  return await test.then(
     () => true,
     () => false,
   );
 }
 
-/** Whether a balancer can listen for containers that hold its ports. One of the first versions cannot. */
+/** Whether a balancer can listen for port proxies. The first versions cannot. */
 export async function hasReadinessMarker(container: string): Promise<boolean> {
-  const look = execute(container, ["sh", "-c", 'test -d "$SERF_DATA/sockets"']);
-  return await look.then(
+  const test = execute(container, ["sh", "-c", 'test -d "$SERF_DATA/sockets"']);
+  return await test.then(
     () => true,
     () => false,
   );
 }
-
-/** Why one of several balancers does not take the connections of the host's ports; undefined if it does. See `components/apps/images/balancer/door.go`. */
-export async function whyNotReady(container: string): Promise<string | undefined> {
-  const script = 'test -e "$SERF_DATA/ports" && echo open || cat /run/serf/reload';
-  const said = await execute(container, ["sh", "-c", script]).catch(() => "");
-  return said.trim() === "open" ? undefined : said.trim() || "it does not know its servers yet";
-}
-
-// Lets HAProxy itself check the lines that users have set, before anything is changed.
-
-/** The engine passes up to 128 KiB on as one word. */
-const checking = ["sh", "-c", `printf %s "$@" | haproxy -c -f /dev/stdin`, "sh"];
 
 /**
- * @param container a balancer. One that does not run checks nothing.
+ * Why one of several balancers is not accepting connections from the port proxies; undefined if it is. See
+ * `components/apps/images/balancer/door.go`.
+ */
+export async function whyNotReady(container: string): Promise<string | undefined> {
+  const script = 'test -e "$SERF_DATA/ports" && echo open || cat /run/serf/reload';
+  const output = await execute(container, ["sh", "-c", script]).catch(() => "");
+  return output.trim() === "open" ? undefined : output.trim() || "it does not know its servers yet";
+}
+
+// Validates the custom lines with HAProxy itself, before anything is changed.
+
+/** The configuration is passed in pieces, since one argument can have at most 128 KiB. */
+const checkCommand = ["sh", "-c", `printf %s "$@" | haproxy -c -f /dev/stdin`, "sh"];
+
+/**
+ * @param container a balancer. Nothing is checked if it is not running.
  * @returns a sentence for each line that HAProxy refuses.
  */
 export async function lineErrors(
@@ -153,7 +159,7 @@ export async function lineErrors(
 ): Promise<string[]> {
   const owners = [balancer, ...apps].filter(({ haproxy }) => haproxy !== undefined);
   if (owners.length === 0) return [];
-  // Some faults show only with a server. There may be no certificate yet.
+  // Some errors appear only with a server. There may be no certificate yet.
   const instances = [{ id: "any", host: "any", address: "127.0.0.1" }];
   const { config } = JSON.parse(
     balancerConfig(
@@ -163,13 +169,13 @@ export async function lineErrors(
     ),
   ) as { readonly config: string };
   try {
-    await execute(container, [...checking, ...config.match(/[^]{1,30000}/g)!]);
+    await execute(container, [...checkCommand, ...config.match(/[^]{1,30000}/g)!]);
     return [];
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     if ([404, 409].includes(error.status ?? 0)) return [];
-    const faults = errorsOfLines(config, error.reason);
-    if (faults.length > 0) return faults;
+    const errors = errorsOfLines(config, error.reason);
+    if (errors.length > 0) return errors;
     // The first of its messages is the cause.
     const alert = /^\[ALERT\] +\(\d+\) : (?:config : )?(.*)$/m.exec(error.reason)?.[1];
     return [`HAProxy refuses ${owners.map(settingOf).join(" or ")}: ${alert ?? error.reason}`];
@@ -177,21 +183,21 @@ export async function lineErrors(
 }
 
 /**
- * @param config what HAProxy has read.
- * @param said what it says against it.
+ * @param config the configuration that HAProxy checked.
+ * @param output HAProxy's error output.
  */
-export function errorsOfLines(config: string, said: string): string[] {
+export function errorsOfLines(config: string, output: string): string[] {
   const lines = config.split("\n");
-  // An open `.if` is at the end of the file for it.
+  // HAProxy reports an unterminated `.if` at the end of the file.
   const alerts = /^\[ALERT\].*? parsing \[[^\]]*:(\d+)\] ?:(?! ?non-terminated) ?(.*)$/gm;
-  return [...said.matchAll(alerts)].flatMap(([, number, fault]) => {
+  return [...output.matchAll(alerts)].flatMap(([, number, message]) => {
     const line = /^ *(.*) # (\S+), line (\d+)$/.exec(lines[Number(number) - 1] ?? "");
     if (line === null) return [];
-    const [, text, setting, place] = line;
-    // It counts the position in its own file.
-    const reason = fault!.replace(/ at position \d+:$/, "");
+    const [, text, setting, lineNumber] = line;
+    // HAProxy's position refers to the generated file.
+    const reason = message!.replace(/ at position \d+:$/, "");
     return [
-      `${setting!} has ${JSON.stringify(text)} in line ${place!}, which HAProxy refuses: ${reason}`,
+      `${setting!} has ${JSON.stringify(text)} in line ${lineNumber!}, which HAProxy refuses: ${reason}`,
     ];
   });
 }

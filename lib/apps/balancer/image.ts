@@ -1,4 +1,4 @@
-/** The image of the balancer, which is made from the stack's own and HAProxy's. */
+/** The balancer's image, which is built from the stack's Serf image and the HAProxy image. */
 import { isDeepStrictEqual } from "node:util";
 import { hashBuild } from "../../docker/images/buildContext.ts";
 import { ownPath } from "../../host/packageFolder.ts";
@@ -14,8 +14,8 @@ import {
 export const balancerContext = ownPath("components/apps/images/balancer");
 
 /**
- * The versions of the program in that folder. The first has no number in the state. Since the second it adds only the servers that
- * the configuration allows, and since the third it keeps certificates when their authority changes.
+ * The versions of the program in that folder. The first has no number in the state. Since the second it adds only the
+ * servers that the configuration allows, and since the third it keeps certificates when their authority changes.
  */
 export const programVersions = { first: 1, servers: 2, certificates: 3 } as const;
 
@@ -40,12 +40,12 @@ interface BalancerBuildArgs {
 }
 
 /**
- * @param former the image that the balancer has.
+ * @param previous the balancer's current image.
  * @param needed the oldest of the {@link programVersions} that does what the settings ask for.
  */
 export function balancerBuild(
   { prefix, serfImage, builderImage, haproxyImage }: BalancerBuildArgs,
-  former: BalancerBuild | undefined,
+  previous: BalancerBuild | undefined,
   needed: number,
 ): BalancerBuild {
   const buildArgs = {
@@ -53,11 +53,11 @@ export function balancerBuild(
     ...(builderImage !== undefined && { BUILDER_IMAGE: builderImage }),
     ...(haproxyImage !== undefined && { HAPROXY_IMAGE: haproxyImage }),
   };
-  // Another image means another container, and so a second without the site.
-  const version = former?.program ?? programVersions.first;
-  const isEnough = version >= needed && version < program;
-  if (isEnough && isDeepStrictEqual(former?.buildArgs, buildArgs))
-    return { ref: former!.ref, buildArgs, program: former!.program };
+  // A new image replaces the container, which causes about a second of downtime.
+  const version = previous?.program ?? programVersions.first;
+  const isSufficient = version >= needed && version < program;
+  if (isSufficient && isDeepStrictEqual(previous?.buildArgs, buildArgs))
+    return { ref: previous!.ref, buildArgs, program: previous!.program };
   const ref = imageName(prefix, `balancer-${hashBuild(balancerContext, buildArgs)}`);
   return { ref, buildArgs, program };
 }
@@ -66,20 +66,20 @@ export function balancerBuild(
 export function recordedBalancerImage(
   resources: readonly RecordedResource[],
 ): (BalancerBuild & { readonly haproxyFallback: string | undefined }) | undefined {
-  const own = resources.find(({ type }) => type === balancerImageType)?.outputs;
-  const child = (wanted: string, end: string) =>
+  const componentOutputs = resources.find(({ type }) => type === balancerImageType)?.outputs;
+  const childOutputs = (wanted: string, suffix: string) =>
     resources.find(
       ({ urn, type }) =>
-        type === wanted && urn.includes(`${balancerImageType}$`) && urn.endsWith(end),
+        type === wanted && urn.includes(`${balancerImageType}$`) && urn.endsWith(suffix),
     )?.outputs;
-  const image = child(imageType, "");
-  if (own === undefined || image === undefined) return undefined;
+  const image = childOutputs(imageType, "");
+  if (componentOutputs === undefined || image === undefined) return undefined;
   // The docker client builds it by a command, whose input is JSON.
-  const input = child(commandType, "-build")?.["stdin"];
+  const input = childOutputs(commandType, "-build")?.["stdin"];
   const build = (typeof input === "string" ? JSON.parse(input) : image["build"]) as
     { readonly buildArgs?: Readonly<Record<string, string>> } | undefined;
-  const program = own["program"] as number | undefined;
-  const haproxyFallback = own["standIn"] as string | undefined;
+  const program = componentOutputs["program"] as number | undefined;
+  const haproxyFallback = componentOutputs["standIn"] as string | undefined;
   return {
     ref: String(image["name"]),
     buildArgs: build?.buildArgs ?? {},

@@ -5,26 +5,28 @@ import type { Balancer } from "../../settings/apps/balancer.ts";
 import { firstTcpPort, statsPort, tcpPorts, wantedPorts } from "../../settings/apps/ports.ts";
 
 /**
- * Leaves each app its port in the container. A new container has the former configuration until the release: a port that
- * means another app there would lead to that one's data.
+ * Keeps each app's container port stable. A new container runs the previous configuration until the release, so a
+ * reassigned port would lead to another app's data.
  *
- * @param published the container's ports, by those of the host.
+ * @param published the container ports, by host port.
  */
 export function keepTcpPorts(
   apps: readonly BalancedApp[],
   published: ReadonlyMap<number, number>,
 ): BalancedApp[] {
-  const former = new Map([...published].filter(([, inside]) => inside >= firstTcpPort));
-  const taken = new Set(former.values());
+  const previousPorts = new Map(
+    [...published].filter(([, containerPort]) => containerPort >= firstTcpPort),
+  );
+  const taken = new Set(previousPorts.values());
   let free = firstTcpPort;
-  const next = () => {
+  const nextFreePort = () => {
     while (taken.has(free)) free++;
     return free++;
   };
   const kept = new Map(
     tcpPorts(apps).flatMap(({ port, internal }) => {
-      const inside = former.get(port) ?? next();
-      return inside === internal ? [] : [[port, inside]];
+      const containerPort = previousPorts.get(port) ?? nextFreePort();
+      return containerPort === internal ? [] : [[port, containerPort]];
     }),
   );
   return apps.map((app) => {
@@ -34,7 +36,7 @@ export function keepTcpPorts(
 }
 
 /**
- * The ports that a balancer's container publishes. One of several has only its statistics.
+ * The ports that a balancer's container publishes. With several balancers, each publishes only its stats port.
  *
  * @param index counts the balancers, from 0.
  */
@@ -50,16 +52,21 @@ export function balancerPorts(
         count === undefined || (internal === statsPort && port === stats + index),
     )
     .flatMap(({ address, port, internal }) =>
-      addressesOf(address).map((one) => ({ protocol: "tcp", internal, address: one, port })),
+      addressesOf(address).map((hostAddress) => ({
+        protocol: "tcp",
+        internal,
+        address: hostAddress,
+        port,
+      })),
     );
 }
 
-/** Where Docker publishes a port: it takes `::` for all IPv6 addresses alone. */
+/** The addresses on which to publish a port. For Docker, `::` covers only IPv6. */
 export function addressesOf(address: string): string[] {
   return address === "::" ? ["0.0.0.0", "::"] : [address];
 }
 
-/** The ports that containers of their own hold for several balancers; `components/apps/images/balancer/port.cfg` says how. */
+/** The ports that port proxies publish for several balancers; see `components/apps/images/balancer/port.cfg`. */
 export function proxiedPorts(balancer: Balancer, apps: readonly BalancedApp[]): number[] {
   if (balancer.count === undefined) return [];
   return wantedPorts(balancer, apps).flatMap(({ port, internal }) =>
@@ -68,16 +75,16 @@ export function proxiedPorts(balancer: Balancer, apps: readonly BalancedApp[]): 
 }
 
 /**
- * The name of the container that holds a port.
+ * The container name of a port proxy.
  *
- * @param balancers with what the names of the balancers begin.
+ * @param balancers the name prefix of the balancers.
  */
 export function portProxyName(balancers: string, port: number): string {
   return `${balancers}-port-${port}`;
 }
 
-/** Where HAProxy takes the connections of a port: at one in its container, and of one that is held also from its holder. */
+/** The `bind` lines for a port: the container port, and the port proxy's socket if there is a port proxy. */
 export function binds({ count }: Balancer, internal: number, port: number): string[] {
-  const held = `bind "unix@\${SERF_DATA}/sockets/${port}" accept-proxy`;
-  return [`bind :${internal}`, ...(count === undefined ? [] : [held])];
+  const proxyBind = `bind "unix@\${SERF_DATA}/sockets/${port}" accept-proxy`;
+  return [`bind :${internal}`, ...(count === undefined ? [] : [proxyBind])];
 }

@@ -33,11 +33,11 @@ export interface AppPlan {
   readonly instances: readonly PlannedInstance[];
   /** The container of the app's `release` command; undefined if it has none. */
   readonly releaseCommand: PlannedContainer | undefined;
-  /** What becomes of the command that prepares new containers on an engine, by the engine's name. */
+  /** What happens to the command that prepares new containers on an engine, by engine name. */
   readonly preparationOn: (engine: string | undefined) => PreparationMode;
 }
 
-/** A stack from before that command gets it only with new containers, so that its preview shows no change. */
+/** A stack that predates the command gets it only with new containers, so that its preview shows no change. */
 export type PreparationMode = "run" | "keep" | "omit";
 
 export interface PlannedContainer {
@@ -62,7 +62,7 @@ export interface PlannedInstance extends PlannedContainer {
   /** Whether the state has a container with the same settings. */
   readonly hasSameSettings: boolean;
   readonly volumes: readonly PlannedVolume[];
-  /** What the names of its volumes begin with. */
+  /** The name prefix of its volumes. */
   readonly volumePrefix: string;
   readonly data: InstanceData;
 }

@@ -27,19 +27,23 @@ export class AppState {
     this.#found = found ?? {};
   }
 
-  /** Of the app's container beside a member, which runs unless it is a job's. It has another name each time. */
+  /**
+   * The generation of a member's app container, which must be running unless it is a job's. Each new container has a
+   * different name.
+   */
   instanceGeneration(member: string): string {
     const recorded = this.recorded.apps.get(member);
-    const all = this.#found.inventory?.containers ?? [];
-    // A release that failed leaves it stopped beside the former one, which goes on. Somebody may have removed it since.
-    const isThere = all.some(({ id }) => id === recorded?.container);
-    const isServing = all.some(
+    const containers = this.#found.inventory?.containers ?? [];
+    // A failed release leaves the new container stopped while the previous one keeps running. Somebody may have removed
+    // the new container since.
+    const exists = containers.some(({ id }) => id === recorded?.container);
+    const isServing = containers.some(
       ({ labels, isRunning }) =>
         labels[memberLabel] === member &&
         (isRunning || labels[roleLabel] === jobRole) &&
         labels[generationLabel] === recorded?.generation,
     );
-    return this.#generations.keptIf(recorded?.generation, isThere && isServing);
+    return this.#generations.keptIf(recorded?.generation, exists && isServing);
   }
 
   /** Whether the state has a container for a member's app that a failed or interrupted `up` did not release. */
@@ -56,15 +60,18 @@ export class AppState {
     return running.length !== 1 || running[0]!.id !== recorded.container;
   }
 
-  /** Of the container that runs the command `release` of an app. Once the app is released it has ended, and may be gone. */
+  /**
+   * The generation of the container for an app's `release` command. Once the app is released, that container has exited
+   * and may have been removed.
+   */
   releaseCommandGeneration(group: string, members: readonly string[]): string {
     const { apps, releases } = this.recorded;
     const recorded = releases.get(group);
-    const all = this.#found.inventory?.containers ?? [];
-    const isReleased = members.some((one) =>
-      all.some(({ id, isRunning }) => isRunning && id === apps.get(one)?.container),
+    const containers = this.#found.inventory?.containers ?? [];
+    const isReleased = members.some((member) =>
+      containers.some(({ id, isRunning }) => isRunning && id === apps.get(member)?.container),
     );
-    const found = all.find(({ id }) => id === recorded?.container);
+    const found = containers.find(({ id }) => id === recorded?.container);
     return found === undefined
       ? this.#generations.keptIf(recorded?.generation, isReleased)
       : this.#generations.next(recorded?.generation, labelledGeneration(found));
@@ -77,7 +84,7 @@ export class AppState {
     return latest === releaseRecord ? releaseRecord.unrecorded : latest.serial;
   }
 
-  /** Where the container of a member's app that has last served has its data; undefined if there is none, or if that is not known. */
+  /** The engine and mounts of the container that last served a member's app; undefined if none or unknown. */
   releasedContainer(
     member: string,
   ): { readonly engine: string | undefined; readonly mounts: readonly Mount[] } | undefined {
@@ -89,21 +96,21 @@ export class AppState {
         recorded && { engine: recorded.labels.get(engineLabel), mounts: mountsOf(recorded.volumes) }
       );
     }
-    // The state has a candidate in its place. The engine lists the newest container first.
-    const all = this.#found.inventory?.containers ?? [];
+    // The state has a candidate instead of the released container. Docker lists the newest container first.
+    const containers = this.#found.inventory?.containers ?? [];
     const found =
-      all.findLast(({ labels, isRunning }) => isRunning && labels[memberLabel] === member) ??
-      all.find(({ id }) => id === this.recorded.releasedContainers.get(member));
+      containers.findLast(({ labels, isRunning }) => isRunning && labels[memberLabel] === member) ??
+      containers.find(({ id }) => id === this.recorded.releasedContainers.get(member));
     return (
       found && { engine: found.engine?.name, mounts: mountsOf(Object.entries(found.volumes ?? {})) }
     );
   }
 
   /**
-   * The volumes of instances that have been taken out, by the names of their resources. They stay in the state as long as
-   * they are on the engine: only their user removes them.
+   * The volumes of removed instances, by resource name. They stay in the state as long as they exist on the engine:
+   * only the user removes them.
    *
-   * @param wanted the names of those that instances have.
+   * @param wanted the names of the volumes that instances use.
    */
   keptVolumes(wanted: ReadonlySet<string>) {
     return [...this.recorded.appVolumes].flatMap(([resource, volume]) => {

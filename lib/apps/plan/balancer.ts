@@ -116,7 +116,7 @@ function planService({ groups, guests, subnet }: Settings, balancer: Balancer): 
   };
 }
 
-/** The ports of the balancer's container after the last `up`, by those of the host. */
+/** The balancer's container ports after the last `up`, by host port. */
 function recordedPorts(resources: readonly RecordedResource[]): Map<number, number> {
   const containers = resources
     .filter(({ type }) => type === containerType)
@@ -143,7 +143,7 @@ function neededProgram({ balancer, groups, guests, swarm }: Settings): number {
   return doesMoreThanHAProxy ? programVersions.servers : programVersions.first;
 }
 
-/** The volume with what an ACME server issues. Its name is that of an app's, which stays when the stack is taken down. */
+/** The volume for ACME certificates. It is named like an app's volume, so that it survives a destroy. */
 function certificateMount(prefix: string): AgentMount {
   const volume = `${joinerName(prefix, balancerGroup, 1)}-certificates`;
   return { volume, path: certificateFolder, isReadOnly: false };

@@ -24,7 +24,7 @@ export interface AppContext extends ImageContext, BuildContext {
   readonly apps: readonly GroupApp[];
   readonly appState: AppState;
   readonly ownership: OwnershipRecord;
-  /** What `reconcile` has found for the tags of pulled images, by the name of their resource without the cluster's prefix. */
+  /** The tags of pulled images as `reconcile` resolved them, by resource name without the cluster's prefix. */
   readonly tags: ReadonlyMap<string, ResolvedTag>;
   /** The names in the Pulumi stack of the command resources that the state has. */
   readonly recordedCommands: ReadonlySet<string>;

@@ -2,11 +2,13 @@ import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { type App, hasInstances } from "../../settings/apps/app.ts";
 import type { AppGroup } from "../../settings/apps/groups.ts";
 
-/** The app of a group of members, whose containers are the users' own. */
+/** The app of a group of members. Its containers run the user's image. */
 export interface GroupApp {
   readonly group: string;
   readonly app: App;
-  /** The members beside which it runs, in index order; a roll-out puts a new container there before it ends the old one. */
+  /**
+   * The members beside which the app runs, in index order. A rollout adds a new container before it stops the old one.
+   */
   readonly instances: readonly PlacedMember[];
 }
 
@@ -15,9 +17,9 @@ export function planApps(
   joiners: readonly PlacedMember[],
 ): GroupApp[] {
   return groups.flatMap(({ name: group, app }) => {
-    const all = joiners.filter((joiner) => joiner.group === group);
+    const members = joiners.filter((joiner) => joiner.group === group);
     // A job runs once in the whole cluster.
-    const instances = app?.schedule === undefined ? all : all.slice(0, 1);
+    const instances = app?.schedule === undefined ? members : members.slice(0, 1);
     return app && hasInstances(app) && instances.length > 0 ? [{ group, app, instances }] : [];
   });
 }

@@ -1,4 +1,7 @@
-/** Decides which image each app runs: one that is built from a folder, one that is pulled, or that of the previous version. */
+/**
+ * Decides which image each app runs: one that is built from a folder, one that is pulled, or that of the previous
+ * version.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { planBuild, type PlannedBuild } from "../../cluster/changes/builds.ts";
 import type { ImageBuild } from "../../docker/images/build.ts";
@@ -35,14 +38,17 @@ export interface PulledImagePlan {
   readonly pull: ImagePullInput;
   /** Undefined if the docker client's login is used. */
   readonly login: RegistryLogin | undefined;
-  /** What the tag stands for on an engine, by the engine's name. */
+  /** What the tag resolves to on an engine, by engine name. */
   readonly tagOn: (engine: string | undefined) => TagOnEngine;
 }
 
 export interface TagOnEngine extends ResolvedTag {
   /** Whether the tag names another image than after the last `up`. */
   readonly hasMoved: boolean;
-  /** The ID of the image that the app's containers have there; undefined if there are none, or the engine was not inspected. */
+  /**
+   * The ID of the image that the app's containers have there; undefined if there are none, or the engine was not
+   * inspected.
+   */
   readonly deployedId: string | undefined;
 }
 
@@ -120,11 +126,11 @@ export function imageToPull(context: ImageContext, source: AppSource): WantedIma
   const { group, app } = source;
   const rollback = context.rollback?.[group];
   // Under another name the same image would look like a new version to the next preview.
-  const restored = rollback && !isDeployedAs(rollback, context, source) ? rollback : undefined;
-  const image = restored?.reference ?? app.image;
+  const rollbackImage = rollback && !isDeployedAs(rollback, context, source) ? rollback : undefined;
+  const image = rollbackImage?.reference ?? app.image;
   if (image === undefined) return undefined;
   return {
-    ref: restored?.name ?? image,
+    ref: rollbackImage?.name ?? image,
     image,
     setting: `groups.${group}.app.image`,
     login: loginFor(image, context.logins),

@@ -1,4 +1,4 @@
-/** Collects what the state and the engines say of an instance's data; `lib/apps/dataGuard.ts` judges it. */
+/** Collects what the state and the engines know about an instance's data, for `lib/apps/dataGuard.ts` to check. */
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { groupLabel, pathLabel } from "../../naming/labels.ts";
 import { joinerId } from "../../naming/names.ts";
@@ -13,18 +13,24 @@ export interface DeclaredMount extends Mount {
   readonly resource: string;
 }
 
-/** The volumes that all instances of a group share. One that the first instance had for itself keeps its name, and so its data. */
+/**
+ * The volumes that all instances of a group share. A volume that used to belong to the first instance keeps its name,
+ * and so its data.
+ */
 export function sharedMounts(
   context: AppContext,
   { group, app, instances }: GroupApp,
 ): DeclaredMount[] {
   const { names, nameOf, appState } = context;
   return Object.entries(app.sharedVolumes).map(([key, path]) => {
-    const [all, first] = [`${joinerId(group, 0)}-${key}`, `${instances[0]!.id}-${key}`];
+    const [sharedName, firstInstanceName] = [
+      `${joinerId(group, 0)}-${key}`,
+      `${instances[0]!.id}-${key}`,
+    ];
     const exists = (volume: string) => appState.volumes.exists(`${names.prefix}-${volume}`);
-    return !exists(all) && exists(first) && !Object.hasOwn(app.volumes, key)
-      ? { path, name: `${names.prefix}-${first}`, resource: first }
-      : { path, name: `${names.prefix}-${all}`, resource: nameOf(all) };
+    return !exists(sharedName) && exists(firstInstanceName) && !Object.hasOwn(app.volumes, key)
+      ? { path, name: `${names.prefix}-${firstInstanceName}`, resource: firstInstanceName }
+      : { path, name: `${names.prefix}-${sharedName}`, resource: nameOf(sharedName) };
   });
 }
 
@@ -72,7 +78,7 @@ export function instanceData(
   };
 }
 
-/** A group that is taken out while a new one gets an empty volume at the same path has probably been renamed. */
+/** A group that is removed while a new group gets an empty volume at the same path has probably been renamed. */
 function mountsOfRemovedGroups(
   { recordedApps, apps }: AppContext,
   empty: readonly Mount[],
@@ -86,7 +92,7 @@ function mountsOfRemovedGroups(
   });
 }
 
-/** Says where the settings would let an app start without its data, a sentence each. */
+/** Returns a message for each case in which the settings would start an app without its data. */
 export function findDataLosses(context: AppContext): string[] {
   const losses = context.apps.flatMap((app) =>
     app.instances

@@ -1,4 +1,4 @@
-/** What the container of an instance is made from, and whether the state already has that container. */
+/** The spec of an instance's container, and whether the state already has that container. */
 import { isDeepStrictEqual } from "node:util";
 import { readFiles } from "../files.ts";
 import { hashOf } from "../../cluster/containers/description.ts";
@@ -11,15 +11,15 @@ import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
 import { imageRefOf } from "./images.ts";
 
-/** The provider does not notice when some settings of a container, such as the user, are taken out. */
+/** The provider does not notice when some container settings, such as the user, are removed. */
 export function instanceSpec(app: App, id: string, others: readonly OtherApp[] = []): string {
   const { command, environment, limits, user, init, secrets, volumes } = app;
   const { stopFirst, release, secretEnvironment, sharedVolumes } = app;
   const base = { id, command, environment, limits, user, init, secrets, volumes };
-  // What came later counts only if it is set, so that the hashes of running stacks stay.
-  const later = { release, secretEnvironment, files: readFiles(app), sharedVolumes, others };
-  const set = Object.entries(later).filter(([, value]) => Object.keys(value).length > 0);
-  return hashOf({ ...base, ...(stopFirst && { stopFirst }), ...Object.fromEntries(set) });
+  // Settings that were added later count only if they are set, so that the hashes of running stacks do not change.
+  const optional = { release, secretEnvironment, files: readFiles(app), sharedVolumes, others };
+  const configured = Object.entries(optional).filter(([, value]) => Object.keys(value).length > 0);
+  return hashOf({ ...base, ...(stopFirst && { stopFirst }), ...Object.fromEntries(configured) });
 }
 
 /** The apps that must be ready before an instance starts, as its network names them. */
@@ -30,7 +30,7 @@ export function othersBefore(
 ): OtherApp[] {
   return context.apps.flatMap(({ group, app: { port, network }, instances }) =>
     app.after.includes(group) &&
-    // One without a port cannot be asked, and with several engines those on others have no name there.
+    // An app without a port cannot be probed, and an app on another engine has no DNS name on this one.
     port !== undefined &&
     network === app.network &&
     instances.some(({ engine }) => engine === instance.engine)
@@ -39,7 +39,7 @@ export function othersBefore(
   );
 }
 
-/** The texts of an app's secrets, by their files in the container. */
+/** The values of an app's secrets, by their file paths in the container. */
 export function secretFiles({ settings }: AppContext, app: App): ReadonlyMap<string, string> {
   return new Map(
     secretsOf(app).map((name) => [`${secretsFolder}/${name}`, settings.secrets[name]!]),
@@ -60,7 +60,9 @@ export function withSameSettings(
   return isSame ? recorded : undefined;
 }
 
-/** As {@link withSameSettings}, if nothing else replaces the container either. A tag that has moved is not known yet. */
+/**
+ * As {@link withSameSettings}, if nothing else replaces the container either. A tag that has moved is not known yet.
+ */
 export function unchangedContainer(
   context: AppContext,
   groupApp: GroupApp,
@@ -78,8 +80,8 @@ export function unchangedContainer(
 }
 
 /**
- * Whether the instances have the group's name themselves, as they had before there were proxies. A name cannot be taken from a
- * container, so a group gets its proxy when its containers are replaced anyway.
+ * Whether the instances have the group's name as their own alias, as they did before there were proxies. An alias
+ * cannot be removed from a container, so a group gets its proxy only when its containers are replaced anyway.
  */
 export function holdsOwnName(context: AppContext, groupApp: GroupApp): boolean {
   const { group, app, instances } = groupApp;

@@ -3,8 +3,8 @@ import type { AppGroup } from "../../settings/apps/groups.ts";
 import type { JoinerGroup } from "../../settings/groups.ts";
 
 /**
- * The name on the cluster's network of all instances of a group's app together, which no domain of the internet has; beside it,
- * they are found by the group's.
+ * The DNS name of all instances of a group's app on the cluster's network. It cannot collide with a public domain. The
+ * group's name resolves to the instances as well.
  */
 export function sharedHost(group: string): string {
   return `${group}.internal`;
@@ -17,14 +17,14 @@ export interface PlannedAppService extends Pick<JoinerGroup, "on"> {
   readonly replicas: number;
 }
 
-/** Plans the services of apps, each behind those after which it starts. */
+/** Plans the services of apps in dependency order. */
 export function planAppServices(groups: readonly AppGroup[]): readonly PlannedAppService[] {
   const apps = groups.flatMap(({ name: group, app, count: replicas, on }) =>
     app && hasInstances(app) && replicas > 0 ? [{ group, app, replicas, on }] : [],
   );
-  const behind = (one: PlannedAppService): PlannedAppService[] => [
-    ...apps.filter(({ group }) => one.app.after.includes(group)).flatMap(behind),
-    one,
+  const withDependencies = (service: PlannedAppService): PlannedAppService[] => [
+    ...apps.filter(({ group }) => service.app.after.includes(group)).flatMap(withDependencies),
+    service,
   ];
-  return [...new Set(apps.flatMap(behind))];
+  return [...new Set(apps.flatMap(withDependencies))];
 }

@@ -6,7 +6,7 @@ import { type PlannedAppService, sharedHost } from "./services.ts";
 /** Seconds that Swarm has to remove a container. */
 const removalTime = 30;
 
-/** What the settings leave open is the engine's default, as for the containers of apps on one engine. */
+/** Unset settings get Docker's defaults, as they do for app containers on a single engine. */
 export function describeAppTask(
   { group, app, on }: PlannedAppService,
   labels: Labels,
@@ -24,8 +24,8 @@ export function describeAppTask(
     hostname: `${group}-{{.Task.Slot}}`,
     aliases: [group, sharedHost(group)],
     labels: { ...labels, [roleLabel]: appRole, [groupLabel]: group, [appLabel]: version },
-    // When the provider deletes a service, it fails if a container is still there then. Swarm removes one some seconds after
-    // its end. An app has no requests any more by that time.
+    // Deleting a service fails in the provider if a container still exists after the grace period, and Swarm removes a
+    // container only some seconds after it exits. The app has no requests left by then.
     stopGrace: `${app.stopTimeout + removalTime}s`,
     limits: {
       ...(memory !== undefined && { memoryBytes: memory * 2 ** 20 }),

@@ -18,7 +18,7 @@ export interface PlannedVolume extends DeclaredMount {
   readonly isLost: boolean;
 }
 
-/** They describe the moment at which a volume was created. */
+/** Labels that describe a volume at the time of its creation. */
 const fixedLabels: readonly string[] = [backendLabel, creatorLabel, pathLabel];
 
 export function planVolume(context: AppContext, mount: DeclaredMount): PlannedVolume {
