@@ -1,5 +1,5 @@
 /** `npm run drift`: lists differences between the configuration, the state, the engine and the members. */
-import { keptNotes, whose } from "../lib/cluster/observe/leftovers.ts";
+import { keptVolumeNotes, whose } from "../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 import { stackTitle } from "../lib/host/advice.ts";
 import { print, tell } from "../lib/host/printable.ts";
@@ -9,8 +9,8 @@ import { inspectForDrift, unrecorded } from "./support/drift/inspect.ts";
 import { plannedChanges } from "./support/drift/rows.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { requireEngine } from "./support/stack/engineOfStack.ts";
-import { notUp } from "./support/stack/state.ts";
-import { readingOptions } from "./support/up.ts";
+import { notUpError } from "./support/stack/state.ts";
+import { refreshOptions } from "./support/up.ts";
 
 const commandLine = {
   command: "npm run drift",
@@ -32,23 +32,23 @@ await command(commandLine, async ({ options: { json }, ...target }) => {
   return rows.length === 0 ? 0 : 1;
 });
 
-async function findDrift(commandStack: CommandStack) {
-  const { stack, resources } = commandStack;
+async function findDrift(commandStackVariable: CommandStack) {
+  const { stack, resources } = commandStackVariable;
   // Check first: installing the base images would start a Docker engine, which this command must not do.
   await requireEngine();
-  const target = await commandStack.withTools();
+  const target = await commandStackVariable.withTools();
   const { rows, others, kept } = await unrecorded(target);
   // On standard error, since another program may read the differences.
   for (const state of others) {
     tell(`The engine has ${whose(stack, state)}, which is not the current state.`);
   }
-  for (const note of keptNotes(kept)) tell(note);
+  for (const note of keptVolumeNotes(kept)) tell(note);
   if (!readRecordedState(resources).hasResources) {
     if (rows.length > 0) return rows;
-    throw notUp(stack);
+    throw notUpError(stack);
   }
   // Preview first: Pulumi keeps the CPUs busy, so agents might time out if they were queried at the same time.
-  const planned = await plannedChanges(target, await readingOptions(resources));
+  const planned = await plannedChanges(target, await refreshOptions(resources));
   const observed = await inspectForDrift(target, true);
   return [...planned, ...rows, ...observed.faults, ...(await healthRows(observed))];
 }

@@ -13,7 +13,7 @@ import { namesOf } from "../lib/naming/names.ts";
 import { agentFiles } from "../lib/serf/process.ts";
 import { command } from "./support/stack/arguments.ts";
 import { type StackContainer, stackContainers } from "./support/stack/clusters.ts";
-import { tellOther } from "./support/stack/engineOfStack.ts";
+import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
 import { currentProject } from "./support/stack/state.ts";
 
 /** Milliseconds between polls for new containers. */
@@ -55,7 +55,7 @@ await command(
         `Stack ${target.stack} has nothing${filterText} that logs; ${ownCommand("members")} lists its members${hostLogHint}.`,
       );
     }
-    await tellOther(target);
+    await warnIfForeignCluster(target);
     const flags = ["--tail", tail, ...(since ? ["--since", since] : [])];
     if (follow) return await followLogs(listContainers, flags);
     await printLogs(containers, flags);

@@ -3,7 +3,7 @@ import { formatMembers } from "../lib/serf/members.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { explained, tagFilters, tagHelp, throughAgent } from "./support/agents.ts";
 import { command } from "./support/stack/arguments.ts";
-import { tellOther } from "./support/stack/engineOfStack.ts";
+import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
 import { print } from "../lib/host/printable.ts";
 
 const statuses = ["alive", "leaving", "left", "failed"];
@@ -36,7 +36,7 @@ await command(
     const members = allMembers.filter(
       (member) => status.length === 0 || status.includes(member.status),
     );
-    await tellOther(target);
+    await warnIfForeignCluster(target);
     print(json ? JSON.stringify(members, null, 2) : formatMembers(members));
     return 0;
   },

@@ -1,7 +1,7 @@
 /** `npm run monitor`: prints the cluster's events as they happen, until it is interrupted. */
 import { clusterEvents, eventJson, eventLine } from "./support/events.ts";
 import { command } from "./support/stack/arguments.ts";
-import { tellOther } from "./support/stack/engineOfStack.ts";
+import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
 import { print, tell } from "../lib/host/printable.ts";
 
 await command(
@@ -16,7 +16,7 @@ await command(
     for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stop.abort());
     // The reader closed the pipe, for example `head`.
     process.stdout.on("error", () => stop.abort());
-    await tellOther(target);
+    await warnIfForeignCluster(target);
     const format = json ? eventJson : eventLine;
     try {
       for await (const event of clusterEvents(target.stack, stop.signal, tell)) {

@@ -3,11 +3,11 @@ import { writeFile } from "node:fs/promises";
 import { UserError } from "../lib/host/errors.ts";
 import { offlineVariable } from "../lib/cluster/preflight/offline.ts";
 import { failedReview, markdownReview, textReview } from "../lib/review/markdown.ts";
-import { isRefusedOnly, refusal, parsePreview, reasonOf } from "../lib/review/preview.ts";
+import { failedOnlyByPolicy, refusal, parsePreview, reasonOf } from "../lib/review/preview.ts";
 import { pulumiTools, pulumiWithImages } from "./setup/toolchain.ts";
 import { print } from "../lib/host/printable.ts";
 import { addOrigin, clearPlan, originOf } from "./support/plan.ts";
-import { judgedPreview, outputFile, policyFlags } from "./support/preview.ts";
+import { previewWithPolicies, outputFile, policyFlags } from "./support/preview.ts";
 import { type Arguments, command, type CommandStack } from "./support/stack/arguments.ts";
 import { requirePassphrase } from "./support/stack/passphrase.ts";
 import { scratchBackend } from "./support/stack/settings.ts";
@@ -54,9 +54,9 @@ async function preview(
     return code;
   }
   const target = { ...invocation, env: variables };
-  const { isWhole, output, said: stderr, violations } = await judgedPreview(target, ...flags);
+  const { isWhole, output, said: stderr, violations } = await previewWithPolicies(target, ...flags);
   const parsed = parsePreview(output);
-  if (parsed === undefined || !(isWhole || isRefusedOnly(parsed, violations))) {
+  if (parsed === undefined || !(isWhole || failedOnlyByPolicy(parsed, violations))) {
     throw new UserError(reasonOf(parsed, stderr || output));
   }
   const { isUnderMaintenance } = settings;

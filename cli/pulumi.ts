@@ -1,7 +1,7 @@
 /** `npm run pulumi -- ARGS`: any Pulumi command with the project's toolchain and backend. */
 import { buffer } from "node:stream/consumers";
 import { main } from "./setup/main.ts";
-import { refuseTakenOptions } from "./setup/npmOptions.ts";
+import { rejectOptionsConsumedByNpm } from "./setup/npmOptions.ts";
 import { pulumiWithImages } from "./setup/toolchain.ts";
 import {
   flagsFor,
@@ -32,7 +32,7 @@ const significantOptions = {
 };
 
 await main(async () => {
-  await refuseTakenOptions("npm run pulumi", significantOptions);
+  await rejectOptionsConsumedByNpm("npm run pulumi", significantOptions);
   const { env } = await pulumiWithImages();
   const args = process.argv.slice(2);
   await refuseMisplaced(args, env);

@@ -18,7 +18,7 @@ import { print } from "../lib/host/printable.ts";
 import { formatTable } from "../lib/host/table.ts";
 import { groupLabel } from "../lib/naming/labels.ts";
 import { command } from "./support/stack/arguments.ts";
-import { isDefaultMeant } from "./support/stack/question.ts";
+import { confirmDefaultStack } from "./support/stack/question.ts";
 import { recover } from "./support/stack/recovery.ts";
 import { ownerOf } from "./support/stack/state.ts";
 import { bringUp } from "./support/up.ts";
@@ -33,9 +33,9 @@ const commandLine = {
   bringsUp: true,
 } as const;
 
-await command(commandLine, async ({ isNamed, options, ...commandStack }) => {
-  const { stack } = commandStack;
-  const { hasServices, resources } = readRecordedState(commandStack.resources);
+await command(commandLine, async ({ isNamed, options, ...commandStackVariable }) => {
+  const { stack } = commandStackVariable;
+  const { hasServices, resources } = readRecordedState(commandStackVariable.resources);
   const { releaseRecord } = recordedApps(resources);
   if (hasServices) {
     throw new UserError(
@@ -43,7 +43,7 @@ await command(commandLine, async ({ isNamed, options, ...commandStack }) => {
         "the previous image, or restore the folder, and run `npm start`.",
     );
   }
-  const target = await commandStack.withTools();
+  const target = await commandStackVariable.withTools();
   const { labels } = ownerOf(target);
   await awaitRunningRelease(labels);
   const containers = (
@@ -67,11 +67,16 @@ await command(commandLine, async ({ isNamed, options, ...commandStack }) => {
   }
   await refuseMissingImages(current, previous, containers);
   print(`Stack ${stack} rolls back to the previous version of its apps:\n`);
-  print(formatTable([["APP", "NOW", "FORMER"], ...imageChangeRows(current, previous)]));
+  print(formatTable([["APP", "NOW", "PREVIOUS"], ...imageChangeRows(current, previous)]));
   print("\nAll other settings stay as they are configured now.\n");
   const isConfirmed =
     isNamed ||
-    (await isDefaultMeant(commandStack, "Change", "npm run rollback", "Nothing was changed."));
+    (await confirmDefaultStack(
+      commandStackVariable,
+      "Change",
+      "npm run rollback",
+      "Nothing was changed.",
+    ));
   if (!isConfirmed) return 1;
   await recover(target);
   const code = await bringUp({ ...target, env: { ...target.env, [rollbackVariable]: "yes" } });

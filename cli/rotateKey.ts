@@ -1,14 +1,14 @@
 /** `npm run rotate-key`: replaces the gossip key while all members keep running. */
 import { existsSync } from "node:fs";
 import { newKey } from "../lib/serf/keyring.ts";
-import { isOfAnotherFolder } from "../lib/serf/process.ts";
+import { runsInAnotherFolder } from "../lib/serf/process.ts";
 import { namesOf, project } from "../lib/naming/names.ts";
 import { configFile } from "../lib/host/projectFiles.ts";
 import { command } from "./support/stack/arguments.ts";
 import { recover, unfinishedMark } from "./support/stack/recovery.ts";
 import { withoutSalts } from "./support/stack/salt.ts";
 import { runPulumi } from "./support/stack/stack.ts";
-import { notUp, readState, refuseUnusable } from "./support/stack/state.ts";
+import { notUpError, readState, refuseUnusable } from "./support/stack/state.ts";
 import { bringUp } from "./support/up.ts";
 import { print } from "../lib/host/printable.ts";
 import { readLastUp } from "../lib/cluster/state/lastUp.ts";
@@ -22,14 +22,15 @@ const commandLine = { command: "npm run rotate-key", purpose, state: "usable" } 
 await command(commandLine, async (initial) => {
   const { stack, settings, resources } = initial;
   // Any backend but the embedded one keeps the record of a stack that was stopped.
-  if (!readRecordedState(resources).hasResources) throw notUp(stack);
+  if (!readRecordedState(resources).hasResources) throw notUpError(stack);
   const target = await initial.withTools();
   const { env } = target;
   await recover(target);
   // A rotation needs a converged cluster, which a failed `up` may not have left. Also, if the project folder was moved,
   // the host's agent cannot write its keyring.
   const isConverged =
-    !existsSync(unfinishedMark(stack)) && !isOfAnotherFolder(namesOf(project, stack).hostAgentDir);
+    !existsSync(unfinishedMark(stack)) &&
+    !runsInAnotherFolder(namesOf(project, stack).hostAgentDir);
   if (!isConverged) {
     const code = await bringUp(target);
     if (code !== 0) return code;

@@ -3,13 +3,13 @@ import { parseArgs } from "node:util";
 import { UserError } from "../lib/host/errors.ts";
 import { formatTable } from "../lib/host/table.ts";
 import { main } from "./setup/main.ts";
-import { refuseTakenOptions } from "./setup/npmOptions.ts";
+import { rejectOptionsConsumedByNpm } from "./setup/npmOptions.ts";
 import { shellExports } from "./setup/shellExports.ts";
 import { pulumiTools, toolchain } from "./setup/toolchain.ts";
 import { print } from "../lib/host/printable.ts";
 
 await main(async () => {
-  await refuseTakenOptions("npm run setup", { engine: false, env: false });
+  await rejectOptionsConsumedByNpm("npm run setup", { engine: false, env: false });
   const options = readOptions();
   // The base images are stored on the Docker engine, so --no-engine skips them too.
   const { tools, env } = await (options["no-engine"] ? pulumiTools() : toolchain());

@@ -9,15 +9,15 @@ import { UserError } from "../lib/host/errors.ts";
 import { engine } from "../lib/docker/api.ts";
 import {
   programBehind,
-  readingEntryIn,
-  restoringEntry,
+  secretsEntrypointIn,
+  restoreEnvCommand,
   secretsFolder,
 } from "../lib/apps/entrypoint.ts";
 import { getArchive, putArchive } from "../lib/docker/archive.ts";
 import { inspect } from "../lib/docker/inventory.ts";
 import { stackContainers } from "./support/stack/clusters.ts";
 import { command } from "./support/stack/arguments.ts";
-import { tellOther } from "./support/stack/engineOfStack.ts";
+import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
 
 /** The host settings that a new container copies from the app's container. */
 const copiedHostSettings = ["Memory", "MemorySwap", "CpuPeriod", "CpuQuota", "SecurityOpt", "Init"];
@@ -52,15 +52,15 @@ await command(
         `${isNew ? "No app is" : "Nothing runs"} at "${member}"; the members of stack ${target.stack} are ${names.join(", ") || "not up"}.`,
       );
     }
-    await tellOther(target);
+    await warnIfForeignCluster(target);
     // Allocate a TTY only when run from a terminal, so that the output can be piped.
     const flags = process.stdin.isTTY ? ["--interactive", "--tty"] : ["--interactive"];
     return await onEngine(chosen.engine, async () => {
       if (!isNew) {
         const { Entrypoint, Env } = (await inspect(chosen.id)).Config;
-        const secretsEntry = readingEntryIn(Entrypoint);
+        const secretsEntry = secretsEntrypointIn(Entrypoint);
         const entry =
-          secretsEntry.length > 0 ? [...secretsEntry, ...restoringEntry(Env ?? [])] : [];
+          secretsEntry.length > 0 ? [...secretsEntry, ...restoreEnvCommand(Env ?? [])] : [];
         return await runClient(["exec", ...flags, chosen.id, ...entry, ...commandOf(program)]);
       }
       const container = await createSimilarContainer(chosen.id, commandOf(program));
@@ -92,7 +92,7 @@ async function createSimilarContainer(
       "--new is not possible for a service of a Swarm, whose secrets only its own tasks get; leave it out.",
     );
   }
-  const entry = readingEntryIn(Config.Entrypoint);
+  const entry = secretsEntrypointIn(Config.Entrypoint);
   const { Id: id } = (await engine({
     method: "POST",
     path: "/containers/create",

@@ -1,6 +1,6 @@
 /** `npm run stacks`: lists the stacks on the Docker engine, and destroys those whose TTL has expired. */
 import { UserError } from "../lib/host/errors.ts";
-import { keptNotes } from "../lib/cluster/observe/leftovers.ts";
+import { keptVolumeNotes } from "../lib/cluster/observe/leftovers.ts";
 import { command } from "./support/stack/arguments.ts";
 import { requireEngine } from "./support/stack/engineOfStack.ts";
 import { prune, readStacks, tableOf } from "./support/stacks.ts";
@@ -30,6 +30,6 @@ await command(commandLine, async ({ options, env }) => {
   if (isPruning) return await prune(stacks, env, yes, volumes);
   print(json ? JSON.stringify(stacks, null, 2) : tableOf(stacks));
   // With --json, notes go to standard error, because another program parses the output.
-  for (const note of keptNotes(kept)) (json ? tell : print)(note);
+  for (const note of keptVolumeNotes(kept)) (json ? tell : print)(note);
   return 0;
 });

@@ -1,7 +1,7 @@
 /** `npm start`: brings the stack up and prints the members. */
 import { existsSync } from "node:fs";
 import { configFile } from "../lib/host/projectFiles.ts";
-import { asTyped, command } from "./support/stack/arguments.ts";
+import { resolveUserPath, command } from "./support/stack/arguments.ts";
 import { checkPlan, originOf } from "./support/plan.ts";
 import { finish, forget, recover } from "./support/stack/recovery.ts";
 import { createStack } from "./support/stack/stack.ts";
@@ -18,15 +18,15 @@ const commandLine = {
   bringsUp: true,
 } as const;
 
-await command(commandLine, async ({ options, ...commandStack }) => {
-  const { stack, exists } = commandStack;
-  const plan = options.plan === undefined ? undefined : asTyped(options.plan);
+await command(commandLine, async ({ options, ...commandStackVariable }) => {
+  const { stack, exists } = commandStackVariable;
+  const plan = options.plan === undefined ? undefined : resolveUserPath(options.plan);
   if (!exists && !existsSync(configFile(stack))) {
     // The name may have been mistyped.
     print(`There is no ${configFile(stack)}: ${stack} is a new stack with the defaults.`);
   }
-  if (plan !== undefined) await checkPlan(plan, originOf(commandStack));
-  const target = await commandStack.withTools();
+  if (plan !== undefined) await checkPlan(plan, originOf(commandStackVariable));
+  const target = await commandStackVariable.withTools();
   if (exists) await recover(target);
   else await createStack(stack, target.env);
   const code = await bringUp(target, plan);

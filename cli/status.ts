@@ -12,7 +12,7 @@ import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { currentProject } from "./support/stack/state.ts";
 import { after, type PageEvent, PageServer, pageState } from "./support/status/pageServer.ts";
 import { look } from "./support/status/readStatus.ts";
-import { isHealthy, screenOf, type Status } from "./support/status/screen.ts";
+import { isHealthy, formatStatus, type Status } from "./support/status/screen.ts";
 
 /** Milliseconds between polls: with `--watch`, and on the page between events, to update the request rates. */
 const pollInterval = 2000;
@@ -45,7 +45,7 @@ await command(
       throw new UserError(`--serve and --${json ? "json" : "watch"} exclude each other.`);
     }
     const show = (status: Status, { stack, settings }: CommandStack) =>
-      printable(screenOf(stack, status, settings.isUnderMaintenance));
+      printable(formatStatus(stack, status, settings.isUnderMaintenance));
     if (watch) {
       return await showLive(async () => {
         const current = await target.readAgain();

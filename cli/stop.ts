@@ -5,14 +5,14 @@ import { namesOf, project } from "../lib/naming/names.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import { releaseEntries } from "../lib/cluster/neighbourTable/limits.ts";
-import { isDefaultMeant } from "./support/stack/question.ts";
+import { confirmDefaultStack } from "./support/stack/question.ts";
 import { command } from "./support/stack/arguments.ts";
 import { ownerOf } from "./support/stack/state.ts";
-import { deadLocks, finish, forget, recover } from "./support/stack/recovery.ts";
-import { hasEmbeddedBackend, putAside } from "./support/stack/stateFiles.ts";
+import { staleLocks, finish, forget, recover } from "./support/stack/recovery.ts";
+import { hasEmbeddedBackend, archiveState } from "./support/stack/stateFiles.ts";
 import { destroy, removeLost } from "./support/destroy.ts";
 import { refuseOtherEngine, refuseProtected } from "./support/destroyChecks.ts";
-import { nameEngine } from "./support/up.ts";
+import { recordCurrentEngine } from "./support/up.ts";
 import { print } from "../lib/host/printable.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 
@@ -37,26 +37,29 @@ const commandLine = {
   state: "any",
 } as const;
 
-await command(commandLine, async ({ options, isNamed, ...commandStack }) => {
+await command(commandLine, async ({ options, isNamed, ...commandStackVariable }) => {
   const { yes = false, state: states, volumes: removesAppData } = options;
-  const { stack, exists, fault: stateError } = commandStack;
-  refuseProtected(commandStack);
-  const owner = ownerOf(commandStack);
-  const { hasResources: isUp } = readRecordedState(commandStack.resources);
+  const { stack, exists, fault: stateError } = commandStackVariable;
+  refuseProtected(commandStackVariable);
+  const owner = ownerOf(commandStackVariable);
+  const { hasResources: isUp } = readRecordedState(commandStackVariable.resources);
   // Before the toolchain, which would start an engine on this machine.
-  const hasMoved = isUp && (await refuseOtherEngine(commandStack, yes));
+  const hasMoved = isUp && (await refuseOtherEngine(commandStackVariable, yes));
   const isConfirmed =
-    !isUp || isNamed || yes || (await isDefaultMeant(commandStack, "Destroy", "npm stop"));
+    !isUp ||
+    isNamed ||
+    yes ||
+    (await confirmDefaultStack(commandStackVariable, "Destroy", "npm stop"));
   if (!isConfirmed) return 1;
-  const target = await commandStack.withTools();
+  const target = await commandStackVariable.withTools();
   // Check again: the toolchain may have started a Docker engine that could not be inspected before.
-  if (isUp) await refuseOtherEngine(commandStack, yes);
+  if (isUp) await refuseOtherEngine(commandStackVariable, yes);
   if (stateError !== undefined && !hasEmbeddedBackend(target.env)) throw new UserError(stateError);
   await recover(target);
   const removed = [owner.labels];
   if (isUp) {
     const code = await destroy(
-      hasMoved ? await nameEngine(target) : target,
+      hasMoved ? await recordCurrentEngine(target) : target,
       removesAppData,
       states,
     );
@@ -74,8 +77,8 @@ await command(commandLine, async ({ options, isNamed, ...commandStack }) => {
   // Also neighbour table entries that the state does not record, such as those of a lost state.
   for (const labels of removed) await releaseEntries(claimantOf(labels));
   if (stateError !== undefined) {
-    for (const lock of await deadLocks(stack)) await rm(lock);
-    print(`The unreadable state was moved to ${await putAside(stack)}.`);
+    for (const lock of await staleLocks(stack)) await rm(lock);
+    print(`The unreadable state was moved to ${await archiveState(stack)}.`);
   }
   if (exists && (await forget(target)) && isUp) {
     // Pulumi has just advised to remove its record by hand.

@@ -2,7 +2,7 @@
 import { UserError } from "../lib/host/errors.ts";
 import { type CommandError, run } from "../lib/host/run.ts";
 import { program, text } from "./support/program.ts";
-import { concernOf, deployedStacks } from "./support/stacks.ts";
+import { affectedStacks, deployedStacks } from "./support/stacks.ts";
 import { print, tell } from "../lib/host/printable.ts";
 
 const commandLine = {
@@ -29,7 +29,7 @@ await program(commandLine, async ({ values: { base, head = "HEAD", all = false }
       `git cannot compare ${from} with ${to}: ${stderr}; fetch the whole history (actions/checkout with fetch-depth: 0).`,
     );
   });
-  const { stacks, removed } = concernOf(files, changed);
+  const { stacks, removed } = affectedStacks(files, changed);
   for (const stack of removed) {
     tell(
       `Pulumi.${stack}.yaml is removed, so stack ${stack} is neither reviewed nor deployed any more. If it is up, ` +

@@ -2,7 +2,7 @@
 import { print } from "../lib/host/printable.ts";
 import { connect, refusal } from "./support/api.ts";
 import { needed, program, readGiven } from "./support/program.ts";
-import { reviewedOn } from "./support/stacks.ts";
+import { pullRequestsWithReviewStacks } from "./support/stacks.ts";
 
 const commandLine = {
   usage: "node github/endedReviews.ts --stacks FILE --label NAME",
@@ -18,6 +18,8 @@ await program(commandLine, async ({ values: { stacks: file, label } }) => {
   const labelled = openPullRequests
     .filter(({ labels }) => labels.some((candidate) => candidate.name === label))
     .map(({ number }) => number);
-  const ended = reviewedOn(text, file).filter((number) => !labelled.includes(number));
+  const ended = pullRequestsWithReviewStacks(text, file).filter(
+    (number) => !labelled.includes(number),
+  );
   print(JSON.stringify(ended));
 });

@@ -8,7 +8,7 @@ import {
 } from "@pulumi/policy";
 import {
   type Declared,
-  type Placed,
+  type StackResource,
   type ResourceRule,
   type StackRule,
   unknownValue,
@@ -50,7 +50,11 @@ function stackPolicy({ settings, check, ...metadata }: StackRule): StackValidati
   };
 }
 
-function withDependencies({ urn, dependencies, propertyDependencies }: PolicyResource): Placed {
+function withDependencies({
+  urn,
+  dependencies,
+  propertyDependencies,
+}: PolicyResource): StackResource {
   const urnsOf = (resources: readonly PolicyResource[]) =>
     resources.map((resource) => resource.urn);
   return {

@@ -1,5 +1,5 @@
 /** Creates the volumes of an app's new containers, and prints whether its image has a shell. */
 import { prepareApp } from "../lib/apps/preparation.ts";
-import { answerInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 
-await answerInput(prepareApp);
+await runWithStdinInput(prepareApp);

@@ -1,5 +1,5 @@
 /** The last step of a destroy: removes what a killed `up` has created but not recorded. */
-import { answerInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 import { removeUnrecorded } from "../lib/cluster/teardown/teardown.ts";
 
-await answerInput(removeUnrecorded);
+await runWithStdinInput(removeUnrecorded);

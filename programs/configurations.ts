@@ -12,13 +12,13 @@ import {
   type Secrets,
   updateConfigurations,
 } from "../lib/cluster/membership/configurations.ts";
-import { dissolveReaders } from "../lib/cluster/teardown/teardown.ts";
+import { removeAgentsUsingVolume } from "../lib/cluster/teardown/teardown.ts";
 import { inputFrom, printResult } from "../lib/host/program.ts";
 
 await printResult(async () => {
   const input = inputFrom("SERF_CONFIGURATIONS") as ConfigurationsInput;
   if (process.argv[2] === "dissolve") {
-    await dissolveReaders(input.labels, input.volumes.config, prepareDestroy);
+    await removeAgentsUsingVolume(input.labels, input.volumes.config, prepareDestroy);
     return;
   }
   const secrets = JSON.parse(await text(process.stdin)) as Secrets;

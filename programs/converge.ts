@@ -4,11 +4,11 @@
  */
 import { prepareDestroy } from "../lib/apps/teardown.ts";
 import { leaveInOrder, waitForCluster } from "../lib/cluster/membership/convergence.ts";
-import { dissolveCluster, type TeardownInput } from "../lib/cluster/teardown/teardown.ts";
-import { answerInput } from "../lib/host/program.ts";
+import { removeAllAgents, type TeardownInput } from "../lib/cluster/teardown/teardown.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 
-await answerInput({
+await runWithStdinInput({
   form: waitForCluster,
   leave: leaveInOrder,
-  dissolve: (input: TeardownInput) => dissolveCluster(input, prepareDestroy),
+  dissolve: (input: TeardownInput) => removeAllAgents(input, prepareDestroy),
 });

@@ -1,5 +1,5 @@
 /** Prints the listed engines, and the members on engines that were removed from the setting `engines`. */
-import { checkRoster, type EngineRosterInput } from "../lib/cluster/containers/guests.ts";
-import { answerInput, lastResult } from "../lib/host/program.ts";
+import { findLeavingMembers, type EngineRosterInput } from "../lib/cluster/containers/guests.ts";
+import { runWithStdinInput, lastResult } from "../lib/host/program.ts";
 
-await answerInput((input: EngineRosterInput) => checkRoster(input, lastResult([])));
+await runWithStdinInput((input: EngineRosterInput) => findLeavingMembers(input, lastResult([])));

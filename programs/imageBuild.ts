@@ -1,5 +1,5 @@
 /** Builds an image with the docker client, on the client's engine. */
-import { answerInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 import { buildImage } from "../lib/docker/images/build.ts";
 
-await answerInput(buildImage);
+await runWithStdinInput(buildImage);

@@ -1,10 +1,10 @@
 /** Pulls a missing image, using the given login or the docker client's logins, and prints whether it was pulled. */
-import { answerInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 import { loginVariable, type RegistryLogin } from "../lib/docker/images/logins.ts";
 import { type ImagePullInput, pullImage } from "../lib/docker/images/pull.ts";
 
 const { [loginVariable]: login } = process.env;
 
-await answerInput((input: ImagePullInput) =>
+await runWithStdinInput((input: ImagePullInput) =>
   pullImage(input, login ? (JSON.parse(login) as RegistryLogin) : undefined),
 );

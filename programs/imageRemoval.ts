@@ -1,5 +1,5 @@
 /** Removes an image that a stack no longer uses, and leftover images from earlier changes. */
-import { answerInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 import { removeImage } from "../lib/docker/images/build.ts";
 
-await answerInput(removeImage);
+await runWithStdinInput(removeImage);

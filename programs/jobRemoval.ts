@@ -1,5 +1,5 @@
 /** Removes the containers of a deleted job, including containers of earlier releases. */
 import { removeJob } from "../lib/apps/jobs.ts";
-import { answerInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 
-await answerInput(removeJob);
+await runWithStdinInput(removeJob);

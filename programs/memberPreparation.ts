@@ -1,5 +1,5 @@
 /** Creates a member's own volumes, and stops the containers that hold its ports. */
 import { prepareMember } from "../lib/cluster/containers/preparation.ts";
-import { answerInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 
-await answerInput(prepareMember);
+await runWithStdinInput(prepareMember);

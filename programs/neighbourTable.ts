@@ -1,5 +1,5 @@
 /** Enlarges the kernel's neighbour table for a stack, or releases the stack's claim, which needs only the labels. */
-import { answerInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import {
   claimEntries,
@@ -7,7 +7,7 @@ import {
   releaseEntries,
 } from "../lib/cluster/neighbourTable/limits.ts";
 
-await answerInput({
+await runWithStdinInput({
   claim: ({ labels, ...claim }: NeighbourTableInput) => claimEntries(claimantOf(labels), claim),
   release: ({ labels }: NeighbourTableInput) => releaseEntries(claimantOf(labels)),
 });

@@ -1,5 +1,5 @@
 /** Limits the number of processes and threads in containers. */
 import { limitProcesses } from "../lib/cluster/containers/lifecycle.ts";
-import { answerInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 
-await answerInput(limitProcesses);
+await runWithStdinInput(limitProcesses);

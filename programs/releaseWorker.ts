@@ -4,7 +4,7 @@ import { withReleaseLock } from "../lib/apps/releaseLock.ts";
 import { readRecord } from "../lib/apps/releaseRecord.ts";
 import { runRelease } from "../lib/apps/runRelease.ts";
 import { tell } from "../lib/host/printable.ts";
-import { answerInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 import { interruption } from "../lib/host/worker.ts";
 
 const signal = interruption();
@@ -13,6 +13,6 @@ signal.addEventListener("abort", () => {
 });
 
 const recorded = readRecord(process.env["PULUMI_COMMAND_STDOUT"]);
-await answerInput((input: ReleaseInput) =>
+await runWithStdinInput((input: ReleaseInput) =>
   withReleaseLock(input.labels, () => runRelease(input, recorded, signal)),
 );

@@ -4,9 +4,9 @@ import {
   waitForFormation,
   waitForTasks,
 } from "../lib/cluster/swarm/convergence.ts";
-import { answerInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 
-await answerInput({
+await runWithStdinInput({
   form: waitForFormation,
   run: async (input: SwarmTasksInput) => {
     await waitForTasks(input);

@@ -5,12 +5,12 @@
  *     SERF_LABELS='{…}' node programs/swarmKey.ts < key
  */
 import type { Labels } from "../lib/naming/labels.ts";
-import { answerInput, inputFrom } from "../lib/host/program.ts";
+import { runWithStdinInput, inputFrom } from "../lib/host/program.ts";
 import { rotateTo } from "../lib/cluster/membership/configurations.ts";
 import { taskKeyringPath } from "../lib/cluster/swarm/description.ts";
 import { localViews } from "../lib/cluster/swarm/members.ts";
 
-await answerInput(async (key: string) => {
+await runWithStdinInput(async (key: string) => {
   const views = await localViews(inputFrom("SERF_LABELS") as Labels);
   await rotateTo(key, {
     keys: [],

@@ -1,5 +1,5 @@
 /** Gives the services of a Swarm the login to the registry from which nodes pull their images. */
-import { answerInput } from "../lib/host/program.ts";
-import { passLogin } from "../lib/cluster/swarm/inventory.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
+import { updateRegistryAuth } from "../lib/cluster/swarm/inventory.ts";
 
-await answerInput(passLogin);
+await runWithStdinInput(updateRegistryAuth);

@@ -1,5 +1,5 @@
 /** Waits until nothing of a stack's deleted services remains on any node of the Swarm. */
-import { answerInput } from "../lib/host/program.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
 import { waitForRemoval } from "../lib/cluster/swarm/inventory.ts";
 
-await answerInput(waitForRemoval);
+await runWithStdinInput(waitForRemoval);

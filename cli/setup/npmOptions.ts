@@ -13,7 +13,7 @@ const harmlessOptions = new Set(["yes", "help"]);
  * @param names the command's options, and whether each takes a value.
  * @param isSetting whether a variable's value comes from npm's configuration, and not from the command line.
  */
-export async function refuseTakenOptions(
+export async function rejectOptionsConsumedByNpm(
   command: string,
   names: Readonly<Record<string, boolean>>,
   env: NodeJS.ProcessEnv = process.env,

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { link, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import { chosenEngine } from "../../lib/docker/context.ts";
-import { ownFolder, projectPlaces } from "../../lib/host/projectFiles.ts";
+import { ownFolder, projectLocations } from "../../lib/host/projectFiles.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { baseImageProvider, haproxyImageProvider } from "./parts/baseImages.ts";
 import { clientProvider, engineProvider } from "./parts/engine.ts";
@@ -94,10 +94,10 @@ async function provideTools(...sequences: readonly (readonly Provider[])[]) {
 
 /** The variables for Pulumi's backend and passphrase: the user's if set, else defaults in a git-ignored folder. */
 export async function backendEnv(folder: string): Promise<Record<string, string>> {
-  const env = placesAsTyped(process.env);
+  const env = absoluteBackendPaths(process.env);
   await mkdir(folder, { recursive: true, mode: 0o700 });
   // Pulumi's precedence: the environment variable, the project file, the login.
-  const hasBackend = process.env["PULUMI_BACKEND_URL"] || projectPlaces().backend || hasLogin();
+  const hasBackend = process.env["PULUMI_BACKEND_URL"] || projectLocations().backend || hasLogin();
   // A token alone selects Pulumi Cloud. It may be meant for other projects, so existing local stacks take precedence.
   const usesPulumiCloud = process.env["PULUMI_ACCESS_TOKEN"] && !(await hasState(folder));
   if (!hasBackend && !usesPulumiCloud) {
@@ -119,7 +119,7 @@ export async function backendEnv(folder: string): Promise<Record<string, string>
 }
 
 /** Makes the backend and passphrase paths absolute, because npm and Pulumi do not run in the user's folder. */
-export function placesAsTyped(env: NodeJS.ProcessEnv): Record<string, string> {
+export function absoluteBackendPaths(env: NodeJS.ProcessEnv): Record<string, string> {
   const userFolder = env["INIT_CWD"] ?? process.cwd();
   const absolutePaths: Record<string, string> = {};
   // Pulumi's syntax: `file://` alone is the current folder, `file://~` the home folder.

@@ -1,5 +1,5 @@
 /** Finds an agent of a stack that answers the commands. */
-import { agentsThatRun } from "../../lib/docker/found.ts";
+import { runningAgentContainers } from "../../lib/docker/found.ts";
 import { listContainers } from "../../lib/docker/inventory.ts";
 import { upCommand } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
@@ -74,7 +74,7 @@ async function runningContainers(stack: string): Promise<string[]> {
   const found = await listContainers(labelsOf(currentProject(), stack)).catch((error: unknown) => {
     throw new UserError(`The Docker engine does not answer: ${(error as Error).message}`);
   });
-  return agentsThatRun(found).map(({ name }) => name);
+  return runningAgentContainers(found).map(({ name }) => name);
 }
 
 export const tagHelp = "only members whose tag NAME matches the regular expression as a whole";

@@ -1,18 +1,18 @@
 /** Removes a stack's Docker objects: by its state, or by its labels if the state was lost. */
-import { keepUnnamedData } from "../../lib/apps/dataFolders.ts";
+import { migrateAnonymousVolumes } from "../../lib/apps/dataFolders.ts";
 import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
 import { preparedVariable } from "../../lib/apps/teardown.ts";
 import {
   describeObjects,
   type DockerObjects,
   inheritedVolumes,
-  keptNotes,
-  mountedBy,
+  keptVolumeNotes,
+  mountedVolumeNames,
   readObjects,
   removeObjects,
   selectObjects,
   statesOf,
-  statesWith,
+  statesOfObjects,
   whose,
   withoutVolumes,
 } from "../../lib/cluster/observe/leftovers.ts";
@@ -21,7 +21,7 @@ import { chosenEngine } from "../../lib/docker/context.ts";
 import { removeKeptTags } from "../../lib/docker/images/keptTags.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
 import { type NamedEngine, onEach } from "../../lib/docker/scope.ts";
-import { backendName, isLostIn } from "../../lib/host/backend.ts";
+import { backendName, isStateLost } from "../../lib/host/backend.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { print } from "../../lib/host/printable.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
@@ -36,13 +36,13 @@ import {
 } from "../../lib/naming/labels.ts";
 import { namesOf, project } from "../../lib/naming/names.ts";
 import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
-import { endAgent, livingAgent, type ProcessIdentity } from "../../lib/serf/process.ts";
+import { terminateAgent, readRunningAgent, type ProcessIdentity } from "../../lib/serf/process.ts";
 import { abandonedAgents } from "../../lib/serf/stackAgent.ts";
 import { refuseGuests } from "./destroyChecks.ts";
 import { askAtTerminal } from "./stack/question.ts";
 import { deploy } from "./stack/stack.ts";
 import { editDeployment, keptVolumes, ownerOf, type Stack } from "./stack/state.ts";
-import { readingOptions } from "./up.ts";
+import { refreshOptions } from "./up.ts";
 
 /**
  * Destroys a state's resources, and the objects it created but did not record. Returns Pulumi's exit code.
@@ -60,7 +60,7 @@ export async function destroy(
   await awaitRunningRelease(owner.labels);
   await checkVolumes(target, owner);
   const found = await ownObjects(owner, engines);
-  const inUse = mountedBy(found.containers);
+  const inUse = mountedVolumeNames(found.containers);
   const foreignVolumes = found.volumes.filter(
     ({ name, labels }) =>
       !owns(owner, { id: name, labels }) &&
@@ -84,7 +84,7 @@ export async function destroy(
   };
   await keepAppData(owner.labels, engines, isKept);
   // Objects that Pulumi wrongly considers deleted are looked up on the Docker engine afterwards.
-  const flags = await readingOptions(resources);
+  const flags = await refreshOptions(resources);
   if (mustRunProgram) flags.push("--run-program");
   const code = await deploy("destroy", stack, variables, ...flags);
   if (code !== 0) return code;
@@ -104,7 +104,7 @@ export async function destroy(
 }
 
 function printKeptVolumes({ volumes }: DockerObjects, isKept: (volume: string) => boolean): void {
-  for (const note of keptNotes(volumes.filter(({ name }) => isKept(name)))) print(note);
+  for (const note of keptVolumeNotes(volumes.filter(({ name }) => isKept(name)))) print(note);
 }
 
 /** If app data is kept, copies the data that Docker would delete together with the containers. */
@@ -115,7 +115,7 @@ async function keepAppData(
 ): Promise<void> {
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
   // Either all app volumes are kept or none, so any app volume name works here.
-  if (isKept(`${prefix}-app-1-data`)) await onEach(engines, () => keepUnnamedData(labels));
+  if (isKept(`${prefix}-app-1-data`)) await onEach(engines, () => migrateAnonymousVolumes(labels));
 }
 
 /** Ensures that Pulumi removes the right volumes: Pulumi relies on the state, and identifies volumes by name only. */
@@ -182,7 +182,9 @@ function mayRemove(
   env: NodeJS.ProcessEnv,
   named: readonly string[],
 ): boolean {
-  return named.includes(identity) || (backend !== undefined && isLostIn(backendName(env), backend));
+  return (
+    named.includes(identity) || (backend !== undefined && isStateLost(backendName(env), backend))
+  );
 }
 
 /**
@@ -200,7 +202,7 @@ export async function removeLost(
   const all = await readObjects(labels, settings.engines);
   const isKept = keptVolumes(target, removesAppData);
   const objects = withoutVolumes(all, isKept);
-  const states = statesWith(objects);
+  const states = statesOfObjects(objects);
   const agents = ownAgents(stack);
   if (states.length + agents.length === 0 && stateError === undefined) {
     print(`Stack ${stack} does not exist here; there is nothing to remove.`);
@@ -243,7 +245,7 @@ export async function removeLost(
   await removeObjects(labels, objects);
   for (const stateLabels of removed)
     await onEach(settings.engines, () => removeKeptTags(stateLabels));
-  for (const agent of agents) await endAgent(agent);
+  for (const agent of agents) await terminateAgent(agent);
   printKeptVolumes(await readObjects(labels, settings.engines), isKept);
   return removed;
 }
@@ -252,5 +254,5 @@ export async function removeLost(
 function ownAgents(stack: string): ProcessIdentity[] {
   const names = namesOf(project, stack);
   const abandoned = abandonedAgents(names).filter(({ isOfThisClone }) => isOfThisClone);
-  return [livingAgent(names.hostAgentDir) ?? [], abandoned].flat();
+  return [readRunningAgent(names.hostAgentDir) ?? [], abandoned].flat();
 }

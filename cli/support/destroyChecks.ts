@@ -1,13 +1,16 @@
 /** The preflight checks of `npm stop`. */
 import type { Labels } from "../../lib/naming/labels.ts";
-import { guestConflicts } from "../../lib/cluster/containers/guests.ts";
+import { blockingContainerErrors } from "../../lib/cluster/containers/guests.ts";
 import type { DockerObjects } from "../../lib/cluster/observe/leftovers.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
 import { defaultHost } from "../../lib/docker/host.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
 import { onEach } from "../../lib/docker/scope.ts";
 import { UserError } from "../../lib/host/errors.ts";
-import { hasAnyOf, mayBeElsewhere } from "../../lib/cluster/preflight/severalEngines.ts";
+import {
+  hasRecordedObjects,
+  mayBeOnAnotherMachine,
+} from "../../lib/cluster/preflight/severalEngines.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { ownerOf, type Stack } from "./stack/state.ts";
 import { hasMoved } from "./up.ts";
@@ -26,7 +29,7 @@ export async function refuseGuests(
     volumes: volumes.map(({ name }) => name),
   };
   const guests = await onEach(engines, () =>
-    guestConflicts(removed, labels, "is removed with the stack"),
+    blockingContainerErrors(removed, labels, "is removed with the stack"),
   );
   const lines = guests.flat().map((guest) => `  - ${guest}\n`);
   if (lines.length === 0) return;
@@ -72,10 +75,10 @@ export async function refuseOtherEngine(target: Stack, isSure: boolean): Promise
         "setting dockerHost, and run this command again.",
     );
   }
-  if (isSure || !mayBeElsewhere(currentHost, env)) return false;
+  if (isSure || !mayBeOnAnotherMachine(currentHost, env)) return false;
   // If the engine is unreachable, the next step reports the error.
   const inventory = await readInventories([], ownerOf(target)).catch(() => undefined);
-  if (inventory === undefined || hasAnyOf(ids, inventory)) return false;
+  if (inventory === undefined || hasRecordedObjects(ids, inventory)) return false;
   throw new UserError(
     `This machine's engine has nothing of what the state of stack ${stack} lists, and nothing was removed. If the stack runs ` +
       "on another machine, run this command there. If its engine has lost everything, add --yes.",

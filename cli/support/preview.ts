@@ -6,7 +6,7 @@ import { UserError } from "../../lib/host/errors.ts";
 import { isInstalled } from "../../lib/host/packageFolder.ts";
 import { CommandError } from "../../lib/host/run.ts";
 import { violationsIn } from "../../lib/review/preview.ts";
-import { asTyped } from "./stack/arguments.ts";
+import { resolveUserPath } from "./stack/arguments.ts";
 import { withoutSalts } from "./stack/salt.ts";
 import { runPulumi } from "./stack/stack.ts";
 import type { Stack } from "./stack/state.ts";
@@ -14,7 +14,7 @@ import type { Stack } from "./stack/state.ts";
 /**
  * Runs the preview with the policies. Returns its output, its standard error on failure (`said`), and the violations.
  */
-export async function judgedPreview({ stack, env }: Stack, ...options: readonly string[]) {
+export async function previewWithPolicies({ stack, env }: Stack, ...options: readonly string[]) {
   const folder = await mkdtemp(join(tmpdir(), "serf-preview-"));
   try {
     const log = join(folder, "events.json");
@@ -37,7 +37,7 @@ export async function judgedPreview({ stack, env }: Stack, ...options: readonly 
 
 /** Resolves an option's output path. Validates the path early, because the file is written after a long preview. */
 export function outputFile(option: string, typed: string): string {
-  const file = asTyped(typed);
+  const file = resolveUserPath(typed);
   const isInvalid = typed.trim() === "" || isFolder(file) || !isFolder(dirname(file));
   if (!isInvalid) return file;
   throw new UserError(`--${option} is "${typed}", allowed is a file in a folder that exists.`);

@@ -1,6 +1,6 @@
 /** Lists the stacks on a Docker engine, and destroys those whose TTL has expired. */
 import { existsSync } from "node:fs";
-import { agentFiles, livingAgent } from "../../lib/serf/process.ts";
+import { agentFiles, readRunningAgent } from "../../lib/serf/process.ts";
 import {
   labelsOf,
   projectLabel,
@@ -26,7 +26,7 @@ import { forEachParallel } from "../../lib/host/run.ts";
 import { formatTable } from "../../lib/host/table.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { ttlSeconds } from "../../lib/settings/parts.ts";
-import { listSwarmLeases } from "../../lib/cluster/swarm/inventory.ts";
+import { listSwarmOwnershipRecords } from "../../lib/cluster/swarm/inventory.ts";
 import { askAtTerminal } from "./stack/question.ts";
 import { keptVolumes, ownerOf, readStack, readState, stacksThatAreUp } from "./stack/state.ts";
 
@@ -47,19 +47,19 @@ interface EngineStack {
   readonly owner: string | null;
   readonly ttl: string | null;
   /** Whether the TTL has expired. Always false for a stack without a TTL or of unknown age. */
-  readonly hasEnded: boolean;
+  readonly hasExited: boolean;
 }
 
 export function tableOf(stacks: readonly ListedStack[]): string {
   if (stacks.length === 0) return "The engine has no stacks.";
   return formatTable([
     ["STACK", "MEMBERS", "AGE", "OWNER", "TTL", "STATE"],
-    ...stacks.map(({ name, members, running, age, owner, ttl, hasEnded, state }) => [
+    ...stacks.map(({ name, members, running, age, owner, ttl, hasExited, state }) => [
       name,
       `${running}/${members}`,
       ageText(age),
       owner ?? "-",
-      (ttl ?? "-") + (hasEnded ? ", ended" : ""),
+      (ttl ?? "-") + (hasExited ? ", ended" : ""),
       state,
     ]),
   ]);
@@ -83,7 +83,7 @@ export async function readStacks(env: NodeJS.ProcessEnv) {
     listNetworks(),
     listVolumes(),
     listVolumes(true),
-    listSwarmLeases(),
+    listSwarmOwnershipRecords(),
     engine({ method: "GET", path: "/info" }),
     stacksThatAreUp(env),
   ]);
@@ -117,7 +117,7 @@ async function locateState(
 function withHostAgent(stack: EngineStack): EngineStack {
   const { hostAgentDir } = namesOf(project, stack.name);
   if (!existsSync(agentFiles(hostAgentDir).process)) return stack;
-  const running = stack.running + (livingAgent(hostAgentDir) === undefined ? 0 : 1);
+  const running = stack.running + (readRunningAgent(hostAgentDir) === undefined ? 0 : 1);
   return { ...stack, members: stack.members + 1, running };
 }
 
@@ -160,7 +160,7 @@ export function stacksIn(
       age,
       owner: recordLabels?.[ownerLabel] ?? null,
       ttl,
-      hasEnded: age !== null && age >= (ttlSeconds(ttl ?? "") ?? Infinity),
+      hasExited: age !== null && age >= (ttlSeconds(ttl ?? "") ?? Infinity),
     };
     // The IDs of the containers and networks identify the state that created them.
     return { stack, ids: new Set(objects.map(({ id }) => id)) };
@@ -178,24 +178,24 @@ function stackOf({ labels }: { readonly labels: FoundLabels }): string | undefin
  * Sorts the expired stacks into those to destroy, those skipped because another backend has their state, and those that
  * cannot be destroyed because their state is unreadable.
  */
-export function pruningOf(stacks: readonly ListedStack[]) {
-  const ended = stacks.filter(({ hasEnded }) => hasEnded);
+export function planPruning(stacks: readonly ListedStack[]) {
+  const ended = stacks.filter(({ hasExited }) => hasExited);
   const from = (state: ListedStack["state"]) => ended.filter((stack) => stack.state === state);
   return {
     expired: from("here"),
     skipped: from("elsewhere").map(
-      (stack) => `${sentenceOf(stack)}. Its state is in another backend, so it is left alone.`,
+      (stack) => `${describeExpiry(stack)}. Its state is in another backend, so it is left alone.`,
     ),
     faults: from("unreadable").map(
       (stack) =>
-        `${sentenceOf(stack)}. Its state cannot be read, so it is left alone; ` +
+        `${describeExpiry(stack)}. Its state cannot be read, so it is left alone; ` +
         `\`npm stop -- --stack ${stack.name}\` says why.`,
     ),
   };
 }
 
 /** Describes a stack's age and TTL, without a final period. */
-export function sentenceOf({ name, owner, age, ttl }: ListedStack): string {
+export function describeExpiry({ name, owner, age, ttl }: ListedStack): string {
   const ownerText = owner === null ? "" : ` of ${owner}`;
   return `Stack ${name}${ownerText} is ${ageText(age)} old, and its ttl is ${ttl!}`;
 }
@@ -207,7 +207,7 @@ export async function prune(
   isSure: boolean,
   removesAppData: boolean,
 ): Promise<number> {
-  const { expired, skipped, faults: errors } = pruningOf(stacks);
+  const { expired, skipped, faults: errors } = planPruning(stacks);
   for (const sentence of [...skipped, ...errors]) print(sentence);
   if (expired.length === 0) {
     if (skipped.length + errors.length === 0) print("No stack has outlived its ttl.");
@@ -216,7 +216,7 @@ export async function prune(
   const options = ["--yes", ...(removesAppData ? ["--volumes"] : [])];
   const lines: string[] = [];
   for (const stack of expired) {
-    lines.push(`${sentenceOf(stack)}. It has`);
+    lines.push(`${describeExpiry(stack)}. It has`);
     lines.push(...(await describeRemovals(stack.name, env, removesAppData)));
   }
   const isConfirmed = await askAtTerminal(

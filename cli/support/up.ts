@@ -3,11 +3,11 @@ import { balancerAddress } from "../../lib/apps/balancer/address.ts";
 import { retryOrders } from "../../lib/apps/servers.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
-import { agentsThatRun } from "../../lib/docker/found.ts";
+import { runningAgentContainers } from "../../lib/docker/found.ts";
 import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/docker/host.ts";
 import { listContainers, listNetworks } from "../../lib/docker/inventory.ts";
 import { onEach } from "../../lib/docker/scope.ts";
-import { listInSwarm, requireLeader } from "../../lib/docker/swarm.ts";
+import { listSwarmObjects, requireLeader } from "../../lib/docker/swarm.ts";
 import { isMap, parseJson } from "../../lib/host/json.ts";
 import { print } from "../../lib/host/printable.ts";
 import { groupLabel, labelsOf } from "../../lib/naming/labels.ts";
@@ -25,7 +25,7 @@ import { formatMembers } from "../../lib/serf/members.ts";
 import { parseBalancer } from "../../lib/settings/apps/balancer.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { throughAgent } from "./agents.ts";
-import { answersOf } from "./drift/health.ts";
+import { queryContainers } from "./drift/health.ts";
 import { applyPlan } from "./plan.ts";
 import { begin, finish } from "./stack/recovery.ts";
 import { deploy } from "./stack/stack.ts";
@@ -56,7 +56,7 @@ async function finishSite({ stack, settings }: Stack): Promise<void> {
   const labels = { ...labelsOf(project, stack), [groupLabel]: balancerGroup };
   const containers = (await onEach(settings.engines, () => listContainers(labels))).flat();
   if (balancer.tls?.authority)
-    await answersOf(agentsThatRun(containers), ({ id }) => retryOrders(id));
+    await queryContainers(runningAgentContainers(containers), ({ id }) => retryOrders(id));
   const url = balancerAddress({ balancer }, (containers[0]?.engine ?? chosenEngine())?.host)?.url;
   if (url !== undefined) print(`\nThe site is at ${url}`);
 }
@@ -67,9 +67,9 @@ async function finishSite({ stack, settings }: Stack): Promise<void> {
  */
 async function deployUp(target: Stack): Promise<number> {
   const { stack, env, resources } = target;
-  const refreshFlags = await readingOptions(resources);
+  const refreshFlags = await refreshOptions(resources);
   if (refreshFlags.length === 0) {
-    if (await hasMoved(resources)) await nameEngine(target);
+    if (await hasMoved(resources)) await recordCurrentEngine(target);
     return await deploy("up", stack, env);
   }
   const present = await findExistingInSwarm(resources);
@@ -77,7 +77,7 @@ async function deployUp(target: Stack): Promise<number> {
     // If none of the resources exist, this is a different Swarm. The program reports that before Pulumi refreshes
     // anything.
     if (present.length === 0) return await deploy("up", stack, env, ...refreshFlags);
-    await nameEngine(target);
+    await recordCurrentEngine(target);
   }
   const excluded = present.flatMap(({ urn }) => ["--exclude", urn]);
   const code = await deploy("refresh", stack, env, ...excluded);
@@ -96,7 +96,7 @@ async function deployUp(target: Stack): Promise<number> {
 async function findExistingInSwarm(
   resources: readonly RecordedResource[],
 ): Promise<RecordedResource[]> {
-  const listings = [listNetworks(), listInSwarm("secret"), listInSwarm("configuration")];
+  const listings = [listNetworks(), listSwarmObjects("secret"), listSwarmObjects("configuration")];
   const ids = new Set((await Promise.all(listings)).flat().map(({ id }) => id));
   const unreliableTypes: readonly string[] = [networkType, secretType, serviceConfigType];
   return resources.filter(
@@ -123,7 +123,7 @@ export async function hasMoved(resources: readonly RecordedResource[]): Promise<
  * Writes the current Docker engine or Swarm manager into the state. A refresh uses the recorded engine unless it runs
  * the program, which fails when components have changed. Delete commands always use the recorded engine.
  */
-export async function nameEngine(target: Stack): Promise<Stack> {
+export async function recordCurrentEngine(target: Stack): Promise<Stack> {
   const edit = ({ resources = [] }: Partial<Stack>) => ({
     resources: resources.map(withCurrentEngine),
   });
@@ -150,7 +150,7 @@ function withCurrentEngine(resource: RecordedResource): RecordedResource {
  * The options that make Pulumi refresh Swarm resources; empty if the members are containers. Requires a Swarm leader,
  * because Pulumi would otherwise treat all resources as deleted.
  */
-export async function readingOptions(resources: readonly RecordedResource[]): Promise<string[]> {
+export async function refreshOptions(resources: readonly RecordedResource[]): Promise<string[]> {
   if (!readRecordedState(resources).hasServices) return [];
   await requireLeader();
   return ["--refresh", ...(isManagerChanged(resources) ? ["--run-program"] : [])];

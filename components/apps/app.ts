@@ -8,7 +8,7 @@ import { engineEnvironment } from "../../lib/docker/host.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import { engineOf, type StackEngine, type StackEngines } from "../cluster/engines.ts";
 import { isUnitTest } from "../stack/runMode.ts";
-import { runProgram } from "../stack/runProgram.ts";
+import { runScript } from "../stack/runScript.ts";
 import { declareAppImage, type DeclaredImage } from "./appImages.ts";
 import { type AppVolume, declareAppVolume } from "./appVolumes.ts";
 import type { GroupProxies } from "./groupProxies.ts";
@@ -163,7 +163,7 @@ export class App extends pulumi.ComponentResource {
       triggers: [instance.engine ?? ""],
       environment: named && engineEnvironment(named),
     };
-    return runProgram(`${instance.hostname}-removal`, run, {
+    return runScript(`${instance.hostname}-removal`, run, {
       parent: this,
       dependsOn: image.built ?? [],
     });

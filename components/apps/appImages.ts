@@ -1,7 +1,7 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import type { AppImagePlan, BuiltImagePlan } from "../../lib/apps/plan/images.ts";
-import { nameOn } from "../../lib/naming/names.ts";
+import { perEngineName } from "../../lib/naming/names.ts";
 import { declareImageBuild } from "../cluster/imageBuild.ts";
 import { PushedImage } from "../cluster/pushedImage.ts";
 import type { EngineLink } from "../stack/engineLink.ts";
@@ -41,7 +41,7 @@ export function declareAppImage(
   const ids = onEach(({ named, link }) => {
     const options = { parent, provider: link.providers.docker };
     const args = { name: reference, keepLocally: plan.isVersioned };
-    return new docker.RemoteImage(nameOn(named, `${name}-pulled`), args, options).imageId;
+    return new docker.RemoteImage(perEngineName(named, `${name}-pulled`), args, options).imageId;
   });
   return { idOn: (engine) => ids.get(engine)! };
 }

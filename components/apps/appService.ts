@@ -1,8 +1,8 @@
 import type { local } from "@pulumi/command";
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { keptFolders } from "../../lib/apps/dataFolders.ts";
-import { programBehind, readingEntry, secretsFolder } from "../../lib/apps/entrypoint.ts";
+import { imageVolumePaths } from "../../lib/apps/dataFolders.ts";
+import { programBehind, secretsEntrypoint, secretsFolder } from "../../lib/apps/entrypoint.ts";
 import { readFiles } from "../../lib/apps/files.ts";
 import { checkOf } from "../../lib/apps/instances.ts";
 import type { AppImagePlan } from "../../lib/apps/plan/images.ts";
@@ -15,7 +15,7 @@ import { appServiceType } from "../../lib/naming/resourceTypes.ts";
 import { secretsOf } from "../../lib/settings/apps/app.ts";
 import type { EngineLink } from "../stack/engineLink.ts";
 import { isUnitTest } from "../stack/runMode.ts";
-import { runProgram } from "../stack/runProgram.ts";
+import { runScript } from "../stack/runScript.ts";
 import { declareConfig, type SwarmSecret } from "../swarm/files.ts";
 import { declareServiceImage } from "./appImages.ts";
 
@@ -91,7 +91,7 @@ export class AppService extends pulumi.ComponentResource {
         ...configs.map(({ configId }) => configId),
       ])
       .apply((read) => hashOf({ read, task }));
-    const entry = task.secretEnvironment && readingEntry(task.secretEnvironment);
+    const entry = task.secretEnvironment && secretsEntrypoint(task.secretEnvironment);
     const wrappedCommand = async () => {
       if (isUnitTest()) return [...task.arguments];
       const recordedArguments = pulumi.runtime.isDryRun() ? args.recordedArguments : undefined;
@@ -100,7 +100,7 @@ export class AppService extends pulumi.ComponentResource {
       return [...(await programBehind(image.ref, task.arguments, variables, recordedArguments))];
     };
     const warnOfDataLoss = async () => {
-      const [folder] = isUnitTest() ? [] : ((await keptFolders(image.ref)) ?? []);
+      const [folder] = isUnitTest() ? [] : ((await imageVolumePaths(image.ref)) ?? []);
       if (folder === undefined) return;
       await pulumi.log.warn(
         `groups.${group}.app: the image keeps data in ${folder}, which Swarm deletes with each container; to keep it, list the ` +
@@ -166,7 +166,7 @@ export class AppService extends pulumi.ComponentResource {
         stopTimeout: app.stopTimeout,
       }));
       const options = { parent: this, dependsOn: [service, dependency] };
-      return runProgram(`${name}-${step}`, { create, input }, options);
+      return runScript(`${name}-${step}`, { create, input }, options);
     };
     const healthy = hasBalancer
       ? declareWait("trial", "apps try", false, running)

@@ -10,7 +10,7 @@ export interface AppVolume {
 }
 
 /** Resource options that retain a volume: only the user may delete an app's data. */
-export const keepsData = { deleteBeforeReplace: true, retainOnDelete: true };
+export const retainVolumeOptions = { deleteBeforeReplace: true, retainOnDelete: true };
 
 export function declareAppVolume(
   { resource, name, path, labels, isAdopted, isLost }: PlannedVolume,
@@ -21,7 +21,7 @@ export function declareAppVolume(
       `The volume ${name} is gone from the engine, so its app starts with an empty ${path}.`,
     );
   }
-  const options = { ...opts, ...keepsData, ignoreChanges: isAdopted ? ["labels"] : [] };
+  const options = { ...opts, ...retainVolumeOptions, ignoreChanges: isAdopted ? ["labels"] : [] };
   const volume = new docker.Volume(resource, { name, labels: labelList(labels) }, options);
   return { path, name: volume.name, resource: volume };
 }

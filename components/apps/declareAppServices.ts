@@ -7,7 +7,7 @@ import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { after } from "../stack/stackPlan.ts";
 import type { SwarmBase, SwarmLayer } from "../swarm/declareServices.ts";
 import type { SwarmSecret } from "../swarm/files.ts";
-import { loginOf } from "../swarm/registryLogin.ts";
+import { serviceAuth } from "../swarm/registryLogin.ts";
 import { AppService } from "./appService.ts";
 import { verifyServices } from "./completion.ts";
 import type { AppsPlan } from "./layer.ts";
@@ -32,7 +32,7 @@ export function declareAppServices(
       resource,
       network: { id: network.id, name: names.network },
       secrets,
-      auth: loginOf(plan, resource, app.image),
+      auth: serviceAuth(plan, resource, app.image),
       recordedArguments: recordedApps.appArguments.get(resource),
       running,
       hasBalancer: settings.balancer !== undefined,

@@ -20,7 +20,7 @@ import {
 import { KeptVolumes } from "./keptVolumes.ts";
 import type { AppsPlan } from "./layer.ts";
 import { Release } from "./release.ts";
-import { announceRelease } from "./releaseNotes.ts";
+import { logReleaseNotes } from "./releaseNotes.ts";
 
 /** @param formed completes when the members are alive. Health checks reach the instances through the members. */
 export function declareApps(
@@ -49,7 +49,7 @@ export function declareApps(
       // The balancer is the only member that is attached to app networks.
       checkedFrom: app.network === undefined ? undefined : balancer?.name,
     };
-    if (app.schedule === undefined) announceRelease(plan, groupApp, args.plan);
+    if (app.schedule === undefined) logReleaseNotes(plan, groupApp, args.plan);
     return new App(nameOf(`${group}-app`), args, after(plan, dependency));
   };
   const jobs = plan.apps.filter(({ app }) => app.schedule !== undefined);

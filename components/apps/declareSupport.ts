@@ -3,11 +3,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { portProxyName, proxiedPorts } from "../../lib/apps/balancer/ports.ts";
 import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
 import { planSupportImage } from "../../lib/apps/plan/images.ts";
-import { holdsOwnName } from "../../lib/apps/plan/instanceSpec.ts";
-import { addressesFromTop } from "../../lib/cluster/plan/members.ts";
+import { hasGroupAlias } from "../../lib/apps/plan/instanceSpec.ts";
+import { assignAddressesFromEnd } from "../../lib/cluster/plan/members.ts";
 import { onEngine } from "../../lib/docker/scope.ts";
 import { engineSocket } from "../../lib/docker/socket.ts";
-import { nameOn, proxyId, proxyImage, serviceName } from "../../lib/naming/names.ts";
+import { perEngineName, proxyId, proxyImage, serviceName } from "../../lib/naming/names.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import type { StackEngine, StackEngines } from "../cluster/engines.ts";
 import type { Images } from "../cluster/images.ts";
@@ -30,10 +30,10 @@ export function declareGroupProxies(
 ): GroupProxies | undefined {
   const { agents, apps, nameOf, recorded, settings } = plan;
   const wanted = apps
-    .filter((groupApp) => !holdsOwnName(plan, groupApp))
+    .filter((groupApp) => !hasGroupAlias(plan, groupApp))
     .flatMap((groupApp) =>
       enginesWith([groupApp], engines).map((engine) => {
-        const id = nameOn(engine.named, proxyId(groupApp.group, groupApp.app.network));
+        const id = perEngineName(engine.named, proxyId(groupApp.group, groupApp.app.network));
         return { groupApp, container: planSupportContainer(plan, id, engine) };
       }),
     );
@@ -43,7 +43,7 @@ export function declareGroupProxies(
   const memberAddresses = [...agents.joiners, ...agents.hosts].map(
     ({ name, address }) => [name, address] as const,
   );
-  const addresses = addressesFromTop(
+  const addresses = assignAddressesFromEnd(
     onClusterNetwork.map(({ container }) => container.name),
     settings.subnet,
     new Map([...memberAddresses, ...recorded.addresses]),
@@ -98,7 +98,7 @@ export function declareScheduler(
   if (used.length === 0) return undefined;
   const args: SchedulerArgs = {
     containers: used.map((engine) =>
-      planSupportContainer(plan, nameOn(engine.named, "clock"), engine),
+      planSupportContainer(plan, perEngineName(engine.named, "clock"), engine),
     ),
     image: planSupportImage(plan, "clock", "scheduler"),
     startsStranded,

@@ -30,7 +30,7 @@ import { logging } from "../../lib/serf/config.ts";
 import { runError } from "../stack/inputError.ts";
 import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";
 import type { AppVolume } from "./appVolumes.ts";
-import { programArgs, type ShellCheck } from "./programArgs.ts";
+import { commandArgs, type ShellCheck } from "./commandArgs.ts";
 
 /** What the containers of an app on one engine have in common. */
 export interface ContainerContext {
@@ -109,7 +109,7 @@ export function instanceArgs(
     ...(hasAny(app.files) && {
       uploads: mounts.apply((mounts) => uploadsOf(plan, uploadPath(mounts))),
     }),
-    ...programArgs(context, instance, app.command),
+    ...commandArgs(context, instance, app.command),
     hostname: instance.hostname,
     volumes: mounts.apply((mounts) =>
       mounts.length > 0
@@ -139,7 +139,7 @@ export function releaseArgs(
   const { plan, network } = context;
   return {
     ...commonArgs(context),
-    ...programArgs(context, container, plan.app.release),
+    ...commandArgs(context, container, plan.app.release),
     hostname: container.hostname,
     labels: labelList(containerLabelsOf(plan, container, releaseRole)),
     restart: "no",

@@ -4,7 +4,7 @@ import type { KeptVolume } from "../../lib/apps/plan/volumes.ts";
 import { labelList } from "../../lib/naming/labels.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
 import type { StackEngines } from "../cluster/engines.ts";
-import { keepsData } from "./appVolumes.ts";
+import { retainVolumeOptions } from "./appVolumes.ts";
 
 export interface KeptVolumesArgs {
   /** The volumes as recorded in the state. */
@@ -22,7 +22,7 @@ export class KeptVolumes extends pulumi.ComponentResource {
     const { volumes, engines } = args;
     for (const { resource, name, labels, engine } of volumes) {
       const { link } = engines.find(({ named }) => named?.name === engine) ?? engines[0];
-      const options = { parent: this, provider: link.providers.docker, ...keepsData };
+      const options = { parent: this, provider: link.providers.docker, ...retainVolumeOptions };
       new docker.Volume(resource, { name, labels: labelList(Object.fromEntries(labels)) }, options);
     }
     this.registerOutputs();

@@ -7,7 +7,7 @@ import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
 import { planExtension } from "../../lib/apps/plan/extension.ts";
 import { planApps } from "../../lib/apps/plan/groupApps.ts";
 import { findDataLosses } from "../../lib/apps/plan/instanceData.ts";
-import type { WantedApps } from "../../lib/apps/preflight.ts";
+import type { DesiredApps } from "../../lib/apps/preflight.ts";
 import { recordedApps, type RecordedApps } from "../../lib/apps/recorded.ts";
 import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
 import { latestRecord, type ReleaseRecord } from "../../lib/apps/releaseRecord.ts";
@@ -45,11 +45,11 @@ export async function createAppsLayer(input: LayerInput): Promise<Layer<AppsPlan
 
 async function chooseHaproxyImage({
   recorded,
-  isReached,
+  isReachable,
 }: LayerInput): Promise<string | undefined> {
   const previous = recordedBalancerImage(recorded.resources);
   const haproxyImage = previous?.haproxyFallback;
-  if (!isReached) return haproxyImage;
+  if (!isReachable) return haproxyImage;
   return await chooseBaseImage("haproxyImage", "SERF_HAPROXY_IMAGE", previous && { haproxyImage });
 }
 
@@ -107,7 +107,7 @@ class AppsLayer implements Layer<AppsPlan> {
     return plan;
   }
 
-  #wanted(agents: Agents): WantedApps {
+  #wanted(agents: Agents): DesiredApps {
     return { ...this.#input, agents, apps: planApps(this.#input.settings.groups, agents.joiners) };
   }
 

@@ -1,7 +1,7 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { addressesOf } from "../../lib/apps/balancer/ports.ts";
-import { portRole } from "../../lib/naming/labels.ts";
+import { portProxyRole } from "../../lib/naming/labels.ts";
 import { dataFolder } from "../../lib/serf/config.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { httpPort } from "../../lib/settings/apps/ports.ts";
@@ -36,7 +36,7 @@ export class PortProxies extends pulumi.ComponentResource {
         proxy.resource,
         {
           // An idle proxy takes 30 MiB.
-          ...supportArgs(proxy, portRole, balancerGroup, { memory: 512, cpus: 2 }),
+          ...supportArgs(proxy, portProxyRole, balancerGroup, { memory: 512, cpus: 2 }),
           image,
           entrypoints: ["haproxy"],
           command: ["-db", "-f", "/etc/port.cfg"],

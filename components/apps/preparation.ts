@@ -2,13 +2,13 @@ import * as pulumi from "@pulumi/pulumi";
 import type { PlannedInstance } from "../../lib/apps/plan/app.ts";
 import type { AppPreparationInput, AppPreparationResult } from "../../lib/apps/preparation.ts";
 import { engineEnvironment } from "../../lib/docker/host.ts";
-import { nameOn, preparationName } from "../../lib/naming/names.ts";
+import { perEngineName, preparationName } from "../../lib/naming/names.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { isReadOnlyRun } from "../stack/runMode.ts";
-import { runProgram } from "../stack/runProgram.ts";
+import { runScript } from "../stack/runScript.ts";
 import type { AppVolume } from "./appVolumes.ts";
 import type { ContainerContext, ImageFacts } from "./instanceArgs.ts";
-import type { ShellCheck } from "./programArgs.ts";
+import type { ShellCheck } from "./commandArgs.ts";
 
 export interface Preparation extends ShellCheck {
   /** The commands that the containers depend on; empty if the stack has no preparation command yet. */
@@ -54,8 +54,8 @@ export function declarePreparation(
     needsShell || volumes.length > 0 ? "appPreparation" : undefined,
   );
   const volumes = instances.flatMap(({ volumes }) => volumes.map(({ resource }) => resource));
-  const command = runProgram(
-    preparationName(nameOn(named, name)),
+  const command = runScript(
+    preparationName(perEngineName(named, name)),
     { create, input, environment: named && engineEnvironment(named) },
     { parent, dependsOn: volumes, ignoreChanges: mode === "keep" ? ["create", "stdin"] : [] },
   );

@@ -6,10 +6,10 @@ import { stableId } from "../../lib/apps/tags.ts";
 import { engineEnvironment } from "../../lib/docker/host.ts";
 import { loginVariable } from "../../lib/docker/images/logins.ts";
 import { onEngine } from "../../lib/docker/scope.ts";
-import { nameOn } from "../../lib/naming/names.ts";
-import { unknownText } from "../../lib/naming/resourceTypes.ts";
+import { perEngineName } from "../../lib/naming/names.ts";
+import { unknownString } from "../../lib/naming/resourceTypes.ts";
 import type { StackEngine } from "../cluster/engines.ts";
-import { runProgram } from "../stack/runProgram.ts";
+import { runScript } from "../stack/runScript.ts";
 
 export type ImageEngine = Pick<StackEngine, "named" | "link">;
 
@@ -23,7 +23,7 @@ interface PulledImage {
 }
 
 /** Pulumi accepts its unknown-value marker for any type. */
-const unknownList = unknownText as unknown as string[];
+const unknownList = unknownString as unknown as string[];
 
 /** Declares an app's image on one engine. Pulumi resolves a tag again only if the image's `pullTriggers` change. */
 export function declarePulledImage(
@@ -32,7 +32,7 @@ export function declarePulledImage(
   { named, link }: ImageEngine,
   parent: pulumi.Resource,
 ): PulledImage {
-  const resourceName = nameOn(named, name);
+  const resourceName = perEngineName(named, name);
   const { image } = input;
   const { triggers, reviewed, deployedId } = tagOn(named?.name);
   const environment = {
@@ -41,10 +41,10 @@ export function declarePulledImage(
   };
   const hasEnvironment = Object.keys(environment).length > 0;
   const run = { create: "imagePull", input, ...(hasEnvironment && { environment }) };
-  const puller = runProgram(`${resourceName}-pull`, run, { parent });
+  const puller = runScript(`${resourceName}-pull`, run, { parent });
   const knownTriggers = triggers.length > 0 ? [...triggers] : undefined;
   // If another resource provides the image name, the tag may or may not have moved; a saved plan must allow both.
-  const pullTriggers = image === unknownText ? unknownList : knownTriggers;
+  const pullTriggers = image === unknownString ? unknownList : knownTriggers;
   const resource = new docker.RemoteImage(
     resourceName,
     { name: image, keepLocally: true, ...(pullTriggers && { pullTriggers }) },

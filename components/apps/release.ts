@@ -1,7 +1,7 @@
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
-import { runProgram } from "../stack/runProgram.ts";
+import { runScript } from "../stack/runScript.ts";
 
 export interface ReleaseArgs {
   /** The apps, the balancers and the engines. */
@@ -16,7 +16,7 @@ export class Release extends pulumi.ComponentResource {
     super("serf:cluster:Release", name, {}, opts);
 
     // The output of the last run is the record of the previous release.
-    this.command = runProgram(
+    this.command = runScript(
       name,
       { create: "release", input: args.input, remembers: true },
       { parent: this },

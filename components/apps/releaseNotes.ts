@@ -4,11 +4,11 @@ import type { AppPlan } from "../../lib/apps/plan/app.ts";
 import type { AppContext } from "../../lib/apps/plan/context.ts";
 import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
 import type { AppImagePlan } from "../../lib/apps/plan/images.ts";
-import { holdsOwnName, unchangedContainer } from "../../lib/apps/plan/instanceSpec.ts";
+import { hasGroupAlias, unchangedContainer } from "../../lib/apps/plan/instanceSpec.ts";
 import { irreversibleNote } from "../../lib/apps/releaseOutcome.ts";
 import { unreleasedNote } from "../../lib/apps/unreleased.ts";
 
-export function announceRelease(context: AppContext, groupApp: GroupApp, { image }: AppPlan): void {
+export function logReleaseNotes(context: AppContext, groupApp: GroupApp, { image }: AppPlan): void {
   if (pulumi.runtime.isDryRun()) {
     noteUnreleased(context, groupApp);
     noteIrreversible(context, groupApp);
@@ -43,7 +43,7 @@ function warnOfNewAddresses(context: AppContext, groupApp: GroupApp, image: AppI
   );
   if (!hasClients || !recorded?.aliases.includes(group)) return;
   const advice = "Restart clients that resolve its name only once, such as nginx, after this `up`.";
-  if (!holdsOwnName(context, groupApp)) {
+  if (!hasGroupAlias(context, groupApp)) {
     void pulumi.log.warn(`${group} gets a stable address with this release. ${advice}`);
   } else if (image.kind === "pulled" && image.tagOn(instance.engine).hasMoved) {
     void pulumi.log.warn(

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { clusterSecretsType } from "../../lib/naming/resourceTypes.ts";
-import { runProgram } from "../stack/runProgram.ts";
+import { runScript } from "../stack/runScript.ts";
 
 export interface ClusterSecretsArgs {
   /** A new number generates a new gossip key. */
@@ -20,7 +20,7 @@ export class ClusterSecrets extends pulumi.ComponentResource {
 
     const generate = (secretName: string, triggers: unknown[]) => {
       const run = { create: "secrets", triggers, logging: "none" } as const;
-      const { stdout } = runProgram(`${name}-${secretName}`, run, {
+      const { stdout } = runScript(`${name}-${secretName}`, run, {
         parent: this,
         additionalSecretOutputs: ["stdout"],
         // Another command line, for example in a later version of this project, must not generate a new secret.

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { ConvergenceInput } from "../../lib/cluster/membership/convergence.ts";
 import { convergenceType } from "../../lib/naming/resourceTypes.ts";
 import type { ExpectedMember, Member } from "../../lib/serf/members.ts";
-import { type Printed, type ProgramInput, ProgramRun } from "../stack/runProgram.ts";
+import { type ScriptOutput, type ScriptInput, ScriptComponent } from "../stack/runScript.ts";
 
 export interface ConvergenceArgs {
   /** The members that must be alive. */
@@ -10,13 +10,13 @@ export interface ConvergenceArgs {
   /** Seconds to wait. */
   readonly timeout: number;
   /** Which agents are queried, and how. */
-  readonly check: ProgramInput<Omit<ConvergenceInput, "expected" | "timeout">>;
+  readonly check: ScriptInput<Omit<ConvergenceInput, "expected" | "timeout">>;
   /** The components with the members. Only the command waits for them, so that Pulumi starts it sooner. */
   readonly members: readonly pulumi.Resource[];
 }
 
 /** Waits until the expected members, and no others, see each other alive. */
-export class Convergence extends ProgramRun {
+export class Convergence extends ScriptComponent {
   /** The members as the seed saw them. */
   readonly members: pulumi.Output<readonly Member[]>;
 
@@ -24,14 +24,14 @@ export class Convergence extends ProgramRun {
     const { expected, timeout } = args;
     const { incarnations, leaving, ...check } = args.check;
     // Existing states have the keys in this order; another order would run the command again.
-    const input: ProgramInput<ConvergenceInput> = {
+    const input: ScriptInput<ConvergenceInput> = {
       expected,
       ...check,
       timeout,
       incarnations,
       leaving,
     };
-    const outputs = (printed: Printed) => ({ members: membersIn(printed, expected) });
+    const outputs = (printed: ScriptOutput) => ({ members: membersIn(printed, expected) });
     const run = {
       inputs: { timeout },
       create: "converge form",
@@ -46,7 +46,7 @@ export class Convergence extends ProgramRun {
 
 /** In a unit test no command prints anything, so the expected members count as alive. */
 function membersIn(
-  printed: Printed,
+  printed: ScriptOutput,
   expected: readonly ExpectedMember[],
 ): pulumi.Output<readonly Member[]> {
   return printed.apply((text): readonly Member[] =>

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { nameOn } from "../../lib/naming/names.ts";
+import { perEngineName } from "../../lib/naming/names.ts";
 import { after, type StackPlan } from "../stack/stackPlan.ts";
 import { Convergence } from "./convergence.ts";
 import { EngineRoster } from "./engineRoster.ts";
@@ -37,7 +37,7 @@ export function declareConvergence(
       .filter(({ engine }) => engine.named === named)
       .map(({ resource }) => resource.id);
     const args = { containers: ids, generation: generations.ofProcessLimits };
-    return new ProcessLimits(nameOn(named, nameOf("process-limits")), args, link);
+    return new ProcessLimits(perEngineName(named, nameOf("process-limits")), args, link);
   });
   const roster = hasSeveralEngines
     ? new EngineRoster(

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { EngineRosterInput, EngineRosterResult } from "../../lib/cluster/containers/guests.ts";
 import type { NamedEngine } from "../../lib/docker/scope.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
-import { ProgramRun } from "../stack/runProgram.ts";
+import { ScriptComponent } from "../stack/runScript.ts";
 
 export interface EngineRosterArgs {
   /** The engines that are currently configured. */
@@ -15,7 +15,7 @@ export interface EngineRosterArgs {
  * Finds the members on engines that were removed from the setting `engines`. Pulumi deletes them last, so the
  * convergence check must allow for them.
  */
-export class EngineRoster extends ProgramRun {
+export class EngineRoster extends ScriptComponent {
   /** Undefined if there are none. */
   readonly leaving: pulumi.Output<EngineRosterResult["leaving"] | undefined>;
 

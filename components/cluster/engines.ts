@@ -1,16 +1,16 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { wantedEntries } from "../../lib/cluster/neighbourTable/demand.ts";
+import { requiredEntries } from "../../lib/cluster/neighbourTable/demand.ts";
 import { engineProvider } from "../../lib/cluster/state/recorded.ts";
 import { engineEnvironment } from "../../lib/docker/host.ts";
 import { registryOf } from "../../lib/docker/images/registry.ts";
 import type { NamedEngine } from "../../lib/docker/scope.ts";
-import { nameOn, volumesOn } from "../../lib/naming/names.ts";
+import { perEngineName, volumesOn } from "../../lib/naming/names.ts";
 import { type GroupSettings, withJoinAddress } from "../../lib/serf/config.ts";
 import type { SealedPart } from "../../lib/serf/keyring.ts";
 import { agentsOnHost } from "../../lib/settings/groups.ts";
 import { type EngineLink, linkEngine } from "../stack/engineLink.ts";
-import { runProgram, toJson } from "../stack/runProgram.ts";
+import { runScript, toJson } from "../stack/runScript.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
 import type { ClusterNetwork } from "./clusterNetwork.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
@@ -63,7 +63,7 @@ export function writeJoinConfig(
     .output(joinAddress)
     .apply((address) => groups.map((group) => withJoinAddress(group, address)));
   const files = { part, fleets, environment: environmentOf(engine) };
-  return engine.storage.write(nameOn(engine.named, name), files, parent);
+  return engine.storage.write(perEngineName(engine.named, name), files, parent);
 }
 
 /** Declares each engine's volumes, and the command that makes its members leave on destroy. */
@@ -86,7 +86,7 @@ export function declareEngines(
   ): StackEngine => {
     const needed = [...images.ready, ...dependencies];
     const storage = new Storage(
-      nameOn(named, plan.nameOf("storage")),
+      perEngineName(named, plan.nameOf("storage")),
       {
         names: volumesOn(plan.names.volumes, named?.name),
         retainData: settings.retainData,
@@ -103,8 +103,8 @@ export function declareEngines(
     const input = toJson({ labels: plan.labels, volumes: storage.files.volumes });
     const transforms = link.transforms && { transforms: link.transforms };
     // Not part of `Storage`, whose files are written while Docker creates the network.
-    const departure = runProgram(
-      nameOn(named, plan.nameOf("departure")),
+    const departure = runScript(
+      perEngineName(named, plan.nameOf("departure")),
       { delete: "configurations dissolve", environment: { SERF_CONFIGURATIONS: input } },
       { ...cluster.options, ...transforms, dependsOn: [storage, network, ...table] },
     );
@@ -135,7 +135,7 @@ function pullImages(
   images: Images,
   link: EngineLink,
 ): docker.RemoteImage[] {
-  const id = nameOn(engine, nameOf("image"));
+  const id = perEngineName(engine, nameOf("image"));
   const provider = link.providers.docker;
   const options = { ...cluster.options, provider, dependsOn: [...images.ready] };
   return images.refs.map(
@@ -149,7 +149,7 @@ export function declareNeighbourTable(
 ): NeighbourTable[] {
   const { nameOf, settings, labels, generations } = plan;
   if (!settings.tuneKernel) return [];
-  const entries = wantedEntries(agentsOnHost(settings.groups));
+  const entries = requiredEntries(agentsOnHost(settings.groups));
   const args = { labels, entries, generation: generations.ofNeighbourTable };
   return [new NeighbourTable(nameOf("neighbour-table"), args, opts)];
 }

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { hostAgentType } from "../../lib/naming/resourceTypes.ts";
 import type { HostAgentIdentity, HostAgentInput } from "../../lib/cluster/hostAgent/hostAgent.ts";
 import type { RolloutSlot } from "../stack/rollingChange.ts";
-import { hasRunWith, runProgram } from "../stack/runProgram.ts";
+import { hasRunWith, runScript } from "../stack/runScript.ts";
 import type { Members } from "./member.ts";
 
 export interface HostAgentArgs {
@@ -38,14 +38,14 @@ export class HostAgent extends pulumi.ComponentResource implements Members {
       address: agent.address,
       port: agent.port,
     };
-    const cleanup = runProgram(
+    const cleanup = runScript(
       `${name}-cleanup`,
       { delete: "hostAgent stop", input: pulumi.secret({ ...identity, rpcToken }) },
       { parent: this },
     );
     const input = pulumi.secret({ ...settings, gossipKey, rpcToken });
     const start = (slot?.turn ?? Promise.resolve()).then(() => "hostAgent start");
-    const command = runProgram(
+    const command = runScript(
       name,
       { create: start, delete: "hostAgent stop", input },
       { parent: this, dependsOn: cleanup, deletedWith: cleanup },

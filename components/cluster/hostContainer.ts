@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { GroupSettings } from "../../lib/serf/config.ts";
 import { hostContainerType } from "../../lib/naming/resourceTypes.ts";
-import { runProgram } from "../stack/runProgram.ts";
+import { runScript } from "../stack/runScript.ts";
 import { writeJoinConfig } from "./engines.ts";
 import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
 
@@ -33,7 +33,7 @@ export class HostContainer extends pulumi.ComponentResource implements Members {
     if (processDir !== undefined) {
       const stop = (slot?.turn ?? Promise.resolve()).then(() => "hostAgent stop");
       const run = { create: stop, input: { dir: processDir } };
-      dependsOn.push(runProgram(`${name}-former`, run, { parent: this }));
+      dependsOn.push(runScript(`${name}-former`, run, { parent: this }));
     }
     const agent = declareMember(member, { parent: this, dependsOn });
     this.incarnation = agent.resource.id;

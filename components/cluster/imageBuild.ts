@@ -8,7 +8,7 @@ import {
 } from "../../lib/docker/images/build.ts";
 import { generationLabel, type Labels } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
-import { type ProgramArgs, runProgram } from "../stack/runProgram.ts";
+import { type ProgramArgs, runScript } from "../stack/runScript.ts";
 
 /** Declares an image that is built on the engine, and removed with the stack. */
 export function declareImageBuild(
@@ -33,7 +33,7 @@ export function declareImageBuild(
   // (https://github.com/kreuzwerker/terraform-provider-docker/blob/96d331c98ff4/internal/provider/docker_cli.go).
   // So the docker client builds the image on other engines, and the provider finds it there; see `imageBuilder`.
   const ignoreChanges = isCached ? ["stdin", "environment"] : [];
-  const command = runProgram(`${name}-build`, clientBuild(source, labels), {
+  const command = runScript(`${name}-build`, clientBuild(source, labels), {
     ...opts,
     dependsOn: [...baseImages],
     ignoreChanges,
@@ -74,5 +74,5 @@ export function declareImageRemoval(
   opts: pulumi.CustomResourceOptions,
 ): pulumi.Resource {
   const input: ImageRemovalInput = { image, labels };
-  return runProgram(`${name}-removal`, { delete: "imageRemoval", input, triggers: [image] }, opts);
+  return runScript(`${name}-removal`, { delete: "imageRemoval", input, triggers: [image] }, opts);
 }

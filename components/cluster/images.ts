@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { planBuild } from "../../lib/cluster/changes/builds.ts";
-import { inRegistry, registryOf } from "../../lib/docker/images/registry.ts";
+import { registryImageName, registryOf } from "../../lib/docker/images/registry.ts";
 import {
   buildArgsOf,
   buildContext,
@@ -49,7 +49,7 @@ export function declareImages(plan: StackPlan): Images {
       return [image.ref, new PushedImage(name, { image, registry, labels }, after(plan, ...all))];
     }),
   );
-  const refs = all.map(({ ref }) => inRegistry(registry, ref));
+  const refs = all.map(({ ref }) => registryImageName(registry, ref));
   return { main, all, refs, pushed, ready: [...pushed.values()] };
 }
 

@@ -3,7 +3,7 @@ import type { MemberPreparationInput } from "../../lib/cluster/containers/prepar
 import type { GracefulLeaveInput } from "../../lib/cluster/membership/convergence.ts";
 import { leaveResourceName, preparationName } from "../../lib/naming/names.ts";
 import type { GroupSettings } from "../../lib/serf/config.ts";
-import { runProgram } from "../stack/runProgram.ts";
+import { runScript } from "../stack/runScript.ts";
 import { environmentOf, type StackEngines, writeJoinConfig } from "./engines.ts";
 import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
 
@@ -66,7 +66,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     const { id, engine, preparation: input } = joiner;
     if (input === undefined) return [];
     const run = { create: "memberPreparation", input, environment: environmentOf(engine) };
-    return [runProgram(preparationName(id), run, { parent: this, dependsOn: writtenConfig })];
+    return [runScript(preparationName(id), run, { parent: this, dependsOn: writtenConfig })];
   }
 
   /** Pulumi deletes all removed joiners at the same moment, so a command makes each one wait in its queue. */
@@ -75,6 +75,6 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     if (leaveQueue === undefined) return undefined;
     const input: GracefulLeaveInput = { name: container.name, turn: leaveQueue, labels };
     const run = { delete: "converge leave", input, environment: environmentOf(engine) };
-    return runProgram(leaveResourceName(id), run, { parent: this, deletedWith: engine.departure });
+    return runScript(leaveResourceName(id), run, { parent: this, deletedWith: engine.departure });
   }
 }

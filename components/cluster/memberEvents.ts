@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { MemberEventsInput } from "../../lib/cluster/membership/events.ts";
-import { type ProgramInput, ProgramRun } from "../stack/runProgram.ts";
+import { type ScriptInput, ScriptComponent } from "../stack/runScript.ts";
 
 export interface MemberEventsArgs {
   /** The events to send. */
@@ -14,10 +14,10 @@ export interface MemberEventsArgs {
 }
 
 /** Sends events after each deployment that has changed the members. */
-export class MemberEvents extends ProgramRun {
+export class MemberEvents extends ScriptComponent {
   constructor(name: string, args: MemberEventsArgs, opts?: pulumi.ComponentResourceOptions) {
     const { events, sender, members, incarnations } = args;
-    const input: ProgramInput<MemberEventsInput> = { events, sender, members, incarnations };
+    const input: ScriptInput<MemberEventsInput> = { events, sender, members, incarnations };
     // The previous output tells the script which members it last ran for.
     const run = { inputs: { events }, create: "memberEvents", input, remembers: true };
     super("serf:cluster:MemberEvents", name, run, opts);

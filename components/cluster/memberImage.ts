@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { ImageCheckInput } from "../../lib/cluster/membership/imageCheck.ts";
 import type { PlannedBuild } from "../../lib/cluster/changes/builds.ts";
 import { serfImageType } from "../../lib/naming/resourceTypes.ts";
-import { type ProgramInput, runProgram } from "../stack/runProgram.ts";
+import { type ScriptInput, runScript } from "../stack/runScript.ts";
 import { declareImageBuild } from "./imageBuild.ts";
 
 export interface BuiltImage {
@@ -43,8 +43,8 @@ export class MemberImage extends pulumi.ComponentResource implements BuiltImage 
     this.name = image.name;
     this.id = image.imageId;
     if (check !== undefined) {
-      const input: ProgramInput<ImageCheckInput> = { image: image.name, ...check };
-      runProgram(`${name}-trial`, { create: "imageTrial", input }, { parent: this });
+      const input: ScriptInput<ImageCheckInput> = { image: image.name, ...check };
+      runScript(`${name}-trial`, { create: "imageTrial", input }, { parent: this });
     }
     this.registerOutputs(args.outputs);
   }

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { NeighbourTableInput } from "../../lib/cluster/neighbourTable/limits.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import { neighbourTableType } from "../../lib/naming/resourceTypes.ts";
-import { ProgramRun } from "../stack/runProgram.ts";
+import { ScriptComponent } from "../stack/runScript.ts";
 
 export interface NeighbourTableArgs {
   /** The stack's labels. */
@@ -17,7 +17,7 @@ export interface NeighbourTableArgs {
  * Keeps the kernel's neighbour table large enough for all stacks on this host, from before the first agent until the
  * last one is gone.
  */
-export class NeighbourTable extends ProgramRun {
+export class NeighbourTable extends ScriptComponent {
   constructor(name: string, args: NeighbourTableArgs, opts?: pulumi.ComponentResourceOptions) {
     const { labels, entries, generation } = args;
     const input: NeighbourTableInput = { labels, entries, generation };

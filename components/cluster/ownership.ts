@@ -4,7 +4,7 @@ import {
   generationLabel,
   labelList,
   type Labels,
-  leaseLabels,
+  ownershipLabels,
   type OwnershipRecord,
 } from "../../lib/naming/labels.ts";
 
@@ -28,7 +28,7 @@ export class Ownership extends pulumi.ComponentResource {
     super("serf:cluster:Lease", name, record, opts);
 
     const labels = labelList({
-      ...leaseLabels(args.labels, record),
+      ...ownershipLabels(args.labels, record),
       ...(generation !== undefined && { [generationLabel]: generation }),
     });
     // The new volume has the same name as the old one.

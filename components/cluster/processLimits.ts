@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { processLimit } from "../../lib/cluster/containers/description.ts";
 import type { ProcessLimitsInput } from "../../lib/cluster/containers/lifecycle.ts";
 import { processLimitsType } from "../../lib/naming/resourceTypes.ts";
-import { type ProgramInput, ProgramRun } from "../stack/runProgram.ts";
+import { type ScriptInput, ScriptComponent } from "../stack/runScript.ts";
 
 export interface ProcessLimitsArgs {
   /** The IDs of the containers, all on one engine. */
@@ -12,10 +12,10 @@ export interface ProcessLimitsArgs {
 }
 
 /** Limits the number of processes in containers, for which the provider has no input. */
-export class ProcessLimits extends ProgramRun {
+export class ProcessLimits extends ScriptComponent {
   constructor(name: string, args: ProcessLimitsArgs, opts?: pulumi.ComponentResourceOptions) {
     const { generation } = args;
-    const input: ProgramInput<ProcessLimitsInput> = {
+    const input: ScriptInput<ProcessLimitsInput> = {
       containers: pulumi.all([...args.containers]),
       limit: processLimit,
       generation,

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { TeardownInput } from "../../lib/cluster/teardown/teardown.ts";
 import { packagesCommand } from "../../lib/host/packageFolder.ts";
 import { protectionType } from "../../lib/naming/resourceTypes.ts";
-import { toJson } from "../stack/runProgram.ts";
+import { toJson } from "../stack/runScript.ts";
 
 export interface ProtectionArgs {
   /** The input of the first step of a destroy. */

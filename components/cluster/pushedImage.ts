@@ -1,6 +1,6 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { inRegistry, type Registry } from "../../lib/docker/images/registry.ts";
+import { registryImageName, type Registry } from "../../lib/docker/images/registry.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import { declareImageRemoval } from "./imageBuild.ts";
 import type { BuiltImage } from "./memberImage.ts";
@@ -21,7 +21,7 @@ export class PushedImage extends pulumi.ComponentResource {
 
   constructor(name: string, args: PushedImageArgs, opts?: pulumi.ComponentResourceOptions) {
     const { image, registry, labels } = args;
-    const target = inRegistry(registry, image.ref);
+    const target = registryImageName(registry, image.ref);
     super("serf:swarm:PushedImage", name, { target }, opts);
 
     // The provider does not remove the tag from this engine.

@@ -6,7 +6,7 @@ import { generationLabel, labelList, type Labels } from "../../lib/naming/labels
 import type { VolumeNames } from "../../lib/naming/names.ts";
 import { storageType } from "../../lib/naming/resourceTypes.ts";
 import type { GroupConfig } from "../../lib/serf/config.ts";
-import { type ProgramArgs, runProgram, toJson } from "../stack/runProgram.ts";
+import { type ProgramArgs, runScript, toJson } from "../stack/runScript.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
 
 export interface StorageArgs {
@@ -81,7 +81,7 @@ export class Storage extends pulumi.ComponentResource {
       // Separate from the secrets, so that a preview shows what changes.
       const environment = { ...engine, SERF_CONFIGURATIONS: configurations };
       const run = { create: "configurations", environment, input };
-      return runProgram(name, run, { parent, dependsOn: [...needed] });
+      return runScript(name, run, { parent, dependsOn: [...needed] });
     };
     this.write(name, { part: "members", fleets: [seedConfig] }, this);
     this.registerOutputs({ generation });

@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { TeardownInput } from "../../lib/cluster/teardown/teardown.ts";
 import { qualifiedStackName } from "../stack/identity.ts";
-import { runProgram } from "../stack/runProgram.ts";
+import { runScript } from "../stack/runScript.ts";
 import { after, type StackPlan } from "../stack/stackPlan.ts";
 import type { ClusterNetworkArgs } from "./clusterNetwork.ts";
 import { ClusterSecrets } from "./clusterSecrets.ts";
@@ -56,7 +56,7 @@ export function declareProtection(
 export function declareCleanup(plan: StackPlan): pulumi.Resource {
   const run = { delete: "cleanup", input: teardownInput(plan) };
   const transforms = plan.engine.transforms ?? [];
-  return runProgram(plan.nameOf("cleanup"), run, { ...plan.cluster.options, transforms });
+  return runScript(plan.nameOf("cleanup"), run, { ...plan.cluster.options, transforms });
 }
 
 function teardownInput({ labels, agents, settings }: StackPlan): TeardownInput {

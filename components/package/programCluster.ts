@@ -1,7 +1,7 @@
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { namePart } from "../../lib/naming/names.ts";
-import { containerType, unknownText } from "../../lib/naming/resourceTypes.ts";
+import { containerType, unknownString } from "../../lib/naming/resourceTypes.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
 import { clusterLabel, ownResources } from "../../lib/cluster/state/ownResources.ts";
@@ -35,7 +35,7 @@ export async function programCluster(
   await valueOf(resource.urn);
   refuseOptions(options);
   await refuseMoved(resource, name, resources);
-  const { values: known, sources } = await knownArgs(args);
+  const { values: known, sources } = await resolveArgs(args);
   const inherited = resource.getProvider(containerType) as docker.Provider | undefined;
   // The cluster's dependencies include the provider, because the same program may create the Docker engine's machine.
   const explicitDependencies = (await valueOf(options.dependsOn)) as
@@ -50,7 +50,7 @@ export async function programCluster(
   const { gossipKey } = known;
   const clusterArgs = {
     ...known,
-    gossipKey: gossipKey === unknownText ? undefined : gossipKey,
+    gossipKey: gossipKey === unknownString ? undefined : gossipKey,
     ...(known["secrets"] !== undefined && { secrets: namedSecrets(known) }),
   };
   const configured = configurationOf(clusterArgs, (error) => faults.push(error));
@@ -111,13 +111,13 @@ interface SecretArgs {
  * secrets that the apps and the balancer refer to.
  */
 function namedSecrets({ secrets = {}, groups = {}, balancer }: SecretArgs) {
-  if (!Object.hasOwn(secrets, unknownText)) return secrets;
+  if (!Object.hasOwn(secrets, unknownString)) return secrets;
   const names = Object.values(groups).flatMap(({ app }) => [
     ...(app?.secrets ?? []),
     ...Object.values(app?.secretEnvironment ?? {}),
   ]);
   const all = [...names, balancer?.tls?.certificate ?? []].flat();
-  return Object.fromEntries(all.map((name) => [name, unknownText]));
+  return Object.fromEntries(all.map((name) => [name, unknownString]));
 }
 
 /** The settings of the engine that Pulumi's options or the program's configuration name, as for any Docker resource. */
@@ -144,12 +144,12 @@ function engineSettings(host: unknown, certPath?: unknown): Record<string, strin
 
 /**
  * Resolves the outputs among the arguments, and also returns the resources that they came from. Values that a preview
- * does not know yet become {@link unknownText}, which Pulumi shows as unknown wherever it is used.
+ * does not know yet become {@link unknownString}, which Pulumi shows as unknown wherever it is used.
  *
  * @throws pulumi.RunError for an output that must be a plain value, and for a secret that would be stored in plain
  *   text.
  */
-export async function knownArgs(args: Readonly<Record<string, unknown>>) {
+export async function resolveArgs(args: Readonly<Record<string, unknown>>) {
   const sources = new Set<pulumi.Resource>();
   const values = (await resolveValue(args, [])) as Readonly<Record<string, unknown>>;
   return { values, sources: [...sources] };
@@ -175,9 +175,9 @@ export async function knownArgs(args: Readonly<Record<string, unknown>>) {
 }
 
 const unknownValues = {
-  string: unknownText,
-  array: [unknownText],
-  object: { [unknownText]: unknownText },
+  string: unknownString,
+  array: [unknownString],
+  object: { [unknownString]: unknownString },
 };
 
 /** Missing in the SDK's types. */

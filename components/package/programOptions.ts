@@ -1,7 +1,7 @@
 /** Rejects the resource options that would harm a cluster in another program. docs/programs.md lists all options. */
 import * as pulumi from "@pulumi/pulumi";
 import { namePart } from "../../lib/naming/names.ts";
-import { nameIn, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
+import { nameFromUrn, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
 import { clustersIn } from "../../lib/cluster/state/ownResources.ts";
 import { valueOf } from "../stack/outputValues.ts";
 
@@ -9,7 +9,7 @@ import { valueOf } from "../stack/outputValues.ts";
  * The options of a cluster, to which `retainOnDelete` is added when the cluster inherits it from a parent. Only
  * Pulumi's engine knows the inherited value, and passes it to transforms.
  */
-export function withInherited(
+export function withInheritedOptions(
   type: string,
   options: pulumi.ComponentResourceOptions = {},
 ): pulumi.ComponentResourceOptions {
@@ -24,7 +24,7 @@ export function withInherited(
   return merged;
 }
 
-/** @param options the result of {@link withInherited}, after the cluster has been registered. */
+/** @param options the result of {@link withInheritedOptions}, after the cluster has been registered. */
 export function refuseOptions(options: pulumi.ComponentResourceOptions): void {
   if (options.retainOnDelete === true) {
     throw new pulumi.RunError(
@@ -55,17 +55,17 @@ export async function refuseMoved(
   const { __aliases } = resource as unknown as { readonly __aliases?: readonly unknown[] };
   const aliases = await Promise.all((__aliases ?? []).map(valueOf));
   const renamed = recordedUrns.find(
-    (recordedUrn) => aliases.includes(recordedUrn) && nameIn(recordedUrn) !== name,
+    (recordedUrn) => aliases.includes(recordedUrn) && nameFromUrn(recordedUrn) !== name,
   );
   if (renamed !== undefined) {
-    const previousName = nameIn(renamed);
+    const previousName = nameFromUrn(renamed);
     throw new pulumi.RunError(
       `it was called ${previousName} when it was brought up, and everything that it has on the engine still has that name. ` +
         `Call it ${previousName} again, or run \`pulumi destroy\` first.`,
     );
   }
   const moved = recordedUrns.find(
-    (recordedUrn) => namePart(nameIn(recordedUrn)) === namePart(name),
+    (recordedUrn) => namePart(nameFromUrn(recordedUrn)) === namePart(name),
   );
   if (moved !== undefined && !aliases.includes(moved)) {
     throw new pulumi.RunError(

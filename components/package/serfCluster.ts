@@ -13,7 +13,7 @@ import { providerArgs } from "../stack/engineLink.ts";
 import { seedOutput } from "../stack/outputs.ts";
 import { appAddresses, byGroup } from "./addresses.ts";
 import { programCluster, refuseOldNode } from "./programCluster.ts";
-import { withInherited } from "./programOptions.ts";
+import { withInheritedOptions } from "./programOptions.ts";
 import type { SerfClusterArgs } from "./serfClusterArgs.ts";
 
 export * from "./serfClusterArgs.ts";
@@ -97,7 +97,7 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
         }),
         ...(Object.keys(secrets).length > 0 && { secrets: secretValues }),
       },
-      withInherited(clusterType, opts),
+      withInheritedOptions(clusterType, opts),
     );
     // Separate outputs, so that resources that use the network do not wait until the members are known.
     const outputs = this.getData();

@@ -23,7 +23,7 @@ export interface EngineLink {
  * The docker client's engine, if Pulumi's provider would choose a different one: it reads the environment differently.
  * Otherwise the engine need not be named, unless the cluster's settings name it.
  */
-export function engineToName(): EngineHost | undefined {
+export function explicitEngine(): EngineHost | undefined {
   const { DOCKER_HOST, DOCKER_CERT_PATH, DOCKER_CONTEXT } = process.env;
   const providerDefaults = [
     DOCKER_HOST || defaultHost,
@@ -47,10 +47,10 @@ export function engineToName(): EngineHost | undefined {
  */
 export function imageBuilder(
   recorded: ImageBuilder | undefined,
-  isReached: boolean,
+  isReachable: boolean,
   named: EngineHost | undefined,
 ): ImageBuilder {
-  if (recorded !== undefined && (recorded === "client" || !isReached)) return recorded;
+  if (recorded !== undefined && (recorded === "client" || !isReachable)) return recorded;
   const isNamed = (named ?? chosenEngine()) !== undefined || hasProxy(process.env);
   return isNamed ? "client" : "provider";
 }
@@ -111,7 +111,10 @@ export function linkEngine(
     const ignoreChanges = commandEnvironment
       ? keys.map((key) => `environment.${key}`)
       : ["environment"];
-    return { props, opts: { ...opts, ignoreChanges } };
+    return {
+      props,
+      opts: { ...opts, ignoreChanges: [...(opts.ignoreChanges ?? []), ...ignoreChanges] },
+    };
   };
   return { ...link, transforms: [...(options.transforms ?? []), withEnvironment] };
 }
@@ -145,19 +148,19 @@ export function chooseEngine(
   cluster: Cluster,
   settings: ClusterSettings,
   recorded: RecordedState,
-  isReached: boolean,
+  isReachable: boolean,
 ): { readonly choice: EngineChoice; readonly provider: docker.Provider } {
-  const named = cluster.engine ?? engineToName();
-  const isHidden = !isReached && !canNameEngineOffline(settings) && !isUnitTest();
+  const named = cluster.engine ?? explicitEngine();
+  const isHidden = !isReachable && !canNameEngineOffline(settings) && !isUnitTest();
   const registry = settings.swarm === "services" ? registryOf(settings) : undefined;
   const link = linkEngine(cluster, named, isHidden, settings.engines, registry);
   // The program's provider may know more than the address, for example logins to registries.
-  const inherited = isReached || isUnitTest() ? cluster.provider : undefined;
+  const inherited = isReachable || isUnitTest() ? cluster.provider : undefined;
   const choice = {
     engine: inherited === undefined ? link : { ...link, providers: { docker: inherited } },
     isHidden,
     providerEngine: isHidden ? { host: offlineEngine } : named,
-    builder: imageBuilder(recorded.builder, isReached, named),
+    builder: imageBuilder(recorded.builder, isReachable, named),
   };
   return { choice, provider: link.providers.docker };
 }

@@ -31,7 +31,7 @@ export async function ownerOf(
 /**
  * Returns the current backend, since a state can move. An ownership record created without a backend never gets one.
  */
-export function backendOf(
+export function backendToRecord(
   { labels }: Pick<Owner, "labels">,
   { stack, backend }: Pick<RecordedState, "stack" | "backend">,
   env: NodeJS.ProcessEnv = process.env,

@@ -15,7 +15,7 @@ export interface LayerInput extends Omit<MemberPlanInput, "extension"> {
   readonly owner: Owner;
   readonly recorded: RecordedState;
   /** Whether the Docker engines are reachable. Only a preview continues without them. */
-  readonly isReached: boolean;
+  readonly isReachable: boolean;
 }
 
 /** `planStack` calls the methods in this order. Without an engine it calls only the last one. */

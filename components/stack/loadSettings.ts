@@ -3,7 +3,7 @@ import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
-import { engineElsewhere } from "../../lib/docker/engineInfo.ts";
+import { whyEngineIsRemote } from "../../lib/docker/engineInfo.ts";
 import { expandHome, secretFileIn } from "../../lib/docker/images/buildContext.ts";
 import { onEach } from "../../lib/docker/scope.ts";
 import { UserError } from "../../lib/host/errors.ts";
@@ -14,14 +14,14 @@ import { findHandlers } from "../../lib/settings/handlers.ts";
 import { configuredEngines, parseSettings, SettingsError } from "../../lib/settings/settings.ts";
 import type { DeploymentFacts, Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
-import { reachesEngine } from "./observe.ts";
+import { isEngineReachable } from "./observe.ts";
 import { isUnitTest } from "./runMode.ts";
 
 const allocated = ["subnet", "gossipPort", "rpcPort"] as const satisfies (keyof Allocation)[];
 
 /** A stack's configuration, with the facts about this machine and the engines that its validation needs. */
 export interface SettingsSource {
-  readonly isReached: boolean;
+  readonly isReachable: boolean;
   /** Whether the subnet or a port is still to be chosen, and the engine can say which are in use. */
   readonly needsAddresses: boolean;
   /** @throws pulumi.RunError with every error of the configuration. */
@@ -33,7 +33,7 @@ export async function loadSettings(
   recorded: RecordedState,
 ): Promise<SettingsSource> {
   const { values } = cluster.configuration;
-  const { isReached, facts } = await readFacts(cluster, recorded).catch(throwForUser);
+  const { isReachable, facts } = await readFacts(cluster, recorded).catch(throwForUser);
   const hasUnallocated = allocated.some(
     (key) => (values[key] || auto) === auto && recorded.allocation[key] === undefined,
   );
@@ -44,7 +44,7 @@ export async function loadSettings(
       return throwForUser(error);
     }
   };
-  return { isReached, needsAddresses: hasUnallocated && isReached, parse };
+  return { isReachable, needsAddresses: hasUnallocated && isReachable, parse };
 }
 
 /** Pulumi prints a `RunError` without a stack trace. */
@@ -57,7 +57,7 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
   const { values, isSecret, faults } = cluster.configuration;
   const engine = chosenEngine();
   const engines = configuredEngines(values);
-  const isReached = !isUnitTest() && (await reachesEngines(cluster, engines));
+  const isReachable = !isUnitTest() && (await areEnginesReachable(cluster, engines));
   // The user's own files with the state's passphrase and the engines' TLS keys, if configured.
   const passphrase = process.env["PULUMI_CONFIG_PASSPHRASE_FILE"];
   const secretFiles = [
@@ -76,8 +76,8 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
     handlerFiles: scripts.files,
     fileErrors: [...faults, ...scripts.faults],
     engine,
-    ...(isReached
-      ? { elsewhere: await engineElsewhere() }
+    ...(isReachable
+      ? { elsewhere: await whyEngineIsRemote() }
       : { recordedHostAgentIn: recorded.hostAgentIn }),
     recorded: recorded.allocation,
     isSecret,
@@ -85,7 +85,7 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
     sizeOf,
     secretFileIn: ownSecretFileIn,
   };
-  return { isReached, facts };
+  return { isReachable, facts };
 }
 
 function sizeOf(path: string): number | "folder" | undefined {
@@ -96,12 +96,12 @@ function sizeOf(path: string): number | "folder" | undefined {
   return stats.isFile() ? stats.size : undefined;
 }
 
-async function reachesEngines(cluster: Cluster, engines: readonly Engine[]): Promise<boolean> {
+async function areEnginesReachable(cluster: Cluster, engines: readonly Engine[]): Promise<boolean> {
   if (engines.length > 0) {
     const advice = "Start that engine, or, if it is lost permanently, remove it from engines.";
-    return (await onEach(engines, () => reachesEngine(undefined, advice))).every(Boolean);
+    return (await onEach(engines, () => isEngineReachable(undefined, advice))).every(Boolean);
   }
   const isSwarm = cluster.configuration.values["swarm"] === "services";
   const advice = isSwarm && "If the Swarm has another manager, name it in dockerHost.";
-  return await reachesEngine(cluster.engine, advice || cluster.adviceOnEngine);
+  return await isEngineReachable(cluster.engine, advice || cluster.adviceOnEngine);
 }

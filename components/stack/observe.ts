@@ -12,12 +12,12 @@ import {
 } from "../../lib/cluster/observe/observedCluster.ts";
 import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
 import { offlineEngine, offlineVariable } from "../../lib/cluster/preflight/offline.ts";
-import type { WantedStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import { isFormed } from "../../lib/cluster/swarm/convergence.ts";
 import { objectsInSwarm } from "../../lib/cluster/swarm/inventory.ts";
 import { EngineError } from "../../lib/docker/api.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
-import { engineFacts } from "../../lib/docker/engineInfo.ts";
+import { engineInfo } from "../../lib/docker/engineInfo.ts";
 import type { FoundContainer, FoundVolume, Inventory } from "../../lib/docker/found.ts";
 import type { EngineHost } from "../../lib/docker/host.ts";
 import { listVolumes, readInventories } from "../../lib/docker/inventory.ts";
@@ -26,7 +26,7 @@ import type { SwarmObject } from "../../lib/docker/swarm.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 
 /** @param advice a sentence appended to the error if the Docker engine is unreachable, which fails an `up`. */
-export async function reachesEngine(
+export async function isEngineReachable(
   configured: EngineHost | undefined,
   advice?: string,
 ): Promise<boolean> {
@@ -34,7 +34,7 @@ export async function reachesEngine(
   if (isPreview && (process.env[offlineVariable] || configured?.host === offlineEngine))
     return false;
   try {
-    await engineFacts();
+    await engineInfo();
     return true;
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
@@ -59,7 +59,7 @@ export async function listAllVolumes(engines: readonly NamedEngine[]): Promise<F
   return engines.length === 0 ? [] : (await onEach(engines, () => listVolumes())).flat();
 }
 
-type ObservedStack = Pick<WantedStack, "settings" | "owner" | "recorded">;
+type ObservedStack = Pick<DesiredStack, "settings" | "owner" | "recorded">;
 
 /** The engines that are still in the state, but no longer in the setting `engines`. */
 export function enginesBeingRemoved({ settings, recorded }: ObservedStack): NamedEngine[] {
@@ -88,7 +88,7 @@ export async function readStackObjects(
 
 /** Asks the running members how they see each other, and logs which of them have drifted. */
 export async function observeMembers(
-  wanted: WantedStack,
+  wanted: DesiredStack,
   inventory: Inventory,
 ): Promise<ObservedCluster> {
   if (wanted.settings.swarm !== "services") return await observeContainers(wanted, inventory);
@@ -97,7 +97,7 @@ export async function observeMembers(
 }
 
 async function observeContainers(
-  { settings, names, agents }: WantedStack,
+  { settings, names, agents }: DesiredStack,
   inventory: Inventory,
 ): Promise<ObservedCluster> {
   const wanted = containersOf(agents);

@@ -8,7 +8,7 @@ import {
   renamedEngineError,
   subnetFullError,
 } from "../../lib/cluster/plan/members.ts";
-import type { WantedStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import { recordedOwner } from "../../lib/cluster/state/recorded.ts";
 import { planServices } from "../../lib/cluster/swarm/plan.ts";
 import type { FoundVolume } from "../../lib/docker/found.ts";
@@ -18,7 +18,7 @@ import { planRollingChange } from "./rollingChange.ts";
 import { chooseBaseImages } from "./baseImages.ts";
 import type { Cluster } from "./cluster.ts";
 import { chooseEngine, type EngineChoice } from "./engineLink.ts";
-import { backendOf, ownerOf, readState } from "./identity.ts";
+import { backendToRecord, ownerOf, readState } from "./identity.ts";
 import type { Layer, LayerFactory, LayerInput } from "./layer.ts";
 import { loadSettings } from "./loadSettings.ts";
 import { listAllVolumes, observeMembers, readStackObjects } from "./observe.ts";
@@ -47,24 +47,24 @@ export async function planStack<LayerPlan>(
 
   const source = await loadSettings(cluster, recorded);
   const settings = await reserveAddresses(source, recordedOwner(cluster, recorded));
-  const { isReached } = source;
+  const { isReachable } = source;
 
-  const { choice, provider } = chooseEngine(cluster, settings, recorded, isReached);
+  const { choice, provider } = chooseEngine(cluster, settings, recorded, isReachable);
   const input: LayerInput = {
     cluster,
     settings,
     recorded,
-    isReached,
+    isReachable,
     owner: await ownerOf(cluster, provider, recorded),
     names: namesOf(cluster.project, cluster.stack),
     nameOf: (resource) => `${cluster.resourcePrefix}${resource}`,
-    fallbacks: isReached ? await chooseBaseImages(recorded) : recorded.fallbacks,
+    fallbacks: isReachable ? await chooseBaseImages(recorded) : recorded.fallbacks,
   };
   const layer = await createLayer(input);
-  const volumes = isReached ? await listAllVolumes(settings.engines) : [];
+  const volumes = isReachable ? await listAllVolumes(settings.engines) : [];
   const wanted = planMembers(input, layer.extension, volumes);
 
-  const observed = isReached
+  const observed = isReachable
     ? await reconcileAndObserve(cluster, wanted, choice, layer)
     : undefined;
 
@@ -77,7 +77,7 @@ function planMembers(
   input: LayerInput,
   extension: ClusterExtension,
   volumes: readonly FoundVolume[],
-): WantedStack {
+): DesiredStack {
   const { cluster, settings, names, nameOf, fallbacks, owner, recorded } = input;
   const planInput = { settings, names, nameOf, fallbacks, extension };
   const withData = enginesWithData(volumes, names.prefix, cluster.resourcePrefix);
@@ -96,7 +96,7 @@ function planMembers(
 
 async function reconcileAndObserve(
   cluster: Cluster,
-  wanted: WantedStack,
+  wanted: DesiredStack,
   { builder }: EngineChoice,
   layer: Layer<unknown>,
 ): Promise<ObservedCluster> {
@@ -108,7 +108,7 @@ async function reconcileAndObserve(
 
 function completePlan(
   cluster: Cluster,
-  wanted: WantedStack,
+  wanted: DesiredStack,
   choice: EngineChoice,
   observed: ObservedCluster | undefined,
 ): StackPlan {
@@ -123,7 +123,7 @@ function completePlan(
     generations,
     ownership: {
       owner: settings.owner ?? recorded.owner ?? currentUser(),
-      backend: backendOf(owner, recorded),
+      backend: backendToRecord(owner, recorded),
       ttl: settings.ttl,
       ports: [settings.gossipPort, ...(settings.hostAgent ? [settings.rpcPort] : [])],
     },

@@ -11,7 +11,7 @@ import {
 import {
   describePreflightErrors,
   findSingleEngineErrors,
-  type WantedStack,
+  type DesiredStack,
 } from "../../lib/cluster/preflight/singleEngine.ts";
 import { engineProvider } from "../../lib/cluster/state/recorded.ts";
 import { pingEngine } from "../../lib/docker/api.ts";
@@ -32,7 +32,7 @@ import { isRefreshOrDestroy } from "./runMode.ts";
 /** Refuses what the docker client or the engines cannot do at all. It runs before `reconcile`, which needs both. */
 export async function checkEngines(
   cluster: Cluster,
-  wanted: WantedStack,
+  wanted: DesiredStack,
   builder: ImageBuilder,
   layer: Layer<unknown>,
 ): Promise<void> {
@@ -59,7 +59,7 @@ export async function checkEngines(
  * @returns the generation of the stack's claim on the neighbour table, which this check has read.
  */
 export async function checkConflicts(
-  wanted: WantedStack,
+  wanted: DesiredStack,
   inventory: Inventory,
   layer: Layer<unknown>,
 ): Promise<Pick<ObservedCluster, "table">> {

@@ -4,14 +4,14 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import { describeObjects } from "../../lib/cluster/observe/leftovers.ts";
-import { startStranded, strandedAmong } from "../../lib/cluster/containers/lifecycle.ts";
+import { startStranded, findStranded } from "../../lib/cluster/containers/lifecycle.ts";
 import { removeObjects } from "../../lib/cluster/observe/leftovers.ts";
 import { readUsedAddresses, reserve } from "../../lib/cluster/observe/taken.ts";
 import { findUnrecorded } from "../../lib/cluster/observe/unrecorded.ts";
-import type { WantedStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
 import type { Owner } from "../../lib/naming/labels.ts";
-import { livingAgent } from "../../lib/serf/process.ts";
+import { readRunningAgent } from "../../lib/serf/process.ts";
 import { agentIn, stopStackAgent } from "../../lib/serf/stackAgent.ts";
 import { together } from "../../lib/settings/allocate.ts";
 import type { Settings } from "../../lib/settings/types.ts";
@@ -24,7 +24,7 @@ import { isReadOnlyRun } from "./runMode.ts";
 /** Repairs what Pulumi cannot, and returns the inventory as it is afterwards; in a preview, as it would be. */
 export async function reconcile(
   cluster: Cluster,
-  wanted: WantedStack,
+  wanted: DesiredStack,
   found: StackObjects,
   layer: Layer<unknown>,
 ): Promise<Inventory> {
@@ -77,7 +77,7 @@ export async function removeUnrecordedObjects(
 
 /** Starts the containers that Docker could not start after a power loss. */
 async function restartStranded(inventory: Inventory, mayChange: boolean): Promise<Inventory> {
-  const stranded = await strandedAmong(inventory.containers);
+  const stranded = await findStranded(inventory.containers);
   if (stranded.length === 0) return inventory;
   const names = stranded.map(({ name }) => name).join(", ");
   void pulumi.log.info(
@@ -95,11 +95,11 @@ async function restartStranded(inventory: Inventory, mayChange: boolean): Promis
 
 /** Pulumi stops only an agent that the state has, and an interrupted `up` may not have recorded it. */
 async function stopUnrecordedAgent(
-  { settings, names, recorded }: WantedStack,
+  { settings, names, recorded }: DesiredStack,
   mayChange: boolean,
 ): Promise<void> {
   if (settings.hostAgent || recorded.hostAgentIn === "process") return;
-  if (livingAgent(names.hostAgentDir) !== undefined) {
+  if (readRunningAgent(names.hostAgentDir) !== undefined) {
     const action = mayChange ? "Stopping" : "The next `up` stops";
     void pulumi.log.info(`${action} the host's agent, which the state does not have.`);
   }

@@ -4,8 +4,8 @@ import {
   describeDown,
   describeStop,
   downMembers,
-  judgeStep,
-  nameSome,
+  evaluateStep,
+  summarizeNames,
   nextBatch,
   type Rolling,
   type StepState,
@@ -101,7 +101,7 @@ export class RollingChange {
         if (names.length === 0) continue;
         changed += names.length;
         void pulumi.log.info(
-          `${nameSome(names)} came up; ${changed} of ${wanted} members have been replaced.`,
+          `${summarizeNames(names)} came up; ${changed} of ${wanted} members have been replaced.`,
         );
       }
     }
@@ -121,7 +121,7 @@ export class RollingChange {
     });
     if (batch !== undefined) return { batch, down };
     throw new pulumi.RunError(
-      `${nameSome(waiting)} ${waiting.length === 1 ? "was" : "were"} not replaced: ` +
+      `${summarizeNames(waiting)} ${waiting.length === 1 ? "was" : "were"} not replaced: ` +
         describeDown(down, this.#rolling),
     );
   }
@@ -135,7 +135,7 @@ export class RollingChange {
     const { serial, engines } = this.#rolling;
     let last: StepState = { faults: new Map(), lost: [] };
     const decided = await watch(this.#rolling, names, async (observed) => {
-      last = judgeStep(names, observed, down);
+      last = evaluateStep(names, observed, down);
       if (last.faults.size === 0) {
         const replaced = names.filter((name) => serial.includes(name));
         last = { ...last, faults: await this.#readinessFailures(replaced) };

@@ -1,13 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { BuildContext } from "../../lib/cluster/changes/builds.ts";
-import type { WantedStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import type { OwnershipRecord } from "../../lib/naming/labels.ts";
 import { RollingChange } from "./rollingChange.ts";
 import type { Cluster } from "./cluster.ts";
 import type { EngineChoice } from "./engineLink.ts";
 
 /** Everything from which the program declares a cluster. */
-export interface StackPlan extends WantedStack, EngineChoice, BuildContext {
+export interface StackPlan extends DesiredStack, EngineChoice, BuildContext {
   readonly cluster: Cluster;
   readonly ownership: OwnershipRecord;
   /** The names in the Pulumi stack of the command resources that the state has. */

@@ -3,7 +3,7 @@ import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
 import { removedFrom, withMainEngine } from "../../lib/docker/scope.ts";
 import { patchLoadedSdk } from "../../lib/host/sdkPatches.mjs";
 import { type Cluster, stackCluster } from "./cluster.ts";
-import { engineToName, linkEngine } from "./engineLink.ts";
+import { explicitEngine, linkEngine } from "./engineLink.ts";
 import { ownerOf, readState } from "./identity.ts";
 import { runError } from "./inputError.ts";
 import type { LayerFactory } from "./layer.ts";
@@ -59,7 +59,7 @@ async function runStack(declare: DeclareCluster<unknown>): Promise<Partial<Stack
 async function reconcileForDestroy(cluster: Cluster): Promise<void> {
   const recorded = await readState(cluster);
   const settings = (await loadSettings(cluster, recorded)).parse();
-  const { providers } = linkEngine(cluster, cluster.engine ?? engineToName(), false);
+  const { providers } = linkEngine(cluster, cluster.engine ?? explicitEngine(), false);
   const owner = await ownerOf(cluster, providers.docker, recorded);
   const removed = removedFrom(recorded.engineHosts, settings.engines);
   const found = await readStackObjects({ settings, owner, recorded }, removed);

@@ -15,7 +15,7 @@ import {
   seedOutput,
   type StackOutputs,
 } from "../stack/outputs.ts";
-import type { ProgramInput } from "../stack/runProgram.ts";
+import type { ScriptInput } from "../stack/runScript.ts";
 import { after, type StackPlan } from "../stack/stackPlan.ts";
 import { AgentSecrets } from "./agentSecrets.ts";
 import { AgentService } from "./agentService.ts";
@@ -23,7 +23,7 @@ import type { SecretFile } from "./files.ts";
 import { Formation } from "./formation.ts";
 import { KeyRotation } from "./keyRotation.ts";
 import { OverlayNetwork } from "./overlayNetwork.ts";
-import { declareLogin, loginOf } from "./registryLogin.ts";
+import { declareLogin, serviceAuth } from "./registryLogin.ts";
 import { RunningTasks } from "./runningTasks.ts";
 import { SwarmOwnership } from "./swarmOwnership.ts";
 
@@ -78,7 +78,7 @@ export function declareServices(
       image: images.pushed.get(ref)!.reference,
       network: network.id,
       secrets: [...keys.files, ...(needs.secrets ?? [])],
-      auth: loginOf(plan, group),
+      auth: serviceAuth(plan, group),
     };
     const options = after(plan, network.ready, keys, login, ...(needs.dependsOn ?? []));
     return new AgentService(nameOf(group), args, options);
@@ -144,7 +144,7 @@ function declareNetwork(plan: StackPlan, images: Images): OverlayNetwork {
 function tasksOf(
   { names, labels, settings }: StackPlan,
   services: readonly AgentService[],
-): ProgramInput<SwarmTasksInput> {
+): ScriptInput<SwarmTasksInput> {
   return {
     services: pulumi.all(services.map(({ declared }) => declared)),
     network: names.network,

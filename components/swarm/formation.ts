@@ -5,27 +5,27 @@ import type {
 } from "../../lib/cluster/swarm/convergence.ts";
 import type { PlannedService } from "../../lib/cluster/swarm/plan.ts";
 import type { Member } from "../../lib/serf/members.ts";
-import { type Printed, type ProgramInput, ProgramRun } from "../stack/runProgram.ts";
+import { type ScriptOutput, type ScriptInput, ScriptComponent } from "../stack/runScript.ts";
 
 export interface FormationArgs {
   /** The services, and how they are checked. */
-  readonly check: ProgramInput<SwarmFormationInput>;
+  readonly check: ScriptInput<SwarmFormationInput>;
   /** The same services as planned, from which a unit test gets its members. */
   readonly planned: readonly PlannedService[];
 }
 
 /** Waits until the tasks of all services see each other alive. */
-export class Formation extends ProgramRun {
+export class Formation extends ScriptComponent {
   /** The members, and the agent that has reported them. */
   readonly result: pulumi.Output<SwarmFormationResult>;
 
   constructor(name: string, args: FormationArgs, opts?: pulumi.ComponentResourceOptions) {
     const { check: input, planned } = args;
-    const resultIn = (printed: Printed) =>
+    const resultIn = (printed: ScriptOutput) =>
       printed.apply((text) =>
         text === undefined ? plannedMembers(planned) : (JSON.parse(text) as SwarmFormationResult),
       );
-    const outputs = (printed: Printed) => ({ members: resultIn(printed).members });
+    const outputs = (printed: ScriptOutput) => ({ members: resultIn(printed).members });
     const run = {
       inputs: { timeout: input.timeout },
       create: "swarmFormation form",

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Labels } from "../../lib/naming/labels.ts";
-import { ProgramRun, toJson } from "../stack/runProgram.ts";
+import { ScriptComponent, toJson } from "../stack/runScript.ts";
 
 export interface KeyRotationArgs {
   /** The key that the members are to use. */
@@ -10,7 +10,7 @@ export interface KeyRotationArgs {
 }
 
 /** Rotates the gossip key of the running tasks. New tasks get it from a secret. */
-export class KeyRotation extends ProgramRun {
+export class KeyRotation extends ScriptComponent {
   constructor(name: string, args: KeyRotationArgs, opts?: pulumi.ComponentResourceOptions) {
     const environment = { SERF_LABELS: toJson(args.labels) };
     super(

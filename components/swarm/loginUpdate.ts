@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { SwarmLoginInput } from "../../lib/cluster/swarm/inventory.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
-import { ProgramRun } from "../stack/runProgram.ts";
+import { ScriptComponent } from "../stack/runScript.ts";
 
 export interface LoginUpdateArgs {
   /** The stack's labels. */
@@ -11,7 +11,7 @@ export interface LoginUpdateArgs {
 }
 
 /** Gives the running services a new login to their registry. */
-export class LoginUpdate extends ProgramRun {
+export class LoginUpdate extends ScriptComponent {
   constructor(name: string, args: LoginUpdateArgs, opts?: pulumi.ComponentResourceOptions) {
     const input: SwarmLoginInput = { labels: args.labels, login: args.login };
     super(

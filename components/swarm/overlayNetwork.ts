@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { SubnetPlan } from "../../lib/docker/subnet.ts";
 import type { SwarmPart } from "../../lib/docker/swarm.ts";
 import { labelList, type Labels } from "../../lib/naming/labels.ts";
-import { runProgram } from "../stack/runProgram.ts";
+import { runScript } from "../stack/runScript.ts";
 
 export interface OverlayNetworkArgs {
   /** The network's name in the Swarm. */
@@ -47,7 +47,7 @@ export class OverlayNetwork extends pulumi.ComponentResource {
     const removal: SwarmPart = { network: networkName, labels };
     const run = { delete: "swarmRemoval", input: removal };
     const options = { parent: this, dependsOn: [network, ...images] };
-    this.ready = runProgram(`${name}-removal`, run, options);
+    this.ready = runScript(`${name}-removal`, run, options);
     this.name = network.name;
     this.id = network.id;
     this.registerOutputs({ networkId: network.id });

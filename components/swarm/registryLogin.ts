@@ -16,7 +16,7 @@ import { LoginUpdate } from "./loginUpdate.ts";
  *
  * @param image an app's image. Default: an image in the stack's registry.
  */
-export function loginOf(
+export function serviceAuth(
   plan: StackPlan,
   resource: string,
   image?: string,

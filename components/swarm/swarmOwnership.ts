@@ -3,10 +3,10 @@ import * as pulumi from "@pulumi/pulumi";
 import {
   labelList,
   type Labels,
-  leaseLabels,
+  ownershipLabels,
   type OwnershipRecord,
 } from "../../lib/naming/labels.ts";
-import { swarmLeaseType } from "../../lib/naming/resourceTypes.ts";
+import { swarmOwnershipType } from "../../lib/naming/resourceTypes.ts";
 
 export interface SwarmOwnershipArgs {
   /** The owner, the backend and the time to live. */
@@ -20,11 +20,11 @@ export class SwarmOwnership extends pulumi.ComponentResource {
   constructor(name: string, args: SwarmOwnershipArgs, opts?: pulumi.ComponentResourceOptions) {
     const { owner, backend, ttl } = args.record;
     const record = { owner, backend, ttl };
-    super(swarmLeaseType, name, record, opts);
+    super(swarmOwnershipType, name, record, opts);
 
     // Swarm refuses an empty config.
     const data = Buffer.from(owner).toString("base64");
-    const labels = labelList(leaseLabels(args.labels, record));
+    const labels = labelList(ownershipLabels(args.labels, record));
     new docker.ServiceConfig(name, { data, labels }, { parent: this });
     this.registerOutputs();
   }

@@ -31,7 +31,7 @@ export function deployedStacks(files: readonly string[]): string[] {
  * @param files the files in the project root after the change.
  * @param changed the paths of all files that were added, edited or removed.
  */
-export function concernOf(files: readonly string[], changed: readonly string[]) {
+export function affectedStacks(files: readonly string[], changed: readonly string[]) {
   const deployed = deployedStacks(files);
   const changedStacks = deployedStacks(changed);
   const affectsAll = changed.some(
@@ -59,7 +59,7 @@ interface StackRow {
  * The pull requests whose clusters `npm run stacks -- --json` lists. A stack like `pr-12` without a `ttl` is a user's
  * own stack, not a review cluster.
  */
-export function reviewedOn(text: string, file: string): number[] {
+export function pullRequestsWithReviewStacks(text: string, file: string): number[] {
   const rows = parseJson(text);
   if (!Array.isArray(rows) || !rows.every(isRow)) {
     throw new UserError(`${file} is not what \`npm run --silent stacks -- --json\` prints.`);

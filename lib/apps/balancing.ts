@@ -1,19 +1,19 @@
 /** The balancers' part in a release. */
 import type { BalancedInstance } from "../settings/apps/balancedApps.ts";
 import { balancerConfig } from "./balancer/config.ts";
-import { deliverConfig, hasReadinessMarker, lineErrors } from "./balancer/deliver.ts";
+import { deliverConfig, supportsPortProxies, customLineErrors } from "./balancer/deliver.ts";
 import type { Labels } from "../naming/labels.ts";
 import { onEngine } from "../docker/scope.ts";
 import { dnsName, type InstanceContainer, instanceState } from "./instances.ts";
 import type { AppRelease, Balancing } from "./releaseInput.ts";
 
 /** @throws Error if HAProxy rejects custom configuration lines. A release checks them before it starts anything. */
-export async function checkLines(balancing: Balancing | undefined): Promise<void> {
+export async function validateCustomLines(balancing: Balancing | undefined): Promise<void> {
   if (balancing === undefined) return;
   const { balancers, settings, apps, subnet } = balancing;
   const found = await Promise.all(
     balancers.map(({ container, engine }) =>
-      onEngine(engine, () => lineErrors(container, settings, apps, subnet)),
+      onEngine(engine, () => customLineErrors(container, settings, apps, subnet)),
     ),
   );
   const errors = [...new Set(found.flat())];
@@ -39,7 +39,7 @@ export async function switchTraffic(
   const containers = balancers.map(({ container }) => container);
   await onEngine(engine, async () => {
     // A single balancer also listens for port proxies, which arrive with a second balancer, before the next release.
-    const count = settings.count ?? ((await hasReadinessMarker(target.container)) ? 1 : undefined);
+    const count = settings.count ?? ((await supportsPortProxies(target.container)) ? 1 : undefined);
     const config = balancerConfig({ ...settings, count }, directedApps, subnet);
     await deliverConfig({ ...target, containers, config, certificate, labels });
   });

@@ -3,7 +3,7 @@
  * each instance gets a named volume instead, which its successive containers use.
  */
 import { agentsAmong } from "../docker/found.ts";
-import { findImage, unknownIfRefused } from "../docker/images/pull.ts";
+import { findImage, ignoreEngineError } from "../docker/images/pull.ts";
 import { findContainers, inspect, listOwnContainers } from "../docker/inventory.ts";
 import { createVolume, stopContainer } from "../docker/requests.ts";
 import { destroyCommand, upCommand } from "../host/advice.ts";
@@ -35,11 +35,11 @@ export async function dataFolders(
   recordedInstance: RecordedInstance | undefined,
 ): Promise<DataFolders> {
   const { declared, detached, previous: served } = instance;
-  const folders = await keptFolders(image);
+  const folders = await imageVolumePaths(image);
   const recorded = [...(recordedInstance?.volumes ?? [])].map(([path, name]) => ({ path, name }));
   // A container that predates these named volumes has anonymous volumes, which are not in the state.
   const mounted =
-    recordedInstance && (await volumesOf(recordedInstance.container).catch(unknownIfRefused));
+    recordedInstance && (await volumesOf(recordedInstance.container).catch(ignoreEngineError));
   const unnamed = (mounted ?? [])
     .filter(([path, name]) => isAnonymous(name) && !recordedInstance?.volumes.has(path))
     .map(([path, name]) => ({ path, name, isDeclared: false }));
@@ -82,8 +82,8 @@ function unlistedWarning({ path, name }: Mount, group: string): string {
 }
 
 /** The folders in which an image keeps data; undefined if the engine does not have it. */
-export async function keptFolders(image: string): Promise<string[] | undefined> {
-  const found = await findImage(image).catch(unknownIfRefused);
+export async function imageVolumePaths(image: string): Promise<string[] | undefined> {
+  const found = await findImage(image).catch(ignoreEngineError);
   return found && Object.keys(found.Config.Volumes ?? {}).filter((path) => !isTemporary(path));
 }
 
@@ -95,7 +95,7 @@ function volumeOf(prefix: string, path: string): string {
  * Copies the data in anonymous volumes into the named volumes that the instances get next time. Containers that predate
  * the named volumes still use anonymous ones, which Docker deletes with the container.
  */
-export async function keepUnnamedData(labels: Labels): Promise<void> {
+export async function migrateAnonymousVolumes(labels: Labels): Promise<void> {
   const containers = await listOwnContainers(labels);
   const instances = containers.filter(
     ({ labels }) => labels[roleLabel] === appRole && labels[memberLabel] !== undefined,

@@ -15,7 +15,7 @@ export const shell = "/bin/sh";
 const [waitingName, readingName] = ["after", "secretEnvironment"];
 
 /** Another app, as the network of an instance names it. */
-export interface OtherApp {
+export interface AppDependency {
   readonly host: string;
   readonly port: number;
 }
@@ -27,7 +27,7 @@ const waitTimeout = 300;
  * The entry point that waits until other apps accept connections. After a restart of its host an engine starts all
  * containers at once.
  */
-export function waitingEntry(others: readonly OtherApp[]): string[] {
+export function waitEntrypoint(others: readonly AppDependency[]): string[] {
   const lines = [
     "trap 'exit 143' TERM",
     // Nearly all images with a shell have one of them: Debian's the first, Alpine's the second.
@@ -51,7 +51,7 @@ export function waitingEntry(others: readonly OtherApp[]): string[] {
  * The entrypoint that sets environment variables from secrets. Anyone who may inspect a container can see its
  * variables, so the container gets the values as files.
  */
-export function readingEntry(variables: Readonly<Record<string, string>>): string[] {
+export function secretsEntrypoint(variables: Readonly<Record<string, string>>): string[] {
   const lines = Object.entries(variables).map(
     ([name, secret]) =>
       // Without the dot, the shell would strip trailing newlines.
@@ -61,7 +61,7 @@ export function readingEntry(variables: Readonly<Record<string, string>>): strin
 }
 
 /** The part of an entry point that sets variables; empty if there is none. */
-export function readingEntryIn(entry: readonly string[] | null): readonly string[] {
+export function secretsEntrypointIn(entry: readonly string[] | null): readonly string[] {
   const end = (entry?.indexOf(readingName) ?? -1) + 1;
   return end === 0 ? [] : entry!.slice(end - 4, end);
 }
@@ -72,12 +72,12 @@ export function readingEntryIn(entry: readonly string[] | null): readonly string
  *
  * @param variables as `NAME=value`. Of two with the same name the later one counts.
  */
-export function restoringEntry(variables: readonly string[]): string[] {
+export function restoreEnvCommand(variables: readonly string[]): string[] {
   const dropped = variables.filter((variable) => !/^[a-zA-Z_]\w*=/.test(variable));
   return dropped.length > 0 ? ["env", "--", ...dropped] : [];
 }
 
-export function isWaitingEntry(entry: readonly string[]): boolean {
+export function isWaitEntrypoint(entry: readonly string[]): boolean {
   return entry[3] === waitingName;
 }
 
@@ -99,7 +99,7 @@ export async function programBehind(
     const found = await engine({ method: "GET", path: `/images/${image}/json` });
     const { Entrypoint, Cmd, Env } = (found as EngineImage).Config;
     const program = [...(Entrypoint ?? []), ...(command.length > 0 ? command : (Cmd ?? []))];
-    return [...restoringEntry([...(Env ?? []), ...variables]), ...program];
+    return [...restoreEnvCommand([...(Env ?? []), ...variables]), ...program];
   } catch (error) {
     if (previous !== undefined && error instanceof EngineError) return previous;
     throw error;

@@ -32,7 +32,7 @@ export interface HealthFailure {
   /** The rest of a sentence that begins with the instance. */
   readonly what: string;
   /** Whether it has exited by itself. */
-  readonly hasEnded: boolean;
+  readonly hasExited: boolean;
 }
 
 /** Milliseconds between two inspections of an instance. */
@@ -80,11 +80,11 @@ export function awaitHealthy(
       signal?.throwIfAborted();
       const { isRunning, isPaused, isRestarting, exitCode, restarts, address } = state;
       const isLate = Date.now() > deadline;
-      if (!isRunning) return { what: `exited with code ${exitCode}`, hasEnded: true };
-      if (isPaused) return { what: "is paused", hasEnded: false };
+      if (!isRunning) return { what: `exited with code ${exitCode}`, hasExited: true };
+      if (isPaused) return { what: "is paused", hasExited: false };
       // One more exit is allowed: the app may just have lost its connection to a database that was replaced.
       if (restarts > first.restarts + 1 || (isRestarting && isLate)) {
-        return { what: `keeps exiting, and was restarted ${restarts} times`, hasEnded: true };
+        return { what: `keeps exiting, and was restarted ${restarts} times`, hasExited: true };
       }
       const probeFailure =
         check && !isRestarting ? await probeApp(address, check, askedBy) : undefined;
@@ -92,7 +92,7 @@ export function awaitHealthy(
         const where = `at port ${check!.port}${check!.path ?? ""}`;
         return {
           what: `${probeFailure} ${where}, and ${startTimeout} s are over`,
-          hasEnded: false,
+          hasExited: false,
         };
       }
       if (probeFailure === undefined && (await isStable(state, uptime))) return undefined;
@@ -113,7 +113,7 @@ export async function describeFailure(
   { group, id, container, engine }: CheckedInstance,
   { what }: HealthFailure,
 ): Promise<string> {
-  const log = await onEngine(engine, () => logEnding(container));
+  const log = await onEngine(engine, () => describeLogTail(container));
   return `groups.${group}.app: the instance ${id} ${what}. ${log}`;
 }
 
@@ -121,7 +121,7 @@ export async function describeFailure(
 const searchedLines = 200;
 
 /** A sentence with the last lines of a container's log. */
-export async function logEnding(container: string, lines = 12): Promise<string> {
+export async function describeLogTail(container: string, lines = 12): Promise<string> {
   const log = withoutStackFrames(await containerLog(container, searchedLines));
   const ending = log.split("\n").slice(-lines).join("\n");
   return ending === "" ? "Its log is empty." : `Its log ends:\n${quoted(ending)}`;

@@ -2,7 +2,7 @@ import { engine, type EngineError } from "../docker/api.ts";
 import { execute } from "../docker/exec.ts";
 import { inspect } from "../docker/inventory.ts";
 import type { NamedEngine } from "../docker/scope.ts";
-import { askThrough, connectFrom, ConnectionError } from "../docker/tunnel.ts";
+import { requestThroughTunnel, connectFrom, ConnectionError } from "../docker/tunnel.ts";
 import type { App } from "../settings/apps/app.ts";
 import { mainHost } from "../settings/apps/routes.ts";
 import { anyHost } from "./balancer/backends.ts";
@@ -144,7 +144,7 @@ export async function probeApp(
     const request = `GET ${path} HTTP/1.1\r\nhost: ${host}\r\nconnection: close\r\n\r\n`;
     const hasLine = (response: string) =>
       response.includes("\n") || response.length > maxLineLength;
-    const response = await askThrough(connection, request, responseTimeout, hasLine);
+    const response = await requestThroughTunnel(connection, request, responseTimeout, hasLine);
     return response === "" ? "does not answer" : statusFailure(response.split("\n")[0]!);
   } catch (error) {
     return error instanceof ConnectionError
@@ -164,7 +164,7 @@ export function statusFailure(line: string): string | undefined {
 
 /** The remote addresses of a container's established and opening connections, one entry per connection. */
 export async function peersOf(container: string): Promise<string[]> {
-  return peersIn(await execute(container, ["cat", "/proc/net/tcp"]));
+  return parsePeers(await execute(container, ["cat", "/proc/net/tcp"]));
 }
 
 /** Whether HAProxy still has workers from before a reload, in addition to its master and the current worker. */
@@ -183,7 +183,7 @@ const [established, opening] = ["01", "02"];
  *
  * Source: https://docs.kernel.org/networking/proc_net_tcp.html
  */
-export function peersIn(text: string): string[] {
+export function parsePeers(text: string): string[] {
   return text.split("\n").flatMap((line) => {
     const [, , remote = "", state] = line.trim().split(/\s+/);
     const address = /^([0-9A-F]{8}):/.exec(remote)?.[1];

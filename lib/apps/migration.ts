@@ -6,7 +6,7 @@ import { onEach, onEngine } from "../docker/scope.ts";
 import { quoted, tell } from "../host/printable.ts";
 import { pollUntil } from "../host/run.ts";
 import { groupLabel, releaseRole, roleLabel } from "../naming/labels.ts";
-import { logEnding } from "./health.ts";
+import { describeLogTail } from "./health.ts";
 import { type InstanceState, instanceState, startContainer } from "./instances.ts";
 import type { AppRelease, ReleaseCommand, ReleaseInput } from "./releaseInput.ts";
 
@@ -36,7 +36,7 @@ export async function runMigration(
     await startContainer(container, `groups.${group}.app`);
     const state = await waitForExit(container, timeout, stopTimeout);
     if (state.isRunning || state.exitCode !== 0) {
-      const log = await logEnding(container, shownLines);
+      const log = await describeLogTail(container, shownLines);
       throw new Error(`${setting}: the command ${describeEnding(state, timeout)}. ${log}`);
     }
     const log = await containerLog(container, shownLines);

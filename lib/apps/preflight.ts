@@ -1,11 +1,11 @@
 /** Finds what would make the apps or the balancer fail halfway, before anything is created. */
 import type { PlacedMember } from "../cluster/plan/members.ts";
-import { takenPort, tryPublishing } from "../cluster/preflight/ports.ts";
-import type { WantedStack } from "../cluster/preflight/singleEngine.ts";
+import { portInUseError, tryPublishing } from "../cluster/preflight/ports.ts";
+import type { DesiredStack } from "../cluster/preflight/singleEngine.ts";
 import { nameConflicts } from "../cluster/preflight/takenNames.ts";
 import { engine } from "../docker/api.ts";
 import { chosenEngine } from "../docker/context.ts";
-import { isEngineHere } from "../docker/engineInfo.ts";
+import { isEngineOnThisHost } from "../docker/engineInfo.ts";
 import type { FoundContainer, Inventory } from "../docker/found.ts";
 import { chooseBuilder, neededFeature } from "../docker/images/builder.ts";
 import { onEngine } from "../docker/scope.ts";
@@ -16,12 +16,12 @@ import type { Names } from "../naming/names.ts";
 import { balancedApps, balancerGroup } from "../settings/apps/groups.ts";
 import { wantedPorts } from "../settings/apps/ports.ts";
 import type { Settings } from "../settings/types.ts";
-import { lineErrors } from "./balancer/deliver.ts";
+import { customLineErrors } from "./balancer/deliver.ts";
 import { builtImage } from "./builtImage.ts";
 import type { GroupApp } from "./plan/groupApps.ts";
 
-export interface WantedApps extends Pick<
-  WantedStack,
+export interface DesiredApps extends Pick<
+  DesiredStack,
   "names" | "fallbacks" | "agents" | "recorded"
 > {
   readonly settings: Settings;
@@ -34,28 +34,28 @@ export function needsDockerClient({ groups, startAfterPowerLoss }: Settings): bo
 }
 
 /** What this machine's docker client, or this kind of engine, cannot do for the apps. */
-export async function findCapabilityErrors(wanted: WantedApps): Promise<string[]> {
+export async function findCapabilityErrors(wanted: DesiredApps): Promise<string[]> {
   const errors = [...(await buildErrors(wanted)), ...(await socketErrors(wanted))];
   return errors.filter((error) => error !== undefined);
 }
 
 /** What conflicts with the apps or the balancer on the engines. */
-export async function findConflicts(wanted: WantedApps, inventory: Inventory): Promise<string[]> {
+export async function findConflicts(wanted: DesiredApps, inventory: Inventory): Promise<string[]> {
   const { settings, agents, names } = wanted;
   if (settings.swarm === "services") return [];
-  const dataErrors = takenData(settings, agents.joiners, names, inventory.foreign);
+  const dataErrors = volumeConflicts(settings, agents.joiners, names, inventory.foreign);
   if (settings.engines.length > 0) return dataErrors;
   const { containers } = inventory;
   const images = agents.joiners.map(({ container }) => container.image);
   return [
     ...dataErrors,
-    ...((await isEngineHere()) ? await balancerPortErrors(settings, containers) : []),
+    ...((await isEngineOnThisHost()) ? await balancerPortErrors(settings, containers) : []),
     ...(await haproxyLineErrors(settings, containers, images)),
   ];
 }
 
 /** Checks only images that the stack does not have yet, so that deploying other changes needs no BuildKit. */
-async function buildErrors(wanted: WantedApps): Promise<string[]> {
+async function buildErrors(wanted: DesiredApps): Promise<string[]> {
   const errors: string[] = [];
   for (const { name: group, app } of wanted.settings.groups) {
     const build = app?.build;
@@ -70,7 +70,7 @@ async function buildErrors(wanted: WantedApps): Promise<string[]> {
 }
 
 /** The scheduler starts jobs through the engine's socket. */
-async function socketErrors({ settings, apps }: WantedApps): Promise<(string | undefined)[]> {
+async function socketErrors({ settings, apps }: DesiredApps): Promise<(string | undefined)[]> {
   const jobs = apps.filter(({ app }) => app.schedule !== undefined);
   const errors = jobs.map(({ group, instances: [job] }) => {
     const engine = settings.engines.find(({ name }) => name === job?.engine);
@@ -91,7 +91,7 @@ async function socketErrors({ settings, apps }: WantedApps): Promise<(string | u
  *
  * @param joiners volumes are named after their resources, which in another program have the cluster's name as a prefix.
  */
-export function takenData(
+export function volumeConflicts(
   { groups }: Pick<Settings, "groups">,
   joiners: readonly Pick<PlacedMember, "id" | "group">[],
   { prefix }: Pick<Names, "prefix">,
@@ -116,7 +116,7 @@ async function balancerPortErrors(
       if (code === undefined) return [];
       return code === "EADDRNOTAVAIL"
         ? `balancer.address is ${address}, which is not an address of this host; choose one of them`
-        : takenPort(setting, address, port, code);
+        : portInUseError(setting, address, port, code);
     },
   );
   return [...new Set((await Promise.all(errors)).flat())];
@@ -132,7 +132,7 @@ export async function haproxyLineErrors(
     (container) => container.isRunning && container.labels[groupLabel] === balancerGroup,
   );
   if (balancer === undefined || running === undefined) return [];
-  const errors = await lineErrors(running.id, balancer, balancedApps(groups), subnet);
+  const errors = await customLineErrors(running.id, balancer, balancedApps(groups), subnet);
   if (errors.length === 0) return [];
   const path = `/containers/${running.id}/json`;
   const { Config } = (await engine({ method: "GET", path })) as { Config: { Image: string } };

@@ -16,7 +16,7 @@ import {
   commandType,
   containerType,
   imageType,
-  nameIn,
+  nameFromUrn,
   type Outputs,
   type RecordedResource,
   serviceType,
@@ -65,7 +65,7 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
             type === wanted &&
             [appType, appServiceType].some((parent) => urn.includes(`${parent}$`)),
         )
-        .map(({ urn, outputs = {} }) => [nameIn(urn), read(outputs)]),
+        .map(({ urn, outputs = {} }) => [nameFromUrn(urn), read(outputs)]),
     );
   const containers = resources.flatMap(({ type, outputs = {} }) =>
     type === containerType ? [recordedInstance(outputs)] : [],
@@ -80,7 +80,7 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
     ({ labels }) => labels.get(roleLabel) === releaseRole,
   );
   const release =
-    resources.find(({ urn, type }) => type === commandType && nameIn(urn) === releaseName)
+    resources.find(({ urn, type }) => type === commandType && nameFromUrn(urn) === releaseName)
       ?.outputs ?? {};
   return {
     apps: byLabel(memberLabel, containers),

@@ -39,7 +39,7 @@ export interface Refusal {
   /** One or more sentences. */
   readonly reason: string;
   /** Whether the instance exited by itself. It may depend on another instance that was not ready yet. */
-  readonly hasEnded: boolean;
+  readonly hasExited: boolean;
 }
 
 /** What a release changes: the containers, by ID, and the routing to them. Calls take effect in order. */
@@ -63,13 +63,13 @@ export interface Site {
    *
    * @throws as soon as the signal aborts.
    */
-  tryOut(container: string, signal: AbortSignal): Promise<Refusal | undefined>;
+  checkCandidates(container: string, signal: AbortSignal): Promise<Refusal | undefined>;
   /** Waits for the health checks of released containers, and says what is wrong with those that fail. */
   findUnhealthy(containers: readonly string[]): Promise<readonly string[]>;
   /** Routes a group's name to these containers, or to the standby containers while none of these is running. */
   route(group: string, containers: readonly string[], standby: readonly string[]): Promise<void>;
   /** Switches the balancers to the declared instances, for all apps at the same moment. */
-  changeOver(): Promise<void>;
+  switchOver(): Promise<void>;
   /** Waits until a container has finished its requests, up to its app's stop timeout. */
   drain(container: string): Promise<void>;
 }
@@ -128,7 +128,7 @@ class Release {
       const conflicting = declared.flatMap((id) => this.#conflictsOf(id));
       const nonConflicting = this.#fallback().filter((id) => !conflicting.includes(id));
       await site.setReleased([...new Set([...declared, ...nonConflicting])]);
-      await site.changeOver();
+      await site.switchOver();
     } catch (error) {
       const isInterrupted = this.#signal.aborted && error === this.#signal.reason;
       throw rollbackError(error, isInterrupted, await this.#rollBack());
@@ -192,12 +192,12 @@ class Release {
         this.#signal.throwIfAborted();
         await this.#site.start(id);
       }
-      const rejection = await this.#site.tryOut(id, this.#signal);
+      const rejection = await this.#site.checkCandidates(id, this.#signal);
       if (rejection !== undefined) return void rejections.push(rejection);
       this.#passed.add(id);
       await this.#route(app);
     });
-    if (rejections.length === instances.length || rejections.some(({ hasEnded }) => !hasEnded)) {
+    if (rejections.length === instances.length || rejections.some(({ hasExited }) => !hasExited)) {
       throw new Error(rejections.map(({ reason }) => reason).join("\n"));
     }
   }

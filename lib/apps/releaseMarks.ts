@@ -5,7 +5,7 @@
  * a container can hold them: a refresh would record it, and the provider would set it back.
  */
 import { appRole, groupLabel, type Labels, memberLabel, roleLabel } from "../naming/labels.ts";
-import { readFiles, writeBeside } from "../cluster/containers/configVolume.ts";
+import { readFiles, writeAgentFiles } from "../cluster/containers/configVolume.ts";
 import { agentsAmong, type FoundContainer } from "../docker/found.ts";
 import { inspect } from "../docker/inventory.ts";
 import { onEngine } from "../docker/scope.ts";
@@ -43,7 +43,7 @@ export async function writeMarks(
     const content = JSON.stringify(
       Object.fromEntries(instances.map(({ id }) => [id, marks.get(id)])),
     );
-    await writeBeside(agent.id, [[marksFile, content]], labels);
+    await writeAgentFiles(agent.id, [[marksFile, content]], labels);
   });
 }
 

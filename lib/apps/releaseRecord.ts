@@ -5,7 +5,7 @@
  * so the release also writes the record into each engine's configuration volume as soon as a new version is serving.
  */
 import type { Labels } from "../naming/labels.ts";
-import { readFiles, writeBeside } from "../cluster/containers/configVolume.ts";
+import { readFiles, writeAgentFiles } from "../cluster/containers/configVolume.ts";
 import { agentsAmong, type FoundContainer } from "../docker/found.ts";
 import { type NamedEngine, onEngine } from "../docker/scope.ts";
 import { isMap, parseJson } from "../host/json.ts";
@@ -71,7 +71,7 @@ export async function storeRecord(
   labels: Labels,
 ): Promise<void> {
   const writes = agentOfEachEngine(containers).map(({ id, engine }) =>
-    onEngine(engine, () => writeBeside(id, [[recordFile, JSON.stringify(record)]], labels)),
+    onEngine(engine, () => writeAgentFiles(id, [[recordFile, JSON.stringify(record)]], labels)),
   );
   await Promise.all(writes);
 }

@@ -2,7 +2,7 @@
 import { listOwnContainers } from "../docker/inventory.ts";
 import { onEach } from "../docker/scope.ts";
 import { tell } from "../host/printable.ts";
-import { checkLines } from "./balancing.ts";
+import { validateCustomLines } from "./balancing.ts";
 import { addPreviousAssets } from "./files.ts";
 import { release } from "./release.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
@@ -26,7 +26,7 @@ export async function runRelease(
   signal: AbortSignal,
 ): Promise<ReleaseRecord> {
   const { labels, apps } = input;
-  await checkLines(input.balancing);
+  await validateCustomLines(input.balancing);
   const engines = [...input.engines, ...(await removedEngines(input, recorded.engines))];
   const containers = (await onEach(engines, () => listOwnContainers(labels))).flat();
   const previous = await latestRecord(recorded, containers);

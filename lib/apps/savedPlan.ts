@@ -1,6 +1,6 @@
 /** What a saved plan says about the images of apps, whose tags may have moved since it was reviewed. */
 import { readFileSync } from "node:fs";
-import { imageType, unknownText } from "../naming/resourceTypes.ts";
+import { imageType, unknownString } from "../naming/resourceTypes.ts";
 import { isMap, parseJson } from "../host/json.ts";
 
 /** Source: https://github.com/pulumi/pulumi/blob/v3.276.0/sdk/go/common/apitype/plan.go */
@@ -37,6 +37,6 @@ export function plannedTriggers(
   const { adds, updates, deletes }: InputDiff = found["goal"]["inputDiff"] ?? {};
   if (Array.isArray(deletes) && deletes.includes("pullTriggers")) return [];
   const triggers = adds?.["pullTriggers"] ?? updates?.["pullTriggers"] ?? recorded;
-  const isKnown = (value: unknown) => typeof value === "string" && value !== unknownText;
+  const isKnown = (value: unknown) => typeof value === "string" && value !== unknownString;
   return Array.isArray(triggers) && triggers.every(isKnown) ? (triggers as string[]) : undefined;
 }

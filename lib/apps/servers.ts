@@ -1,18 +1,18 @@
 /** HAProxy's statistics about the instances that it sends requests to. */
 import { execute } from "../docker/exec.ts";
-import { askThrough, connectFrom } from "../docker/tunnel.ts";
+import { requestThroughTunnel, connectFrom } from "../docker/tunnel.ts";
 import { statusPort } from "../settings/apps/ports.ts";
 
 /** @param balancer the name of the balancer's container. */
 export async function balancedServers(balancer: string): Promise<BalancedServer[]> {
   const response = await readStatistics(balancer, "servers").catch(() => undefined);
-  if (response !== undefined) return serversIn(response);
+  if (response !== undefined) return parseServers(response);
   // The balancer has an older version's configuration until the next `up`.
   return JSON.parse(await execute(balancer, ["balancer", "servers"])) as BalancedServer[];
 }
 
 export async function openConnections(balancer: string): Promise<OpenConnections> {
-  return connectionsIn(await readStatistics(balancer, "frontends"));
+  return parseConnections(await readStatistics(balancer, "frontends"));
 }
 
 /** The certificate of a host, as the balancer has it. */
@@ -54,7 +54,11 @@ const selections = { frontends: 1, servers: 4 };
 
 async function readStatistics(balancer: string, of: keyof typeof selections): Promise<string> {
   const connection = await connectFrom(balancer, "127.0.0.1", statusPort);
-  const response = await askThrough(connection, `show stat -1 ${selections[of]} -1\n`, 5000);
+  const response = await requestThroughTunnel(
+    connection,
+    `show stat -1 ${selections[of]} -1\n`,
+    5000,
+  );
   if (/^\s*# /.test(response)) return response;
   throw new Error(`HAProxy does not answer in ${balancer}`);
 }
@@ -79,7 +83,7 @@ export interface BalancedServer {
   readonly failed: number;
 }
 
-export function serversIn(response: string): BalancedServer[] {
+export function parseServers(response: string): BalancedServer[] {
   return rowsIn(response).map((column) => {
     const [, address = "", port] = /^(.*):(.*)$/.exec(column("addr")) ?? [];
     // Configured servers are named `INSTANCE:HOST:PORT`; the balancer's Go program adds `MEMBER_ADDRESS:PORT`.
@@ -106,7 +110,7 @@ export interface OpenConnections {
   readonly most: number;
 }
 
-export function connectionsIn(response: string): OpenConnections {
+export function parseConnections(response: string): OpenConnections {
   const frontends = rowsIn(response).map((column) => ({
     open: Number(column("scur")),
     most: Number(column("slim")),
@@ -117,7 +121,7 @@ export function connectionsIn(response: string): OpenConnections {
 }
 
 /** Merges the statistics of several balancers by instance; undefined if none responded. */
-export function serversOfAll(
+export function mergeServers(
   responses: readonly (readonly BalancedServer[])[],
 ): BalancedServer[] | undefined {
   if (responses.length === 0) return undefined;
@@ -134,7 +138,7 @@ export function serversOfAll(
 }
 
 /** The connections of several balancers together; undefined if none answers. */
-export function connectionsOfAll(
+export function mergeConnections(
   responses: readonly OpenConnections[],
 ): OpenConnections | undefined {
   if (responses.length === 0) return undefined;
@@ -149,7 +153,7 @@ function sum<Key extends string>(
 }
 
 /** All balancers have the same certificates, but only the one that has tried to order one knows why it is missing. */
-export function certificatesOfAll(
+export function mergeCertificates(
   responses: readonly (readonly HostCertificate[])[],
 ): HostCertificate[] | undefined {
   return responses[0]?.map((first) => {

@@ -5,7 +5,7 @@ import { type SwarmTasksInput, waitForTasks } from "../cluster/swarm/convergence
 import { localViews } from "../cluster/swarm/members.ts";
 import { engine, query } from "../docker/api.ts";
 import { execute } from "../docker/exec.ts";
-import { listInSwarm, readSwarm, type SwarmTask, taskLog } from "../docker/swarm.ts";
+import { listSwarmObjects, readSwarm, type SwarmTask, taskLog } from "../docker/swarm.ts";
 import { quoted } from "../host/printable.ts";
 import { pause } from "../host/run.ts";
 import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
@@ -79,11 +79,11 @@ export async function waitForTraffic(input: ServiceTraffic): Promise<void> {
  * Waits like {@link waitForTraffic}, and then stops the previous instances. Pulumi deletes their service only if the
  * rest of the `up` succeeds, and balancers do not exclude them forever.
  */
-export async function takeOver(input: ServiceTraffic): Promise<void> {
+export async function replacePreviousService(input: ServiceTraffic): Promise<void> {
   await waitForTraffic(input);
   const current = input.services.map(({ name }) => name);
   const serviceLabels = { ...input.labels, [roleLabel]: appRole, [groupLabel]: input.group };
-  const services = await listInSwarm("service", serviceLabels);
+  const services = await listSwarmObjects("service", serviceLabels);
   for (const { id } of services.filter(({ name }) => !current.includes(name))) {
     const { Version, Spec } = (await engine({ method: "GET", path: `/services/${id}` })) as {
       readonly Version: { readonly Index: number };

@@ -6,7 +6,7 @@ import { inspect } from "../docker/inventory.ts";
 import { stopContainer } from "../docker/requests.ts";
 import { onEngine } from "../docker/scope.ts";
 import { tell } from "../host/printable.ts";
-import { forEachParallel, inTurn } from "../host/run.ts";
+import { forEachParallel, serializeByKey } from "../host/run.ts";
 import { groupLabel, memberLabel, stopFirstLabel } from "../naming/labels.ts";
 import { switchTraffic } from "./balancing.ts";
 import { drain } from "./drain.ts";
@@ -58,7 +58,7 @@ export class DockerSite implements Site {
   /** The last route of each group. */
   readonly #routes = new Map<string, unknown>();
   /** Apps advance concurrently, but files and routes are written one after the other. */
-  readonly #inTurn = inTurn();
+  readonly #serializeByKey = serializeByKey();
   #marks: ReleaseMarks | undefined;
   #switchedAt = 0;
 
@@ -117,7 +117,7 @@ export class DockerSite implements Site {
     await onEngine(engine, async () => {
       const hasVolumes = details.volumes.length > 0 || this.#apps.get(group)?.sharedVolumes;
       if (hasVolumes && !isReleased && !this.#passed.has(id)) {
-        await this.#inTurn(group, () => installStagedFiles(id));
+        await this.#serializeByKey(group, () => installStagedFiles(id));
       }
       await startContainer(id, `groups.${group}.app`);
     });
@@ -152,7 +152,7 @@ export class DockerSite implements Site {
     const all = [...this.#found.keys()];
     const marks = new Map(all.map((id) => [id, released.includes(id)]));
     const others = all.filter((id) => !marks.get(id));
-    return this.#inTurn(this, async () => {
+    return this.#serializeByKey(this, async () => {
       // In this order Docker never restarts a container that is not marked as released, wherever this process is
       // killed.
       await this.#setRestartPolicy(others, false);
@@ -175,10 +175,10 @@ export class DockerSite implements Site {
   }
 
   record(groups: readonly string[]): Promise<void> {
-    return this.#inTurn(this, () => this.#args.record(groups));
+    return this.#serializeByKey(this, () => this.#args.record(groups));
   }
 
-  async tryOut(id: string, signal: AbortSignal): Promise<Refusal | undefined> {
+  async checkCandidates(id: string, signal: AbortSignal): Promise<Refusal | undefined> {
     const instance = this.#declared.get(id)!;
     const { isReleased, details } = this.#found.get(id)!;
     const { passedChecks } = this.#args;
@@ -188,7 +188,7 @@ export class DockerSite implements Site {
     const isKnown = isSameCheck && isReleased && details.isRunning;
     const failure = isKnown ? undefined : await awaitHealthy(instance, signal);
     if (failure !== undefined) {
-      return { hasEnded: failure.hasEnded, reason: await describeFailure(instance, failure) };
+      return { hasExited: failure.hasExited, reason: await describeFailure(instance, failure) };
     }
     this.#passed.add(id);
     return undefined;
@@ -229,7 +229,7 @@ export class DockerSite implements Site {
       const { check } = this.#asReleased(id);
       return { container: id, check, isStandby: standby.includes(id) };
     });
-    return this.#inTurn(group, async () => {
+    return this.#serializeByKey(group, async () => {
       if (isDeepStrictEqual(instances, this.#routes.get(group))) return;
       this.#routes.delete(group);
       for (const { container, engine } of this.#apps.get(group)!.proxies ?? []) {
@@ -239,7 +239,7 @@ export class DockerSite implements Site {
     });
   }
 
-  async changeOver(): Promise<void> {
+  async switchOver(): Promise<void> {
     const { balancing, apps, labels } = this.#args.input;
     if (balancing !== undefined) await switchTraffic(balancing, apps, labels);
     this.#switchedAt = Date.now();

@@ -1,6 +1,6 @@
 /** Decides which image the tag of an app stands for in one run of the program. A tag can move at any time. */
 import { isDeepStrictEqual } from "node:util";
-import { unknownText } from "../naming/resourceTypes.ts";
+import { unknownString } from "../naming/resourceTypes.ts";
 import { UserError } from "../host/errors.ts";
 import { currentImage, isSameImage } from "../docker/images/currentImage.ts";
 import type { RegistryLogin } from "../docker/images/logins.ts";
@@ -9,7 +9,7 @@ import {
   type ImagePullInput,
   pullImage,
   repositoryOf,
-  unknownIfRefused,
+  ignoreEngineError,
 } from "../docker/images/pull.ts";
 import { pullTriggers, type RecordedImage } from "./recorded.ts";
 
@@ -37,7 +37,7 @@ export interface ResolvedTag {
 export async function resolveTag(lookup: TagLookup): Promise<ResolvedTag> {
   const { image, recorded, login, followsTag, planned, mayPull } = lookup;
   const unchanged = { triggers: recorded.triggers };
-  if (image === unknownText) return unchanged;
+  if (image === unknownString) return unchanged;
   // Somebody may have removed the image since, and Pulumi would keep using its ID.
   if (mayPull && (await findImage(recorded.id)) === undefined) await pullImage(lookup, login);
   const isImmutable = /@|^sha256:/.test(image);
@@ -58,7 +58,9 @@ export async function resolveTag(lookup: TagLookup): Promise<ResolvedTag> {
  */
 export async function stableId(id: string, deployed: string | undefined): Promise<string> {
   if (deployed === undefined || deployed === id) return id;
-  return (await isSameImage(await findImage(id).catch(unknownIfRefused), deployed)) ? deployed : id;
+  return (await isSameImage(await findImage(id).catch(ignoreEngineError), deployed))
+    ? deployed
+    : id;
 }
 
 async function pullAsPlanned(lookup: TagLookup, triggers: readonly string[]): Promise<ResolvedTag> {

@@ -1,6 +1,6 @@
 import { refuseBlockingContainers, type TeardownInput } from "../cluster/teardown/teardown.ts";
 import { onEach } from "../docker/scope.ts";
-import { keepUnnamedData } from "./dataFolders.ts";
+import { migrateAnonymousVolumes } from "./dataFolders.ts";
 import { awaitRunningRelease } from "./releaseLock.ts";
 
 /** Set by `npm stop`, which does the same as {@link prepareDestroy} before it calls Pulumi, and has options for it. */
@@ -17,5 +17,5 @@ export async function prepareDestroy(input: TeardownInput): Promise<void> {
   if (process.env[preparedVariable]) return;
   await awaitRunningRelease(labels);
   await refuseBlockingContainers(input);
-  await onEach(engines, () => keepUnnamedData(labels));
+  await onEach(engines, () => migrateAnonymousVolumes(labels));
 }

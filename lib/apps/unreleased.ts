@@ -14,7 +14,9 @@ export function unreleasedNote(instance: string, released: string | undefined): 
 }
 
 /** The short IDs of the released containers by instance, parsed from the notes among a preview's messages. */
-export function unreleasedIn(messages: readonly string[]): ReadonlyMap<string, string | undefined> {
+export function parseUnreleasedNotes(
+  messages: readonly string[],
+): ReadonlyMap<string, string | undefined> {
   const note =
     /^(\S+) has a container that the last `up` did not release\.(?: It succeeds (\S+)\.)?$/;
   const matches = messages.flatMap((message) => [note.exec(message.trim()) ?? []]);

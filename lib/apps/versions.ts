@@ -9,7 +9,7 @@ import {
   type EngineImage,
   findImage,
   hasUnknownOrigin,
-  nameOnEngine,
+  normalizeImageName,
   registryDigests,
 } from "../docker/images/pull.ts";
 import { inspect, listImages, stackImage } from "../docker/inventory.ts";
@@ -198,7 +198,7 @@ export async function removeOldImages(
     (await findImage(reference)) ?? (await findImage(reference.split("@").at(-1)!));
   const findAll = async (images: readonly AppImage[]) =>
     (await Promise.all(images.map(findByReference))).filter((image) => image !== undefined);
-  const known = new Set(imagesOf(earlier).map(({ name }) => nameOnEngine(name)));
+  const known = new Set(imagesOf(earlier).map(({ name }) => normalizeImageName(name)));
   await onEach(engines, async () => {
     // The images of jobs and of the scheduler belong to no version.
     const containers = await engine({ method: "GET", path: "/containers/json?all=1" });

@@ -82,7 +82,7 @@ async function send(
   try {
     const response = await withSlot(async (connection) => {
       const signal = AbortSignal.timeout(timeout);
-      const version = await versionFor(connection, signal);
+      const version = await negotiateVersion(connection, signal);
       const options = { method, path: `/v${version}${path}`, signal, headers };
       return await exchange(connection, options, content);
     });
@@ -160,7 +160,7 @@ const negotiatedVersions = new WeakMap<EngineConnection, string>();
  * The newest API version that both sides support. Like the docker client, this function reads the engine's version from
  * a ping response (https://docs.docker.com/reference/api/engine/#versioned-api-and-sdk).
  */
-export async function versionFor(
+export async function negotiateVersion(
   connection: EngineConnection,
   signal: AbortSignal,
 ): Promise<string> {

@@ -5,7 +5,7 @@ import { engine, EngineError, query } from "./api.ts";
 import { chosenEngine } from "./context.ts";
 import { defaultHost, parseEngineHost } from "./host.ts";
 
-export interface EngineFacts {
+export interface EngineInfo {
   readonly name: string;
   readonly kernel: string;
   /** For example `Docker Desktop`. */
@@ -27,9 +27,9 @@ export interface EngineFacts {
  * @param host this host, and the names of the interfaces in this network namespace.
  * @param hasListener whether a process in this network namespace listens on the socket; undefined: unknown.
  */
-export function whyElsewhere(
-  engine: EngineFacts,
-  host: Pick<EngineFacts, "name" | "kernel"> & { readonly interfaces: readonly string[] },
+export function remoteEngineReason(
+  engine: EngineInfo,
+  host: Pick<EngineInfo, "name" | "kernel"> & { readonly interfaces: readonly string[] },
   hasListener: boolean | undefined,
 ): string | undefined {
   if (engine.isRootless) return "runs rootless, in a network namespace of its own";
@@ -45,7 +45,7 @@ export function whyElsewhere(
 }
 
 interface EngineDetails {
-  readonly facts: EngineFacts;
+  readonly facts: EngineInfo;
   /** Milliseconds by which the engine's clock is ahead of this machine's. */
   readonly clockOffset: number;
   readonly interfaces: string[];
@@ -54,7 +54,7 @@ interface EngineDetails {
 const detailsByHost = new Map<string, Promise<EngineDetails>>();
 
 /** Information about the engine's host, cached per engine. Throws like {@link engine}. */
-export async function engineFacts(): Promise<EngineFacts> {
+export async function engineInfo(): Promise<EngineInfo> {
   return (await cachedDetails()).facts;
 }
 
@@ -80,7 +80,7 @@ async function fetchDetails(): Promise<EngineDetails> {
     readonly Network[],
   ];
   const options = (info.SecurityOptions ?? []).map((option) => option.split(",")[0]);
-  const facts: EngineFacts = {
+  const facts: EngineInfo = {
     name: info.Name,
     kernel: info.KernelVersion,
     system: info.OperatingSystem,
@@ -120,13 +120,13 @@ function localSocket(): string | undefined {
  * Why the engine is outside this host or its network namespace, as the rest of a sentence. Undefined if the engine is
  * local or does not respond.
  */
-export async function engineElsewhere(): Promise<string | undefined> {
+export async function whyEngineIsRemote(): Promise<string | undefined> {
   try {
     const socket = localSocket();
     if (socket === undefined) return undefined;
     const { facts, interfaces } = await cachedDetails();
     const host = { name: hostname(), kernel: release(), interfaces };
-    return whyElsewhere(facts, host, hasListener(socket));
+    return remoteEngineReason(facts, host, hasListener(socket));
   } catch (error) {
     if (error instanceof EngineError || error instanceof UserError) return undefined;
     throw error;
@@ -137,8 +137,8 @@ export async function engineElsewhere(): Promise<string | undefined> {
  * Whether the engine is on this Linux host, in its network namespace. Also true for an unresponsive engine behind a
  * local socket.
  */
-export async function isEngineHere(): Promise<boolean> {
-  return localSocket() !== undefined && (await engineElsewhere()) === undefined;
+export async function isEngineOnThisHost(): Promise<boolean> {
+  return localSocket() !== undefined && (await whyEngineIsRemote()) === undefined;
 }
 
 function readInterfaces(): string[] {

@@ -108,7 +108,7 @@ export interface InspectedContainer {
 }
 
 /** The objects that belong to other states of a stack with the same name. */
-export type Namesakes = Pick<Inventory, "containers" | "networks" | "volumes">;
+export type SameNameObjects = Pick<Inventory, "containers" | "networks" | "volumes">;
 
 /** The objects of a state on the engine, and all networks. */
 export interface Inventory {
@@ -123,14 +123,14 @@ export interface Inventory {
     readonly images: readonly string[];
   };
   /** These objects also count as foreign. */
-  readonly namesakes: Namesakes;
+  readonly namesakes: SameNameObjects;
   readonly networks: readonly FoundNetwork[];
   readonly images: readonly FoundImage[];
   readonly volumes: readonly FoundVolume[];
 }
 
 /** The running containers with agents, the seed's first. */
-export function agentsThatRun(containers: readonly FoundContainer[]): FoundContainer[] {
+export function runningAgentContainers(containers: readonly FoundContainer[]): FoundContainer[] {
   return agentsAmong(containers).filter(({ isRunning }) => isRunning);
 }
 

@@ -57,7 +57,8 @@ export async function readInventories(
     onEngine(engines[0], listNetworks),
   ]);
 
-  const isOwn = (container: FoundContainer) => owns(owner, container) && isOfProgram(container);
+  const isOwn = (container: FoundContainer) =>
+    owns(owner, container) && isManagedContainer(container);
   const isOwnVolume = ({ name, labels }: FoundVolume) => owns(owner, { id: name, labels });
   const anyState = labelsOf(owner.labels[projectLabel], owner.labels[stackLabel]);
   const isNamesake = ({ labels }: Pick<FoundVolume, "labels">) => carries(labels, anyState);
@@ -81,7 +82,7 @@ export async function readInventories(
     },
     namesakes: {
       containers: containers.filter(
-        (container) => isNamesake(container) && isOfProgram(container) && !isOwn(container),
+        (container) => isNamesake(container) && isManagedContainer(container) && !isOwn(container),
       ),
       networks: networks.filter((network) => isNamesake(network) && !owns(owner, network)),
       volumes: volumes.filter((volume) => isNamesake(volume) && !isOwnVolume(volume)),
@@ -101,7 +102,7 @@ async function requireReachable(target: NamedEngine): Promise<void> {
  * Whether the Pulumi program or one of its commands created a labelled container. A user's container created from the
  * stack's image inherits the labels, but has no role. Service tasks belong to Swarm.
  */
-export function isOfProgram({ labels }: FoundContainer): boolean {
+export function isManagedContainer({ labels }: FoundContainer): boolean {
   return labels[roleLabel] !== undefined && labels["com.docker.swarm.task.id"] === undefined;
 }
 

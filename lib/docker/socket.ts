@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { chosenEngine } from "./context.ts";
 import { defaultHost, defaultSocket, parseEngineHost } from "./host.ts";
-import { engineFacts, isEngineHere } from "./engineInfo.ts";
+import { engineInfo, isEngineOnThisHost } from "./engineInfo.ts";
 
 /**
  * The path of the engine's socket on the engine's own host, from where a container can mount it. The engine does not
@@ -18,10 +18,10 @@ export async function engineSocket(): Promise<string | undefined> {
 async function socketInAddress(): Promise<string | undefined> {
   const address = parseEngineHost(chosenEngine()?.host ?? defaultHost)!;
   if (address.kind === "ssh" && address.socket !== undefined) return address.socket;
-  const { isRootless, name } = await engineFacts();
+  const { isRootless, name } = await engineInfo();
   if (address.kind === "unix") {
     // Otherwise the socket is forwarded, as that of Docker Desktop is.
-    const isOnThisHost = isRootless ? name === hostname() : await isEngineHere();
+    const isOnThisHost = isRootless ? name === hostname() : await isEngineOnThisHost();
     if (isOnThisHost) return address.path;
   }
   return isRootless ? undefined : defaultSocket;

@@ -65,7 +65,7 @@ export interface SwarmPart {
 /** @throws EngineError when the engine does not answer, is not a manager, or the Swarm has no leader. */
 export async function readSwarm({ network, labels }: SwarmPart): Promise<Swarm> {
   const [services, tasks, nodes] = await Promise.all([
-    listInSwarm("service", labels),
+    listSwarmObjects("service", labels),
     list("/tasks", labels) as Promise<readonly ApiTask[]>,
     listNodes(),
   ]);
@@ -73,7 +73,7 @@ export async function readSwarm({ network, labels }: SwarmPart): Promise<Swarm> 
 }
 
 /** @param labels only objects with all of these labels are listed. Default: no filter. */
-export async function listInSwarm(
+export async function listSwarmObjects(
   kind: keyof typeof paths,
   labels: FoundLabels = {},
 ): Promise<SwarmObject[]> {
@@ -93,7 +93,7 @@ export async function listInSwarm(
   }));
 }
 
-export async function removeEach(objects: readonly SwarmObject[]): Promise<void> {
+export async function removeSwarmObjects(objects: readonly SwarmObject[]): Promise<void> {
   for (const { kind, id } of objects) await removeIfExists(`${paths[kind]}/${id}`);
 }
 

@@ -101,7 +101,7 @@ function parseFailureReason(output: string): string {
  * @param isComplete default: the answer ends with the connection.
  * @returns the data received so far.
  */
-export async function askThrough(
+export async function requestThroughTunnel(
   stream: Duplex,
   request: string,
   timeout: number,

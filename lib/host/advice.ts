@@ -5,7 +5,7 @@
 import { isInstalled } from "./packageFolder.ts";
 
 /** Names the stack of the running npm script, also for the processes that it starts. */
-export const commandStack = "SERF_COMMAND_STACK";
+export const commandStackVariable = "SERF_COMMAND_STACK";
 
 /** Chooses the wording for the standalone program, or for a program with `SerfCluster`. */
 export function byUsage(standalone: string, inProgram: string): string {
@@ -19,7 +19,7 @@ export function stackTitle(name: string): string {
 
 /** A `pulumi config` command. After an npm script, Pulumi itself may not be on the `PATH`, and has no stack selected. */
 export function configCommand(verb: "set" | "rm", args: string): string {
-  const stack = isInstalled ? undefined : process.env[commandStack];
+  const stack = isInstalled ? undefined : process.env[commandStackVariable];
   return stack === undefined
     ? `pulumi config ${verb} ${args}`
     : `npm run pulumi -- config ${verb} --stack ${stack} ${args}`;

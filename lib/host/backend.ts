@@ -2,14 +2,14 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, statSync } from "node:fs";
 import { homedir, hostname, userInfo } from "node:os";
 import { join } from "node:path";
-import { ownFolder, projectPlaces } from "./projectFiles.ts";
+import { ownFolder, projectLocations } from "./projectFiles.ts";
 
 /**
  * Identifies the current Pulumi backend: its URL without credentials and options. A file backend also gets the host
  * name and, after `#`, the folder's inode number, because a clone can be moved and another created at the same path.
  */
 export function backendName(env: NodeJS.ProcessEnv): string {
-  const configuredUrl = env["PULUMI_BACKEND_URL"] || projectPlaces().backend || loginIn(env);
+  const configuredUrl = env["PULUMI_BACKEND_URL"] || projectLocations().backend || loginIn(env);
   const address = configuredUrl || "https://api.pulumi.com";
   if (!URL.canParse(address)) return address;
   const { protocol, host, pathname } = new URL(address);
@@ -32,7 +32,7 @@ export function isSameBackend(first: string, second: string): boolean {
  * Whether a state that is missing from this backend is lost, rather than stored elsewhere. The same stack name can
  * exist in each Pulumi Cloud organization, and in each Azure account.
  */
-export function isLostIn(currentBackend: string, backend: string): boolean {
+export function isStateLost(currentBackend: string, backend: string): boolean {
   return /^(file|s3|gs):/.test(currentBackend) && isSameBackend(backend, currentBackend);
 }
 

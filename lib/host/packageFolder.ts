@@ -35,7 +35,7 @@ export function pluginPath(path: string): string {
  * The command line that runs a helper script from `programs`, with its arguments. If this package is installed, the
  * JavaScript in `prelude` runs before the script is loaded.
  */
-export function programLine(program: string, prelude = ""): string {
+export function scriptCommand(program: string, prelude = ""): string {
   if (!isInstalled) {
     const file = program.replace(/^\w+/, "programs/$&.ts");
     return `node --import=./lib/host/compileCache.mjs ${file}`;
@@ -114,7 +114,7 @@ const advice =
  * environment variable, because Pulumi prints the command line of a failed command.
  */
 export const packagesCommand = () => ({
-  line: programLine(
+  line: scriptCommand(
     "packages",
     "process.once('uncaughtException', () => { console.log(process.env.SERF_ADVICE); process.exit(1); }); ",
   ),

@@ -20,7 +20,9 @@ export async function printResult(main: () => unknown): Promise<void> {
 type Command = (input: never) => unknown;
 
 /** Runs a helper script with the JSON on its standard input. If it has subcommands, the first argument selects one. */
-export function answerInput(handler: Command | Readonly<Record<string, Command>>): Promise<void> {
+export function runWithStdinInput(
+  handler: Command | Readonly<Record<string, Command>>,
+): Promise<void> {
   return printResult(async () => {
     const input = JSON.parse(await text(process.stdin)) as never;
     return await (typeof handler === "function" ? handler : selectCommand(handler))(input);

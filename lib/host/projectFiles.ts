@@ -6,7 +6,7 @@ import { parse } from "yaml";
 import { UserError } from "./errors.ts";
 
 /** The locations configured in Pulumi.yaml. Throws like {@link readYaml}. */
-export function projectPlaces() {
+export function projectLocations() {
   // A unit test or an inline program may run in any folder.
   const text = existsSync("Pulumi.yaml") ? readYaml("Pulumi.yaml") : "{}";
   const { backend, stackConfigDir } = parse(text) as {
@@ -39,11 +39,11 @@ export function projectName(): string {
 }
 
 export function configFile(stack: string): string {
-  return join(projectPlaces().stackFolder, `Pulumi.${stack}.yaml`);
+  return join(projectLocations().stackFolder, `Pulumi.${stack}.yaml`);
 }
 
 export function configFiles(): string[] {
-  const { stackFolder } = projectPlaces();
+  const { stackFolder } = projectLocations();
   // Pulumi creates the folder with the first file.
   const names = existsSync(stackFolder) ? readdirSync(stackFolder) : [];
   return names

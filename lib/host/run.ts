@@ -105,7 +105,7 @@ export async function forEachParallel<T>(
 }
 
 /** Returns a function that serializes work by key: each call waits until earlier work has succeeded or failed. */
-export function inTurn(): (key: unknown, work: () => Promise<void>) => Promise<void> {
+export function serializeByKey(): (key: unknown, work: () => Promise<void>) => Promise<void> {
   const last = new Map<unknown, Promise<void>>();
   return (key, work) => {
     const next = (last.get(key) ?? Promise.resolve()).then(work, work);

@@ -37,7 +37,7 @@ export const appRole = "app";
 export const releaseRole = "release";
 export const jobRole = "job";
 export const schedulerRole = "clock";
-export const portRole = "port";
+export const portProxyRole = "port";
 export const proxyRole = "proxy";
 
 /** Whether a container with this role runs the user's code, and so may have the user's data. */
@@ -159,7 +159,7 @@ export function originLabels({ owner, backend }: OwnershipRecord): Record<string
   return { [creatorLabel]: owner, ...(backend !== undefined && { [backendLabel]: backend }) };
 }
 
-export function leaseLabels(
+export function ownershipLabels(
   labels: Labels,
   { owner, backend, ttl, ports }: OwnershipRecord,
 ): Record<string, string> {

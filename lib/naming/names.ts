@@ -107,7 +107,7 @@ export function placeOf({ name }: { readonly name: string }): string {
 }
 
 /** The name of a per-engine resource. `engine` is undefined in a single-engine stack. */
-export function nameOn(engine: { readonly name: string } | undefined, name: string): string {
+export function perEngineName(engine: { readonly name: string } | undefined, name: string): string {
   return engine === undefined ? name : `${name}-${engine.name}`;
 }
 

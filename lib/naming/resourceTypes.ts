@@ -29,7 +29,7 @@ export const protectionType = "serf:cluster:Protection";
 export const seedType = "serf:cluster:Seed";
 export const serfImageType = "serf:cluster:SerfImage";
 export const storageType = "serf:cluster:Storage";
-export const swarmLeaseType = "serf:swarm:Lease";
+export const swarmOwnershipType = "serf:swarm:Lease";
 
 /** A resource in a state. A program that reads its own state gets only the outputs from Pulumi. */
 export interface RecordedResource {
@@ -48,7 +48,7 @@ export interface RecordedResource {
 
 export type Outputs = Readonly<Record<string, unknown>>;
 
-export function nameIn(urn: string): string {
+export function nameFromUrn(urn: string): string {
   return urn.split("::").at(-1)!;
 }
 
@@ -60,9 +60,9 @@ export function labelIn({ labels }: Outputs, label: string): string | undefined 
  * The Pulumi SDK's placeholder for a string that is unknown during a preview because another resource provides it
  * (`unknownValue` in https://github.com/pulumi/pulumi/blob/v3.276.0/sdk/nodejs/runtime/rpc.ts).
  */
-export const unknownText = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
+export const unknownString = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
 /** Marks a composed string as unknown if any of its parts is unknown. */
 export function orUnknown(text: string): string {
-  return text.includes(unknownText) ? unknownText : text;
+  return text.includes(unknownString) ? unknownString : text;
 }

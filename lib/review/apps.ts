@@ -1,7 +1,7 @@
 /** Describes the effect of a preview on the apps, in sentences. */
 import { entryOf } from "../apps/dataGuard.ts";
 import { irreversibleNote } from "../apps/releaseOutcome.ts";
-import { unreleasedIn } from "../apps/unreleased.ts";
+import { parseUnreleasedNotes } from "../apps/unreleased.ts";
 import { isMap } from "../host/json.ts";
 import {
   appLabel,
@@ -10,7 +10,7 @@ import {
   groupLabel,
   jobRole,
   labelsIn,
-  portRole,
+  portProxyRole,
   releaseRole,
   roleLabel,
   stopFirstLabel,
@@ -56,7 +56,7 @@ const actionPhrases = [
  */
 export function stepsSinceRelease(preview: Preview): PreviewStep[] {
   const { steps = [] } = preview;
-  const unreleased = unreleasedIn(messagesOf(preview));
+  const unreleased = parseUnreleasedNotes(messagesOf(preview));
   const isUnreleased = (step: PreviewStep) =>
     partsOf(step.urn).type === containerType && unreleased.has(instanceOf(step));
   const groups = new Set(steps.filter(isUnreleased).map((step) => labelsOf(step).get(groupLabel)));
@@ -118,7 +118,9 @@ export function appNotes(steps: readonly PreviewStep[]): string[] {
 export function siteWarnings(steps: readonly PreviewStep[], isUnderMaintenance = false): string[] {
   const balancers = steps
     .flatMap(instancesIn)
-    .filter(({ count, role, group }) => count > 0 && group === balancerGroup && role !== portRole);
+    .filter(
+      ({ count, role, group }) => count > 0 && group === balancerGroup && role !== portProxyRole,
+    );
   const isRemoved = balancers.length > 0 && balancers.every(({ action }) => action === "delete");
   return [
     ...(isRemoved ? ["The balancer is removed: the site goes down."] : []),
@@ -169,7 +171,7 @@ function volumesIn(state: PreviewStep["oldState"]): [string, string][] {
 /** Describes what happens to the balancers and, if there are several, to their port proxies. */
 function balancerNotes(changes: readonly InstanceChange[]): string[] {
   const balancerChanges = changes.filter(({ group }) => group === balancerGroup);
-  const portProxies = balancerChanges.filter(({ role }) => role === portRole);
+  const portProxies = balancerChanges.filter(({ role }) => role === portProxyRole);
   // All members have volumes.
   const areReplaced = (candidates: readonly InstanceChange[]) =>
     candidates.some(({ action }) => action === "replace" || action === "renew");

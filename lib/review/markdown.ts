@@ -1,5 +1,5 @@
 /** A review of a preview in Markdown, for a pull request or a terminal. */
-import { unknownText } from "../naming/resourceTypes.ts";
+import { unknownString } from "../naming/resourceTypes.ts";
 import { codeBlock, inertLine } from "../host/inert.ts";
 import { onOneLine } from "../host/printable.ts";
 import { formatTable, markdownTable, wrapCells } from "../host/table.ts";
@@ -138,7 +138,7 @@ function linesOf(steps: readonly PreviewStep[]): string[] {
 
 function valueChange({ oldState, newState }: PreviewStep, property: string): string {
   const oldAndNew = [oldState, newState].map((state) => state?.inputs?.[property]);
-  const shown = oldAndNew.map((value) => (value === unknownText ? "(known after up)" : value));
+  const shown = oldAndNew.map((value) => (value === unknownString ? "(known after up)" : value));
   return shown.every(isReadable) ? `: ${shown.join(" → ")}` : "";
 }
 

@@ -9,7 +9,7 @@ import { balancerGroup } from "../settings/apps/groups.ts";
 import {
   actionOf,
   changedProperties,
-  engineNameOf,
+  dockerNameOf,
   inputsOf,
   partsOf,
   type PreviewStep,
@@ -30,7 +30,7 @@ export interface MemberChange {
   readonly isNext?: boolean;
 }
 
-/** @param drift how running members have drifted, by name; see `driftIn`. */
+/** @param drift how running members have drifted, by name; see `parseDriftNotes`. */
 export function memberChanges(
   steps: readonly PreviewStep[],
   drift: ReadonlyMap<string, string>,
@@ -53,7 +53,7 @@ export function memberChanges(
 
 function balancerIn(step: PreviewStep): string[] {
   const group = labelsIn(inputsOf(step)["labels"]).get(groupLabel);
-  return group === balancerGroup ? [engineNameOf(step)] : [];
+  return group === balancerGroup ? [dockerNameOf(step)] : [];
 }
 
 function memberChange(step: PreviewStep, reloaded: ReadonlySet<string>): MemberChange | undefined {
@@ -63,7 +63,7 @@ function memberChange(step: PreviewStep, reloaded: ReadonlySet<string>): MemberC
   if (role !== "seed" && role !== "joiner" && role !== "host") return undefined;
   const fate = outcomeOf(step, reloaded.has(labels.get(groupLabel) ?? "") ? "reloads" : "stays");
   const reasons = fate === "restarts" ? changedProperties(step) : [];
-  return fate && { name: engineNameOf(step), role, fate, reasons };
+  return fate && { name: dockerNameOf(step), role, fate, reasons };
 }
 
 function outcomeOf(step: PreviewStep, inPlaceOutcome: MemberOutcome): MemberOutcome | undefined {
@@ -121,7 +121,7 @@ function hostProcessChange(step: PreviewStep, isProcessChanged: boolean): Member
   const outcomeWithoutRestart = isChanged ? "reloads" : "stays";
   const inPlaceOutcome = reasons.length > 0 ? "restarts" : outcomeWithoutRestart;
   const fate = outcomeOf(step, inPlaceOutcome);
-  return fate && { name: engineNameOf(step), role: "host", fate, reasons: reasons.sort() };
+  return fate && { name: dockerNameOf(step), role: "host", fate, reasons: reasons.sort() };
 }
 
 /** The groups of container agents whose configuration is rewritten with different content. */

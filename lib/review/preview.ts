@@ -1,7 +1,7 @@
 /** The inputs of a review: Pulumi's preview output, the pull request and the policy violations. */
 import { readFileSync } from "node:fs";
 import { compareNames } from "../serf/members.ts";
-import { type RecordedResource, unknownText } from "../naming/resourceTypes.ts";
+import { type RecordedResource, unknownString } from "../naming/resourceTypes.ts";
 import { parseJson } from "../host/json.ts";
 
 export interface PreviewStep {
@@ -27,7 +27,7 @@ type Inputs = Readonly<Record<string, unknown>>;
 
 /** Whether a value is Pulumi's placeholder for an unknown or secret value of any type. */
 export function isHidden(value: unknown): boolean {
-  return value === unknownText || value === "[secret]";
+  return value === unknownString || value === "[secret]";
 }
 
 /**
@@ -43,7 +43,7 @@ export function inputsOf({ oldState, newState }: PreviewStep): Inputs {
 }
 
 /** The name of a resource on the Docker engine, or else in Pulumi. */
-export function engineNameOf(step: PreviewStep): string {
+export function dockerNameOf(step: PreviewStep): string {
   const { name } = inputsOf(step);
   return typeof name === "string" && !isHidden(name) ? name : partsOf(step.urn).name;
 }
@@ -164,7 +164,7 @@ export function refusal(violations: readonly PolicyViolation[]): string {
 }
 
 /** Whether a preview failed only because of policy violations, so that it can still be reviewed. */
-export function isRefusedOnly(
+export function failedOnlyByPolicy(
   { diagnostics = [] }: Preview,
   violations: readonly PolicyViolation[],
 ): boolean {

@@ -5,12 +5,12 @@ import { serviceType } from "../naming/resourceTypes.ts";
 import {
   actionOf,
   changedPaths,
-  engineNameOf,
+  dockerNameOf,
   inputsOf,
   partsOf,
   type PreviewStep,
 } from "./preview.ts";
-import { getsOtherKeys, lostData, type Summary, tableOf } from "./verdict.ts";
+import { receivesNewKeys, dataLossWarnings, type Summary, tableOf } from "./verdict.ts";
 
 const onEachNode = "one on each node";
 
@@ -58,7 +58,7 @@ function serviceChange(step: PreviewStep): ServiceChange | undefined {
     same: "untouched",
   } as const;
   return {
-    name: engineNameOf(step),
+    name: dockerNameOf(step),
     before: membersOf(before),
     after: membersOf(after),
     fate: outcomes[action],
@@ -98,10 +98,10 @@ export function serviceSummary(steps: readonly PreviewStep[]): Summary | undefin
       ? []
       : [[name, members, describeChange(change), reasons.join(", ")]];
   });
-  const rotates = steps.some((step) => getsOtherKeys(step, "key-rotation"));
+  const rotates = steps.some((step) => receivesNewKeys(step, "key-rotation"));
   return {
     verdict: serviceVerdict(changes),
-    warnings: [...steps.flatMap(lostData), ...serviceWarnings(changes)],
+    warnings: [...steps.flatMap(dataLossWarnings), ...serviceWarnings(changes)],
     notes: rotates
       ? ["The gossip key rotates in the running members before their tasks are replaced."]
       : [],

@@ -1,11 +1,11 @@
 /** The summary at the top of a review, most severe first, and its wording for members in containers. */
 import { commandType, networkType, volumeType } from "../naming/resourceTypes.ts";
-import { driftIn } from "../cluster/observe/observedCluster.ts";
+import { parseDriftNotes } from "../cluster/observe/observedCluster.ts";
 import { type MemberChange, memberChanges, rolloutSteps } from "./members.ts";
 import {
   actionOf,
   changedProperties,
-  engineNameOf,
+  dockerNameOf,
   messagesOf,
   partsOf,
   type Preview,
@@ -43,7 +43,7 @@ const outcomePhrases: Readonly<
 /** @param maxUnavailable how many members a change may take down at once; undefined: all. */
 export function memberSummary(preview: Preview, maxUnavailable: number | undefined): Summary {
   const { steps = [] } = preview;
-  const drift = driftIn(messagesOf(preview));
+  const drift = parseDriftNotes(messagesOf(preview));
   const changes = memberChanges(steps, drift);
   const rollout = rolloutSteps(changes, maxUnavailable);
   const row = ({ name, fate, reasons }: MemberChange, when: string) => {
@@ -58,12 +58,15 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
   ];
   const rotates = steps.some(
     (step) =>
-      getsOtherKeys(step, "storage") ||
+      receivesNewKeys(step, "storage") ||
       (isCommand(step, "secrets-gossip-key") && actionOf(step) === "replace"),
   );
   return {
     verdict: verdict(changes, maxUnavailable),
-    warnings: [...steps.flatMap(lostData), ...downtimeWarnings(steps, changes, maxUnavailable)],
+    warnings: [
+      ...steps.flatMap(dataLossWarnings),
+      ...downtimeWarnings(steps, changes, maxUnavailable),
+    ],
     notes: rotates ? ["The gossip key rotates; no member leaves for that."] : [],
     table: tableOf(["member", "what happens", "when", "why"], rows),
   };
@@ -117,9 +120,9 @@ function replacesNetwork(step: PreviewStep): boolean {
 }
 
 /** Warns of a step that deletes data or replaces the network. */
-export function lostData(step: PreviewStep): string[] {
+export function dataLossWarnings(step: PreviewStep): string[] {
   const { urn, oldState } = step;
-  const name = engineNameOf({ op: step.op, urn, ...(oldState && { oldState }) });
+  const name = dockerNameOf({ op: step.op, urn, ...(oldState && { oldState }) });
   if (replacesNetwork(step)) return [`The network ${name} is replaced, and every member with it.`];
   const isGone = ["delete", "replace"].includes(actionOf(step) ?? "");
   if (!isGone || partsOf(urn).type !== volumeType || oldState?.retainOnDelete) return [];
@@ -135,7 +138,7 @@ function isCommand({ urn }: PreviewStep, wanted: string): boolean {
 }
 
 /** Whether the named command runs again with different keys, which it reads from standard input. */
-export function getsOtherKeys(step: PreviewStep, name: string): boolean {
+export function receivesNewKeys(step: PreviewStep, name: string): boolean {
   return (
     isCommand(step, name) &&
     actionOf(step) === "update" &&

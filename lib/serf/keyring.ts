@@ -46,7 +46,7 @@ export function keyringFile(keys: readonly string[]): string {
 }
 
 /** The keys in a keyring file, the encrypting one first. Empty if the file is missing or invalid. */
-export function keysIn(file: string | undefined): readonly string[] {
+export function parseKeyring(file: string | undefined): readonly string[] {
   const keys = parseJson(file ?? "[]");
   return Array.isArray(keys) && keys.every((key) => typeof key === "string") ? keys : [];
 }
@@ -65,7 +65,7 @@ export function sealFile(part: SealedPart): string {
 type Seal = Readonly<{ generation: string; files: readonly string[]; sum: string }>;
 
 /** @param volumeFiles all files of the volume, by name; `files` are those of the part. */
-export function sealOf(
+export function createSeal(
   volumeFiles: ReadonlyMap<string, string>,
   files: readonly string[],
   generation: string,

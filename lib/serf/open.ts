@@ -6,7 +6,7 @@ import type { RpcOptions } from "./connection.ts";
 import { SerfRpc } from "./rpc.ts";
 
 /** Connects to an agent on this host, by its loopback port. */
-export function toHostAgent(port: number): Duplex {
+export function connectToHostAgent(port: number): Duplex {
   return connect({ host: "127.0.0.1", port }).unref();
 }
 

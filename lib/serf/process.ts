@@ -46,7 +46,7 @@ export interface AgentProcess {
 
 export type ProcessIdentity = Pick<AgentProcess, "pid" | "born">;
 
-export function livingAgent(dir: string): AgentProcess | undefined {
+export function readRunningAgent(dir: string): AgentProcess | undefined {
   try {
     const recorded = JSON.parse(readFileSync(agentFiles(dir).process, "utf8")) as AgentProcess;
     return isRunning(recorded) ? recorded : undefined;
@@ -66,7 +66,7 @@ export interface AgentStartup extends Pick<AgentProcess, "args" | "generation"> 
 }
 
 export function runningHostAgent(dir: string) {
-  const agent = livingAgent(dir);
+  const agent = readRunningAgent(dir);
   return (
     agent && {
       /** Whether the agent was started with these parameters, so that at most its configuration file differs. */
@@ -88,8 +88,8 @@ export function linkOf(path: string): string | undefined {
 }
 
 /** Whether the running agent has its files in another folder, because this clone is a copy of the agent's clone. */
-export function isOfAnotherFolder(dir: string): boolean {
-  const agent = livingAgent(dir);
+export function runsInAnotherFolder(dir: string): boolean {
+  const agent = readRunningAgent(dir);
   // Unknown without /proc, or for another user's process.
   const folder = agent && linkOf(`/proc/${agent.pid}/cwd`);
   return folder !== undefined && folder !== realpathSync(dir);
@@ -137,8 +137,8 @@ export async function startAgent(
 }
 
 /** Makes the running agent reload its configuration file, which applies what needs no restart. */
-export function rereadConfig(dir: string): void {
-  const agent = livingAgent(dir);
+export function reloadAgentConfig(dir: string): void {
+  const agent = readRunningAgent(dir);
   if (agent !== undefined) signal(agent.pid, "SIGHUP");
 }
 
@@ -155,13 +155,13 @@ async function advanceClock(snapshot: string): Promise<void> {
 }
 
 export async function stopAgent(dir: string): Promise<void> {
-  const agent = livingAgent(dir);
-  if (agent !== undefined) await endAgent(agent);
+  const agent = readRunningAgent(dir);
+  if (agent !== undefined) await terminateAgent(agent);
   await rm(agentFiles(dir).process, { force: true });
 }
 
 /** Sends SIGTERM, which makes the agent leave the cluster, then SIGKILL. Fails if the agent belongs to another user. */
-export async function endAgent(agent: ProcessIdentity): Promise<void> {
+export async function terminateAgent(agent: ProcessIdentity): Promise<void> {
   for (const name of ["SIGTERM", "SIGKILL"] as const) {
     if (isRunning(agent)) signal(agent.pid, name);
     const deadline = Date.now() + stopGrace * 1000;

@@ -8,19 +8,19 @@ import { basename, dirname, join, resolve } from "node:path";
 import { portsIn, tcpListen } from "../host/procNet.ts";
 import { labelsOf } from "../naming/labels.ts";
 import { type Names, namesOf, project } from "../naming/names.ts";
-import { agentsThatRun, type FoundContainer } from "../docker/found.ts";
+import { runningAgentContainers, type FoundContainer } from "../docker/found.ts";
 import { listContainers } from "../docker/inventory.ts";
 import { firstAnswer } from "../host/run.ts";
 import { startTimeOf } from "../host/startTime.mjs";
-import { openWithFiles, toHostAgent } from "./open.ts";
+import { openWithFiles, connectToHostAgent } from "./open.ts";
 import { SerfRpc } from "./rpc.ts";
 import { tokenPath } from "./config.ts";
 import {
   agentFiles,
-  endAgent,
+  terminateAgent,
   isAgentCommand,
   linkOf,
-  livingAgent,
+  readRunningAgent,
   type ProcessIdentity,
   stopAgent,
 } from "./process.ts";
@@ -33,19 +33,20 @@ export interface StackAgent {
 }
 
 export interface FoundAgent extends RunningAgent {
-  readonly belonging: Belonging;
+  readonly belonging: AgentOwnership;
   /** Whether the files in this clone's folder belong to this agent. */
   readonly isHere: boolean;
 }
 
 export async function findAgents({ name, dir, token }: StackAgent): Promise<FoundAgent[]> {
-  const localPid = livingAgent(dir)?.pid;
+  const localPid = readRunningAgent(dir)?.pid;
   const agents = runningAgents(name);
   const stackToken = agents.length === 0 ? undefined : await token();
   return await Promise.all(
     agents.map(async (agent) => {
       const isHere = agent.pid === localPid;
-      const belonging = stackToken === undefined ? "unknown" : await belongingOf(agent, stackToken);
+      const belonging =
+        stackToken === undefined ? "unknown" : await checkAgentOwnership(agent, stackToken);
       return { ...agent, isHere, belonging: isHere && belonging === "unknown" ? "own" : belonging };
     }),
   );
@@ -54,17 +55,17 @@ export async function findAgents({ name, dir, token }: StackAgent): Promise<Foun
 /** @returns all agents with this name that were running. Agents of other stacks keep running. */
 export async function stopStackAgent(agent: StackAgent): Promise<FoundAgent[]> {
   const agents = await findAgents(agent);
-  if (!agents.some(isForeignHere)) await stopAgent(agent.dir);
+  if (!agents.some(isForeignAgentInClone)) await stopAgent(agent.dir);
   for (const { belonging, isHere, dir, ...identity } of agents) {
     if (belonging !== "own" || isHere) continue;
-    await endAgent(identity);
+    await terminateAgent(identity);
     if (dir !== undefined) await removeFiles(dir);
   }
   return agents;
 }
 
 /** Whether this clone's folder has the agent of another stack with the same name, in another state. */
-export function isForeignHere({ isHere, belonging }: FoundAgent): boolean {
+export function isForeignAgentInClone({ isHere, belonging }: FoundAgent): boolean {
   return isHere && belonging !== "own";
 }
 
@@ -77,13 +78,15 @@ export async function removeFiles(dir: string): Promise<void> {
 /** The agent of a stack for which only the folder is known. The token is read from the stack's containers. */
 export function agentIn(dir: string): StackAgent {
   const stack = basename(dir);
-  const token = async () => await tokenIn(await listContainers(labelsOf(project, stack)));
+  const token = async () => await readRpcToken(await listContainers(labelsOf(project, stack)));
   return { name: namesOf(project, stack).host, dir, token };
 }
 
 /** Reads the RPC token of a stack from the first of its containers that answers. */
-export async function tokenIn(containers: readonly FoundContainer[]): Promise<string | undefined> {
-  return await firstAnswer(agentsThatRun(containers), async ({ name }) => {
+export async function readRpcToken(
+  containers: readonly FoundContainer[],
+): Promise<string | undefined> {
+  return await firstAnswer(runningAgentContainers(containers), async ({ name }) => {
     const { rpc, files } = await openWithFiles(name, [tokenPath], { timeout: 3000 });
     await rpc.close();
     return files.get(tokenPath);
@@ -121,16 +124,16 @@ export function abandonedAgents({ host, hostAgentDir }: Names) {
   });
 }
 
-export type Belonging = "own" | "foreign" | "unknown";
+export type AgentOwnership = "own" | "foreign" | "unknown";
 
 /**
  * Determines whether an agent belongs to the stack with this RPC token, which never changes. The token is only sent to
  * the agent if its token file is gone and its process belongs to this user, who can read the token anyway.
  */
-export async function belongingOf(
+export async function checkAgentOwnership(
   { pid, name, dir }: RunningAgent,
   token: string,
-): Promise<Belonging> {
+): Promise<AgentOwnership> {
   if (dir === undefined) return "unknown";
   const agentToken = tryReadFile(agentFiles(cwdOf(pid)).token);
   if (agentToken !== undefined) return agentToken === token ? "own" : "foreign";
@@ -138,7 +141,7 @@ export async function belongingOf(
   const port = user === process.getuid?.() ? rpcPortOf(pid) : undefined;
   if (port === undefined) return "unknown";
   try {
-    const rpc = await SerfRpc.open(toHostAgent(port), { name, token, timeout: 3000 });
+    const rpc = await SerfRpc.open(connectToHostAgent(port), { name, token, timeout: 3000 });
     await rpc.close();
     return "own";
   } catch {

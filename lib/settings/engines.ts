@@ -2,7 +2,7 @@ import { isAbsolute } from "node:path";
 import { allowedEngineHosts, formatEngineHost, parseEngineHost } from "../docker/host.ts";
 import type { NamedEngine } from "../docker/scope.ts";
 import { matching, type SettingsReader } from "./values/reader.ts";
-import { exactText, isPlainKey, readText, readTexts } from "./strings.ts";
+import { exactString, isPlainKey, readText, readStringMap } from "./strings.ts";
 
 export interface Engine extends NamedEngine {
   /** The labels that a group's `on` is matched against. Default: none. */
@@ -60,7 +60,7 @@ export function readEngines(reader: SettingsReader, key: string): Engine[] {
   const engines = reader.withinEach(key, engineKeys).flatMap((engineReader): Engine[] => {
     const [name, host] = (["name", "host"] as const).map((field) => {
       const isText =
-        readText(engineReader, field, engineReader.values[field] ?? "", exactText) !== undefined;
+        readText(engineReader, field, engineReader.values[field] ?? "", exactString) !== undefined;
       return isText ? engineReader.readRequired(field, engineSettings[field]) : undefined;
     });
     const { allowed, parse } = engineSettings.certPath;
@@ -92,7 +92,7 @@ const characters = "letters, digits, dots, dashes and underscores";
 /** See https://github.com/moby/swarmkit/blob/v2.0.0/manager/constraint/constraint.go for what Swarm allows. */
 export function readNodeLabels(reader: SettingsReader, key: string): Record<string, string> {
   const isLabel = (name: string) => /^[a-z_][\w.-]+$/i.test(name) && isPlainKey(name);
-  return readTexts(
+  return readStringMap(
     reader,
     key,
     {
@@ -100,6 +100,6 @@ export function readNodeLabels(reader: SettingsReader, key: string): Record<stri
       parse: (name) => (isLabel(name) ? name : undefined),
     },
     { allowed: `a string of ${characters}, for example ssd`, parse: matching(/^[\w.-]+$/) },
-    exactText,
+    exactString,
   );
 }

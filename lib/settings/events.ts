@@ -1,7 +1,7 @@
 import { eventErrors } from "../serf/eventLimits.ts";
 import { truth } from "./values/kinds.ts";
 import type { SettingsReader } from "./values/reader.ts";
-import { exactText, readText } from "./strings.ts";
+import { exactString, readText } from "./strings.ts";
 
 /** An event that is sent after the members have changed. */
 export interface DeclaredEvent {
@@ -16,8 +16,8 @@ export function readEvents(reader: SettingsReader, key: string): DeclaredEvent[]
   return reader.withinEach(key, "name, payload and coalesce").flatMap((eventReader) => {
     eventReader.refuseOthers(["name", "payload", "coalesce"]);
     const { name: rawName, payload: rawPayload = "" } = eventReader.values;
-    const name = readText(eventReader, "name", rawName, exactText);
-    const payload = readText(eventReader, "payload", rawPayload, exactText);
+    const name = readText(eventReader, "name", rawName, exactString);
+    const payload = readText(eventReader, "payload", rawPayload, exactString);
     const coalesce = eventReader.read("coalesce", false, truth);
     if (name === undefined || payload === undefined) return [];
     for (const error of eventErrors({ name, payload: Buffer.from(payload) })) {

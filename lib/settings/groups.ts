@@ -15,7 +15,7 @@ export interface JoinerGroup {
 }
 
 /** The group of the setting `joiners`. */
-export const plainGroup = "joiner";
+export const defaultGroup = "joiner";
 
 /** The maximum number of joiners in a stack: a Linux bridge has 1024 ports. */
 export const maxJoiners = 1000;

@@ -119,7 +119,7 @@ export const swarmSettings = {
 
 const changesOwnershipRecord = "an empty volume that nothing mounts is replaced";
 
-export const leaseSettings = {
+export const ownershipSettings = {
   owner: optionalText({
     description: "Who has the stack, in the list of `npm run stacks`",
     meaning: "who brought it up first",

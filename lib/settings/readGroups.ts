@@ -3,7 +3,7 @@ import { isMap } from "../host/json.ts";
 import { memberTags } from "../serf/config.ts";
 import { type AppGroup, appTags, readApp } from "./apps/groups.ts";
 import { readNodeLabels } from "./engines.ts";
-import { maxJoiners, plainGroup } from "./groups.ts";
+import { maxJoiners, defaultGroup } from "./groups.ts";
 import { imageSettings } from "./parts.ts";
 import { maxTagBytes, readTags, tagBytes } from "./tags.ts";
 import { readGiven, wholeNumber } from "./values/kinds.ts";
@@ -47,7 +47,7 @@ export function tagErrors(
     .map((group) => {
       const groupSubject = `groups.${group.name}.tags and tags take together`;
       return sizeError(
-        group.name === plainGroup ? "tags take" : groupSubject,
+        group.name === defaultGroup ? "tags take" : groupSubject,
         memberTags(group.name, common, { ...group.tags, ...appTags(group) }),
       );
     })

@@ -12,7 +12,7 @@ import { gossipKeyError, missingGossipKeyError } from "../serf/keyring.ts";
 import { hasInstances } from "./apps/app.ts";
 import { balancerGroup } from "./apps/groups.ts";
 import { appErrors } from "./apps/rules.ts";
-import { maxJoiners, plainGroup } from "./groups.ts";
+import { maxJoiners, defaultGroup } from "./groups.ts";
 import { tagErrors } from "./readGroups.ts";
 import type { DeploymentFacts, Settings } from "./types.ts";
 import { quote } from "./values/reader.ts";
@@ -27,7 +27,7 @@ export function contradictions(
   const { subnet, groups, hostAgent, hostAgentIn, rpcPort, gossipPort, gossipKey } = settings;
   const { dockerHost, dockerCertPath, publishAddress } = settings;
   const names = groups.map(({ name }) => name);
-  const reserved = { [plainGroup]: "joiners", [balancerGroup]: "balancer" };
+  const reserved = { [defaultGroup]: "joiners", [balancerGroup]: "balancer" };
   const joiners = groups.reduce((sum, { count }) => sum + count, 0);
   const hosts = hostAgent ? settings.engines.length : 0;
   return [
@@ -90,7 +90,7 @@ export function contradictions(
       ["0.0.0.0", subnet.gateway].includes(publishAddress) &&
       gossipPort === settings.hostAgentPort &&
       `gossipPort and hostAgentPort are both ${gossipPort}, but publishAddress is ${publishAddress}, ` +
-        `which includes the host's agent at ${subnet.gateway}; ${chooseOther("hostAgentPort", gossipPort)}`,
+        `which includes the host's agent at ${subnet.gateway}; ${otherPortAdvice("hostAgentPort", gossipPort)}`,
   ].filter((error) => typeof error === "string");
 }
 
@@ -105,7 +105,7 @@ function whyNoProcess({ dockerHost }: Settings, facts: DeploymentFacts): string 
 }
 
 /** The advice that ends an error message about an unusable port. */
-export function chooseOther(setting: string, port: number): string {
+export function otherPortAdvice(setting: string, port: number): string {
   const other = port < 65535 ? port + 1 : port - 1;
   return `choose another, for example ${assignment(setting, other)}`;
 }

@@ -4,7 +4,7 @@ import { allocate, auto, noUsedAddresses, together, type UsedAddresses } from ".
 import { balancedApps, balancerGroup, maxInstances } from "./apps/groups.ts";
 import { wantedPorts } from "./apps/ports.ts";
 import type { Engine } from "./engines.ts";
-import { plainGroup } from "./groups.ts";
+import { defaultGroup } from "./groups.ts";
 import { parseHandlers } from "./handlers.ts";
 import { contradictions } from "./rules.ts";
 import { table } from "./table.ts";
@@ -86,7 +86,7 @@ function resolveSettings(
   const defaultHostAgentKind = isLocal ? "process" : "container";
   const groupDefaults = { tags: {}, image: {}, on: {} };
   const allGroups = [
-    { ...groupDefaults, name: plainGroup, count: joiners },
+    { ...groupDefaults, name: defaultGroup, count: joiners },
     ...groups,
     ...(configured.balancer
       ? [{ ...groupDefaults, name: balancerGroup, count: configured.balancer.count ?? 1 }]

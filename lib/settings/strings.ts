@@ -27,17 +27,17 @@ export function texts(described: Described) {
 }
 
 /** A map from names to strings, as for {@link texts}. */
-export function textsByName(described: Described, names: Form<string>, values?: Form<string>) {
+export function stringMap(described: Described, names: Form<string>, values?: Form<string>) {
   return json<Readonly<Record<string, string>>>("object", {
     argument: "Readonly<Record<string, string>>",
     change: newInstances,
     ...described,
-    read: (reader, key) => readTexts(reader, key, names, values),
+    read: (reader, key) => readStringMap(reader, key, names, values),
   });
 }
 
 /** Reads a map from names to strings, and reports each invalid entry separately. */
-export function readTexts(
+export function readStringMap(
   reader: SettingsReader,
   key: string,
   names: Form<string>,
@@ -60,7 +60,7 @@ export function readTexts(
   return Object.fromEntries(entries);
 }
 
-/** @param spelling {@link plainText}, or {@link exactText} where only a string is allowed. */
+/** @param spelling {@link plainText}, or {@link exactString} where only a string is allowed. */
 export function readText(
   reader: SettingsReader,
   key: string,
@@ -138,7 +138,7 @@ export function isPlainKey(key: string): boolean {
 }
 
 /** The value if it was written as a string, otherwise undefined. */
-export function exactText(value: unknown): string | undefined {
+export function exactString(value: unknown): string | undefined {
   return typeof value === "string" && !pulumiDate.test(value) ? value : undefined;
 }
 
@@ -148,5 +148,5 @@ export function exactText(value: unknown): string | undefined {
  */
 function plainText(value: unknown): string | undefined {
   const isPlain = typeof value === "boolean" || Number.isSafeInteger(value);
-  return isPlain ? JSON.stringify(value) : exactText(value);
+  return isPlain ? JSON.stringify(value) : exactString(value);
 }

@@ -11,7 +11,7 @@ import { handlerForm, isInProject } from "./handlers.ts";
 import {
   allContainers,
   imageSettings,
-  leaseSettings,
+  ownershipSettings,
   limits,
   limitSettings,
   swarmSettings,
@@ -230,7 +230,7 @@ export const table = {
   retainData: flag(false, {
     description: "Whether the volume with the agents' data is kept when the stack is destroyed",
   }),
-  ...leaseSettings,
+  ...ownershipSettings,
   tuneKernel: flag(false, {
     description:
       "Whether the kernel's neighbour table may be enlarged to the size that the agents need",

@@ -1,7 +1,7 @@
 import { roleTag } from "../serf/config.ts";
 import { containerHead, packed, sum } from "../serf/eventLimits.ts";
 import { matching, type SettingsReader } from "./values/reader.ts";
-import { exactText, isPlainKey, readTexts } from "./strings.ts";
+import { exactString, isPlainKey, readStringMap } from "./strings.ts";
 
 /** Serf sends all tags of a member in 512 bytes of metadata (memberlist's MetaMaxSize). */
 export const maxTagBytes = 512;
@@ -18,7 +18,7 @@ const values = {
 };
 
 export function readTags(reader: SettingsReader, key: string): Record<string, string> {
-  return readTexts(reader, key, names, values, exactText);
+  return readStringMap(reader, key, names, values, exactString);
 }
 
 /** The bytes of a member's tags as Serf sends them; see `encodeTags` in its serf/serf.go. */

@@ -86,7 +86,7 @@ export function topologyErrors(
         const value = /^registry(User|Password)$/.test(key) ? "set" : quote(values[key]);
         return `${key} is ${value}, but ${topology}, and ${reason}; ${unsetAdvice(key)}`;
       }),
-    isSpread(settings) &&
+    isMultiHost(settings) &&
       settings.registry === undefined &&
       `${topology}, but registry is not set, from which the nodes pull the image; ` +
         `${setAdvice("registry", "registry.example:5000/serf")} with your own`,
@@ -118,7 +118,7 @@ export function topologyErrors(
 }
 
 /** Whether members run on several hosts: on several engines, or on the nodes of a Swarm. */
-export function isSpread({ engines, swarm }: Pick<Settings, "engines" | "swarm">): boolean {
+export function isMultiHost({ engines, swarm }: Pick<Settings, "engines" | "swarm">): boolean {
   return engines.length > 0 || swarm === "services";
 }
 
@@ -151,7 +151,7 @@ const emptyApp = readAll(appSettings, new SettingsReader({}));
 /** Errors for app settings that the topology does not support, without the app's key prefix. */
 export function appTopologyErrors(app: App, settings: Settings): string[] {
   const unsupported: Partial<Record<keyof App, string>> = {
-    ...(isSpread(settings) && unsupportedOnSeveralHosts),
+    ...(isMultiHost(settings) && unsupportedOnSeveralHosts),
     ...(settings.swarm === "services" && unsupportedAsServices),
   };
   // Without a balancer the HAProxy configuration lines are unused.
@@ -166,7 +166,7 @@ export function appTopologyErrors(app: App, settings: Settings): string[] {
 }
 
 export function balancerTopologyErrors(balancer: Balancer, settings: Settings): string[] {
-  if (!isSpread(settings)) return [];
+  if (!isMultiHost(settings)) return [];
   const { address, count, haproxy, stats, tls } = balancer;
   const isServices = settings.swarm === "services";
   const topology = isServices

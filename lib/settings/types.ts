@@ -46,7 +46,7 @@ export interface DeploymentFacts {
   /** The docker client's engine. Default: the one at the local socket. */
   readonly engine?: EngineHost | undefined;
   /**
-   * Why the engine is not on this Linux host although its address is local; see `whyElsewhere`. Default: no known
+   * Why the engine is not on this Linux host although its address is local; see `remoteEngineReason`. Default: no known
    * reason.
    */
   readonly elsewhere?: string | undefined;

@@ -10,12 +10,12 @@ import { parseJson } from "../../lib/host/json.ts";
 import {
   containerSpecIn,
   isAgent,
-  isMadeFrom,
-  isOfApp,
+  inputDependsOn,
+  belongsToApp,
   jsonIn,
   listIn,
   mapIn,
-  type Placed,
+  type StackResource,
   type StackRule,
   unknownValue,
   type Violation,
@@ -45,7 +45,7 @@ export const encryption: StackRule = {
     const hasContainers = resources.some(
       ({ type, inputs }) => type === containerType && isAgent(inputs),
     );
-    const services = resources.filter((item) => item.type === serviceType && !isOfApp(item));
+    const services = resources.filter((item) => item.type === serviceType && !belongsToApp(item));
     const withoutKeyring = services.filter(
       (service) => keyringsOf(service, resources).length === 0,
     );
@@ -65,27 +65,30 @@ export const encryption: StackRule = {
 };
 
 /** The secret that a service's containers get as their keyring. */
-function keyringsOf(service: Placed, resources: readonly Placed[]): readonly Placed[] {
+function keyringsOf(
+  service: StackResource,
+  resources: readonly StackResource[],
+): readonly StackResource[] {
   const files = listIn(containerSpecIn(service.inputs)["secrets"]).map(mapIn);
   const keyringFiles = files.filter(({ fileName }) => fileName === keyringFile);
   return resources.filter(
     (resource) =>
       resource.type === secretType &&
       keyringFiles.some(({ secretName }) => secretName === resource.inputs["name"]) &&
-      isMadeFrom(service, "taskSpec", [resource]),
+      inputDependsOn(service, "taskSpec", [resource]),
   );
 }
 
 /** Validates the keys in a command's `stdin` or in a keyring's `data`. */
 function keyViolations(
-  resource: Placed,
+  resource: StackResource,
   input: "stdin" | "data",
-  generated: readonly Placed[],
+  generated: readonly StackResource[],
 ): Violation[] {
   const { urn, inputs } = resource;
   const value = inputs[input];
   if (value === unknownValue) {
-    if (isMadeFrom(resource, input, generated)) return [];
+    if (inputDependsOn(resource, input, generated)) return [];
     return [{ urn, message: `${input} is not known, and nothing that it is made from is secret.` }];
   }
   const isKeyring = input === "data";

@@ -10,10 +10,10 @@ import {
 import {
   containerSpecIn,
   found,
-  isMadeFrom,
-  isOfApp,
+  inputDependsOn,
+  belongsToApp,
   jsonIn,
-  type Placed,
+  type StackResource,
   type StackRule,
   unknownValue,
 } from "./rule.ts";
@@ -38,9 +38,10 @@ export const images: StackRule = {
     const violations = resources.flatMap((resource) => {
       const { type, urn, inputs } = resource;
       const input = { [containerType]: "image", [imageType]: "name" }[type];
-      if (input === undefined || isOfApp(resource)) return [];
+      if (input === undefined || belongsToApp(resource)) return [];
       const image = inputs[input];
-      if (image === unknownValue && isMadeFrom(resource, input, [...built, ...pushed])) return [];
+      if (image === unknownValue && inputDependsOn(resource, input, [...built, ...pushed]))
+        return [];
       if (names.has(image) || (typeof image === "string" && pinnedImage.test(image))) return [];
       const allowed = "a name with a digest, an image ID, or an image that this stack builds";
       return [{ urn, message: found(input, image, allowed) }];
@@ -49,7 +50,7 @@ export const images: StackRule = {
       if (resource.type !== serviceType) return [];
       const { image } = containerSpecIn(resource.inputs);
       // An image gets its registry digest only when it is pushed.
-      if (image === unknownValue && isMadeFrom(resource, "taskSpec", pushed)) return [];
+      if (image === unknownValue && inputDependsOn(resource, "taskSpec", pushed)) return [];
       if (typeof image === "string" && registryDigest.test(image)) return [];
       const allowed = "a name in a registry with its digest";
       const message = found("taskSpec.containerSpec.image", image, allowed);
@@ -60,19 +61,25 @@ export const images: StackRule = {
 };
 
 /** The names of the images that the stack builds, including the tags it pushes for other Docker engines. */
-function namesOf(built: readonly Placed[], resources: readonly Placed[]): ReadonlySet<unknown> {
+function namesOf(
+  built: readonly StackResource[],
+  resources: readonly StackResource[],
+): ReadonlySet<unknown> {
   const names = new Set(built.map(({ inputs }) => inputs["name"]));
   names.delete(unknownValue);
   const tags = resources.filter(
     (resource) =>
       resource.type === tagType &&
-      (names.has(resource.inputs["sourceImage"]) || isMadeFrom(resource, "sourceImage", built)),
+      (names.has(resource.inputs["sourceImage"]) || inputDependsOn(resource, "sourceImage", built)),
   );
   return new Set([...names, ...tags.map(({ inputs }) => inputs["targetImage"])]);
 }
 
 /** Whether the image is built by the provider or by a command it depends on, or is one that the stack pushed. */
-function isBuilt({ inputs, dependencies }: Placed, resources: readonly Placed[]): boolean {
+function isBuilt(
+  { inputs, dependencies }: StackResource,
+  resources: readonly StackResource[],
+): boolean {
   if (inputs["build"] !== undefined) return true;
   return resources.some(({ urn, type, inputs: { create, stdin } }) => {
     if (!dependencies.includes(urn)) return false;

@@ -18,7 +18,7 @@ export interface Declared {
 }
 
 /** A resource with its dependencies in the stack. */
-export interface Placed extends Declared {
+export interface StackResource extends Declared {
   readonly dependencies: readonly string[];
   /** The URNs of the resources that each input depends on. */
   readonly sources: Readonly<Record<string, readonly string[]>>;
@@ -49,7 +49,7 @@ export interface StackRule extends Omit<ResourceRule, "types" | "check"> {
   /** The rule's own settings: whole numbers, with their defaults. */
   readonly settings?: Readonly<Record<string, number>>;
   readonly check: (
-    resources: readonly Placed[],
+    resources: readonly StackResource[],
     settings: Readonly<Record<string, number>>,
   ) => readonly Violation[];
 }
@@ -74,7 +74,7 @@ export function containerRule(rule: ContainerRule): ResourceRule {
     ...metadata,
     types: [containerType, ...(service ? [serviceType] : [])],
     check: (resource) => {
-      if (!ofApps && isOfApp(resource)) return [];
+      if (!ofApps && belongsToApp(resource)) return [];
       const { type, inputs } = resource;
       const findings =
         type === serviceType ? service!(containerSpecIn(inputs), inputs) : container(inputs);
@@ -84,12 +84,16 @@ export function containerRule(rule: ContainerRule): ResourceRule {
 }
 
 /** Users decide how their apps run: ordinary images expect to start as root and write to their root file system. */
-export function isOfApp({ urn }: Pick<Declared, "urn">): boolean {
+export function belongsToApp({ urn }: Pick<Declared, "urn">): boolean {
   return /serf:(cluster:App|swarm:AppService)\$/.test(urn);
 }
 
 /** Whether an input depends on one of these resources. */
-export function isMadeFrom({ sources }: Placed, input: string, from: readonly Placed[]): boolean {
+export function inputDependsOn(
+  { sources }: StackResource,
+  input: string,
+  from: readonly StackResource[],
+): boolean {
   return from.some(({ urn }) => sources[input]?.includes(urn));
 }
 

@@ -10,8 +10,8 @@ import {
 import {
   containerSpecIn,
   type Declared,
-  isMadeFrom,
-  isOfApp,
+  inputDependsOn,
+  belongsToApp,
   jsonIn,
   listIn,
   mapIn,
@@ -67,10 +67,10 @@ export const derivedSecrets: StackRule = {
         const { urn, type, inputs } = resource;
         const isService = type === serviceType;
         const derivedInputs = exposed[type]!.filter((input) =>
-          isMadeFrom(resource, input, isService ? nonDockerSecrets : all),
+          inputDependsOn(resource, input, isService ? nonDockerSecrets : all),
         );
         const possiblyDerivedInputs =
-          isService && derivedInputs.length === 0 && isMadeFrom(resource, "taskSpec", all)
+          isService && derivedInputs.length === 0 && inputDependsOn(resource, "taskSpec", all)
             ? unknownSpecFields(inputs)
             : [];
         return [
@@ -107,7 +107,7 @@ function hasUnknown(value: unknown): boolean {
  * images accept a password only that way, and `up` does not reject it.
  */
 function namedSecrets(resource: Declared): string[] {
-  if (isOfApp(resource)) return [];
+  if (belongsToApp(resource)) return [];
   const { type, inputs } = resource;
   const { env, commands, args } = containerSpecIn(inputs);
   const { data, dataRaw } = inputs;

@@ -8,7 +8,7 @@ import {
 } from "../../lib/naming/resourceTypes.ts";
 import { engineLabel } from "../../lib/naming/labels.ts";
 import { defaultLimits } from "../../lib/cluster/neighbourTable/demand.ts";
-import { isAgent, labelsIn, mapIn, type Placed, type StackRule } from "./rule.ts";
+import { isAgent, labelsIn, mapIn, type StackResource, type StackRule } from "./rule.ts";
 
 /** The settings allow 1000 joiners, a seed and the host's agent, or one on each node of a Swarm. */
 const mostMembers = 1002;
@@ -57,18 +57,18 @@ export const neighbourTable: StackRule = {
   },
 };
 
-function isMember({ type, inputs }: Placed): boolean {
+function isMember({ type, inputs }: StackResource): boolean {
   return type === hostAgentType || (type === containerType && isAgent(inputs));
 }
 
 /** The name of a member's engine; undefined if the stack has only one. */
-function engineOf({ inputs }: Placed): string | undefined {
+function engineOf({ inputs }: StackResource): string | undefined {
   const name = labelsIn(inputs).get(engineLabel);
   return typeof name === "string" ? name : undefined;
 }
 
 /** The number of members in a service. Counts as one if only the Swarm knows the number. */
-function countTasks({ type, inputs }: Placed): number {
+function countTasks({ type, inputs }: StackResource): number {
   if (type !== serviceType) return 0;
   const { replicas } = mapIn(mapIn(inputs["mode"])["replicated"]);
   return typeof replicas === "number" ? replicas : 1;

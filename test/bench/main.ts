@@ -7,7 +7,7 @@ import { UserError } from "../../lib/host/errors.ts";
 import { run } from "../../lib/host/run.ts";
 import { claimEntries, releaseEntries } from "../../lib/cluster/neighbourTable/limits.ts";
 import { main } from "../../cli/setup/main.ts";
-import { refuseTakenOptions } from "../../cli/setup/npmOptions.ts";
+import { rejectOptionsConsumedByNpm } from "../../cli/setup/npmOptions.ts";
 import { toolchain } from "../../cli/setup/toolchain.ts";
 import { compose } from "./contenders/compose.ts";
 import { limit } from "./contenders/limit.ts";
@@ -32,7 +32,7 @@ const neighbours = { entries: 16_384, generation: "bench" };
 type Options = ReturnType<typeof parseOptions>;
 
 await main(async () => {
-  await refuseTakenOptions("npm run bench", takesValue);
+  await rejectOptionsConsumedByNpm("npm run bench", takesValue);
   const options = parseOptions(process.argv.slice(2));
   if (options.render !== undefined) {
     const results = JSON.parse(await readFile(options.render, "utf8")) as Results;

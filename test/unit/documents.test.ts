@@ -93,7 +93,9 @@ describe("the checks", () => {
 
   test("resolve links from the document's folder", () => {
     expect(linkFaults("test/bench/README.md", "[results](results/results.md)")).toEqual([]);
-    expect(linkFaults("test/bench/README.md", "[results](test/bench/results/results.md)")).toHaveLength(1);
+    expect(
+      linkFaults("test/bench/README.md", "[results](test/bench/results/results.md)"),
+    ).toHaveLength(1);
   });
 
   test.each(["`npm run nothing`", "    npm run nothing -- --stack dev", "`npm check`"])(

@@ -45,7 +45,7 @@ describe("a stack that is up", () => {
 
   describe("in a preview without an engine", () => {
     beforeEach(() => {
-      engine.isReached = false;
+      engine.isReachable = false;
       vi.stubEnv("SERF_BUILDER_IMAGE", "another/go:1");
     });
 
@@ -110,7 +110,7 @@ describe("a stack without a configuration", () => {
   const places = ({ outputs }: Awaited<ReturnType<typeof deploy>>) => outputs["seed"];
 
   test("chooses by its name in a preview without an engine", async () => {
-    engine.isReached = false;
+    engine.isReachable = false;
     expect(places(await deploy({ preview: true, config: automatic }))).toEqual({
       name: "serf-test-seed",
       ip: "10.83.129.2",

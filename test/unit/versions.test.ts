@@ -68,9 +68,10 @@ describe("Go", () => {
 });
 
 test("Serf and the programs in Go are compiled in the same image", () => {
-  const images = ["docker", ...["balancer", "scheduler", "proxy"].map((name) => `components/apps/images/${name}`)].map((folder) =>
-    /^ARG BUILDER_IMAGE=.*$/m.exec(read(`${folder}/Dockerfile`))!.toString(),
-  );
+  const images = [
+    "docker",
+    ...["balancer", "scheduler", "proxy"].map((name) => `components/apps/images/${name}`),
+  ].map((folder) => /^ARG BUILDER_IMAGE=.*$/m.exec(read(`${folder}/Dockerfile`))!.toString());
   expect(new Set(images).size).toBe(1);
 });
 

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join, basename } from "node:path";
 import { loginIn, pulumiHome } from "../../../lib/host/backend.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { configFiles, projectPlaces, yamlText } from "../../../lib/host/projectFiles.ts";
+import { configFiles, projectLocations, yamlText } from "../../../lib/host/projectFiles.ts";
 import { run } from "../../../lib/host/run.ts";
 import { cached, pluginFolders, provide, toolFolder } from "../tools/cache.ts";
 import { isOnPath } from "../../../lib/host/searchPath.ts";
@@ -157,7 +157,7 @@ export function namedCloud(env = process.env, args = pulumiArguments(process.arg
   if (command !== undefined) return `\`pulumi ${command}\``;
   const candidates = [
     ...["PULUMI_BACKEND_URL", "PULUMI_CLOUD_SECRET_OVERRIDE"].map((name) => env[name]),
-    projectPlaces().backend,
+    projectLocations().backend,
     ...args,
     ...configFiles().map((file) => /^secretsprovider:.*/m.exec(yamlText(file) ?? "")?.[0]),
   ];

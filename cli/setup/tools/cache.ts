@@ -71,7 +71,7 @@ export function pluginFolders(home: string): string[] {
 }
 
 /** Moves all executables under `from`: resource plugins into the Pulumi home, everything else into `bin`. */
-export async function layOut(folder: string, from: string): Promise<void> {
+export async function installExecutables(folder: string, from: string): Promise<void> {
   const { bin, plugins } = toolFolder(folder);
   for (const file of await readdir(from, { recursive: true, withFileTypes: true })) {
     if (!file.isFile()) continue;

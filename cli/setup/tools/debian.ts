@@ -13,7 +13,9 @@ export function whyPackagesUnavailable(): string | undefined {
 
 export async function installPackages(what: string, ...packages: string[]): Promise<void> {
   const install = () => apt("install", "--yes", "--no-install-recommends", ...packages);
-  await during(`installing ${what} (Debian's package ${packages[0]!})`, () => withLists(install));
+  await during(`installing ${what} (Debian's package ${packages[0]!})`, () =>
+    retryAfterAptUpdate(install),
+  );
 }
 
 /** Whether apt's lists have a package. */
@@ -22,7 +24,7 @@ export async function hasPackage(name: string): Promise<boolean> {
 }
 
 /** Runs a task; if it fails, updates the package lists and retries. A new machine has no lists, or old ones. */
-export async function withLists(task: () => Promise<unknown>): Promise<void> {
+export async function retryAfterAptUpdate(task: () => Promise<unknown>): Promise<void> {
   try {
     await task();
   } catch {

@@ -6,7 +6,7 @@ import { dirname, join, relative } from "node:path";
 import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { docker, run } from "../../../lib/host/run.ts";
-import { withLists } from "./debian.ts";
+import { retryAfterAptUpdate } from "./debian.ts";
 import { findGo } from "./goToolchain.ts";
 import { buildSavings } from "./goTools.ts";
 
@@ -121,7 +121,7 @@ async function unpack(folder: string, packages: readonly string[]): Promise<stri
   const unpacked = join(folder, "files");
   // `apt-get download` writes into the working directory.
   const args = ["-c", 'cd "$1" && shift && apt-get download "$@"', "sh", folder, ...packages];
-  await withLists(() => run("sh", args, { timeout: 120_000 })).catch((error: unknown) => {
+  await retryAfterAptUpdate(() => run("sh", args, { timeout: 120_000 })).catch((error: unknown) => {
     throw new UserError(
       `No image registry can be reached, and Debian's ${packages[0]!}, from which a base image could be made, ` +
         `cannot be downloaded either: ${(error as Error).message}`,

@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { UserError } from "../../../lib/host/errors.ts";
 import { run } from "../../../lib/host/run.ts";
-import { layOut } from "./cache.ts";
+import { installExecutables } from "./cache.ts";
 import { during } from "./progress.ts";
 import { versions } from "./versions.ts";
 
@@ -162,5 +162,5 @@ export async function downloadTools(
       await rm(file);
     });
   }
-  await layOut(folder, unpacked);
+  await installExecutables(folder, unpacked);
 }

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { UserError } from "../../../lib/host/errors.ts";
-import { layOut } from "./cache.ts";
+import { installExecutables } from "./cache.ts";
 import type { Go } from "./goToolchain.ts";
 import { makeLeanModules } from "./leanModules.ts";
 import { during } from "./progress.ts";
@@ -54,7 +54,7 @@ export async function buildTools(
     () => progress.done,
   );
   await rm(copies, { recursive: true, force: true });
-  await layOut(folder, out);
+  await installExecutables(folder, out);
 }
 
 /** Embeds the versions, which Pulumi uses to choose between plugins. */

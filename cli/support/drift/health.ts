@@ -3,7 +3,7 @@ import { isCrashLooping } from "../../../lib/apps/health.ts";
 import { instanceState } from "../../../lib/apps/instances.ts";
 import {
   balancedServers,
-  certificatesOfAll,
+  mergeCertificates,
   hostCertificates,
   isOverdue,
 } from "../../../lib/apps/servers.ts";
@@ -30,7 +30,7 @@ export async function restartedInstances(
       memberLabel in labels &&
       (isRunning || state === "restarting"),
   );
-  const found = await answersOf(instances, async ({ id, labels }) => {
+  const found = await queryContainers(instances, async ({ id, labels }) => {
     const state = await instanceState(id);
     const isLooping = state.restarts > 0 && isCrashLooping(state, await engineTime());
     return { member: labels[memberLabel]!, restarts: state.restarts, isCrashLooping: isLooping };
@@ -41,7 +41,7 @@ export async function restartedInstances(
 /**
  * Queries each container on its Docker engine. Skips containers that do not respond or that an `up` removes meanwhile.
  */
-export async function answersOf<T>(
+export async function queryContainers<T>(
   containers: readonly FoundContainer[],
   query: (container: FoundContainer) => Promise<T>,
 ): Promise<T[]> {
@@ -55,8 +55,8 @@ export async function answersOf<T>(
 export async function healthRows({ containers, balancers }: DriftObservation): Promise<DriftRow[]> {
   const [restarted, answering, certificates = []] = await Promise.all([
     restartedInstances(containers),
-    answersOf(balancers, ({ name }) => balancedServers(name).then(() => name)),
-    answersOf(balancers, ({ name }) => hostCertificates(name)).then(certificatesOfAll),
+    queryContainers(balancers, ({ name }) => balancedServers(name).then(() => name)),
+    queryContainers(balancers, ({ name }) => hostCertificates(name)).then(mergeCertificates),
   ]);
   return [
     ...restarted

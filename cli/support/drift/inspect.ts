@@ -1,12 +1,12 @@
 /** Inspects a cluster, hiding from the commands whether its members are containers or Swarm services. */
 import { recordedApps } from "../../../lib/apps/recorded.ts";
-import { hostView, type View, viewThrough } from "../../../lib/cluster/membership/views.ts";
+import { hostView, type View, containerView } from "../../../lib/cluster/membership/views.ts";
 import {
   describeObjects,
-  mountedBy,
+  mountedVolumeNames,
   readObjects,
   selectObjects,
-  statesWith,
+  statesOfObjects,
   withoutVolumes,
 } from "../../../lib/cluster/observe/leftovers.ts";
 import { observeCluster } from "../../../lib/cluster/observe/observe.ts";
@@ -14,8 +14,8 @@ import { readLastUp } from "../../../lib/cluster/state/lastUp.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { observeSwarm, type SwarmFormationInput } from "../../../lib/cluster/swarm/convergence.ts";
 import type { DeclaredService } from "../../../lib/cluster/swarm/members.ts";
-import { isEngineHere } from "../../../lib/docker/engineInfo.ts";
-import { agentsThatRun, type FoundContainer } from "../../../lib/docker/found.ts";
+import { isEngineOnThisHost } from "../../../lib/docker/engineInfo.ts";
+import { runningAgentContainers, type FoundContainer } from "../../../lib/docker/found.ts";
 import { listContainers, readInventories } from "../../../lib/docker/inventory.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import {
@@ -81,12 +81,15 @@ export async function inspectForDrift(
     expected: lastUp.expected ?? [],
     members,
     containers,
-    views: [...agentsThatRun(containers).map(viewThrough), ...(snapshot.host ? [host] : [])],
-    balancers: agentsThatRun(containers).filter(
+    views: [
+      ...runningAgentContainers(containers).map(containerView),
+      ...(snapshot.host ? [host] : []),
+    ],
+    balancers: runningAgentContainers(containers).filter(
       ({ labels }) => labels[groupLabel] === balancerGroup,
     ),
     faults: [
-      ...engineRows(lastUp, snapshot, await isEngineHere()),
+      ...engineRows(lastUp, snapshot, await isEngineOnThisHost()),
       ...membershipRows(lastUp, snapshot),
       ...(comparesKeys ? keyRows(lastUp, snapshot, keys) : []),
     ],
@@ -106,7 +109,9 @@ async function inspectServices(
     containers: swarm.tasks.filter(({ isWanted }) => isWanted),
     views: views.map(({ view }) => view),
     // Balancers on other nodes are not reachable from here.
-    balancers: agentsThatRun(error === undefined ? await listContainers(balancerLabels) : []),
+    balancers: runningAgentContainers(
+      error === undefined ? await listContainers(balancerLabels) : [],
+    ),
     faults: swarmRows(observation, apps),
   };
 }
@@ -142,14 +147,14 @@ export async function unrecorded(target: Stack) {
   const isJobRun = ({ labels }: Labelled) => !isLost && labels[roleLabel] === jobRole;
   const unknown = selectObjects(objects, (found) => !recorded.has(found.id) && !isJobRun(found));
   const isKept = keptVolumes(target);
-  const inUse = mountedBy(objects.containers);
+  const inUse = mountedVolumeNames(objects.containers);
   const leftovers = withoutVolumes(unknown, isKept);
   // The state records an image by its name as well.
   const lines = describeObjects(isLost ? leftovers : { ...leftovers, images: [] });
   return {
     rows: lines.map((what) => stateRow(what, "not in the state", "present")),
     others: isLost
-      ? statesWith(leftovers).filter(({ identity }) => identity !== ownerLabels[stateLabel])
+      ? statesOfObjects(leftovers).filter(({ identity }) => identity !== ownerLabels[stateLabel])
       : [],
     kept: unknown.volumes.filter(({ name }) => isKept(name) && !inUse.has(name)),
   };

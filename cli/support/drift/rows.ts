@@ -5,7 +5,7 @@ import { keyringFile, sealedGeneration } from "../../../lib/serf/keyring.ts";
 import { jobRole, roleLabel } from "../../../lib/naming/labels.ts";
 import type { SwarmObservation } from "../../../lib/cluster/swarm/convergence.ts";
 import type { ObservedCluster } from "../../../lib/cluster/observe/observedCluster.ts";
-import { compareMembers, unexpectedAmong } from "../../../lib/cluster/membership/compare.ts";
+import { compareMembers, findUnexpectedMembers } from "../../../lib/cluster/membership/compare.ts";
 import type { LastUp } from "../../../lib/cluster/state/lastUp.ts";
 import type { KeyList } from "../../../lib/serf/messages.ts";
 import {
@@ -132,7 +132,7 @@ export function membershipRows(
   // An `up` that failed the convergence check has created members that are not expected yet.
   const created = [...lastUp.containers, ...inventory.containers, ...(host ? [host] : [])];
   const ownNames = new Set(created.map(({ name }) => name));
-  const others = unexpectedAmong(members, expected).filter(
+  const others = findUnexpectedMembers(members, expected).filter(
     ({ name, status }) => !(ownNames.has(name) && status === "alive"),
   );
   return [
@@ -184,7 +184,7 @@ export function swarmRows(
   for (const { name, fault } of seen?.differences ?? []) {
     if (fault !== "unexpected") add(`member ${name}`, "alive", fault);
   }
-  for (const { name, status } of unexpectedAmong(seen?.members ?? [], expected)) {
+  for (const { name, status } of findUnexpectedMembers(seen?.members ?? [], expected)) {
     // An `up` that failed the convergence check has created services that are not declared yet.
     const isNew = status === "alive" && undeclared.includes(name);
     if (!isNew) add(`member ${name}`, "not expected", status);

@@ -2,14 +2,14 @@
 import { resolve } from "node:path";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
-import { commandStack } from "../../../lib/host/advice.ts";
+import { commandStackVariable } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { print } from "../../../lib/host/printable.ts";
 import { formatTable } from "../../../lib/host/table.ts";
 import { allowedStackNames, isStackName, project } from "../../../lib/naming/names.ts";
 import { main } from "../../setup/main.ts";
-import { refuseTakenOptions } from "../../setup/npmOptions.ts";
+import { rejectOptionsConsumedByNpm } from "../../setup/npmOptions.ts";
 import { findCluster } from "./clusters.ts";
 import { namesEngine, useEngineOf } from "./engineOfStack.ts";
 import { StackSettings } from "./settings.ts";
@@ -93,7 +93,8 @@ export function command<const Own extends Options>(
   return main(async () => {
     const options = optionsOf(line);
     const takeValues = options.map(({ name, value }) => [name, value !== undefined] as const);
-    if (!isInstalled) await refuseTakenOptions(line.command, Object.fromEntries(takeValues));
+    if (!isInstalled)
+      await rejectOptionsConsumedByNpm(line.command, Object.fromEntries(takeValues));
     const parsed = parseCommandLine(line, process.argv.slice(2));
     if (parsed === "help") {
       print(help(line));
@@ -128,7 +129,7 @@ async function loadInstalledCluster(stack: string, line: CommandLine): Promise<C
 }
 
 async function loadProjectStack(stack: string, line: CommandLine): Promise<CommandStack> {
-  process.env[commandStack] = stack;
+  process.env[commandStackVariable] = stack;
   // Imported lazily, because an installed package does not include the setup.
   const setup = await import("../../setup/toolchain.ts");
   const isLocal = line.bringsUp && !namesEngine(stack);
@@ -175,7 +176,7 @@ function stackOf(stackOption: string | undefined): Pick<Arguments, "stack" | "is
 }
 
 /** A path relative to the folder in which the user typed the command. */
-export function asTyped(path: string): string {
+export function resolveUserPath(path: string): string {
   return resolve(process.env["INIT_CWD"] ?? process.cwd(), path);
 }
 

@@ -25,13 +25,13 @@ import { currentProject, type Stack } from "./state.ts";
  */
 export async function findCluster(named: string | undefined): Promise<string> {
   const containers = await listContainers({ [projectLabel]: currentProject() });
-  return chosenFrom(
+  return selectCluster(
     agentsAmong(containers).map(({ labels }) => labels[stackLabel]!),
     named,
   );
 }
 
-export function chosenFrom(running: readonly string[], named: string | undefined): string {
+export function selectCluster(running: readonly string[], named: string | undefined): string {
   const all = [...new Set(running)].sort();
   const matches = all.filter(
     (cluster) => named === undefined || cluster === named || cluster.endsWith(`-${named}`),

@@ -78,7 +78,7 @@ export async function requireEngine(): Promise<void> {
 }
 
 /** Warns on standard error if the displayed cluster belongs to somebody else's stack of the same name. */
-export async function tellOther({ stack, env }: Stack): Promise<void> {
+export async function warnIfForeignCluster({ stack, env }: Stack): Promise<void> {
   if (isInstalled) return;
   const { lease: ownershipRecord } = namesOf(project, stack);
   const [state] = statesOf((await listVolumes()).filter(({ name }) => name === ownershipRecord));

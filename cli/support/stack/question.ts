@@ -10,7 +10,7 @@ import { type Stack, stacksThatAreUp } from "./state.ts";
  * @param command the command to suggest, without the stack.
  * @param unchanged the message printed when the user declines.
  */
-export async function isDefaultMeant(
+export async function confirmDefaultStack(
   { stack, env }: Stack,
   question: string,
   command: string,

@@ -33,7 +33,7 @@ export async function finish(stack: string): Promise<void> {
 export async function recover(target: Stack): Promise<void> {
   const { stack, env, exists, isInterrupted } = target;
   if (!exists || !hasEmbeddedBackend(env)) return;
-  if ((await deadLocks(stack)).length > 0) {
+  if ((await staleLocks(stack)).length > 0) {
     print(`Releasing the lock of an earlier run on stack ${stack} that was interrupted.`);
     await runPulumi(["cancel", "--yes", "--stack", stack], env);
   }
@@ -54,7 +54,7 @@ export async function forget({ stack, env }: Stack): Promise<boolean> {
 }
 
 /** Returns the stack's lock files in Pulumi's file backend. Throws if a process that holds a lock is still running. */
-export async function deadLocks(stack: string): Promise<string[]> {
+export async function staleLocks(stack: string): Promise<string[]> {
   const folder = join(ownFolder, "state", ".pulumi", "locks", "organization", project, stack);
   const files = (await readdir(folder).catch(() => [])).map((name) => join(folder, name));
   for (const file of files) {

@@ -9,7 +9,7 @@ import { ownFolder, configFile } from "../../../lib/host/projectFiles.ts";
 import { configuredEngines, SettingsError } from "../../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../../lib/settings/stackFile.ts";
 import { hasSalt, replaceFile } from "./salt.ts";
-import { hasSaid, isNoStack, reasonIn, runPulumi } from "./stack.ts";
+import { failedWith, isNoStack, reasonIn, runPulumi } from "./stack.ts";
 
 export class StackSettings {
   readonly #values: ConfigValues;
@@ -106,7 +106,7 @@ export async function scratchBackend(
   // Created in that folder, since Pulumi writes the passphrase's salt next to its Pulumi.yaml.
   const init = ["stack", "init", stack, "--no-select", "--cwd", folder];
   await runPulumi(init, ownPassphrase).catch((error: unknown) => {
-    if (!hasSaid(error, /already exists/)) throw error;
+    if (!failedWith(error, /already exists/)) throw error;
   });
   // Pulumi uses the salt in the stack's file, which matches the user's passphrase, or else the scratch state's salt.
   return hasSalt(configFile(stack)) ? backend : ownPassphrase;

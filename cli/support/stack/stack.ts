@@ -70,11 +70,11 @@ export async function createStack(stack: string, env: NodeJS.ProcessEnv): Promis
 }
 
 export function isNoStack(error: unknown): boolean {
-  return hasSaid(error, /no stack named .* found/);
+  return failedWith(error, /no stack named .* found/);
 }
 
 /** Whether Pulumi failed with a matching message. */
-export function hasSaid(error: unknown, message: RegExp): boolean {
+export function failedWith(error: unknown, message: RegExp): boolean {
   return error instanceof CommandError && message.test(error.stderr);
 }
 
@@ -91,7 +91,7 @@ export async function runPulumi(
     try {
       return await run("pulumi", [...args, "--non-interactive"], { timeout, env, input });
     } catch (error) {
-      if (!hasSaid(error, unreadableStateError)) throw error;
+      if (!failedWith(error, unreadableStateError)) throw error;
       if (attempt >= maxAttempts && !(await removeEmptyAttributes(env))) throw error;
       await pause(100);
     }

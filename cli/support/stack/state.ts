@@ -157,7 +157,7 @@ export function refuseUnusable({ stack, resources, fault: stateError }: Stack): 
   );
 }
 
-export function notUp(stack: string): UserError {
+export function notUpError(stack: string): UserError {
   return new UserError(`${stackTitle(stack)} is not up; ${upCommand(stack)} brings it up.`);
 }
 

@@ -74,7 +74,7 @@ export async function removeEmptyAttributes(env: NodeJS.ProcessEnv): Promise<boo
 }
 
 /** Moves the files of a stack's state out of the backend, and returns their new folder. */
-export async function putAside(stack: string): Promise<string> {
+export async function archiveState(stack: string): Promise<string> {
   const folder = join(ownFolder, "aside", `${stack}-${Date.now()}`);
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const from = dirname(stateFile(stack));

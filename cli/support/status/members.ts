@@ -170,7 +170,7 @@ const maxQueriedAgents = 10;
 const answerTimeout = 1000;
 
 /** @param members as the first agent that answered sees them. */
-export async function sightsOf(
+export async function measureReachability(
   members: readonly Member[],
   views: readonly View[],
 ): Promise<Reachability> {

@@ -8,7 +8,14 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { ownPath } from "../../../lib/host/packageFolder.ts";
 import { onOneLine, printable } from "../../../lib/host/printable.ts";
-import { headlineOf, isHealthy, noStatus, type Note, notesOn, type Status } from "./screen.ts";
+import {
+  formatHeadline,
+  isHealthy,
+  noStatus,
+  type Note,
+  statusNotes,
+  type Status,
+} from "./screen.ts";
 
 /** A fixed port, so that an open page reconnects when the command is restarted. */
 const defaultPort = 7380;
@@ -134,10 +141,10 @@ export function pageState(
     return { title, prefix, isHealthy: false, notes: [], status: noStatus };
   }
   return {
-    title: printable(headlineOf(stack, result)),
+    title: printable(formatHeadline(stack, result)),
     prefix,
     isHealthy: isHealthy(result),
-    notes: notesOn(result, isUnderMaintenance).map((note) => ({
+    notes: statusNotes(result, isUnderMaintenance).map((note) => ({
       ...note,
       text: printable(note.text),
     })),

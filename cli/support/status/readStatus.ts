@@ -2,28 +2,28 @@
 import { unfinishedGroups } from "../../../lib/apps/releaseMarks.ts";
 import {
   balancedServers,
-  certificatesOfAll,
-  connectionsOfAll,
+  mergeCertificates,
+  mergeConnections,
   hostCertificates,
   openConnections,
-  serversOfAll,
+  mergeServers,
 } from "../../../lib/apps/servers.ts";
 import { whose } from "../../../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
-import { unknownIfRefused } from "../../../lib/docker/images/pull.ts";
+import { ignoreEngineError } from "../../../lib/docker/images/pull.ts";
 import { ownCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { roleLabel, schedulerRole } from "../../../lib/naming/labels.ts";
-import { answersOf, restartedInstances } from "../drift/health.ts";
+import { queryContainers, restartedInstances } from "../drift/health.ts";
 import {
   type DriftObservation,
   inspectForDrift,
   isComplete,
   unrecorded,
 } from "../drift/inspect.ts";
-import { notUp, type Stack } from "../stack/state.ts";
+import { notUpError, type Stack } from "../stack/state.ts";
 import { jobsOf } from "./jobs.ts";
-import { groupsOf, membersOf, sightsOf } from "./members.ts";
+import { groupsOf, membersOf, measureReachability } from "./members.ts";
 import type { Status } from "./screen.ts";
 
 /** @throws UserError if no `up` has completed. */
@@ -33,7 +33,7 @@ export async function look(target: Stack): Promise<Status> {
   const { hasServices } = readRecordedState(target.resources);
   if (isComplete(target)) return await statusOf(await inspectForDrift(target), hasServices);
   const [otherState] = (await unrecorded(target)).others;
-  if (otherState === undefined) throw notUp(stack);
+  if (otherState === undefined) throw notUpError(stack);
   throw new UserError(
     `The engine has ${whose(stack, otherState)}, which is not the current state. ${ownCommand("drift")} lists what it has.`,
   );
@@ -42,22 +42,22 @@ export async function look(target: Stack): Promise<Status> {
 async function statusOf(observed: DriftObservation, hasServices: boolean): Promise<Status> {
   const { members = [], containers, views, balancers, faults } = observed;
   const queryBalancers = <T>(query: (balancer: string) => Promise<T>) =>
-    answersOf(balancers, ({ name }) => query(name));
+    queryContainers(balancers, ({ name }) => query(name));
   const schedulers = containers.filter(
     ({ labels, isRunning }) => labels[roleLabel] === schedulerRole && isRunning,
   );
   const [answers, connections, certificates, reachability, jobs, restarted, unfinished] =
     await Promise.all([
       queryBalancers(async (name) => ({ name, servers: await balancedServers(name) })),
-      queryBalancers(openConnections).then(connectionsOfAll),
-      queryBalancers(hostCertificates).then(certificatesOfAll),
-      sightsOf(members, views),
+      queryBalancers(openConnections).then(mergeConnections),
+      queryBalancers(hostCertificates).then(mergeCertificates),
+      measureReachability(members, views),
       jobsOf(schedulers),
       restartedInstances(containers),
       // Releases do not mark Swarm tasks. A container that an `up` removes meanwhile is not an error.
-      hasServices ? [] : unfinishedGroups(containers).catch(unknownIfRefused),
+      hasServices ? [] : unfinishedGroups(containers).catch(ignoreEngineError),
     ]);
-  const servers = serversOfAll(answers.map((answer) => answer.servers));
+  const servers = mergeServers(answers.map((answer) => answer.servers));
   const withServers = { ...observed, servers };
   return {
     groups: groupsOf(withServers),

@@ -45,7 +45,8 @@ export function isHealthy(status: Status): boolean {
     (certificate) => hasOrderFailed(certificate) || isOverdue(certificate),
   );
   return (
-    status.groups.every(hasAllInstances) && notesOn({ ...status, certificates }, false).length === 0
+    status.groups.every(hasAllInstances) &&
+    statusNotes({ ...status, certificates }, false).length === 0
   );
 }
 
@@ -61,7 +62,7 @@ export interface Note {
 }
 
 /** @param isUnderMaintenance whether the balancer answers every request with its maintenance page. */
-export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
+export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[] {
   const { groups, jobs = [], waiting, connections, certificates = [], faults } = status;
   const { unfinished = [] } = status;
   const notes: Note[] = [];
@@ -139,20 +140,20 @@ export function notesOn(status: Status, isUnderMaintenance: boolean): Note[] {
   return notes;
 }
 
-export function headlineOf(stack: string, status: Status): string {
+export function formatHeadline(stack: string, status: Status): string {
   return `${stackTitle(stack)} is ${isHealthy(status) ? "healthy" : "unhealthy"}.`;
 }
 
-/** The status as text for people. {@link notesOn} describes the last argument, which is false by default. */
-export function screenOf(stack: string, status: Status, isUnderMaintenance = false): string {
+/** The status as text for people. {@link statusNotes} describes the last argument, which is false by default. */
+export function formatStatus(stack: string, status: Status, isUnderMaintenance = false): string {
   const { groups, jobs = [], restarted = [] } = status;
-  const parts = [headlineOf(stack, status), formatTable(groupRows(groups))];
+  const parts = [formatHeadline(stack, status), formatTable(groupRows(groups))];
   if (restarted.length > 0) {
     const rows = restarted.map(({ member, restarts }) => [member, String(restarts)]);
     parts.push(formatTable([["APP OF", "RESTARTS"], ...rows]));
   }
   if (jobs.length > 0) parts.push(formatTable(jobRows(jobs)));
-  for (const { text, rows } of notesOn(status, isUnderMaintenance)) {
+  for (const { text, rows } of statusNotes(status, isUnderMaintenance)) {
     parts.push(text);
     if (rows.length > 0)
       parts.push(formatTable(rows.map(([first = "", ...rest]) => [`  ${first}`, ...rest])));

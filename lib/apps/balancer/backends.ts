@@ -28,7 +28,7 @@ resolvers engine
 `;
 
 /** Whether the Go program in `components/apps/images/balancer` adds servers to the configured ones. */
-export function isFollowed({ hosts = [], guests = [] }: BalancedApp): boolean {
+export function hasDynamicServers({ hosts = [], guests = [] }: BalancedApp): boolean {
   return hosts.length + guests.length > 0;
 }
 
@@ -41,7 +41,7 @@ function serverLines(app: BalancedApp): Lines {
   const { port, instances = [] } = app;
   return [
     // The balancer's Go program writes this line itself for the apps that it adds servers to.
-    instances.length > 0 && !isFollowed(app) && "load-server-state-from-file global",
+    instances.length > 0 && !hasDynamicServers(app) && "load-server-state-from-file global",
     // Requests that wait for a hung instance are sent to another instance, if there is one.
     instances.length > 1 && "default-server on-marked-down shutdown-sessions",
     ...instances.map(({ id, host, address }) => {

@@ -22,7 +22,7 @@ import {
 import {
   backend,
   checkOptions,
-  isFollowed,
+  hasDynamicServers,
   ownLines,
   quoted,
   resolvers,
@@ -71,7 +71,7 @@ export function balancerConfig(
       : []),
     ...(ownSections.length > 0 ? [`${ownSections.join("\n")}\n`] : []),
   ].join("\n");
-  const followed = apps.filter(isFollowed).map((app) => {
+  const followed = apps.filter(hasDynamicServers).map((app) => {
     const { group, hosts = [], guests = [] } = app;
     return [group, { options: checkOptions + serverOptions(app), hosts, guests }];
   });

@@ -124,7 +124,7 @@ export async function isUnconfigured(container: string): Promise<boolean> {
 }
 
 /** Whether a balancer can listen for port proxies. The first versions cannot. */
-export async function hasReadinessMarker(container: string): Promise<boolean> {
+export async function supportsPortProxies(container: string): Promise<boolean> {
   const test = execute(container, ["sh", "-c", 'test -d "$SERF_DATA/sockets"']);
   return await test.then(
     () => true,
@@ -151,7 +151,7 @@ const checkCommand = ["sh", "-c", `printf %s "$@" | haproxy -c -f /dev/stdin`, "
  * @param container a balancer. Nothing is checked if it is not running.
  * @returns a sentence for each line that HAProxy refuses.
  */
-export async function lineErrors(
+export async function customLineErrors(
   container: string,
   balancer: Balancer,
   apps: readonly BalancedApp[],
@@ -174,7 +174,7 @@ export async function lineErrors(
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     if ([404, 409].includes(error.status ?? 0)) return [];
-    const errors = errorsOfLines(config, error.reason);
+    const errors = parseLineErrors(config, error.reason);
     if (errors.length > 0) return errors;
     // The first of its messages is the cause.
     const alert = /^\[ALERT\] +\(\d+\) : (?:config : )?(.*)$/m.exec(error.reason)?.[1];
@@ -186,7 +186,7 @@ export async function lineErrors(
  * @param config the configuration that HAProxy checked.
  * @param output HAProxy's error output.
  */
-export function errorsOfLines(config: string, output: string): string[] {
+export function parseLineErrors(config: string, output: string): string[] {
   const lines = config.split("\n");
   // HAProxy reports an unterminated `.if` at the end of the file.
   const alerts = /^\[ALERT\].*? parsing \[[^\]]*:(\d+)\] ?:(?! ?non-terminated) ?(.*)$/gm;

@@ -4,7 +4,7 @@ import { type Labels, originLabels } from "../../naming/labels.ts";
 import { preparationName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";
 import type { InstanceData } from "../dataGuard.ts";
-import type { OtherApp } from "../entrypoint.ts";
+import type { AppDependency } from "../entrypoint.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
@@ -12,7 +12,7 @@ import { type AppImagePlan, imageResource, planAppImage } from "./images.ts";
 import { instanceData, ownMounts, sharedMounts } from "./instanceData.ts";
 import {
   instanceSpec,
-  othersBefore,
+  appDependencies,
   secretFiles,
   unchangedContainer,
   withSameSettings,
@@ -53,7 +53,7 @@ export interface PlannedContainer {
   /** The container after the last `up`; undefined if there was none. */
   readonly recorded: RecordedInstance | undefined;
   /** The apps that it waits for. */
-  readonly others: readonly OtherApp[];
+  readonly others: readonly AppDependency[];
 }
 
 export interface PlannedInstance extends PlannedContainer {
@@ -103,7 +103,7 @@ function planInstance(
   instance: PlacedMember,
 ): PlannedInstance {
   const { id, name: member, engine } = instance;
-  const others = othersBefore(context, groupApp, instance);
+  const others = appDependencies(context, groupApp, instance);
   return {
     resource: `${id}-app`,
     hostname: id,

@@ -43,7 +43,7 @@ export class AppState {
         (isRunning || labels[roleLabel] === jobRole) &&
         labels[generationLabel] === recorded?.generation,
     );
-    return this.#generations.keptIf(recorded?.generation, exists && isServing);
+    return this.#generations.keepIfIntact(recorded?.generation, exists && isServing);
   }
 
   /** Whether the state has a container for a member's app that a failed or interrupted `up` did not release. */
@@ -73,7 +73,7 @@ export class AppState {
     );
     const found = containers.find(({ id }) => id === recorded?.container);
     return found === undefined
-      ? this.#generations.keptIf(recorded?.generation, isReleased)
+      ? this.#generations.keepIfIntact(recorded?.generation, isReleased)
       : this.#generations.next(recorded?.generation, labelledGeneration(found));
   }
 

@@ -23,7 +23,7 @@ import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import { type Balancer, balancerLimits } from "../../settings/apps/balancer.ts";
 import { appNetworks, balancedApps, balancerGroup } from "../../settings/apps/groups.ts";
 import type { Settings } from "../../settings/types.ts";
-import { isFollowed } from "../balancer/backends.ts";
+import { hasDynamicServers } from "../balancer/backends.ts";
 import { balancerConfig, balancerConfigFile, certificateFolder } from "../balancer/config.ts";
 import { whyNotReady } from "../balancer/deliver.ts";
 import {
@@ -136,7 +136,7 @@ function neededProgram({ balancer, groups, guests, swarm }: Settings): number {
   const doesMoreThanHAProxy =
     swarm === "services" ||
     guests.length > 0 ||
-    balancedApps(groups).some(isFollowed) ||
+    balancedApps(groups).some(hasDynamicServers) ||
     // The private key is readable by a group that the first image lacks.
     balancer?.tls !== undefined ||
     balancer?.count !== undefined;

@@ -11,7 +11,7 @@ import type { ImagePullInput } from "../../docker/images/pull.ts";
 import { type Registry, registryOf } from "../../docker/images/registry.ts";
 import { ownPath, pluginPath } from "../../host/packageFolder.ts";
 import { engineLabel, groupLabel } from "../../naming/labels.ts";
-import { nameOn } from "../../naming/names.ts";
+import { perEngineName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";
 import { builtImage } from "../builtImage.ts";
 import type { ResolvedTag, TagLookup } from "../tags.ts";
@@ -145,7 +145,7 @@ export function imageRefOf(context: ImageContext, source: AppSource): string {
 
 /** The name of the resource of an app's pulled image, without the cluster's prefix. */
 export function imageResource(group: string, engine: string | undefined): string {
-  return nameOn(engine === undefined ? undefined : { name: engine }, `${group}-app`);
+  return perEngineName(engine === undefined ? undefined : { name: engine }, `${group}-app`);
 }
 
 /** Whether the settings name this image of a version, and the state still has it under that name. */

@@ -5,14 +5,14 @@ import { hashOf } from "../../cluster/containers/description.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { appLabel, engineLabel, generationLabel, specLabel } from "../../naming/labels.ts";
 import { type App, secretsOf } from "../../settings/apps/app.ts";
-import { type OtherApp, secretsFolder } from "../entrypoint.ts";
+import { type AppDependency, secretsFolder } from "../entrypoint.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
 import { imageRefOf } from "./images.ts";
 
 /** The provider does not notice when some container settings, such as the user, are removed. */
-export function instanceSpec(app: App, id: string, others: readonly OtherApp[] = []): string {
+export function instanceSpec(app: App, id: string, others: readonly AppDependency[] = []): string {
   const { command, environment, limits, user, init, secrets, volumes } = app;
   const { stopFirst, release, secretEnvironment, sharedVolumes } = app;
   const base = { id, command, environment, limits, user, init, secrets, volumes };
@@ -23,11 +23,11 @@ export function instanceSpec(app: App, id: string, others: readonly OtherApp[] =
 }
 
 /** The apps that must be ready before an instance starts, as its network names them. */
-export function othersBefore(
+export function appDependencies(
   context: AppContext,
   { app }: GroupApp,
   instance: PlacedMember,
-): OtherApp[] {
+): AppDependency[] {
   return context.apps.flatMap(({ group, app: { port, network }, instances }) =>
     app.after.includes(group) &&
     // An app without a port cannot be probed, and an app on another engine has no DNS name on this one.
@@ -56,7 +56,7 @@ export function withSameSettings(
   const isSame =
     recorded?.labels.get(engineLabel) === instance.engine &&
     recorded?.labels.get(specLabel) ===
-      instanceSpec(groupApp.app, instance.id, othersBefore(context, groupApp, instance));
+      instanceSpec(groupApp.app, instance.id, appDependencies(context, groupApp, instance));
   return isSame ? recorded : undefined;
 }
 
@@ -83,7 +83,7 @@ export function unchangedContainer(
  * Whether the instances have the group's name as their own alias, as they did before there were proxies. An alias
  * cannot be removed from a container, so a group gets its proxy only when its containers are replaced anyway.
  */
-export function holdsOwnName(context: AppContext, groupApp: GroupApp): boolean {
+export function hasGroupAlias(context: AppContext, groupApp: GroupApp): boolean {
   const { group, app, instances } = groupApp;
   const { apps } = context.recordedApps;
   if (app.schedule !== undefined) return true;

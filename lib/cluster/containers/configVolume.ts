@@ -28,7 +28,7 @@ export function withWriter<T>(
 }
 
 /** Writes files into an agent's configuration volume, which the agent's own container mounts read-only. */
-export async function writeBeside(
+export async function writeAgentFiles(
   agent: string,
   files: Files,
   labels: WriterArgs["labels"],

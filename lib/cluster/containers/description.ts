@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { type ContainerLimits, cpuPeriod, cpuQuota } from "../../docker/limits.ts";
 import type { VolumeNames } from "../../naming/names.ts";
-import { orUnknown, unknownText } from "../../naming/resourceTypes.ts";
+import { orUnknown, unknownString } from "../../naming/resourceTypes.ts";
 import {
   type AgentStart,
   agentUser,
@@ -19,7 +19,7 @@ import {
 /** The maximum number of processes and threads in a container. An agent has about ten. */
 export const processLimit = 128;
 
-export const ownTmpfs = `size=1m,mode=0700,uid=${agentUser},gid=${agentUser},noexec,nosuid,nodev`;
+export const agentTmpfsOptions = `size=1m,mode=0700,uid=${agentUser},gid=${agentUser},noexec,nosuid,nodev`;
 
 export interface AgentMount {
   readonly volume: string;
@@ -137,7 +137,7 @@ export function describeContainer(container: AgentContainer): ContainerDescripti
     mounts: [...agentMounts(volumes), ...ownMounts],
     isRootReadOnly: true,
     tmpfs: {
-      "/run": ownTmpfs,
+      "/run": agentTmpfsOptions,
       "/tmp": "size=16m,mode=1777,noexec,nosuid,nodev",
     },
     droppedCapabilities: ["ALL"],
@@ -181,7 +181,7 @@ export const hostNetwork = "host";
 /** A short hash of an object's JSON. A container is replaced when the hash of its description changes. */
 export function hashOf(value: object): string {
   const json = orUnknown(JSON.stringify(value));
-  if (json === unknownText) return json;
+  if (json === unknownString) return json;
   return createHash("sha256").update(json).digest("hex").slice(0, 12);
 }
 

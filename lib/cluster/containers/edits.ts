@@ -13,7 +13,7 @@ export interface Edit {
   readonly found: string;
 }
 
-export function editsOf(
+export function findContainerDrift(
   inputs: ContainerInputs,
   { Config, HostConfig, Mounts, NetworkSettings }: InspectedContainer,
 ): Edit[] {
@@ -133,7 +133,7 @@ function processesText({ PidsLimit }: InspectedContainer["HostConfig"]): string 
 const maxParallelInspections = 16;
 
 /** @param expectedFor returns a container's expected inputs, or undefined to skip the container. */
-export async function editedContainers(
+export async function findDriftedContainers(
   containers: readonly FoundContainer[],
   expectedFor: (container: FoundContainer) => ContainerInputs | undefined,
 ): Promise<Map<string, Edit[]>> {
@@ -161,7 +161,7 @@ async function findEditsOnEngine(
   });
   const edited = containers.flatMap(({ id, name, inputs }) => {
     const details = inspected.get(id);
-    const edits = details === undefined ? [] : editsOf(inputs, details);
+    const edits = details === undefined ? [] : findContainerDrift(inputs, details);
     return edits.length === 0 ? [] : [[name, edits] as const];
   });
   if (edited.length === 0) return [];

@@ -6,7 +6,10 @@ import { type NamedEngine, onEach, removedFrom } from "../../docker/scope.ts";
 import { agentContainers } from "./lifecycle.ts";
 
 /** The foreign containers on a network. Stopped containers are not attached, so they are not listed. */
-export async function guestsOnNetwork(network: string, labels: Labels): Promise<FoundContainer[]> {
+export async function foreignContainersOnNetwork(
+  network: string,
+  labels: Labels,
+): Promise<FoundContainer[]> {
   return guestsAmong(await findContainers({ network: [network] }, false), labels);
 }
 
@@ -23,7 +26,7 @@ export interface RemovedObjects {
   readonly volumes: readonly string[];
 }
 
-export interface BlockingGuest {
+export interface BlockingContainer {
   /** The container's ID. */
   readonly id: string;
   /** What the container uses and how to fix that, as the rest of a sentence. */
@@ -35,14 +38,14 @@ export interface BlockingGuest {
  *
  * @param fate what happens to the networks and volumes, for example `is removed`.
  */
-export async function blockingGuests(
+export async function findBlockingContainers(
   { networks, volumes }: RemovedObjects,
   labels: Labels,
   fate: string,
-): Promise<BlockingGuest[]> {
+): Promise<BlockingContainer[]> {
   const onNetworks = networks.map(async (network) => {
     const problem = `is on the network ${network}, which ${fate}; disconnect it with`;
-    return (await guestsOnNetwork(network, labels)).map(({ id, name }) => ({
+    return (await foreignContainersOnNetwork(network, labels)).map(({ id, name }) => ({
       id,
       advice: `the container ${name} ${problem} \`docker network disconnect ${network} ${name}\``,
     }));
@@ -59,11 +62,11 @@ export async function blockingGuests(
   return (await Promise.all([...onNetworks, ...onVolumes])).flat();
 }
 
-/** The advice for each of the {@link blockingGuests}. */
-export async function guestConflicts(
-  ...removal: Parameters<typeof blockingGuests>
+/** The advice for each of the {@link findBlockingContainers}. */
+export async function blockingContainerErrors(
+  ...removal: Parameters<typeof findBlockingContainers>
 ): Promise<string[]> {
-  return (await blockingGuests(...removal)).map(({ advice }) => advice);
+  return (await findBlockingContainers(...removal)).map(({ advice }) => advice);
 }
 
 export interface EngineRosterInput {
@@ -78,7 +81,7 @@ export interface EngineRosterResult {
 }
 
 /** @param previous the previous result; states of the first version hold only the engines. */
-export async function checkRoster(
+export async function findLeavingMembers(
   { engines, labels }: EngineRosterInput,
   previous: EngineRosterResult | readonly NamedEngine[],
 ): Promise<EngineRosterResult> {

@@ -103,7 +103,7 @@ export async function logsOfExited(containers: readonly string[]): Promise<strin
 // Source: https://github.com/moby/moby/issues/32607
 
 /** The containers that their engine could not start because of a network error. */
-export async function strandedAmong(containers: readonly FoundContainer[]) {
+export async function findStranded(containers: readonly FoundContainer[]) {
   const exited = containers.filter(({ state }) => state === "exited");
   return await filterOnEngines(exited, async (id) =>
     (await inspect(id)).State.Error.includes("network"),

@@ -12,15 +12,20 @@ import {
 import { keyringFile } from "../../serf/keyring.ts";
 import {
   agentFiles,
-  livingAgent,
+  readRunningAgent,
   logTail,
-  rereadConfig,
+  reloadAgentConfig,
   runningHostAgent,
   startAgent,
   stopAgent,
   binaryName,
 } from "../../serf/process.ts";
-import { isForeignHere, stopStackAgent, agentIn, removeFiles } from "../../serf/stackAgent.ts";
+import {
+  isForeignAgentInClone,
+  stopStackAgent,
+  agentIn,
+  removeFiles,
+} from "../../serf/stackAgent.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import type { Member } from "../../serf/members.ts";
 import { logsOfExited, removeContainers } from "../containers/lifecycle.ts";
@@ -65,7 +70,7 @@ export async function startHostAgent(input: HostAgentInput): Promise<void> {
     differsOnlyInReloadable(previousConfig, config)
   ) {
     await writeFile(files.config, config, { mode: 0o600 });
-    rereadConfig(files.dir);
+    reloadAgentConfig(files.dir);
   } else {
     await stopExistingAgents(input);
     await provideBinary(input.image, files.dir, input.labels);
@@ -81,7 +86,7 @@ export async function startHostAgent(input: HostAgentInput): Promise<void> {
 /** Stops the stack's agent wherever it runs. */
 async function stopExistingAgents(input: HostAgentInput): Promise<void> {
   const agents = await stopStackAgent({ ...input, token: () => input.rpcToken });
-  const foreign = agents.find(isForeignHere);
+  const foreign = agents.find(isForeignAgentInClone);
   if (foreign !== undefined) {
     const { name, pid } = foreign;
     throw new Error(
@@ -129,7 +134,7 @@ async function awaitJoin(input: HostAgentInput, dir: string): Promise<void> {
       await ask(view, (agent) => agent.join([input.join], 5000)).catch(() => undefined);
       nextJoinAt = Date.now() + joinInterval;
     }
-    if (livingAgent(dir) === undefined) {
+    if (readRunningAgent(dir) === undefined) {
       throw new Error(`The host's agent has exited. Its log ends:\n${await logTail(dir)}`);
     }
     if (Date.now() > deadline) {
@@ -160,7 +165,7 @@ export async function stopHostAgent(
   const agents = await stopStackAgent(
     hasIdentity ? { ...input, token: () => input.rpcToken } : agentIn(input.dir),
   );
-  if (!agents.some(isForeignHere)) await removeFiles(input.dir);
+  if (!agents.some(isForeignAgentInClone)) await removeFiles(input.dir);
   const endpoint = hasIdentity ? `-bind=${gossipEndpoint(input)}` : "";
   for (const { name, pid, belonging, args } of agents) {
     if (belonging !== "unknown" || !args.includes(endpoint)) continue;

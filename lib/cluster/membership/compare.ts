@@ -5,7 +5,7 @@ import { onOneLine, tell } from "../../host/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { gossipEndpoint, withoutGuests } from "../../serf/config.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
-import { guestsOnNetwork } from "../containers/guests.ts";
+import { foreignContainersOnNetwork } from "../containers/guests.ts";
 import { disconnect } from "../containers/lifecycle.ts";
 import { ask, joinFew, membersSeenBy, type View } from "./views.ts";
 
@@ -37,14 +37,14 @@ export function compareMembers(
     if (!isDeepStrictEqual(member.tags, tags)) return [{ name, address, fault: "wrong tags" }];
     return [];
   });
-  const unexpected = unexpectedAmong(seen, expected)
+  const unexpected = findUnexpectedMembers(seen, expected)
     .filter(({ status }) => status === "alive")
     .map(({ name, address }): Difference => ({ name, address, fault: "unexpected" }));
   return [...mismatches, ...unexpected];
 }
 
 /** The members that should not be in the cluster: alive, or failed and still listed. */
-export function unexpectedAmong(
+export function findUnexpectedMembers(
   members: readonly Member[],
   expected: readonly Pick<ExpectedMember, "name">[],
 ): Member[] {
@@ -58,7 +58,10 @@ export function unexpectedAmong(
  * One agent's member list, in which a failed member counts as left if another agent saw it leave. Gossip misses an
  * agent in about one of 200 graceful leaves; that agent considers the member failed until its next state sync.
  */
-export function withDepartures(members: readonly Member[], others: readonly Member[]): Member[] {
+export function withGracefulLeaves(
+  members: readonly Member[],
+  others: readonly Member[],
+): Member[] {
   const left = byName(others.filter(({ status }) => status === "left" || status === "leaving"));
   return members.map((member) =>
     member.status === "failed" ? (left.get(member.name) ?? member) : member,
@@ -115,7 +118,7 @@ export async function expelContainers(
 ): Promise<void> {
   const unexpected = differences.filter(({ fault }) => fault === "unexpected");
   if (unexpected.length === 0) return;
-  for (const { id, name, addresses = {} } of await guestsOnNetwork(network, labels)) {
+  for (const { id, name, addresses = {} } of await foreignContainersOnNetwork(network, labels)) {
     const member = unexpected.find(({ address }) => address === addresses[network]);
     if (member === undefined) continue;
     await disconnect(id, network);
@@ -131,7 +134,9 @@ export async function forgetFailedMembers(
   { view, members }: ViewState,
   expected: readonly ExpectedMember[],
 ): Promise<void> {
-  const failed = unexpectedAmong(members, expected).filter(({ status }) => status === "failed");
+  const failed = findUnexpectedMembers(members, expected).filter(
+    ({ status }) => status === "failed",
+  );
   for (const { name } of failed) {
     await ask(view, (agent) => agent.forget(name)).catch(() => undefined);
   }

@@ -9,12 +9,18 @@ import {
   type GroupConfig,
   ownKeyringPath,
 } from "../../serf/config.ts";
-import { keyringFile, keysIn, type SealedPart, sealFile, sealOf } from "../../serf/keyring.ts";
+import {
+  keyringFile,
+  parseKeyring,
+  type SealedPart,
+  sealFile,
+  createSeal,
+} from "../../serf/keyring.ts";
 import { groupLabel, type Labels } from "../../naming/labels.ts";
 import { readFiles, withWriter, type WriterArgs, writeFiles } from "../containers/configVolume.ts";
 import { reloadAgent } from "../containers/lifecycle.ts";
 import { execute } from "../../docker/exec.ts";
-import { agentsThatRun, type FoundContainer } from "../../docker/found.ts";
+import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { tell } from "../../host/printable.ts";
 import { firstAnswer, pause } from "../../host/run.ts";
@@ -62,7 +68,7 @@ export async function updateConfigurations(
   const configFileOf = (agent: FoundContainer) => configFile(agent.labels[groupLabel] ?? "");
   const fileNames = [...configs.keys(), ...(hasKeys ? [tokenName, keyringName] : [])];
   const sealEntry = (files: ReadonlyMap<string, string>) =>
-    [sealFile(part), sealOf(files, fileNames, generation)] as const;
+    [sealFile(part), createSeal(files, fileNames, generation)] as const;
   return await withWriter(input, async (writer) => {
     const [existingFiles, agents] = await Promise.all([readFiles(writer), runningAgents(labels)]);
     const hasReaders = agents.some((agent) => hasKeys || configs.has(configFileOf(agent)));
@@ -84,7 +90,7 @@ export async function updateConfigurations(
     await Promise.all(affected.map(({ name }) => reloadAgent(name)));
     if (hasKeys) {
       await rotateTo(gossipKey, {
-        keys: keysIn(existingFiles.get(keyringName)),
+        keys: parseKeyring(existingFiles.get(keyringName)),
         write: (keys) => writeFiles(writer, [[keyringName, keyringFile(keys)]]),
         agents: running.map(({ name }) => name),
       });
@@ -95,7 +101,7 @@ export async function updateConfigurations(
 }
 
 async function runningAgents(labels: Labels): Promise<FoundContainer[]> {
-  return agentsThatRun(await listContainers({ ...labels }));
+  return runningAgentContainers(await listContainers({ ...labels }));
 }
 
 interface Keyring {
@@ -154,7 +160,7 @@ async function keysInUse(
   { agents, path = ownKeyringPath }: Keyring,
 ): Promise<readonly string[]> {
   const readKeys = async (name: string) =>
-    keysIn(await execute(name, ["cat", path], 5000).catch(() => undefined));
+    parseKeyring(await execute(name, ["cat", path], 5000).catch(() => undefined));
   const [firstKeys = []] = await Promise.all(agents.slice(0, 1).map(readKeys));
   if (firstKeys.includes(key)) return firstKeys;
   const keyrings = [firstKeys, ...(await Promise.all(agents.slice(1, 5).map(readKeys)))];

@@ -9,7 +9,7 @@ import type { Labels } from "../../naming/labels.ts";
 import { lockPath } from "../../naming/locks.ts";
 import { gossipEndpoint, type Profile } from "../../serf/config.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
-import { rereadConfig } from "../../serf/process.ts";
+import { reloadAgentConfig } from "../../serf/process.ts";
 import { agentIn } from "../../serf/stackAgent.ts";
 import {
   agentContainers,
@@ -26,7 +26,7 @@ import {
   type ViewState,
   viewStateOf,
 } from "./compare.ts";
-import { ask, healInterval, synchronize, type View, viewThrough } from "./views.ts";
+import { ask, repairInterval, synchronize, type View, containerView } from "./views.ts";
 
 export interface ConvergenceInput {
   readonly expected: readonly ExpectedMember[];
@@ -81,7 +81,7 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   );
   const guests = [...(input.guests ?? []), ...undeclared];
   const deadline = Date.now() + input.timeout * 1000;
-  let nextRepairAt = Date.now() + healInterval;
+  let nextRepairAt = Date.now() + repairInterval;
   let viewTimeout = shortestTimeout;
   const [seed] = views as [View];
   const synchronizeSeed = async (sufficient: "all" | "some") => {
@@ -119,7 +119,7 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
       continue;
     }
     if (now > nextRepairAt) {
-      nextRepairAt = now + healInterval;
+      nextRepairAt = now + repairInterval;
       await repair(input, states);
     }
     await pause(pollInterval);
@@ -148,7 +148,7 @@ async function allViews(input: ConvergenceInput): Promise<View[]> {
   const otherNames = new Set(expected.map(({ name }) => name));
   for (const { name } of views) otherNames.delete(name);
   const containers = (await agentsOf(input)).filter(({ name }) => otherNames.has(name));
-  return [...views, ...containers.map(viewThrough)];
+  return [...views, ...containers.map(containerView)];
 }
 
 /** Joins members that have not found each other, reloads members with wrong tags, and expels foreign containers. */
@@ -157,9 +157,9 @@ async function repair(input: ConvergenceInput, states: readonly ViewState[]): Pr
   const running = await runningMembers(input);
   await Promise.all(states.map((state) => joinMissing(state, running)));
   // An agent that was just starting may have missed the signal to reload its configuration.
-  const mistagged = mistaggedIn(states);
+  const mistagged = membersWithWrongTags(states);
   for (const { view } of states) {
-    if (view.kind === "host" && mistagged.includes(view.name)) rereadConfig(view.dir);
+    if (view.kind === "host" && mistagged.includes(view.name)) reloadAgentConfig(view.dir);
   }
   const differences = states.flatMap(({ differences }) => differences);
   await onEach(engines, async () => {
@@ -197,7 +197,7 @@ export function failingMembers(states: readonly ViewState[]): string[] {
   return [...new Set(names)];
 }
 
-export function mistaggedIn(states: readonly ViewState[]): string[] {
+export function membersWithWrongTags(states: readonly ViewState[]): string[] {
   const names = states.flatMap(({ differences }) =>
     differences.filter(({ fault }) => fault === "wrong tags").map(({ name }) => name),
   );

@@ -17,7 +17,11 @@ import {
 } from "../../serf/config.ts";
 import { keyringFile, newKey } from "../../serf/keyring.ts";
 import { writeConfigFiles } from "../containers/configVolume.ts";
-import { describeContainer, engineContainer, ownTmpfs } from "../containers/description.ts";
+import {
+  describeContainer,
+  engineContainer,
+  agentTmpfsOptions,
+} from "../containers/description.ts";
 import { membersSeenBy } from "./views.ts";
 
 export interface ImageCheckInput {
@@ -32,7 +36,7 @@ export interface ImageCheckInput {
 const trial = { name: "trial", address: "127.0.0.1", group: "trial" };
 
 /** Starts an agent in a container without a network, with the same restrictions and limits as a member. */
-export async function tryImage(input: ImageCheckInput): Promise<void> {
+export async function checkImage(input: ImageCheckInput): Promise<void> {
   await withContainer(trialContainer(input), async (container) => {
     const token = randomBytes(16).toString("hex");
     await writeConfigFiles(container, [
@@ -68,7 +72,7 @@ function trialContainer({ image, limits, labels }: ImageCheckInput): object {
     HostConfig: {
       ...HostConfig,
       NetworkMode: "none",
-      Tmpfs: { ...HostConfig.Tmpfs, [dataFolder]: ownTmpfs },
+      Tmpfs: { ...HostConfig.Tmpfs, [dataFolder]: agentTmpfsOptions },
       // An anonymous volume is removed together with the container.
       Mounts: [{ Type: "volume", Target: configFolder }],
     },

@@ -57,7 +57,7 @@ export function downMembers({ present, looks }: RolloutView): string[] {
  * Whether taking a member down makes no difference: it does not exist, is not running, or is not alive in the view of
  * any other agent that knows it. A new agent has never heard of a member that died before it joined.
  */
-export function isDownAnyway(name: string, { present, looks }: RolloutView): boolean {
+export function isAlreadyDown(name: string, { present, looks }: RolloutView): boolean {
   const member = present.find((other) => other.name === name);
   if (member?.isRunning !== true) return true;
   const statuses = looks
@@ -76,7 +76,7 @@ export function nextBatch(
   observed: RolloutView,
   { maxUnavailable, serial }: Pick<Rolling, "maxUnavailable" | "serial">,
 ): string[] {
-  const alreadyDown = waiting.filter((name) => isDownAnyway(name, observed));
+  const alreadyDown = waiting.filter((name) => isAlreadyDown(name, observed));
   if (alreadyDown.length > 0) return alreadyDown;
   const down = downMembers(observed);
   const areSerialMembersUp = !down.some((name) => serial.includes(name));
@@ -105,7 +105,7 @@ export interface StepState {
  * @param batch the names of the new members.
  * @param excused the names of the members that were down before.
  */
-export function judgeStep(
+export function evaluateStep(
   batch: readonly string[],
   { present, looks }: RolloutView,
   excused: readonly string[],
@@ -134,12 +134,12 @@ export function judgeStep(
     const unseen = others
       .map((other) => other.name)
       .filter((other) => !lost.includes(other) && ownView && misses(ownView, other));
-    return unseen.length === 0 ? undefined : `it does not see ${nameSome(unseen)} alive`;
+    return unseen.length === 0 ? undefined : `it does not see ${summarizeNames(unseen)} alive`;
   }
 }
 
 /** The first few names, in natural order. */
-export function nameSome(names: readonly string[]): string {
+export function summarizeNames(names: readonly string[]): string {
   const maxNames = 4;
   const shown = names.toSorted(compareNames).slice(0, maxNames).join(", ");
   return names.length > maxNames ? `${shown} and ${names.length - maxNames} more` : shown;
@@ -156,7 +156,7 @@ export function describeDown(
       ? "nobody else would take requests"
       : `maxUnavailable is ${maxUnavailable}`;
   return (
-    `${nameSome(down)} ${have} been down for ${timeout} s, and ${reason}. Bring ${them} up first, for example with ` +
+    `${summarizeNames(down)} ${have} been down for ${timeout} s, and ${reason}. Bring ${them} up first, for example with ` +
     "`up` and the previous configuration."
   );
 }

@@ -4,7 +4,7 @@ import type { Member } from "../../serf/members.ts";
 import type { Names } from "../../naming/names.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { type NamedEngine, onEngine } from "../../docker/scope.ts";
-import { openInContainer, toHostAgent } from "../../serf/open.ts";
+import { openInContainer, connectToHostAgent } from "../../serf/open.ts";
 import { SerfRpc } from "../../serf/rpc.ts";
 
 /** An agent whose view of the cluster can be read: an agent in a container, or the host agent process. */
@@ -26,7 +26,7 @@ export interface HostView {
   readonly rpcPort: number;
 }
 
-export function viewThrough({ name, engine }: Pick<FoundContainer, "name" | "engine">): View {
+export function containerView({ name, engine }: Pick<FoundContainer, "name" | "engine">): View {
   return { kind: "container", name, ...(engine && { engine }) };
 }
 
@@ -83,11 +83,11 @@ async function connect(view: View, timeout?: number): Promise<SerfRpc> {
     return await onEngine(view.engine, () => openInContainer(name, { timeout }));
   }
   const token = await readFile(agentFiles(view.dir).token, "utf8");
-  return await SerfRpc.open(toHostAgent(view.rpcPort), { name, token, timeout });
+  return await SerfRpc.open(connectToHostAgent(view.rpcPort), { name, token, timeout });
 }
 
 /** Milliseconds between repair attempts. The agents retry by themselves once a second, and get to try first. */
-export const healInterval = 3000;
+export const repairInterval = 3000;
 
 /** Milliseconds in which 1000 members can be synchronized. */
 const maxSyncTime = 20_000;

@@ -1,18 +1,18 @@
 /** Watches a cluster while its members are replaced. */
 import { gossipEndpoint } from "../../serf/config.ts";
-import { livingAgent } from "../../serf/process.ts";
+import { readRunningAgent } from "../../serf/process.ts";
 import { agentsAmong } from "../../docker/found.ts";
 import { listOwnContainers } from "../../docker/inventory.ts";
 import { onEach } from "../../docker/scope.ts";
 import { pause } from "../../host/run.ts";
 import { byName } from "./compare.ts";
 import {
-  healInterval,
+  repairInterval,
   joinFew,
   closeViews,
   membersSeenBy,
   type View,
-  viewThrough,
+  containerView,
 } from "./views.ts";
 import {
   misses,
@@ -47,7 +47,7 @@ export async function watch<T>(
   decide: (observed: RolloutView) => T | undefined | Promise<T | undefined>,
 ): Promise<T | undefined> {
   const deadline = Date.now() + rolling.timeout * 1000;
-  let nextRepairAt = Date.now() + healInterval;
+  let nextRepairAt = Date.now() + repairInterval;
   try {
     for (;;) {
       const present = await presentMembers(rolling);
@@ -59,7 +59,7 @@ export async function watch<T>(
       const now = Date.now();
       if (now > deadline) return undefined;
       if (now > nextRepairAt) {
-        nextRepairAt = now + healInterval;
+        nextRepairAt = now + repairInterval;
         const missingFrom = (view: MembersView) =>
           present.filter(
             (member) =>
@@ -86,9 +86,9 @@ async function presentMembers({ labels, seed, host, engines }: Rolling): Promise
   const present = agentsAmong(containers).map((container) => {
     const { name, isRunning, address = "" } = container;
     const identity = [host, seed].find((member) => member?.name === name);
-    return { name, isRunning, address, view: viewThrough(container), ...identity };
+    return { name, isRunning, address, view: containerView(container), ...identity };
   });
-  const hasProcess = host !== undefined && livingAgent(host.dir) !== undefined;
+  const hasProcess = host !== undefined && readRunningAgent(host.dir) !== undefined;
   return hasProcess ? [...present, { ...host, isRunning: true }] : present;
 }
 

@@ -1,5 +1,5 @@
 /** Preflight check that the kernel's neighbour table is large enough for a stack. */
-import { isEngineHere } from "../../docker/engineInfo.ts";
+import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { assignment, byUsage, setAdvice } from "../../host/advice.ts";
 import type { Labels } from "../../naming/labels.ts";
@@ -9,12 +9,12 @@ import {
   claimantOf,
   defaultLimits,
   demandOf,
-  raisedFor,
+  raiseLimitsFor,
   sysctlPrefix,
   thresholdNames,
   type Thresholds,
   totalDemand,
-  wantedEntries,
+  requiredEntries,
 } from "./demand.ts";
 import { canSetLimits, readLedger, readLimits } from "./limits.ts";
 
@@ -25,12 +25,12 @@ import { canSetLimits, readLedger, readLimits } from "./limits.ts";
 export async function checkNeighbourTable(settings: ClusterSettings, labels: Labels) {
   const { groups, tuneKernel } = settings;
   const agents = agentsOnHost(groups);
-  const neededEntries = wantedEntries(agents);
-  const limits = (await isEngineHere()) ? await readLimits() : undefined;
+  const neededEntries = requiredEntries(agents);
+  const limits = (await isEngineOnThisHost()) ? await readLimits() : undefined;
   if (limits === undefined) {
     return {
       errors: tuneKernel ? [cannotTuneError()] : [],
-      warnings: neededEntries > defaultLimits.gc_thresh3 ? [maybeTooSmall(agents)] : [],
+      warnings: neededEntries > defaultLimits.gc_thresh3 ? [tableSizeWarning(agents)] : [],
       generation: undefined,
     };
   }
@@ -43,7 +43,7 @@ export async function checkNeighbourTable(settings: ClusterSettings, labels: Lab
   // A user who is not allowed to record a claim does not need one.
   const claimGeneration = ledger?.claims[claimant]?.generation ?? (canSet ? undefined : "none");
   return {
-    errors: isRefused ? [tooSmall(agents, otherEntries, limits, tuneKernel)] : [],
+    errors: isRefused ? [tableTooSmallError(agents, otherEntries, limits, tuneKernel)] : [],
     warnings: [],
     generation: isEnough ? claimGeneration : undefined,
   };
@@ -54,20 +54,20 @@ const cannotTuneError = () =>
   setAdvice("tuneKernel", false);
 
 /** The preflight error for a table that is too small for the host's stacks, with the commands that enlarge it. */
-export function tooSmall(
+export function tableTooSmallError(
   agents: number,
   otherEntries: number,
   currentLimits: Thresholds,
   tuneKernel: boolean,
 ): string {
-  const neededEntries = wantedEntries(agents);
+  const neededEntries = requiredEntries(agents);
   const othersNote =
     otherEntries > 0 ? `, in addition to the ${otherEntries} of its other stacks` : "";
   const advice = tuneKernel
     ? "tuneKernel is true, but only root can enlarge it. Run this as root, or enlarge the table yourself:"
     : `${byUsage("Run", "Set")} ${assignment("tuneKernel", true)}, which enlarges it until the stack is destroyed, or ` +
       "enlarge it yourself:";
-  const command = sysctlCommand(raisedFor(neededEntries + otherEntries, currentLimits));
+  const command = sysctlCommand(raiseLimitsFor(neededEntries + otherEntries, currentLimits));
   return (
     `the kernel's neighbour table holds ${currentLimits.gc_thresh3} entries, but the ${agents} agents on this host ` +
     `need ${neededEntries}${othersNote}; without them packets are dropped, and members flap. ${advice}\n` +
@@ -78,12 +78,12 @@ export function tooSmall(
 }
 
 /** The warning if the host's kernel cannot be inspected from here, so that only the defaults are known. */
-export function maybeTooSmall(agents: number): string {
-  const neededEntries = wantedEntries(agents);
+export function tableSizeWarning(agents: number): string {
+  const neededEntries = requiredEntries(agents);
   return (
     `The ${agents} agents on the engine's host need ${neededEntries} entries in its kernel's neighbour table, which holds ` +
     `${defaultLimits.gc_thresh3} by default. This machine cannot see whether it was enlarged; if members flap, run there:\n` +
-    `  ${sysctlCommand(raisedFor(neededEntries, defaultLimits))}`
+    `  ${sysctlCommand(raiseLimitsFor(neededEntries, defaultLimits))}`
   );
 }
 

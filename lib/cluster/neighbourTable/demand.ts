@@ -24,7 +24,7 @@ export function claimantOf(labels: Readonly<Record<string, string>>): string {
 }
 
 /** The entries of a cluster: each agent needs one for each other agent. */
-export function wantedEntries(agents: number): number {
+export function requiredEntries(agents: number): number {
   return agents * (agents - 1);
 }
 
@@ -34,7 +34,7 @@ export function demandOf(containers: readonly FoundContainer[]): Demand {
     ["seed", "joiner"].includes(labels[roleLabel] ?? "");
   const stacks = Map.groupBy(containers.filter(isAgent), ({ labels }) => claimantOf(labels));
   return Object.fromEntries(
-    [...stacks].map(([claimant, { length }]) => [claimant, wantedEntries(length + 1)]),
+    [...stacks].map(([claimant, { length }]) => [claimant, requiredEntries(length + 1)]),
   );
 }
 
@@ -57,7 +57,7 @@ export function totalDemand(
 }
 
 /** Limits for this many entries, in the ratio of the kernel's defaults and never below the current limits. */
-export function raisedFor(entries: number, current: Thresholds): Thresholds {
+export function raiseLimitsFor(entries: number, current: Thresholds): Thresholds {
   if (entries <= current.gc_thresh3) return current;
   const minRetained = 2 ** Math.ceil(Math.log2(entries));
   return {

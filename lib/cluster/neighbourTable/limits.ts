@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { access, constants, readFile, rename, rm, writeFile } from "node:fs/promises";
 import type { Labels } from "../../naming/labels.ts";
-import { isEngineHere } from "../../docker/engineInfo.ts";
+import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { withLock } from "../../host/lock.mjs";
 import { tell } from "../../host/printable.ts";
@@ -12,7 +12,7 @@ import {
   sysctlPrefix,
   thresholdNames,
   type Thresholds,
-  raisedFor,
+  raiseLimitsFor,
   type ThresholdName,
   totalDemand,
 } from "./demand.ts";
@@ -70,7 +70,7 @@ export async function claimEntries(claimant: string, claim: Claim): Promise<void
 /** Undoes {@link claimEntries}, as far as the other claims allow. */
 export async function releaseEntries(claimant: string): Promise<void> {
   // A stack on another host's engine has no claim here, and most stacks have none at all.
-  if (!(await isEngineHere())) return;
+  if (!(await isEngineOnThisHost())) return;
   const ledger = await readLedger();
   if (ledger === undefined) return;
   if (!(await canSetLimits())) {
@@ -148,7 +148,7 @@ export function claimTable(
   running: Demand,
 ) {
   const claims = { ...ledger.claims, [claimant]: claim };
-  const limits = raisedFor(totalDemand(claims, running), current);
+  const limits = raiseLimitsFor(totalDemand(claims, running), current);
   const isOurs = (name: ThresholdName) => ledger.set[name].includes(current[name]);
   const before = mapThresholds((name) => (isOurs(name) ? ledger.before : current)[name]);
   return { ledger: { boot, before, set: recordSetValues(ledger, before, limits), claims }, limits };
@@ -169,7 +169,7 @@ export function releaseTable(
   const others = Object.entries(ledger.claims).filter(([other]) => other !== claimant);
   const claims = Object.fromEntries(others);
   const totalEntries = totalDemand(claims, running);
-  const neededLimits = raisedFor(totalEntries, ledger.before);
+  const neededLimits = raiseLimitsFor(totalEntries, ledger.before);
   const isOurs = (name: ThresholdName) => ledger.set[name].includes(current[name]);
   const limits = mapThresholds((name) =>
     isOurs(name) ? Math.min(current[name], neededLimits[name]) : current[name],

@@ -1,9 +1,13 @@
-import { agentsThatRun, type FoundContainer, type FoundLabels } from "../../docker/found.ts";
+import {
+  runningAgentContainers,
+  type FoundContainer,
+  type FoundLabels,
+} from "../../docker/found.ts";
 import { generationLabel, specLabel } from "../../naming/labels.ts";
 import { sealedGeneration } from "../../serf/keyring.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
 import type { Edit } from "../containers/edits.ts";
-import { compareMembers, unexpectedAmong } from "../membership/compare.ts";
+import { compareMembers, findUnexpectedMembers } from "../membership/compare.ts";
 import type { Secrets } from "../membership/configurations.ts";
 import type { RecordedState } from "../state/recorded.ts";
 import { hasSecrets, type ObservedCluster } from "./observedCluster.ts";
@@ -63,11 +67,11 @@ export class Generations {
   get ofProcessLimits(): string {
     const edits = [...(this.#found.drifted?.values() ?? [])].flat();
     const isIntact = recreationReasons(edits).length === edits.length;
-    return this.keptIf(this.recorded.processLimits, isIntact);
+    return this.keepIfIntact(this.recorded.processLimits, isIntact);
   }
 
   get ofFormation(): string {
-    return this.keptIf(this.recorded.formation?.generation, this.#found.hasFormed ?? true);
+    return this.keepIfIntact(this.recorded.formation?.generation, this.#found.hasFormed ?? true);
   }
 
   get ofHostProcess(): string {
@@ -82,7 +86,8 @@ export class Generations {
   ofCluster(expected: readonly ExpectedMember[], secrets: Secrets): string {
     const { cluster, tags } = this.recorded;
     const { host, inventory, members, files } = this.#found;
-    if (!members || !files || !hasSecrets(this.#found, secrets)) return this.keptIf(cluster, false);
+    if (!members || !files || !hasSecrets(this.#found, secrets))
+      return this.keepIfIntact(cluster, false);
     const isCurrent = ({ name }: ExpectedMember) =>
       name === host?.name
         ? host.generation === this.ofHostProcess
@@ -95,8 +100,8 @@ export class Generations {
       ({ fault }) => fault !== "unexpected",
     );
     // Members that were removed from the configuration leave in this deployment, so they are not unexpected.
-    const known = [...expected, ...agentsThatRun(inventory?.containers ?? [])];
-    const isIntact = differences.length + unexpectedAmong(members, known).length === 0;
+    const known = [...expected, ...runningAgentContainers(inventory?.containers ?? [])];
+    const isIntact = differences.length + findUnexpectedMembers(members, known).length === 0;
     return this.next(cluster, isIntact ? sealedGeneration(files) : undefined);
   }
 
@@ -140,7 +145,7 @@ export class Generations {
   }
 
   /** The recorded generation if the object is intact, else the next one. */
-  keptIf(recorded: string | undefined, isIntact: boolean): string {
+  keepIfIntact(recorded: string | undefined, isIntact: boolean): string {
     return this.next(recorded, isIntact ? recorded : undefined);
   }
 

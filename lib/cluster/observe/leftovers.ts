@@ -2,7 +2,7 @@
 import { chosenEngine } from "../../docker/context.ts";
 import type { FoundContainer, FoundImage, FoundNetwork, FoundVolume } from "../../docker/found.ts";
 import { clientArguments } from "../../docker/host.ts";
-import { isOfProgram, listAll, listNetworks, stackImage } from "../../docker/inventory.ts";
+import { isManagedContainer, listAll, listNetworks, stackImage } from "../../docker/inventory.ts";
 import { removeIfExists } from "../../docker/requests.ts";
 import { currentEngine, type NamedEngine, onEach } from "../../docker/scope.ts";
 import type { SwarmObject } from "../../docker/swarm.ts";
@@ -44,7 +44,7 @@ export async function readObjects(
   ]);
   const isOurs = (found: Pick<FoundVolume, "labels">) => carries(found.labels, labels);
   return {
-    containers: containers.filter(isOfProgram),
+    containers: containers.filter(isManagedContainer),
     networks: networks.filter(isOurs),
     volumes: volumes.filter(isOurs),
     images: images.flatMap((image) => stackImage(image, labels) ?? []),
@@ -74,7 +74,7 @@ export function withoutVolumes(
   return { ...objects, volumes: objects.volumes.filter(({ name }) => !isLeftOut(name)) };
 }
 
-export function statesWith({ containers, networks, volumes, images, swarm }: DockerObjects) {
+export function statesOfObjects({ containers, networks, volumes, images, swarm }: DockerObjects) {
   return statesOf([...containers, ...networks, ...volumes, ...images, ...swarm]);
 }
 
@@ -110,7 +110,9 @@ export async function removeObjects(labels: Labels, objects: DockerObjects): Pro
   // Remove images by name, so that an image that a user has also tagged survives under the other tag.
   const names = images.flatMap(({ id, names }) => (names.length > 0 ? names : [id]));
   await onEach(engines, async () => {
-    for (const { name } of volumes) await removeIfExists(`/volumes/${name}`);
+    // Another engine may have a volume of the same name that belongs to another state.
+    const here = volumes.filter(({ engine }) => engine?.name === currentEngine()?.name);
+    for (const { name } of here) await removeIfExists(`/volumes/${name}`);
     for (const name of names) await removeIfExists(`/images/${name}?force=1`);
   });
 }
@@ -185,7 +187,7 @@ export function inheritedVolumes(objects: DockerObjects, labels: Labels): FoundV
 }
 
 /** Says which volumes are kept, and how to delete them: a sentence for each stack and engine that has some. */
-export function keptNotes(volumes: readonly FoundVolume[]): string[] {
+export function keptVolumeNotes(volumes: readonly FoundVolume[]): string[] {
   const byEngineAndStack = Map.groupBy(volumes, ({ engine, labels }) =>
     [engine?.name, labels[stackLabel]].join(),
   );
@@ -202,6 +204,6 @@ export function keptNotes(volumes: readonly FoundVolume[]): string[] {
 }
 
 /** The names of the volumes that these containers mount. */
-export function mountedBy(containers: readonly FoundContainer[]): Set<string> {
+export function mountedVolumeNames(containers: readonly FoundContainer[]): Set<string> {
   return new Set(containers.flatMap(({ volumes = {} }) => Object.values(volumes)));
 }

@@ -2,16 +2,16 @@
 import { readFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { configFolder, keyringPath, ownKeyringPath, withoutGuests } from "../../serf/config.ts";
-import { keysIn, sealedGeneration } from "../../serf/keyring.ts";
-import { agentFiles, isOfAnotherFolder, livingAgent } from "../../serf/process.ts";
+import { parseKeyring, sealedGeneration } from "../../serf/keyring.ts";
+import { agentFiles, runsInAnotherFolder, readRunningAgent } from "../../serf/process.ts";
 import type { Member } from "../../serf/members.ts";
 import type { ContainerInputs } from "../containers/args.ts";
 import { readFiles } from "../containers/configVolume.ts";
-import { editedContainers, type Edit } from "../containers/edits.ts";
-import { agentsThatRun, type FoundContainer, type Inventory } from "../../docker/found.ts";
+import { findDriftedContainers, type Edit } from "../containers/edits.ts";
+import { runningAgentContainers, type FoundContainer, type Inventory } from "../../docker/found.ts";
 import { onEngine } from "../../docker/scope.ts";
 import { firstAnswer, forEachParallel } from "../../host/run.ts";
-import { byName, unexpectedAmong, withDepartures } from "../membership/compare.ts";
+import { byName, findUnexpectedMembers, withGracefulLeaves } from "../membership/compare.ts";
 import { type HostView, membersSeenBy } from "../membership/views.ts";
 import { openWithFiles } from "../../serf/open.ts";
 import { agentDrift, type ObservedCluster } from "./observedCluster.ts";
@@ -41,9 +41,9 @@ export async function observeCluster(
   { host, expectedFor, guests = [] }: KnownCluster,
 ): Promise<ObservedCluster> {
   const { containers } = inventory;
-  const agents = agentsThatRun(containers);
+  const agents = runningAgentContainers(containers);
   const [drifted, firstView] = await Promise.all([
-    editedContainers(agents, expectedFor),
+    findDriftedContainers(agents, expectedFor),
     firstResponse(agents, readAgentView),
   ]);
   // An agent without a network still sees all members alive: it cannot send probes, so none of them fails.
@@ -139,7 +139,7 @@ async function readAgentView({ name, engine }: FoundContainer): Promise<AgentVie
       name,
       engine,
       members: await rpc.members(),
-      keys: keysIn(keyring),
+      keys: parseKeyring(keyring),
       files: new Map(configs.map(([path, content]) => [basename(path), content])),
     };
   } finally {
@@ -152,10 +152,11 @@ async function confirmedMembers(
   { name, members }: AgentView,
   agents: readonly FoundContainer[],
 ): Promise<readonly Member[]> {
-  if (!unexpectedAmong(members, agents).some(({ status }) => status === "failed")) return members;
+  if (!findUnexpectedMembers(members, agents).some(({ status }) => status === "failed"))
+    return members;
   const others = agents.filter((agent) => agent.name !== name);
   const secondView = await firstResponse(others, readAgentView);
-  return withDepartures(members, secondView?.members ?? []);
+  return withGracefulLeaves(members, secondView?.members ?? []);
 }
 
 /** The containers in which another agent runs besides the container's own, found by their addresses. */
@@ -164,7 +165,7 @@ function containersWithExtraAgent(
   agents: readonly FoundContainer[],
 ): string[] {
   const alive = members.filter(({ status }) => status === "alive");
-  const foreign = unexpectedAmong(alive, agents);
+  const foreign = findUnexpectedMembers(alive, agents);
   const ownMembers = alive.filter((member) => !foreign.includes(member));
   const isShared = (member: Member) => foreign.some(({ address }) => address === member.address);
   return ownMembers.filter(isShared).map(({ name }) => name);
@@ -176,7 +177,7 @@ function commonKeys(
   found: readonly (readonly string[] | undefined)[],
 ): readonly string[] {
   if (files !== undefined && sealedGeneration(files) !== undefined) {
-    return keysIn(files.get(basename(keyringPath)));
+    return parseKeyring(files.get(basename(keyringPath)));
   }
   const inUse = found.flatMap((keys) => keys?.[0] ?? []);
   const groups = [...Map.groupBy(inUse, (key) => key).values()];
@@ -191,12 +192,12 @@ async function observeHost(
   common: readonly string[] | undefined,
 ): Promise<ObservedCluster["host"]> {
   const { name, dir } = view;
-  const agent = livingAgent(dir);
+  const agent = readRunningAgent(dir);
   if (agent === undefined) return undefined;
-  const keys = keysIn(await readFile(agentFiles(dir).keyring, "utf8").catch(() => undefined));
+  const keys = parseKeyring(await readFile(agentFiles(dir).keyring, "utf8").catch(() => undefined));
   const hasCommonKey = common === undefined || keys.some((key) => common.includes(key));
   const drift: Edit[] = [];
-  if (isOfAnotherFolder(dir)) drift.push(agentDrift.otherFolder);
+  if (runsInAnotherFolder(dir)) drift.push(agentDrift.otherFolder);
   else if (!hasCommonKey) drift.push(agentDrift.otherKey);
   else if (!isAlive) {
     await membersSeenBy(view, answerTimeout).catch(() => drift.push(agentDrift.silent));

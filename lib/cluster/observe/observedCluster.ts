@@ -42,13 +42,13 @@ export function describeEdits(edits: readonly Edit[]): string {
   return edits.map(({ what, made, found }) => `${what} is ${found} instead of ${made}`).join("; ");
 }
 
-/** The preview message for a running member that will be recreated; {@link driftIn} parses it. */
+/** The preview message for a running member that will be recreated; {@link parseDriftNotes} parses it. */
 export function recreationNote(name: string, reasons: readonly Edit[]): string {
   return `${name} will be recreated: ${describeEdits(reasons)}`;
 }
 
 /** How members have drifted, by name, from the notes among a preview's messages. */
-export function driftIn(messages: readonly string[]): ReadonlyMap<string, string> {
+export function parseDriftNotes(messages: readonly string[]): ReadonlyMap<string, string> {
   const notes = messages.map((message) => /^(\S+) will be recreated: (.*)$/.exec(message.trim()));
   return new Map(notes.flatMap((note) => (note ? [[note[1]!, note[2]!] as const] : [])));
 }

@@ -4,7 +4,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { portsLabel, type Labelled, type Owner, owns } from "../../naming/labels.ts";
 import { prefixOf } from "../../docker/subnet.ts";
-import { isEngineHere } from "../../docker/engineInfo.ts";
+import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import type { Inventory } from "../../docker/found.ts";
 import { listContainers, listNetworks, listVolumes } from "../../docker/inventory.ts";
 import { parseJson } from "../../host/json.ts";
@@ -27,7 +27,7 @@ export async function readUsedAddresses(owner: Owner): Promise<UsedAddresses> {
     listContainers({}),
     listNetworks(),
     listVolumes(),
-    isEngineHere().then((isHere) => (isHere ? readProcNet() : noUsedAddresses)),
+    isEngineOnThisHost().then((isHere) => (isHere ? readProcNet() : noUsedAddresses)),
   ]);
   return usedAddressesIn({ containers, networks, volumes, host }, owner);
 }

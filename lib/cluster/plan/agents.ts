@@ -1,5 +1,5 @@
 /** Plans the members of a stack that run in containers, and the agent of the host. */
-import { inRegistry, registryOf } from "../../docker/images/registry.ts";
+import { registryImageName, registryOf } from "../../docker/images/registry.ts";
 import type { NamedEngine } from "../../docker/scope.ts";
 import { type Names, volumesOn } from "../../naming/names.ts";
 import {
@@ -19,7 +19,7 @@ import {
   hashOf,
   hostNetwork,
 } from "../containers/description.ts";
-import { hostView, type View, viewThrough } from "../membership/views.ts";
+import { hostView, type View, containerView } from "../membership/views.ts";
 import type { ClusterExtension, MemberExtension } from "./extension.ts";
 import { type PlacedMember, placeMembers, type RecordedPlacement } from "./members.ts";
 
@@ -98,7 +98,7 @@ export function planAgents(input: MemberPlanInput, recorded: RecordedPlacement):
   const hosts = placed.hosts.map((host) => plan(host, hostOverrides));
   const viewOf = ({ name, engine }: PlannedMember) => {
     const namedEngine = engines.find((candidate) => candidate.name === engine);
-    return viewThrough({ name, ...(namedEngine && { engine: namedEngine }) });
+    return containerView({ name, ...(namedEngine && { engine: namedEngine }) });
   };
   return {
     engines,
@@ -143,7 +143,7 @@ function memberPlanner({ settings, names, fallbacks, extension }: MemberPlanInpu
         name: member.name,
         address: member.address,
         group: member.group,
-        image: engines.length > 0 ? inRegistry(registryOf(settings), image) : image,
+        image: engines.length > 0 ? registryImageName(registryOf(settings), image) : image,
         network: names.network,
         volumes: volumesOn(names.volumes, member.engine),
         limits: settings.limits,

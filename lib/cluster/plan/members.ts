@@ -112,7 +112,7 @@ export function assignAddresses(
  *
  * @param found the addresses in use, by container name.
  */
-export function addressesFromTop(
+export function assignAddressesFromEnd(
   names: readonly string[],
   subnet: SubnetPlan,
   found: ReadonlyMap<string, string>,

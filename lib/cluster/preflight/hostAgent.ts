@@ -1,19 +1,19 @@
-import type { EngineFacts } from "../../docker/engineInfo.ts";
-import { agentsThatRun, type FoundContainer } from "../../docker/found.ts";
+import type { EngineInfo } from "../../docker/engineInfo.ts";
+import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { connectFrom } from "../../docker/tunnel.ts";
 import { assignment, byUsage, setAdvice, upCommand } from "../../host/advice.ts";
 import type { Names } from "../../naming/names.ts";
 import { gossipEndpoint } from "../../serf/config.ts";
-import { agentIn, findAgents, type RunningAgent, tokenIn } from "../../serf/stackAgent.ts";
+import { agentIn, findAgents, type RunningAgent, readRpcToken } from "../../serf/stackAgent.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
-import { membersSeenBy, viewThrough } from "../membership/views.ts";
-import { portError, takenPort, tryTcp, tryUdp, useOfSwarm } from "./ports.ts";
+import { membersSeenBy, containerView } from "../membership/views.ts";
+import { portError, portInUseError, tryTcp, tryUdp, swarmPortUse } from "./ports.ts";
 
 /** Where the agents will run. */
 export interface AgentEngine {
   /** Whether the Docker engine runs on this machine. The ports of a remote host cannot be tested from here. */
   readonly isHere: boolean;
-  readonly engine: EngineFacts;
+  readonly engine: EngineInfo;
 }
 
 export async function hostAgentErrors(
@@ -25,7 +25,7 @@ export async function hostAgentErrors(
   if (!settings.hostAgent) return [];
   const agents = await findAgents({
     ...agentIn(names.hostAgentDir),
-    token: () => tokenIn(ownContainers),
+    token: () => readRpcToken(ownContainers),
   });
   const isUp =
     agents.some(({ belonging }) => belonging === "own") ||
@@ -33,7 +33,8 @@ export async function hostAgentErrors(
   const { hostAgentIn, hostAgentPort, rpcPort } = settings;
   const isTaken = isHere ? await isPortTaken(settings, ownContainers, isUp) : !isUp;
   const portUser =
-    useOfSwarm(hostAgentPort, engine) ?? (isHere ? describePortUser(settings, agents) : undefined);
+    swarmPortUse(hostAgentPort, engine) ??
+    (isHere ? describePortUser(settings, agents) : undefined);
   const code = isHere && !isUp ? await tryTcp("127.0.0.1", rpcPort) : undefined;
   const processAdvice = isHere ? `${assignment("hostAgentIn", "process")} or ` : "";
   return [
@@ -47,7 +48,7 @@ export async function hostAgentErrors(
       "the engine remaps the users of containers (userns-remap), so it refuses containers on the host's own " +
         `network, which the host's agent needs; ${byUsage("run", "set")} ${processAdvice}${assignment("hostAgent", false)}`,
     isTaken && portUser && portError("hostAgentPort", hostAgentPort, portUser),
-    code && takenPort("rpcPort", "127.0.0.1", rpcPort, code),
+    code && portInUseError("rpcPort", "127.0.0.1", rpcPort, code),
   ].filter((error) => typeof error === "string");
 }
 
@@ -60,9 +61,9 @@ async function hasRemoteAgentProcess(
   names: Names,
   ownContainers: readonly FoundContainer[],
 ): Promise<boolean> {
-  const [member] = agentsThatRun(ownContainers);
+  const [member] = runningAgentContainers(ownContainers);
   if (member === undefined) return false;
-  const members = await membersSeenBy(viewThrough(member), 3000).catch(() => []);
+  const members = await membersSeenBy(containerView(member), 3000).catch(() => []);
   if (!members.some(({ name, status }) => name === names.host && status === "alive")) return false;
   const connection = await connectFrom(member.id, subnet.gateway, port).catch(() => undefined);
   connection?.destroy();

@@ -4,8 +4,8 @@ import { createServer, type Server } from "node:net";
 import { networkInterfaces } from "node:os";
 import { gossipPort } from "../../serf/config.ts";
 import type { FoundContainer } from "../../docker/found.ts";
-import type { EngineFacts } from "../../docker/engineInfo.ts";
-import { chooseOther } from "../../settings/rules.ts";
+import type { EngineInfo } from "../../docker/engineInfo.ts";
+import { otherPortAdvice } from "../../settings/rules.ts";
 
 /** @returns the error's code, or undefined if the port is free. */
 export function tryTcp(address: string, port: number): Promise<string | undefined> {
@@ -64,7 +64,7 @@ export async function tryPublishing(
 const wildcardAddresses = ["0.0.0.0", "::"];
 
 /** Explains why the Docker engine itself listens on a port, as a Swarm node does, as the end of a sentence. */
-export function useOfSwarm(port: number, { isSwarmNode }: EngineFacts): string | undefined {
+export function swarmPortUse(port: number, { isSwarmNode }: EngineInfo): string | undefined {
   // Like Serf, Swarm gossips with memberlist, on memberlist's default port.
   return isSwarmNode && port === gossipPort
     ? "the engine is a Swarm node, which uses that port, TCP and UDP, on all addresses"
@@ -72,7 +72,7 @@ export function useOfSwarm(port: number, { isSwarmNode }: EngineFacts): string |
 }
 
 export function portError(setting: string, port: number, reason: string): string {
-  return `${setting} is ${port}, but ${reason}; ${chooseOther(setting, port)}`;
+  return `${setting} is ${port}, but ${reason}; ${otherPortAdvice(setting, port)}`;
 }
 
 const reasons: Readonly<Record<string, string>> = {
@@ -81,7 +81,7 @@ const reasons: Readonly<Record<string, string>> = {
 };
 
 /** @param code the result of {@link tryTcp}. */
-export function takenPort(
+export function portInUseError(
   setting: string,
   address: string,
   port: number,

@@ -1,13 +1,13 @@
 /** Preflight checks for a stack on several Docker engines or with Swarm services, run before anything is created. */
 import { pingEngine } from "../../docker/api.ts";
 import { chosenEngine } from "../../docker/context.ts";
-import { isEngineHere } from "../../docker/engineInfo.ts";
+import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import type { FoundContainer, Inventory } from "../../docker/found.ts";
 import { defaultHost, type EngineHost } from "../../docker/host.ts";
 import { listContainers, listNetworks } from "../../docker/inventory.ts";
 import { onEach, onEngine } from "../../docker/scope.ts";
 import {
-  listInSwarm,
+  listSwarmObjects,
   listNodes,
   type SwarmMembership,
   swarmMembership,
@@ -20,12 +20,12 @@ import type { ClusterSettings } from "../../settings/types.ts";
 import { containersOf } from "../plan/agents.ts";
 import type { RecordedState } from "../state/recorded.ts";
 import { placementErrors } from "../swarm/plan.ts";
-import { guestErrors, subnetErrors, type WantedStack } from "./singleEngine.ts";
-import { foreignNetworks, nameConflicts, otherStates } from "./takenNames.ts";
+import { foreignContainerErrors, subnetErrors, type DesiredStack } from "./singleEngine.ts";
+import { foreignNetworks, nameConflicts, otherStateErrors } from "./takenNames.ts";
 
 /** Lists the preflight errors in the same form as `findSingleEngineErrors`. */
 export async function findSeveralEnginesErrors(
-  wanted: WantedStack,
+  wanted: DesiredStack,
   inventory: Inventory,
   layerErrors: readonly string[],
 ): Promise<string[]> {
@@ -38,18 +38,18 @@ export async function findSeveralEnginesErrors(
   const { foreign, networks } = inventory;
   const containers = [...containersOf(agents).keys()];
   const volumes = engines.flatMap(({ name }) => Object.values(volumesOn(names.volumes, name)));
-  const stateErrors = otherStates(owner.labels, inventory.namesakes, [
+  const stateErrors = otherStateErrors(owner.labels, inventory.namesakes, [
     ...containers,
     names.network,
   ]);
   if (stateErrors.length > 0) return stateErrors;
-  const guests = await onEach(engines, () => guestErrors(wanted, inventory));
+  const guests = await onEach(engines, () => foreignContainerErrors(wanted, inventory));
   const where = "one of the engines";
   return [
     ...nameConflicts(where, "container", containers, foreign.containers),
     ...nameConflicts(where, "volume", [...volumes, names.lease], foreign.volumes),
     ...nameConflicts(where, "network", [names.network], foreignNetworks(owner, networks)),
-    ...subnetErrors(wanted, networks, await isEngineHere()),
+    ...subnetErrors(wanted, networks, await isEngineOnThisHost()),
     ...guests.flat(),
     ...layerErrors,
   ];
@@ -78,7 +78,7 @@ export function swarmErrors(
 }
 
 export async function findSwarmErrors(
-  wanted: WantedStack,
+  wanted: DesiredStack,
   inventory: Inventory,
 ): Promise<string[]> {
   const { names, owner, services } = wanted;
@@ -91,9 +91,9 @@ export async function findSwarmErrors(
           "that it prints on each other host",
     ];
   }
-  const stateErrors = otherStates(owner.labels, inventory.namesakes, [names.network]);
+  const stateErrors = otherStateErrors(owner.labels, inventory.namesakes, [names.network]);
   if (stateErrors.length > 0) return stateErrors;
-  const found = (await listInSwarm("service")).filter((service) => !owns(owner, service));
+  const found = (await listSwarmObjects("service")).filter((service) => !owns(owner, service));
   const foreign = found.map(({ name }) => name);
   const serviceNames = services.map(({ name }) => name);
   const { networks } = inventory;
@@ -101,8 +101,8 @@ export async function findSwarmErrors(
     ...placementErrors(services, await listNodes()),
     ...nameConflicts("the Swarm", "service", serviceNames, foreign),
     ...nameConflicts("the engine", "network", [names.network], foreignNetworks(owner, networks)),
-    ...subnetErrors(wanted, networks, await isEngineHere()),
-    ...(await guestErrors(wanted, inventory)),
+    ...subnetErrors(wanted, networks, await isEngineOnThisHost()),
+    ...(await foreignContainerErrors(wanted, inventory)),
   ];
 }
 
@@ -110,12 +110,12 @@ export async function findSwarmErrors(
 const pingTimeout = 5000;
 
 /** Whether a state that names a local socket may describe a cluster on another machine with the same socket path. */
-export function mayBeElsewhere(host: string, env: NodeJS.ProcessEnv): boolean {
+export function mayBeOnAnotherMachine(host: string, env: NodeJS.ProcessEnv): boolean {
   return /^(unix|npipe):/.test(host) && isShared(env);
 }
 
 /** Whether the Docker engine has any of the objects that a state lists. */
-export function hasAnyOf(
+export function hasRecordedObjects(
   ids: ReadonlySet<string>,
   { containers, networks, volumes }: OwnObjects,
 ): boolean {
@@ -135,7 +135,8 @@ export async function checkPreviousEngine(
 ): Promise<Findings> {
   if (previous === undefined || ids.size === 0) return noFindings;
   if (previous.host === (chosenEngine()?.host ?? defaultHost)) {
-    if (!mayBeElsewhere(previous.host, process.env) || hasAnyOf(ids, inventory)) return noFindings;
+    if (!mayBeOnAnotherMachine(previous.host, process.env) || hasRecordedObjects(ids, inventory))
+      return noFindings;
     const warning =
       `The state lists a cluster on the engine ${previous.host}, but this machine's has nothing of it, so everything is recreated here. ` +
       "If it runs on another machine, it keeps running there unnoticed: run this there, or name that engine in dockerHost.";

@@ -1,23 +1,23 @@
 /** Preflight checks of the Docker engine and its host, run before anything is created. */
 import { networkInterfaces } from "node:os";
-import { engineFacts, isEngineHere } from "../../docker/engineInfo.ts";
+import { engineInfo, isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import type { FoundContainer, FoundNetwork, Inventory } from "../../docker/found.ts";
 import { overlaps } from "../../docker/subnet.ts";
 import { assignment, byUsage } from "../../host/advice.ts";
 import { type Owner, owns } from "../../naming/labels.ts";
 import type { Names } from "../../naming/names.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
-import { guestConflicts, type RemovedObjects } from "../containers/guests.ts";
+import { blockingContainerErrors, type RemovedObjects } from "../containers/guests.ts";
 import { Generations } from "../observe/generations.ts";
 import { type Agents, containersOf, type MemberPlanInput } from "../plan/agents.ts";
 import type { RecordedState } from "../state/recorded.ts";
 import type { PlannedService } from "../swarm/plan.ts";
 import { type AgentEngine, hostAgentErrors } from "./hostAgent.ts";
-import { portError, takenPort, tryPublishing, tryUdp, useOfSwarm } from "./ports.ts";
-import { containerNames, otherStates, takenNames } from "./takenNames.ts";
+import { portError, portInUseError, tryPublishing, tryUdp, swarmPortUse } from "./ports.ts";
+import { containerNames, otherStateErrors, takenNames } from "./takenNames.ts";
 
 /** A stack that is about to be deployed, with its recorded state. */
-export interface WantedStack extends MemberPlanInput {
+export interface DesiredStack extends MemberPlanInput {
   readonly owner: Owner;
   readonly agents: Agents;
   /** Empty unless the members are the tasks of Swarm services. */
@@ -30,22 +30,22 @@ export interface WantedStack extends MemberPlanInput {
  * the stack itself already uses are not errors.
  */
 export async function findSingleEngineErrors(
-  wanted: WantedStack,
+  wanted: DesiredStack,
   inventory: Inventory,
   layerErrors: readonly string[],
 ): Promise<string[]> {
   const { settings, names, owner, agents } = wanted;
   const wantedNames = [...containerNames(wanted), names.network];
-  const stateErrors = otherStates(owner.labels, inventory.namesakes, wantedNames);
+  const stateErrors = otherStateErrors(owner.labels, inventory.namesakes, wantedNames);
   if (stateErrors.length > 0) return stateErrors;
-  const agentEngine = { isHere: await isEngineHere(), engine: await engineFacts() };
+  const agentEngine = { isHere: await isEngineOnThisHost(), engine: await engineInfo() };
   const { containers } = inventory;
   const images = [...containersOf(agents).values()].map(({ image }) => image);
   return [
     ...takenNames(wanted, { ...inventory, wantedImages: images }),
     ...subnetErrors(wanted, inventory.networks, agentEngine.isHere),
     ...rollingErrors(settings, names, inventory),
-    ...(await guestErrors(wanted, inventory)),
+    ...(await foreignContainerErrors(wanted, inventory)),
     ...(await gossipPortErrors(settings, containers, agentEngine)),
     ...(await hostAgentErrors(settings, names, containers, agentEngine)),
     ...layerErrors,
@@ -54,7 +54,7 @@ export async function findSingleEngineErrors(
 
 /** @param isHere whether the Docker engine runs on this machine. */
 export function subnetErrors(
-  { settings, owner }: Pick<WantedStack, "settings" | "owner">,
+  { settings, owner }: Pick<DesiredStack, "settings" | "owner">,
   networks: readonly FoundNetwork[],
   isHere: boolean,
 ): string[] {
@@ -102,7 +102,7 @@ async function gossipPortErrors(
 ): Promise<string[]> {
   // While the engine keeps restarting the seed's container, it holds its ports only part of the time.
   if (ownContainers.some(({ state }) => state === "restarting")) return [];
-  const swarmUse = useOfSwarm(port, engine);
+  const swarmUse = swarmPortUse(port, engine);
   const swarmError = swarmUse && portError("gossipPort", port, swarmUse);
   if (!isHere) return swarmError === undefined ? [] : [swarmError];
   const [tcp, udp] = await Promise.all([
@@ -116,7 +116,7 @@ async function gossipPortErrors(
       `publishAddress is ${address}, which is not an address of this host; set it to one of them`,
     ];
   }
-  return [swarmError ?? takenPort("gossipPort", address, port, code, tcp ? "TCP" : "UDP")];
+  return [swarmError ?? portInUseError("gossipPort", address, port, code, tcp ? "TCP" : "UDP")];
 }
 
 export function describePreflightErrors(errors: readonly string[]): string {
@@ -131,21 +131,24 @@ export function describePreflightErrors(errors: readonly string[]): string {
  * Finds foreign containers that use the network or a volume that this `up` replaces. The `up` would remove all members
  * and then fail. Foreign containers are allowed otherwise.
  */
-export async function guestErrors(wanted: WantedStack, inventory: Inventory): Promise<string[]> {
+export async function foreignContainerErrors(
+  wanted: DesiredStack,
+  inventory: Inventory,
+): Promise<string[]> {
   const { networks, volumes } = replacedObjects(wanted, inventory);
   const { labels } = wanted.owner;
   const successor = `by one with subnet ${wanted.settings.subnet.cidr}`;
   const reason = "has to be replaced";
   const guests = await Promise.all([
-    guestConflicts({ networks, volumes: [] }, labels, `${reason} ${successor}`),
-    guestConflicts({ networks: [], volumes }, labels, reason),
+    blockingContainerErrors({ networks, volumes: [] }, labels, `${reason} ${successor}`),
+    blockingContainerErrors({ networks: [], volumes }, labels, reason),
   ]);
   return guests.flat();
 }
 
 /** The network and the volumes that exist and get another subnet or another generation. */
 export function replacedObjects(
-  { settings, names, recorded }: Pick<WantedStack, "settings" | "names" | "recorded">,
+  { settings, names, recorded }: Pick<DesiredStack, "settings" | "names" | "recorded">,
   inventory: Inventory,
 ): RemovedObjects {
   const generations = new Generations(recorded, { inventory });

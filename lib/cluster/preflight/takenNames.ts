@@ -1,4 +1,4 @@
-import type { FoundNetwork, Inventory, Namesakes } from "../../docker/found.ts";
+import type { FoundNetwork, Inventory, SameNameObjects } from "../../docker/found.ts";
 import { assignment, byUsage, destroyCommand } from "../../host/advice.ts";
 import { wayToShare } from "../../host/backend.ts";
 import { type Labels, type Owner, owns, stackLabel, stateLabel } from "../../naming/labels.ts";
@@ -76,9 +76,9 @@ export function containerNames({ settings, names, extension }: WantedNames): str
 /**
  * Reports other states of a stack with this name that use a wanted name. Any other error would only be a consequence.
  */
-export function otherStates(
+export function otherStateErrors(
   { [stackLabel]: stack }: Labels,
-  { containers, networks, volumes }: Namesakes,
+  { containers, networks, volumes }: SameNameObjects,
   wanted: readonly string[],
 ): string[] {
   const conflicting = [...containers, ...networks].filter(({ name }) => wanted.includes(name));

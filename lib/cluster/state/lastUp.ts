@@ -1,6 +1,6 @@
 /** What a stack's last `up` created and wrote, which `npm run drift` compares with the observed state. */
 import { isAgentRole, releaseRole, roleLabel } from "../../naming/labels.ts";
-import { nameOn } from "../../naming/names.ts";
+import { perEngineName } from "../../naming/names.ts";
 import {
   clusterSecretsType,
   commandType,
@@ -65,7 +65,7 @@ export function readLastUp(resources: readonly RecordedResource[]): LastUp {
   const convergence = stdinOf("convergence") as ConvergenceInput | undefined;
   // All Docker engines have the same files, so only those of the first are compared.
   const [firstEngine] = convergence?.engines ?? [];
-  const storageConfig = configurations(nameOn(firstEngine, "storage"));
+  const storageConfig = configurations(perEngineName(firstEngine, "storage"));
   return {
     containers: containers.filter(({ role }) => ![undefined, releaseRole].includes(role)),
     networks: resourcesOfType(networkType).map(({ id, name, inputs }) => {
@@ -91,9 +91,9 @@ export function readLastUp(resources: readonly RecordedResource[]): LastUp {
     storage: storageConfig && {
       ...storageConfig,
       fleets: ["storage", "joiners", "host-config", "hosts-config"].flatMap(
-        (name) => configurations(nameOn(firstEngine, name))?.fleets ?? [],
+        (name) => configurations(perEngineName(firstEngine, name))?.fleets ?? [],
       ),
-      ...(stdinOf(nameOn(firstEngine, "storage")) as Secrets),
+      ...(stdinOf(perEngineName(firstEngine, "storage")) as Secrets),
     },
   };
 }

@@ -1,7 +1,7 @@
 /** Finds the resources of one cluster in the state of a stack that also has other resources. */
 import { stackLabel } from "../../naming/labels.ts";
 import { namePart } from "../../naming/names.ts";
-import { labelIn, nameIn, type RecordedResource } from "../../naming/resourceTypes.ts";
+import { labelIn, nameFromUrn, type RecordedResource } from "../../naming/resourceTypes.ts";
 
 /** The type token of a cluster that is a component of another Pulumi program. */
 export const clusterType = "serf:index:SerfCluster";
@@ -22,19 +22,19 @@ export function ownResources<T extends Labelled>(
   namePart: string,
 ): T[] {
   const otherClusters = clustersIn(resources)
-    .map(nameIn)
+    .map(nameFromUrn)
     .filter((name) => name.startsWith(`${cluster}-`));
   return resources.flatMap((resource) => {
     const { urn, outputs = {} } = resource;
     const label = labelIn(outputs, stackLabel);
     const isLabelled = isInCluster(urn) && label === clusterLabel(stackIn(urn), cluster);
-    const name = nameInCluster(urn, cluster) ?? (isLabelled ? nameIn(urn) : undefined);
+    const name = nameInCluster(urn, cluster) ?? (isLabelled ? nameFromUrn(urn) : undefined);
     const isInOtherCluster =
       label === undefined
         ? otherClusters.some((other) => nameInCluster(urn, other) !== undefined)
         : !label.endsWith(`-${namePart}`);
     if (name === undefined || isInOtherCluster) return [];
-    return [{ ...resource, urn: `${urn.slice(0, -nameIn(urn).length)}${name}` }];
+    return [{ ...resource, urn: `${urn.slice(0, -nameFromUrn(urn).length)}${name}` }];
   });
 }
 
@@ -43,9 +43,11 @@ type Labelled = Pick<RecordedResource, "urn" | "outputs">;
 /** Like {@link ownResources}, for the cluster with this {@link clusterLabel}; empty if the state has none. */
 export function labelledResources<T extends Labelled>(resources: readonly T[], label: string): T[] {
   const urn = clustersIn(resources).find(
-    (clusterUrn) => clusterLabel(stackIn(clusterUrn), nameIn(clusterUrn)) === label,
+    (clusterUrn) => clusterLabel(stackIn(clusterUrn), nameFromUrn(clusterUrn)) === label,
   );
-  return urn === undefined ? [] : ownResources(resources, nameIn(urn), namePart(nameIn(urn)));
+  return urn === undefined
+    ? []
+    : ownResources(resources, nameFromUrn(urn), namePart(nameFromUrn(urn)));
 }
 
 /** The value of the stack label for a cluster that is a component of a Pulumi program. */
@@ -61,7 +63,7 @@ function stackIn(urn: string): string {
 function nameInCluster(urn: string, cluster: string): string | undefined {
   if (!isInCluster(urn)) return undefined;
   // A default provider's name begins with another word; see `defaultProvider`.
-  const [, defaultPrefix = "", rest] = /^(default-)?(.*)$/s.exec(nameIn(urn))!;
+  const [, defaultPrefix = "", rest] = /^(default-)?(.*)$/s.exec(nameFromUrn(urn))!;
   return rest!.startsWith(`${cluster}-`)
     ? `${defaultPrefix}${rest!.slice(cluster.length + 1)}`
     : undefined;

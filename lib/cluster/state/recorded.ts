@@ -15,7 +15,7 @@ import {
   stackLabel,
   stateLabel,
 } from "../../naming/labels.ts";
-import { leavingJoinerOf, nameOn } from "../../naming/names.ts";
+import { leavingJoinerOf, perEngineName } from "../../naming/names.ts";
 import {
   commandType,
   containerType,
@@ -25,7 +25,7 @@ import {
   hostContainerType,
   imageType,
   labelIn,
-  nameIn,
+  nameFromUrn,
   neighbourTableType,
   networkType,
   type Outputs,
@@ -35,7 +35,7 @@ import {
   serfImageType,
   serviceType,
   storageType,
-  swarmLeaseType,
+  swarmOwnershipType,
   volumeType,
 } from "../../naming/resourceTypes.ts";
 import type { ImageBuilder } from "../../serf/image.ts";
@@ -152,7 +152,9 @@ export function readRecordedState(allResources: readonly RecordedResource[]): Re
     resources.some(
       // A group's image may have the same name, but is part of a component.
       ({ type, name, urn }) =>
-        type === imageType && name === nameOn(engine, "image") && !urn.includes(serfImageType),
+        type === imageType &&
+        name === perEngineName(engine, "image") &&
+        !urn.includes(serfImageType),
     );
   const containers: readonly (Container & Outputs)[] = ofType(containerType);
   const members = (ofType(convergenceType)[0]?.["members"] ?? []) as readonly Partial<Member>[];
@@ -164,7 +166,7 @@ export function readRecordedState(allResources: readonly RecordedResource[]): Re
     identity,
     hasProvider: provider !== undefined,
     hasResources: allResources.some(({ type }) => /^(docker|command):/.test(type)),
-    hasServices: hasType(swarmLeaseType),
+    hasServices: hasType(swarmOwnershipType),
     ids: new Set(allResources.flatMap(idsIn)),
     resources,
     commands: new Set(resources.flatMap(({ type, name }) => (type === commandType ? name : []))),
@@ -241,7 +243,7 @@ function namedResource(resource: RecordedResource): NamedResource {
   // The provider does not read every property of an imported resource; the state has null for the rest.
   const knownEntries = entries.filter(([, value]) => value !== null);
   const outputs = Object.fromEntries(knownEntries) as Outputs;
-  return { ...resource, outputs, name: nameIn(resource.urn) };
+  return { ...resource, outputs, name: nameFromUrn(resource.urn) };
 }
 
 /**

@@ -14,7 +14,7 @@ import {
   missingFrom,
   type ViewState,
 } from "../membership/compare.ts";
-import { healInterval, ask, membersSeenBy, type View } from "../membership/views.ts";
+import { repairInterval, ask, membersSeenBy, type View } from "../membership/views.ts";
 import { readSwarm, type Swarm, type SwarmPart, taskLog } from "../../docker/swarm.ts";
 import {
   type SwarmComparison,
@@ -126,7 +126,7 @@ const rollbackTimeout = 30_000;
  */
 export async function waitForFormation(input: SwarmFormationInput): Promise<SwarmFormationResult> {
   const deadline = Date.now() + input.timeout * 1000;
-  let nextHeal = Date.now() + healInterval;
+  let nextHeal = Date.now() + repairInterval;
   let rollbackDeadline: number | undefined;
   for (;;) {
     // Pulumi deletes what is no longer declared at the end.
@@ -147,7 +147,7 @@ export async function waitForFormation(input: SwarmFormationInput): Promise<Swar
     }
     if (Date.now() > deadline) return await throwNotConverged(input, observation);
     if (Date.now() > nextHeal) {
-      nextHeal = Date.now() + healInterval;
+      nextHeal = Date.now() + repairInterval;
       await Promise.all(observation.views.map((view) => joinMissing(view, observation.expected)));
     }
     await pause(pollInterval);

@@ -5,9 +5,9 @@ import { listContainers } from "../../docker/inventory.ts";
 import { requestIfExists } from "../../docker/requests.ts";
 import { currentEnvironment } from "../../docker/scope.ts";
 import {
-  listInSwarm,
+  listSwarmObjects,
   readSwarm,
-  removeEach,
+  removeSwarmObjects,
   requireLeader,
   swarmMembership,
   type SwarmObject,
@@ -25,11 +25,11 @@ export async function objectsInSwarm(
   const { ControlAvailable: isManager } = await swarmMembership();
   if (!isManager) return [];
   await requireLeader();
-  return (await Promise.all(kinds.map((kind) => listInSwarm(kind, labels)))).flat();
+  return (await Promise.all(kinds.map((kind) => listSwarmObjects(kind, labels)))).flat();
 }
 
 /** The labels of the ownership records of all Swarm service stacks; empty if the Docker engine is not a manager. */
-export async function listSwarmLeases(): Promise<FoundLabels[]> {
+export async function listSwarmOwnershipRecords(): Promise<FoundLabels[]> {
   const configurations = await objectsInSwarm({ [projectLabel]: project }, ["configuration"]);
   return configurations
     .map(({ labels }) => labels)
@@ -41,12 +41,12 @@ export async function removeFromSwarm(
   objects: readonly SwarmObject[],
 ): Promise<void> {
   const services = objects.filter(({ kind }) => kind === "service");
-  await removeEach(services);
+  await removeSwarmObjects(services);
   // A task that is still stopping keeps its secrets in use. If other services remain, their tasks keep running.
-  if (services.length > 0 && (await listInSwarm("service", part.labels)).length === 0) {
+  if (services.length > 0 && (await listSwarmObjects("service", part.labels)).length === 0) {
     await waitForRemoval(part);
   }
-  await removeEach(objects.filter(({ kind }) => kind !== "service"));
+  await removeSwarmObjects(objects.filter(({ kind }) => kind !== "service"));
 }
 
 export interface SwarmLoginInput {
@@ -58,8 +58,8 @@ export interface SwarmLoginInput {
  * Passes registry credentials to services, without replacing tasks. Swarm keeps the credentials of a service's last
  * update, and needs them whenever it starts a task on a node without the image.
  */
-export async function passLogin({ labels, login }: SwarmLoginInput): Promise<void> {
-  const services = await listInSwarm("service", labels);
+export async function updateRegistryAuth({ labels, login }: SwarmLoginInput): Promise<void> {
+  const services = await listSwarmObjects("service", labels);
   await withLogin(login, async (options) => {
     for (const { id } of services) {
       const update = ["service", "update", "--detach", "--quiet", "--with-registry-auth", id];

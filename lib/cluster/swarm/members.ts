@@ -1,9 +1,9 @@
 /** Which members a Swarm's tasks should be, and which tasks are missing. */
 import { specLabel, type Labels, roleLabel } from "../../naming/labels.ts";
 import { type ExpectedMember, compareNames } from "../../serf/members.ts";
-import { agentsThatRun, type FoundContainer } from "../../docker/found.ts";
+import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { listContainers } from "../../docker/inventory.ts";
-import { type View, viewThrough } from "../membership/views.ts";
+import { type View, containerView } from "../membership/views.ts";
 import type { Swarm, SwarmTask } from "../../docker/swarm.ts";
 import type { PlannedService } from "./plan.ts";
 
@@ -125,8 +125,8 @@ function memberOf(
 
 /** At most three agents on this Docker engine whose views are compared, the host agent first. */
 export async function localViews(labels: Labels): Promise<View[]> {
-  const agents = agentsThatRun(await listContainers({ ...labels }));
+  const agents = runningAgentContainers(await listContainers({ ...labels }));
   const isHost = ({ labels }: FoundContainer) => labels[roleLabel] === "host";
   const hostFirst = agents.toSorted((a, b) => Number(isHost(b)) - Number(isHost(a)));
-  return hostFirst.slice(0, 3).map(viewThrough);
+  return hostFirst.slice(0, 3).map(containerView);
 }

@@ -2,7 +2,7 @@
 import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
 import {
   findContainers,
-  isOfProgram,
+  isManagedContainer,
   listNetworks,
   listOwnContainers,
   listVolumes,
@@ -21,7 +21,7 @@ import {
   stateLabel,
 } from "../../naming/labels.ts";
 import { namesOf, volumesOn } from "../../naming/names.ts";
-import { blockingGuests } from "../containers/guests.ts";
+import { findBlockingContainers } from "../containers/guests.ts";
 import { agentContainers, removeContainers } from "../containers/lifecycle.ts";
 
 export interface TeardownInput {
@@ -68,7 +68,7 @@ async function guestsOnThisEngine({ labels, retainData = true }: TeardownInput) 
     networks: ownedNames(networks),
     volumes: ownedNames(volumes).filter((name) => removedVolumes.includes(name)),
   };
-  return await blockingGuests(removed, labels, "is removed with the stack");
+  return await findBlockingContainers(removed, labels, "is removed with the stack");
 }
 
 /** The stack's state as JSON; undefined if Pulumi is not on the `PATH`, or cannot export it. */
@@ -81,7 +81,7 @@ async function exportedState(stack: string): Promise<string | undefined> {
 }
 
 /** Lets the agents that read a configuration volume leave at once, and removes their containers. */
-export async function dissolveReaders(
+export async function removeAgentsUsingVolume(
   labels: Labels,
   volume: string,
   prepareDestroy: PrepareDestroy,
@@ -99,8 +99,8 @@ export async function dissolveReaders(
   if (isDestroy) await removeDisposableContainers(labels);
 }
 
-/** Like {@link dissolveReaders}, on all engines. Only called by states of formats 1 and 2. */
-export async function dissolveCluster(
+/** Like {@link removeAgentsUsingVolume}, on all engines. Only called by states of formats 1 and 2. */
+export async function removeAllAgents(
   { labels, engines = [] }: TeardownInput,
   prepareDestroy: PrepareDestroy,
 ): Promise<void> {
@@ -130,7 +130,7 @@ async function removeDisposableContainers(labels: Labels): Promise<void> {
   const isDisposable = ({ labels, state }: FoundContainer) =>
     state === "created" || !isWorkloadRole(labels[roleLabel]);
   const containers = await listOwnContainers(labels);
-  await removeContainers(containers.filter(isOfProgram).filter(isDisposable));
+  await removeContainers(containers.filter(isManagedContainer).filter(isDisposable));
 }
 
 function filterOwned<T extends FoundVolume>(objects: readonly T[], labels: Labels): T[] {

@@ -14,7 +14,7 @@ import { isAppImage, namesOf } from "../../naming/names.ts";
 import { query } from "../api.ts";
 import { listContainers, listImages } from "../inventory.ts";
 import { requestIfExists, requestIgnoringGone } from "../requests.ts";
-import { expandHome, type ImageSource, sentFiles } from "./buildContext.ts";
+import { expandHome, type ImageSource, contextFiles } from "./buildContext.ts";
 import { type Builder, chooseBuilder, dockerfileOf, sshSource } from "./builder.ts";
 import { removeKeptTags } from "./keptTags.ts";
 
@@ -78,7 +78,7 @@ function mergedContext({ context, handlerFolder }: ImageBuild, scratch: string):
   if (handlerFolder === undefined) return expandHome(context);
   const folder = join(scratch, "context");
   cpSync(context, folder, { recursive: true });
-  for (const file of sentFiles(handlerFolder)) {
+  for (const file of contextFiles(handlerFolder)) {
     const target = join(folder, "handlers", file);
     cpSync(join(handlerFolder, file), target, { verbatimSymlinks: true });
   }

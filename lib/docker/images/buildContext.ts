@@ -41,7 +41,7 @@ export function hashBuild(
   const hash = createHash("sha256");
   // The length before each part keeps, for example, "ab" + "c" different from "a" + "bc".
   const add = (part: string | Buffer) => hash.update(`${part.length}:`).update(part);
-  for (const file of sentFiles(contextDir, dockerfile)) {
+  for (const file of contextFiles(contextDir, dockerfile)) {
     const path = join(contextDir, file);
     const stat = lstatSync(path);
     const isLink = stat.isSymbolicLink();
@@ -65,7 +65,7 @@ export function hashBuild(
  * BuildKit prefers a Dockerfile-specific ignore file, which the legacy builder does not support
  * (https://docs.docker.com/build/concepts/context/#filename-and-location), so a file counts if either builder sends it.
  */
-export function sentFiles(dir: string, dockerfile = "Dockerfile"): string[] {
+export function contextFiles(dir: string, dockerfile = "Dockerfile"): string[] {
   const specificIgnoreFile = join(dir, `${dockerfile}.dockerignore`);
   const lists = [
     join(dir, ".dockerignore"),
@@ -106,7 +106,7 @@ export function secretFileIn(
   const secretFiles = new Set(others.filter(existsSync).map((file) => realpathSync(file)));
   // This project's folder and that of Pulumi's local backends hold the state, the passphrase and the agents' files.
   const secretFolders = [ownFolder, ".pulumi"];
-  return sentFiles(contextDir, dockerfile).find((file) => {
+  return contextFiles(contextDir, dockerfile).find((file) => {
     const path = join(contextDir, file);
     // Relative to the project, so that the project's own location does not matter.
     const parts = relative(project, path).split(sep);

@@ -7,9 +7,9 @@ import {
   type EngineImage,
   findImage,
   hasUnknownOrigin,
-  pullByClient,
+  pullWithClient,
   repositoryOf,
-  unknownIfRefused,
+  ignoreEngineError,
 } from "./pull.ts";
 import { registryDigest } from "./registry.ts";
 
@@ -33,7 +33,7 @@ export async function currentImage(
   mayPull: boolean,
   login?: RegistryLogin,
 ): Promise<CurrentImage | undefined> {
-  const localImage = await findImage(image).catch(unknownIfRefused);
+  const localImage = await findImage(image).catch(ignoreEngineError);
   if (localImage === undefined) return undefined;
   // Never pull over a local image: the registry may have an unrelated image with the same name.
   if (!(await isFromRegistry(localImage, image, login))) {
@@ -58,7 +58,7 @@ async function isFromRegistry(localImage: EngineImage, image: string, login?: Re
 /** Undefined if the pull fails: the registry may be unreachable, and the engine already has an image. */
 async function pullDigest(image: string, login?: RegistryLogin): Promise<string | undefined> {
   try {
-    return await pullByClient(image, login);
+    return await pullWithClient(image, login);
   } catch (error) {
     if (error instanceof CommandError) return undefined;
     throw error;
@@ -72,7 +72,7 @@ async function pullDigest(image: string, login?: RegistryLogin): Promise<string 
 export async function isSameImage(image: EngineImage | undefined, id: string): Promise<boolean> {
   if (image === undefined) return false;
   if (image.Id === id) return true;
-  const other = await findImage(id).catch(unknownIfRefused);
+  const other = await findImage(id).catch(ignoreEngineError);
   const content = ({ Created, Config, RootFS }: EngineImage) => [Created, Config, RootFS];
   return other !== undefined && isDeepStrictEqual(content(image), content(other));
 }

@@ -59,7 +59,7 @@ export async function pullImage(
 ): Promise<boolean> {
   if ((await findImage(image)) !== undefined) return false;
   try {
-    await pullByClient(image, login);
+    await pullWithClient(image, login);
     return true;
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
@@ -76,7 +76,7 @@ export async function pullImage(
  *
  * @returns the pulled digest. The engine may list several for one image, and does not say which is the latest.
  */
-export async function pullByClient(
+export async function pullWithClient(
   image: string,
   login?: RegistryLogin,
 ): Promise<string | undefined> {
@@ -118,11 +118,11 @@ export function digestsOf(
 }
 
 export function repositoryOf(image: string): string {
-  return nameOnEngine(image).replace(/:[^:/]*$/, "");
+  return normalizeImageName(image).replace(/:[^:/]*$/, "");
 }
 
 /** The engine's form of an image name: always with a tag, and without Docker Hub's default prefix. */
-export function nameOnEngine(image: string): string {
+export function normalizeImageName(image: string): string {
   const name = image.replace(/^(index\.)?docker\.io\/(library\/)?/, "").replace(/^library\//, "");
   return /:[^:/]*$/.test(name) ? name : `${name}:latest`;
 }
@@ -130,6 +130,6 @@ export function nameOnEngine(image: string): string {
 /**
  * A `catch` handler that turns an engine or registry error into undefined, for example in a preview without an engine.
  */
-export function unknownIfRefused(error: unknown): undefined {
+export function ignoreEngineError(error: unknown): undefined {
   if (!(error instanceof EngineError)) throw error;
 }

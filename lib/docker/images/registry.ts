@@ -51,7 +51,7 @@ export interface Registry {
   readonly address: string;
 }
 
-export function inRegistry({ repository }: Registry, image: string): string {
+export function registryImageName({ repository }: Registry, image: string): string {
   return `${repository}:${image.slice(image.lastIndexOf(":") + 1)}`;
 }
 

@@ -14,7 +14,7 @@ import { type Form, matching } from "../values/reader.ts";
 import { buildSetting } from "./build.ts";
 import { limits } from "../parts.ts";
 import { scheduleSettings } from "./schedule.ts";
-import { newInstances, successors, texts, textsByName } from "../strings.ts";
+import { newInstances, successors, texts, stringMap } from "../strings.ts";
 
 const hostPattern =
   /^(?=.{1,253}$)(\*\.)?[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/i;
@@ -36,7 +36,7 @@ const volumeName: Form<string> = {
 };
 
 function volumes(description: string, change: string, names = volumeName) {
-  return textsByName(
+  return stringMap(
     { description, change, allowed: "a map from names to absolute paths in the container" },
     names,
     absolutePath,
@@ -141,7 +141,7 @@ export const appSettings = {
     description: "Seconds until that command must have finished",
     default: "600",
   }),
-  environment: textsByName(
+  environment: stringMap(
     {
       argument: inputMap,
       description: "Environment variables, in plain text",
@@ -149,7 +149,7 @@ export const appSettings = {
     },
     { allowed: "names without = and spaces", parse: matching(/^[^=\s]+$/) },
   ),
-  secretEnvironment: textsByName(
+  secretEnvironment: stringMap(
     {
       description: "Environment variables, and the entries of the setting secrets that they have",
       allowed: "a map from names to names",
@@ -163,7 +163,7 @@ export const appSettings = {
     description: "Entries of the setting secrets, each a file in /run/secrets",
     allowed: "a list of names",
   }),
-  files: textsByName(
+  files: stringMap(
     {
       description: `Files in the container, which have the content of files of this machine; at most ${filesLimit} MB together`,
       allowed: "a map from absolute paths to paths such as ./site.conf",

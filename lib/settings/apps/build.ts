@@ -1,7 +1,7 @@
 /** The setting `build` of an app: a folder, or a map with Docker Compose's keys. */
 import { normalize } from "node:path/posix";
 import type { ImageSource } from "../../docker/images/buildContext.ts";
-import { newInstances, texts, textsByName } from "../strings.ts";
+import { newInstances, texts, stringMap } from "../strings.ts";
 import { optionalText, readAll, type Setting } from "../values/kinds.ts";
 import { matching } from "../values/reader.ts";
 
@@ -42,7 +42,7 @@ export const buildSettings = {
     parse: matching(/^\w[\w.-]*$/),
     change: newInstances,
   }),
-  args: textsByName(
+  args: stringMap(
     {
       description: "Arguments of the Dockerfile, in plain text",
       allowed: "a map from names to strings",

@@ -2,9 +2,9 @@ import { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import { dynamicCapacity, prefixFor } from "../../docker/subnet.ts";
 import { assignment, byUsage, configCommand, unsetAdvice } from "../../host/advice.ts";
-import { unknownText } from "../../naming/resourceTypes.ts";
+import { unknownString } from "../../naming/resourceTypes.ts";
 import { isSecretName, setSecret } from "../strings.ts";
-import { appTopologyErrors, balancerTopologyErrors, isSpread } from "../topologyRules.ts";
+import { appTopologyErrors, balancerTopologyErrors, isMultiHost } from "../topologyRules.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
 import { quote } from "../values/reader.ts";
 import { type App, filesLimit, hasInstances } from "./app.ts";
@@ -61,7 +61,7 @@ function groupErrors(
     ...appTopologyErrors(app, settings).map((error) => `${setting}.${error}`),
     // Only the balancer could run the app's health check on that network.
     network &&
-      !isSpread(settings) &&
+      !isMultiHost(settings) &&
       port !== undefined &&
       settings.balancer === undefined &&
       `${setting}.network is ${network}, but there is no balancer, and nobody else reaches that network; set balancer, for ` +
@@ -168,7 +168,7 @@ function balancerErrors(settings: Settings): string[] {
 /** Errors for balancer ports that collide with the cluster's own ports. */
 function portErrors(settings: Settings, apps: readonly BalancedApp[]): string[] {
   // The cluster uses host ports only on a single engine.
-  if (isSpread(settings)) return [];
+  if (isMultiHost(settings)) return [];
   const { balancer, gossipPort, rpcPort, hostAgent } = settings;
   const clusterPorts = new Map([[gossipPort, "gossipPort"]]);
   if (hostAgent) clusterPorts.set(rpcPort, "rpcPort");
@@ -200,7 +200,7 @@ function acmeError({ certificate, authority }: BalancerTls, apps: readonly Balan
 function certificateError({ balancer, secrets }: Settings): string | undefined {
   const name = balancer?.tls?.certificate;
   const pem = name && secrets[name];
-  if (name === undefined || pem === unknownText) return undefined;
+  if (name === undefined || pem === unknownString) return undefined;
   const advice = byUsage(
     `set it with \`${configCommand("set", `--secret --path secrets.${name} < FILE`)}\``,
     "add it to secrets",
@@ -217,7 +217,7 @@ export function appWarnings({ balancer, secrets }: Settings, now = new Date()): 
   const name = balancer?.tls?.certificate;
   const pem = name && secrets[name];
   // HAProxy serves the first certificate.
-  const expiry = pem && pem !== unknownText && new Date(certificatesIn(pem)[0]!.validTo);
+  const expiry = pem && pem !== unknownString && new Date(certificatesIn(pem)[0]!.validTo);
   const isPublicOnPort80 = balancer?.port === 80 && !balancer.address.startsWith("127.");
   return [
     expiry &&

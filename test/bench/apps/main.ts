@@ -6,7 +6,7 @@ import { chosenEngine } from "../../../lib/docker/context.ts";
 import { isLocalEngine } from "../../../lib/docker/host.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { main } from "../../../cli/setup/main.ts";
-import { refuseTakenOptions } from "../../../cli/setup/npmOptions.ts";
+import { rejectOptionsConsumedByNpm } from "../../../cli/setup/npmOptions.ts";
 import { pinnedImage } from "../../../cli/setup/parts/baseImages.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { onCleanEngine } from "../measure/cleanEngine.ts";
@@ -26,7 +26,7 @@ import { type AppMeasurement, renderApps } from "./report.ts";
 const results = "test/bench/results";
 
 await main(async () => {
-  await refuseTakenOptions("npm run bench:apps", { contender: true });
+  await rejectOptionsConsumedByNpm("npm run bench:apps", { contender: true });
   const { values } = parseArgs({ options: { contender: { type: "string", multiple: true } } });
   const chosen = chosenEngine();
   if (process.platform !== "linux" || process.getuid?.() !== 0 || !isLocalEngine(chosen?.host)) {
@@ -52,7 +52,8 @@ async function measure(
   copy: ProjectCopy,
   setting: Setting,
 ): Promise<void> {
-  const haproxyImage = env["SERF_HAPROXY_IMAGE"] ?? pinnedImage("components/apps/images/balancer", "HAPROXY_IMAGE");
+  const haproxyImage =
+    env["SERF_HAPROXY_IMAGE"] ?? pinnedImage("components/apps/images/balancer", "HAPROXY_IMAGE");
   await buildWebImages(haproxyImage, env["SERF_RUNTIME_IMAGE"]);
 
   const composeFolder = findProgram(composePeer);

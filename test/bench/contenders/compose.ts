@@ -7,7 +7,7 @@ import {
   type Profile,
   profileArguments,
 } from "../../../lib/serf/config.ts";
-import { ownTmpfs } from "../../../lib/cluster/containers/description.ts";
+import { agentTmpfsOptions } from "../../../lib/cluster/containers/description.ts";
 import { engine, query } from "../../../lib/docker/api.ts";
 import { describeAgent, writeConfigs } from "../support/agents.ts";
 import { runChild } from "../support/child.ts";
@@ -45,7 +45,7 @@ export function compose(program: string, { dir }: ProjectCopy): Contender {
 
 function service(role: string, profile: Profile) {
   const described = describeAgent({ name: role, address: "", group: role, profile });
-  const folders = { ...described.tmpfs, [dataFolder]: ownTmpfs };
+  const folders = { ...described.tmpfs, [dataFolder]: agentTmpfsOptions };
   return {
     image: described.image,
     // The same for all joiners: the agent uses the container's host name and address.

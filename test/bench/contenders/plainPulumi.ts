@@ -2,7 +2,7 @@ import { cp, mkdir, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { configFolder, dataFolder } from "../../../lib/serf/config.ts";
 import { containerArgs } from "../../../lib/cluster/containers/args.ts";
-import { ownTmpfs } from "../../../lib/cluster/containers/description.ts";
+import { agentTmpfsOptions } from "../../../lib/cluster/containers/description.ts";
 import { agents, seedPorts, writeConfigs } from "../support/agents.ts";
 import type { Contender } from "../support/contender.ts";
 import { benchLabel, type Cluster } from "../support/place.ts";
@@ -51,7 +51,7 @@ export function plainCluster(cluster: Cluster, configs: string): PlainCluster {
       ...containerArgs(name, container, labels),
       name,
       volumes: [{ hostPath: configs, containerPath: configFolder, readOnly: true }],
-      tmpfs: { ...container.tmpfs, [dataFolder]: ownTmpfs },
+      tmpfs: { ...container.tmpfs, [dataFolder]: agentTmpfsOptions },
       ...(isSeed && { ports: seedPorts }),
     };
     return [address, args] as const;

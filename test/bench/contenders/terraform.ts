@@ -1,7 +1,7 @@
 import { rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { configFolder, dataFolder } from "../../../lib/serf/config.ts";
-import { ownTmpfs } from "../../../lib/cluster/containers/description.ts";
+import { agentTmpfsOptions } from "../../../lib/cluster/containers/description.ts";
 import { describeAgent, seedPorts, writeConfigs } from "../support/agents.ts";
 import { runChild } from "../support/child.ts";
 import type { Contender } from "../support/contender.ts";
@@ -66,7 +66,7 @@ export function stackOf({ prefix, joiners, profile, subnet }: Cluster, configs: 
       image: described.image,
       command: described.command,
       read_only: described.isRootReadOnly,
-      tmpfs: { ...described.tmpfs, [dataFolder]: ownTmpfs },
+      tmpfs: { ...described.tmpfs, [dataFolder]: agentTmpfsOptions },
       capabilities: [{ drop: described.droppedCapabilities }],
       security_opts: described.securityOptions,
       memory: described.memory,

@@ -1,6 +1,6 @@
 import type { ClientRequest } from "node:http";
 import { createInterface } from "node:readline";
-import { engine, query, versionFor } from "../../../lib/docker/api.ts";
+import { engine, query, negotiateVersion } from "../../../lib/docker/api.ts";
 import { connectEngine } from "../../../lib/docker/connection.ts";
 import { execute } from "../../../lib/docker/exec.ts";
 import type { Steps } from "../support/contender.ts";
@@ -86,7 +86,7 @@ async function countAlive(container: string): Promise<number> {
 async function listenForStarts(label: string, starts: Starts): Promise<ClientRequest> {
   const filters = { type: ["container"], event: ["start"], label: [label] };
   const connection = connectEngine();
-  const version = await versionFor(connection, AbortSignal.timeout(30_000));
+  const version = await negotiateVersion(connection, AbortSignal.timeout(30_000));
   const path = `/v${version}/events?${query({ filters })}`;
   return await new Promise<ClientRequest>((resolve, reject) => {
     const asked = connection.begin({ method: "GET", path }, (response) => {

@@ -10,7 +10,10 @@ import {
 } from "../../../lib/serf/config.ts";
 import { keyringFile } from "../../../lib/serf/keyring.ts";
 import { addressOfIndex } from "../../../lib/docker/subnet.ts";
-import { type ContainerDescription, describeContainer } from "../../../lib/cluster/containers/description.ts";
+import {
+  type ContainerDescription,
+  describeContainer,
+} from "../../../lib/cluster/containers/description.ts";
 import { limitSettings } from "../../../lib/settings/parts.ts";
 import { type Cluster, gossipPort, keptImage } from "./place.ts";
 

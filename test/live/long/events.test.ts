@@ -4,7 +4,7 @@ import type { ReadablePayload } from "../../../cli/support/events.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { docker } from "../../../lib/host/run.ts";
 import type { QueryRecord } from "../../../lib/serf/messages.ts";
-import { toHostAgent } from "../../../lib/serf/open.ts";
+import { connectToHostAgent } from "../../../lib/serf/open.ts";
 import { SerfRpc } from "../../../lib/serf/rpc.ts";
 import type { Result } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
@@ -109,7 +109,7 @@ function runWith(input: Buffer, name: string, ...args: string[]): Promise<Result
 test("an event reaches all members; monitor shows it, and on SIGINT ends without leftovers", async () => {
   const monitor = await Monitor.start();
   const token = readFileSync(project.path(".serf", "host", stack, "rpc-token"), "utf8");
-  const rpc = await SerfRpc.open(toHostAgent(config.rpcPort), { name: host, token });
+  const rpc = await SerfRpc.open(connectToHostAgent(config.rpcPort), { name: host, token });
   const onHost = (async () => {
     for await (const event of rpc.stream()) if (event.type === "user") return event;
     return undefined;

@@ -13,7 +13,7 @@ import {
 import { constants, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseMembers } from "../../bench/support/serfMembers.ts";
-import { endAgent } from "../../../lib/serf/process.ts";
+import { terminateAgent } from "../../../lib/serf/process.ts";
 import { runningAgents } from "../../../lib/serf/stackAgent.ts";
 import { labelFilters, labelsOf } from "../../../lib/naming/labels.ts";
 import type { Member } from "../../../lib/serf/members.ts";
@@ -209,7 +209,7 @@ export async function removeRemains(...stacks: readonly string[]): Promise<void>
   for (const stack of stacks) {
     const labels = labelsOf("serf", stack);
     await removeObjects(labels, await readObjects(labels, []));
-    for (const agent of runningAgents(namesOf("serf", stack).host)) await endAgent(agent);
+    for (const agent of runningAgents(namesOf("serf", stack).host)) await terminateAgent(agent);
   }
 }
 

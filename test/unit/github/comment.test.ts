@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { marker } from "../../../github/support/review.ts";
 import { temporaryFolder } from "../support/temporaryFolder.ts";
-import { complaint, runProgram, written } from "./support/programs.ts";
+import { complaint, runScript, written } from "./support/programs.ts";
 import type { GitHub } from "./support/repository.ts";
 import { startGitHub } from "./support/server.ts";
 
@@ -24,7 +24,7 @@ function review(stack = "dev", more = ""): string {
 }
 
 const run = (github: GitHub, ...args: readonly string[]) =>
-  runProgram("comment", ["--pull-request", "7", ...args], github);
+  runScript("comment", ["--pull-request", "7", ...args], github);
 
 describe("the comment", () => {
   test("is created, then edited in place, then left as it is", async () => {
@@ -144,7 +144,7 @@ describe("one sentence says", () => {
     const github = await pullRequest();
     const args = ["--pull-request", "7", review()];
     const said = async (token: string | undefined) =>
-      complaint(await runProgram("comment", args, github, { GITHUB_TOKEN: token }));
+      complaint(await runScript("comment", args, github, { GITHUB_TOKEN: token }));
     expect(await said("another-token")).toMatch(
       /^(?!.*another-token).*\(401, Bad credentials\): set GITHUB_TOKEN to a valid token\.$/,
     );

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { markerOf } from "../../../github/support/drift.ts";
-import { complaint, runProgram, written } from "./support/programs.ts";
+import { complaint, runScript, written } from "./support/programs.ts";
 import type { GitHub } from "./support/repository.ts";
 import { startGitHub } from "./support/server.ts";
 
@@ -16,7 +16,7 @@ function run(github: GitHub, rows: readonly object[] | string, stack = "dev") {
   const text = typeof rows === "string" ? rows : JSON.stringify(rows);
   const link = `https://github.com/acme/serf/actions/runs/${++runs}`;
   const args = ["--stack", stack, "--file", written("drift.json", text), "--run-url", link];
-  return runProgram("driftIssue", args, github);
+  return runScript("driftIssue", args, github);
 }
 
 describe("the issue of a stack", () => {
@@ -124,7 +124,7 @@ describe("what cannot be told fails and changes nothing", () => {
   test("a stack's name that is none, a file that is not there, issues that are off", async () => {
     const github = await startGitHub();
     expect(complaint(await run(github, [], "Dev!"))).toContain('--stack is "Dev!", allowed are');
-    const gone = await runProgram("driftIssue", ["--stack", "dev", "--file", "gone.json"], github);
+    const gone = await runScript("driftIssue", ["--stack", "dev", "--file", "gone.json"], github);
     expect(complaint(gone)).toContain('--file is "gone.json", which cannot be read: ENOENT');
     github.refuse(`GET ${issues}`, { status: 410, message: "Issues are disabled" });
     expect(complaint(await run(github, [removed]))).toContain(

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { complaint, runProgram, written } from "./support/programs.ts";
+import { complaint, runScript, written } from "./support/programs.ts";
 import { startGitHub } from "./support/server.ts";
 
 const row = (name: string, more: object = {}) => ({ name, ttl: "3d", state: "here", ...more });
@@ -13,7 +13,7 @@ async function run(stacks: string) {
   pull(3, "open", "bug");
   for (let number = 100; number < 220; number += 1) pull(number, "open", "review-stack");
   const args = ["--stacks", written("stacks.json", stacks), "--label", "review-stack"];
-  return await runProgram("endedReviews", args, github);
+  return await runScript("endedReviews", args, github);
 }
 
 test("a cluster has ended when its pull request is closed, or has lost the label", async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { complaint, runProgram } from "./support/programs.ts";
+import { complaint, runScript } from "./support/programs.ts";
 import type { GitHub } from "./support/repository.ts";
 import { startGitHub } from "./support/server.ts";
 
@@ -46,7 +46,7 @@ async function merged(): Promise<GitHub> {
 }
 
 const run = (github: GitHub, ...args: readonly string[]) =>
-  runProgram("reviewedRun", ["--commit", merge, "--workflow", "preview.yml", ...args], github);
+  runScript("reviewedRun", ["--commit", merge, "--workflow", "preview.yml", ...args], github);
 
 test("the pull request and the newest run of its last commit are printed", async () => {
   const github = await merged();

@@ -8,7 +8,7 @@ import type {
 import { describe, expect, test, vi } from "vitest";
 import { noteInputs, policiesOf } from "../../../policy/pack.ts";
 import { resourceRules, stackRules } from "../../../policy/rules/all.ts";
-import type { Placed } from "../../../policy/rules/rule.ts";
+import type { StackResource } from "../../../policy/rules/rule.ts";
 
 const rules = [...resourceRules, ...stackRules];
 
@@ -31,7 +31,7 @@ test("each rule is a policy of its own, after the one that notes inputs", () => 
 });
 
 test("a resource's policy reports each violation, and leaves other types alone", () => {
-  const check = ({ type, inputs }: Pick<Placed, "type" | "inputs">) => [
+  const check = ({ type, inputs }: Pick<StackResource, "type" | "inputs">) => [
     type,
     String(inputs["size"]),
   ];

@@ -18,7 +18,7 @@ const program = (token: string) => `
 `;
 
 /**
- * Starts a process that looks like a host's agent and answers RPC to those who have the token. End it with `endAgent`.
+ * Starts a process that looks like a host's agent and answers RPC to those who have the token. End it with `terminateAgent`.
  *
  * @param dir the folder of its files, which is created.
  */

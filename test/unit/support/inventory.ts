@@ -1,5 +1,5 @@
 import type { Inventory } from "../../../lib/docker/found.ts";
-import type { EngineFacts } from "../../../lib/docker/engineInfo.ts";
+import type { EngineInfo } from "../../../lib/docker/engineInfo.ts";
 
 /** What an engine has of a stack that is not there. */
 export const emptyInventory: Inventory = {
@@ -12,7 +12,7 @@ export const emptyInventory: Inventory = {
 };
 
 /** What an engine says of itself. */
-export const facts: EngineFacts = {
+export const facts: EngineInfo = {
   name: "here",
   kernel: "6.1.0",
   system: "Debian GNU/Linux 12 (bookworm)",

@@ -9,7 +9,7 @@ import { declare, type Declared, labelsIn, type Mode, ofType, types } from "./mo
 
 /** What the tests set of an engine. */
 interface SimulatedEngine {
-  isReached: boolean;
+  isReachable: boolean;
   look?: ObservedCluster;
   imageNames?: readonly string[];
   /** The subnets and ports of others. */
@@ -21,17 +21,17 @@ interface SimulatedEngine {
 }
 
 /** A simulated observation of the host and the engine; test/live uses a real one. */
-const engine = vi.hoisted((): SimulatedEngine => ({ isReached: true }));
+const engine = vi.hoisted((): SimulatedEngine => ({ isReachable: true }));
 
 vi.mock("../../../components/stack/observe.ts", () => {
   const look = () =>
-    engine.isReached
+    engine.isReachable
       ? Promise.resolve(engine.look!)
       : Promise.reject(new Error("looked at an engine that cannot be reached"));
   return {
-    reachesEngine: (_: unknown, advice?: string) => {
+    isEngineReachable: (_: unknown, advice?: string) => {
       engine.advice = advice;
-      return Promise.resolve(engine.isReached);
+      return Promise.resolve(engine.isReachable);
     },
     listAllVolumes: () => Promise.resolve([]),
     readStackObjects: async () => ({
@@ -59,7 +59,7 @@ vi.mock("../../../lib/docker/socket.ts", () => ({
 }));
 vi.mock("../../../lib/apps/dataFolders.ts", () => ({
   dataFolders: () => Promise.resolve({ mounts: [], losses: [], warnings: [] }),
-  keptFolders: () => Promise.resolve([]),
+  imageVolumePaths: () => Promise.resolve([]),
 }));
 vi.mock("../../../lib/apps/siteHealth.ts", () => ({ findUnhealthy: () => Promise.resolve([]) }));
 vi.mock("../../../lib/apps/serviceTraffic.ts", () => ({
@@ -73,7 +73,7 @@ vi.mock("../../../lib/apps/entrypoint.ts", async (original) => ({
     __: unknown,
     former?: readonly string[],
   ) => {
-    const known = engine.isReached ? command : former;
+    const known = engine.isReachable ? command : former;
     return known ? Promise.resolve(known) : Promise.reject(new Error("no engine can be asked"));
   },
 }));
@@ -86,7 +86,7 @@ export const nothing: ObservedCluster = { inventory: emptyInventory };
 
 beforeEach(() => {
   Object.assign(engine, {
-    isReached: true,
+    isReachable: true,
     look: nothing,
     imageNames: [],
     taken: noUsedAddresses,
@@ -95,7 +95,7 @@ beforeEach(() => {
 });
 
 vi.mock("../../../lib/docker/engineInfo.ts", () => ({
-  engineElsewhere: () => Promise.resolve(engine.elsewhere),
+  whyEngineIsRemote: () => Promise.resolve(engine.elsewhere),
 }));
 
 afterEach(() => {

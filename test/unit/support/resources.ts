@@ -6,7 +6,7 @@ import {
   secretType,
   serviceType,
 } from "../../../lib/naming/resourceTypes.ts";
-import { type Placed, type ResourceRule, unknownValue } from "../../../policy/rules/rule.ts";
+import { type StackResource, type ResourceRule, unknownValue } from "../../../policy/rules/rule.ts";
 import { resourceRules } from "../../../policy/rules/all.ts";
 
 /** The path of a type in URNs of a stack named `dev`. */
@@ -18,8 +18,8 @@ export function resource(
   type: string,
   name: string,
   inputs: Readonly<Record<string, unknown>> = {},
-  more: Partial<Placed> = {},
-): Placed {
+  more: Partial<StackResource> = {},
+): StackResource {
   return {
     type,
     name,
@@ -44,8 +44,8 @@ export function labelled(more: Readonly<Record<string, string>> = {}) {
 /** A container that breaks no rule, with other inputs. */
 export function container(
   inputs: Readonly<Record<string, unknown>> = {},
-  more: Partial<Placed> = {},
-): Placed {
+  more: Partial<StackResource> = {},
+): StackResource {
   return resource(
     containerType,
     "seed",
@@ -82,8 +82,8 @@ export function service(
     spec,
     ...inputs
   }: { readonly task?: object; readonly spec?: object; readonly [input: string]: unknown } = {},
-  more: Partial<Placed> = {},
-): Placed {
+  more: Partial<StackResource> = {},
+): StackResource {
   const containerSpec = {
     image: `registry.example:5000/serf@sha256:${"0123456789abcdef".repeat(4)}`,
     commands: ["/usr/local/bin/task"],
@@ -118,8 +118,8 @@ export function service(
 /** The secret that {@link service} gives to its containers, with one key. */
 export function keyring(
   inputs: Readonly<Record<string, unknown>> = {},
-  more: Partial<Placed> = {},
-): Placed {
+  more: Partial<StackResource> = {},
+): StackResource {
   const keys = JSON.stringify([Buffer.alloc(32).toString("base64")]);
   const data = Buffer.from(keys).toString("base64");
   const name = "keyring-0123";
@@ -129,20 +129,26 @@ export function keyring(
 export function command(
   name: string,
   inputs: Readonly<Record<string, unknown>> = {},
-  more: Partial<Placed> = {},
-): Placed {
+  more: Partial<StackResource> = {},
+): StackResource {
   return resource(commandType, name, { create: `node programs/${name}.ts`, ...inputs }, more);
 }
 
 /** The image of {@link container}, which the provider builds. */
-export function image(inputs: Readonly<Record<string, unknown>> = {}, more: Partial<Placed> = {}) {
+export function image(
+  inputs: Readonly<Record<string, unknown>> = {},
+  more: Partial<StackResource> = {},
+) {
   const label = { "serf.project": "serf", "serf.stack": "dev" };
   const build = { context: "docker", label };
   return resource(imageType, "image", { name: "serf-dev:0123", build, ...inputs }, more);
 }
 
 /** What a resource breaks, as `rule: message`, by all rules for single resources. */
-export function broken(one: Placed, rules: readonly ResourceRule[] = resourceRules): string[] {
+export function broken(
+  one: StackResource,
+  rules: readonly ResourceRule[] = resourceRules,
+): string[] {
   return rules
     .filter(({ types }) => types?.includes(one.type) ?? true)
     .flatMap(({ name, check }) => check(one).map((message) => `${name}: ${message}`));

@@ -132,7 +132,7 @@ test("`npm run rollback` says what it does, and brings the former version back w
   expect(await project.refuse("rollback", "--stack", stack)).toContain("add --older");
   const back = project.succeed("rollback", "--older", "--stack", stack);
   expect(await whileAsked(back)).toEqual([]);
-  expect(await back).toMatch(/^APP +NOW +FORMER\nweb +serf-\S+ +serf-\S+$/m);
+  expect(await back).toMatch(/^APP +NOW +PREVIOUS\nweb +serf-\S+ +serf-\S+$/m);
   expect(await back).toContain("The configuration still names the newer version");
   expect(await ask("/")).toBe("hello 1");
   // Settings stay, and browsers may have the page of the version that was taken back.

@@ -2,7 +2,10 @@ import { isLocalEngine } from "../../../../lib/docker/host.ts";
 import type { Member } from "../../../../lib/serf/members.ts";
 import { chosenEngine } from "../../../../lib/docker/context.ts";
 import { docker, pause } from "../../../../lib/host/run.ts";
-import { compareMembers, unexpectedAmong } from "../../../../lib/cluster/membership/compare.ts";
+import {
+  compareMembers,
+  findUnexpectedMembers,
+} from "../../../../lib/cluster/membership/compare.ts";
 import { membersSeenBy } from "../../../../lib/cluster/membership/views.ts";
 import { fieldOf, type Project } from "../../support/project.ts";
 import { record } from "../../support/recording/record.ts";
@@ -174,7 +177,10 @@ export class Cluster {
       const members = await this.membersSeenBy(side);
       const faults = [
         ...compareMembers(expected, members).filter(({ fault }) => fault !== "unexpected"),
-        ...unexpectedAmong(members, expected).map(({ name }) => ({ name, fault: "unexpected" })),
+        ...findUnexpectedMembers(members, expected).map(({ name }) => ({
+          name,
+          fault: "unexpected",
+        })),
       ];
       return { side, faults: faults.map(({ name, fault }) => `${name}: ${fault}`) };
     } catch (error) {

@@ -69,7 +69,7 @@ test("a second start changes nothing, and a preview without an engine shows the 
 test("all stacks of the engine are listed, with their owner and where their state is", async () => {
   other.configure(foreign, { joiners: 0, hostAgent: false, ttl: "1m", owner: "berta" });
   await other.succeed("start", "--stack", foreign);
-  const whole = { members: 5, running: 5, owner: currentUser(), ttl: null, hasEnded: false };
+  const whole = { members: 5, running: 5, owner: currentUser(), ttl: null, hasExited: false };
   const rows = await listed();
   expect(rows).toMatchObject([
     ...stacks.toSorted().map((name) => ({ name, ...whole, state: "here" })),
@@ -107,9 +107,9 @@ test("an owner and a ttl replace the lease alone, whoever brings the stack up", 
     .poll(() => listed(), { timeout: 60_000, interval: 2000 })
     .toMatchObject([
       ...[
-        { name: first, owner: "anna", ttl: "1m", hasEnded: true },
-        { name: second, owner: currentUser(), ttl: "1m", hasEnded: true },
-        { name: third, owner: currentUser(), ttl: null, hasEnded: false },
+        { name: first, owner: "anna", ttl: "1m", hasExited: true },
+        { name: second, owner: currentUser(), ttl: "1m", hasExited: true },
+        { name: third, owner: currentUser(), ttl: null, hasExited: false },
       ].sort((a, b) => (a.name < b.name ? -1 : 1)),
       { name: foreign },
     ]);
@@ -128,7 +128,7 @@ test("without a terminal and --yes nothing is taken down, and what would be is s
 test("stacks that have outlived their ttl are taken down, but no protected or foreign one", async () => {
   // The youngest. A fast machine is here within its minute.
   const youngest = async () => (await listed()).find(({ name }) => name === foreign);
-  const ended = { hasEnded: true };
+  const ended = { hasExited: true };
   await expect.poll(youngest, { timeout: 60_000, interval: 2000 }).toMatchObject(ended);
   const output = await project.exit(1, "stacks", "--prune", "--yes");
   expect(output).toMatch(

@@ -2,7 +2,7 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { run } from "../../../../lib/host/run.ts";
-import { whyPackagesUnavailable, withLists } from "../../../../cli/setup/tools/debian.ts";
+import { whyPackagesUnavailable, retryAfterAptUpdate } from "../../../../cli/setup/tools/debian.ts";
 
 /** Why a fresh root cannot be created here; undefined when it can. */
 export async function whyRootsUnavailable(): Promise<string | undefined> {
@@ -93,7 +93,7 @@ async function debootstrap(folder: string): Promise<{ program: string; env: Node
   const program = "usr/sbin/debootstrap";
   if (existsSync(`/${program}`)) return { program: `/${program}`, env: {} };
   const args = ["-c", 'cd "$1" && apt-get download debootstrap', "sh", folder];
-  await withLists(() => run("sh", args, { timeout: 60_000 }));
+  await retryAfterAptUpdate(() => run("sh", args, { timeout: 60_000 }));
   const archive = readdirSync(folder).find((name) => name.endsWith(".deb"))!;
   await run("dpkg-deb", ["-x", join(folder, archive), folder]);
   const env = { DEBOOTSTRAP_DIR: join(folder, "usr/share/debootstrap") };

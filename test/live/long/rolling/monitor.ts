@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
-import { livingAgent } from "../../../../lib/serf/process.ts";
+import { readRunningAgent } from "../../../../lib/serf/process.ts";
 import { listContainers } from "../../../../lib/docker/inventory.ts";
 import { pause } from "../../../../lib/host/run.ts";
-import { toHostAgent } from "../../../../lib/serf/open.ts";
+import { connectToHostAgent } from "../../../../lib/serf/open.ts";
 import { SerfRpc } from "../../../../lib/serf/rpc.ts";
 import { type Project, withStatus } from "../../support/project.ts";
 
@@ -47,13 +47,13 @@ export async function worstDuring(
   const running = async () => {
     const containers = await listContainers({ ...labelsOf("serf", stack) });
     const up = containers.filter(({ isRunning }) => isRunning).map(({ name }) => name);
-    return livingAgent(host) === undefined ? up : [...up, `serf-${stack}-host`];
+    return readRunningAgent(host) === undefined ? up : [...up, `serf-${stack}-host`];
   };
   const token = readFileSync(`${host}/rpc-token`, "utf8");
   const rpc =
     rpcPort === undefined
       ? undefined
-      : await SerfRpc.open(toHostAgent(rpcPort), { name: "host", token });
+      : await SerfRpc.open(connectToHostAgent(rpcPort), { name: "host", token });
   // Polling, not events: Serf delays events for up to 3 s, and reports leaves and joins in that time separately.
   const seen = async () => withStatus(await rpc!.members(), "alive");
   const watching = Promise.all([worst(running), rpc === undefined ? [] : worst(seen)]);

@@ -21,7 +21,10 @@ import { balancerWith, Bed } from "./bed.ts";
 
 const [port, securePort] = [18_474, 18_475];
 const bed = new Bed("serf-e2e-load", "172.31.236");
-const pem = readFileSync(join(import.meta.dirname, "../../../unit/lib/apps/balancer/site.pem"), "utf8");
+const pem = readFileSync(
+  join(import.meta.dirname, "../../../unit/lib/apps/balancer/site.pem"),
+  "utf8",
+);
 const maxConnections = 160;
 const settings = (more: object = {}) => {
   const tls = { port: securePort, certificate: "site", redirect: false };

@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:http2";
 import { beforeAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { lineErrors } from "../../../../lib/apps/balancer/deliver.ts";
-import { checkLines } from "../../../../lib/apps/balancing.ts";
+import { customLineErrors } from "../../../../lib/apps/balancer/deliver.ts";
+import { validateCustomLines } from "../../../../lib/apps/balancing.ts";
 import { haproxyLineErrors } from "../../../../lib/apps/preflight.ts";
 import { containerLog } from "../../../../lib/docker/exec.ts";
 import { docker } from "../../../../lib/host/run.ts";
@@ -149,7 +149,7 @@ test("an app that speaks HTTP/2 alone gets it, also in a container of the user's
 describe("a line that HAProxy refuses", () => {
   const subnet = { cidr: "172.31.238.0/24", gateway: "172.31.238.1" };
   const faults = (app: string, all?: string) =>
-    lineErrors(
+    customLineErrors(
       bed.balancer,
       read(all === undefined ? {} : { haproxy: all }),
       [{ group: "web", port: 80, haproxy: app }],
@@ -191,7 +191,7 @@ describe("a line that HAProxy refuses", () => {
     expect(await seen(`${name}-haproxy`)).toEqual([expect.stringContaining(fault)]);
     expect(await seen("another")).toEqual([]);
     const files = { image: "", volumes: { config: "", data: "" }, generation: "" };
-    const release = checkLines({
+    const release = validateCustomLines({
       settings: settings.balancer!,
       subnet,
       apps: balancedApps(settings.groups),

@@ -26,10 +26,10 @@ export async function makeNamespaces(logFile: string): Promise<number> {
   });
   closeSync(log);
   child.on("error", () => undefined);
-  const hasEnded = () => child.pid === undefined || child.exitCode !== null;
+  const hasExited = () => child.pid === undefined || child.exitCode !== null;
   try {
     return await eventually("A simulated host's first process", 10_000, () => {
-      if (hasEnded()) throw new Error(`No namespaces can be created here: ${endOf(logFile)}`);
+      if (hasExited()) throw new Error(`No namespaces can be created here: ${endOf(logFile)}`);
       return firstWithin(child.pid!);
     });
   } catch (error) {

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { refuseTakenOptions } from "../../../../cli/setup/npmOptions.ts";
+import { rejectOptionsConsumedByNpm } from "../../../../cli/setup/npmOptions.ts";
 
 const names = { stack: true, json: false, yes: false, coalesce: false, "config-file": true };
 const taken = (env: NodeJS.ProcessEnv, isSetting = false) =>
-  refuseTakenOptions("npm stop", names, env, () => Promise.resolve(isSetting));
+  rejectOptionsConsumedByNpm("npm stop", names, env, () => Promise.resolve(isSetting));
 
 test.each([
   ["npm_config_stack", "demo", "--stack demo"],

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import {
   ageText,
   type ListedStack,
-  pruningOf,
-  sentenceOf,
+  planPruning,
+  describeExpiry,
   tableOf,
   takeDown,
 } from "../../../../cli/support/stacks.ts";
@@ -18,12 +18,12 @@ const stack = (name: string, changes: Partial<ListedStack>): ListedStack => ({
   age: 9 * hour,
   owner: "anna",
   ttl: null,
-  hasEnded: false,
+  hasExited: false,
   state: "here",
   ...changes,
 });
 
-const ended = { ttl: "8h", hasEnded: true };
+const ended = { ttl: "8h", hasExited: true };
 const stacks = [
   stack("dev", { age: 60 * hour, owner: null }),
   stack("pr-12", { ...ended, running: 4 }),
@@ -62,7 +62,7 @@ test.each([
 });
 
 test("only stacks that have outlived their ttl are taken down, if their state is here", () => {
-  const { expired, skipped, faults } = pruningOf(stacks);
+  const { expired, skipped, faults } = planPruning(stacks);
   expect(expired.map(({ name }) => name)).toEqual(["pr-12"]);
   expect(skipped).toEqual([
     "Stack pr-13 of berta is 9h old, and its ttl is 8h. Its state is in another backend, so it is left alone.",
@@ -71,7 +71,7 @@ test("only stacks that have outlived their ttl are taken down, if their state is
     "Stack pr-14 of anna is 9h old, and its ttl is 8h. Its state cannot be read, so it is left alone; " +
       "`npm stop -- --stack pr-14` says why.",
   ]);
-  expect(sentenceOf({ ...stacks[1]!, owner: null })).toBe(
+  expect(describeExpiry({ ...stacks[1]!, owner: null })).toBe(
     "Stack pr-12 is 9h old, and its ttl is 8h",
   );
 });

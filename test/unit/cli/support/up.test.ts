@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
-import { bringUp, nameEngine, readingOptions } from "../../../../cli/support/up.ts";
+import { bringUp, recordCurrentEngine, refreshOptions } from "../../../../cli/support/up.ts";
 import type { Stack } from "../../../../cli/support/stack/state.ts";
 import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
@@ -44,16 +44,16 @@ function released(stack: string, host?: string): RecordedResource[] {
 test.each(["ip", "engines"])(
   "what is in containers is not read by Pulumi, and no Swarm is asked (%s)",
   async (stack) => {
-    expect(await readingOptions(released(stack))).toEqual([]);
+    expect(await refreshOptions(released(stack))).toEqual([]);
     expect(fake.asked).toEqual([]);
   },
 );
 
 test("services are read through the manager that this process uses", async () => {
   const here = process.env["DOCKER_HOST"]!;
-  expect(await readingOptions(released("services", here))).toEqual(["--refresh"]);
+  expect(await refreshOptions(released("services", here))).toEqual(["--refresh"]);
   const lost = released("services", "tcp://10.214.77.11:2375");
-  expect(await readingOptions(lost)).toEqual(["--refresh", "--run-program"]);
+  expect(await refreshOptions(lost)).toEqual(["--refresh", "--run-program"]);
 });
 
 test("the state gets the engine's present address, by which Pulumi and the commands delete", async () => {
@@ -79,7 +79,7 @@ test("the state gets the engine's present address, by which Pulumi and the comma
     resource(command, { environment: { SERF_OWN: "kept", DOCKER_HOST: here, ...noTls } }),
     ...others,
   ];
-  expect((await nameEngine(stackWith(resources))).resources).toEqual(renamed);
+  expect((await recordCurrentEngine(stackWith(resources))).resources).toEqual(renamed);
   expect(JSON.parse(backend.text)).toEqual({ version: 3, deployment: { resources: renamed } });
 });
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { addressesFromTop } from "../../../../lib/cluster/plan/members.ts";
+import { assignAddressesFromEnd } from "../../../../lib/cluster/plan/members.ts";
 import { planSubnet } from "../../../../lib/docker/subnet.ts";
 import { ofType, stateOf, told, types } from "../../support/mocks.ts";
 import { deploy, engine } from "../../support/program.ts";
@@ -27,7 +27,7 @@ test("instances that have the name themselves keep it until they are replaced an
   ]!;
   const networksAdvanced = [{ name: "serf-test", aliases: ["serf-test-api-1.internal", "api"] }];
   const state = stateOf([[types.container, "api-1-app", { ...inputs, id: "1", networksAdvanced }]]);
-  engine.isReached = false;
+  engine.isReachable = false;
   const containersFor = async (app: object) =>
     ofType(
       (await deploy({ config: configOf(app), state, preview: true })).declared,
@@ -45,7 +45,7 @@ test("proxies keep their addresses, and take none of a member", () => {
     (_, index) => [`m${index}`, `172.30.0.${index + 3}`] as const,
   );
   const found = new Map([...members, ["b", "172.30.0.12"] as const]);
-  expect(Object.fromEntries(addressesFromTop(["a", "b", "c", "d"], subnet, found))).toEqual({
+  expect(Object.fromEntries(assignAddressesFromEnd(["a", "b", "c", "d"], subnet, found))).toEqual({
     a: "172.30.0.13",
     b: "172.30.0.12",
     c: "172.30.0.11",

@@ -155,7 +155,7 @@ describe("the app of a group", () => {
     expect(JSON.stringify(inputs["uploads"])).toContain("/run/secrets/database");
     expect(JSON.stringify({ ...inputs, uploads: undefined })).not.toContain("s3cret");
     // The image is known, but no engine says what it runs.
-    engine.isReached = false;
+    engine.isReachable = false;
     const state = stateOf([[types.image, "web-app", { imageId: "sha256:0123" }]]);
     const preview = await deploy({ config, state, preview: true });
     expect(appsIn(preview.declared)["web-1-app"]!.inputs["command"]).toEqual(["serve"]);

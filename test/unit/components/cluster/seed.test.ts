@@ -92,9 +92,9 @@ describe("the join address depends on the seed's container", () => {
 
   test.each([true, false])(
     "except when a rolling change replaces it last, also in a preview that reaches the engine: %s",
-    async (isReached) => {
+    async (isReachable) => {
       const seed = member("seed", "seed", "172.30.0.2");
-      engine.isReached = isReached;
+      engine.isReachable = isReachable;
       engine.look = { inventory: { ...engine.look!.inventory, containers: [seed.found] } };
       const state = [...begun, ...stateOf([seed.recorded])];
       const mode = { preview: true, config: { maxUnavailable: "1" }, state };

@@ -1,21 +1,21 @@
 import * as pulumi from "@pulumi/pulumi";
 import { describe, expect, test } from "vitest";
-import { knownArgs, refuseOldNode } from "../../../../components/package/programCluster.ts";
-import { unknownText } from "../../../../lib/naming/resourceTypes.ts";
+import { resolveArgs, refuseOldNode } from "../../../../components/package/programCluster.ts";
+import { unknownString } from "../../../../lib/naming/resourceTypes.ts";
 
 test("the parts of an output are known by name", async () => {
   const args = { joiners: 1, secrets: pulumi.secret({ token: "abc" }) };
-  expect((await knownArgs(args)).values).toEqual({ joiners: 1, secrets: { token: "abc" } });
+  expect((await resolveArgs(args)).values).toEqual({ joiners: 1, secrets: { token: "abc" } });
 });
 
 test("a map that is not known yet stays a map", async () => {
-  const { values } = await knownArgs({ tags: pulumi.output(pulumi.unknown) });
-  expect(values).toEqual({ tags: { [unknownText]: unknownText } });
+  const { values } = await resolveArgs({ tags: pulumi.output(pulumi.unknown) });
+  expect(values).toEqual({ tags: { [unknownString]: unknownString } });
 });
 
 describe("a sentence says what is allowed in the place of", () => {
   const refusal = async (args: object) => {
-    const error: unknown = await knownArgs({ ...args }).catch((error: unknown) => error);
+    const error: unknown = await resolveArgs({ ...args }).catch((error: unknown) => error);
     return (error as Error).message;
   };
 

@@ -1,7 +1,7 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { unknownText } from "../../../../lib/naming/resourceTypes.ts";
+import { unknownString } from "../../../../lib/naming/resourceTypes.ts";
 import schema from "../../../../plugin/schema.json" with { type: "json" };
 import {
   configurationsIn,
@@ -219,7 +219,10 @@ test("the docker client gets the logins of its provider, and its user hears of s
 
 test.each([
   ["in one output, as programs in other languages have them", { token: "abc", key: "def" }],
-  ["not known to a preview, which takes those that apps ask for", { [unknownText]: unknownText }],
+  [
+    "not known to a preview, which takes those that apps ask for",
+    { [unknownString]: unknownString },
+  ],
 ])("all secrets may be %s", async (_, texts) => {
   const app = { image: "web:1", secrets: ["token"], secretEnvironment: { KEY: "key" } };
   const secrets = pulumi.secret(texts) as unknown as Record<string, string>;

@@ -2,14 +2,14 @@ import * as pulumi from "@pulumi/pulumi";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { stackCluster } from "../../../../components/stack/cluster.ts";
 import { canNameEngineOffline, linkEngine } from "../../../../components/stack/engineLink.ts";
-import { reachesEngine } from "../../../../components/stack/observe.ts";
+import { isEngineReachable } from "../../../../components/stack/observe.ts";
 import { query } from "../../../../lib/docker/api.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { declare, ofType, types } from "../../support/mocks.ts";
 
-const isReached = async (preview: boolean, host?: string) => {
+const isReachable = async (preview: boolean, host?: string) => {
   const configured = host === undefined ? undefined : { host };
-  const { returned } = await declare(() => reachesEngine(configured), { preview });
+  const { returned } = await declare(() => isEngineReachable(configured), { preview });
   return returned;
 };
 
@@ -31,7 +31,7 @@ describe("an engine that does not answer", () => {
     ["DOCKER_HOST", undefined],
     ["dockerHost", "unix:///nonexistent/docker.sock"],
   ])("makes an `up` fail, with the reason, and that %s has chosen it", async (source, host) => {
-    const failure = isReached(false, host);
+    const failure = isReachable(false, host);
     await expect(failure).rejects.toThrow(pulumi.RunError);
     const fault = `${source} is unix:///nonexistent/docker.sock, but no Docker engine answers there: `;
     await expect(failure).rejects.toThrow(new RegExp(`^${fault}.*ENOENT`));
@@ -39,7 +39,7 @@ describe("an engine that does not answer", () => {
   });
 
   test("is a single warning in a preview", async () => {
-    expect(await isReached(true)).toBe(false);
+    expect(await isReachable(true)).toBe(false);
     expect(warn).toHaveBeenCalledExactlyOnceWith(
       expect.stringMatching(
         /^DOCKER_HOST is unix:.*ENOENT.*\nThe configuration is compared with the state alone/,
@@ -50,10 +50,10 @@ describe("an engine that does not answer", () => {
 
 test("an offline preview does not contact the engine, and does not warn", async () => {
   vi.stubEnv("SERF_OFFLINE", "true");
-  expect(await isReached(true)).toBe(false);
+  expect(await isReachable(true)).toBe(false);
   expect(warn).not.toHaveBeenCalled();
   // An `up` needs an engine in any case.
-  await expect(isReached(false)).rejects.toThrow(pulumi.RunError);
+  await expect(isReachable(false)).rejects.toThrow(pulumi.RunError);
 });
 
 test("an engine that answers is reached", async () => {
@@ -63,8 +63,8 @@ test("an engine that answers is reached", async () => {
       "GET /v1.41/info": { body: JSON.stringify({ Name: "x", SecurityOptions: null }) },
       [`GET /v1.41/networks?${query({ filters: { driver: ["bridge"] } })}`]: { body: "[]" },
     };
-    expect(await isReached(true)).toBe(true);
-    expect(await isReached(false)).toBe(true);
+    expect(await isReachable(true)).toBe(true);
+    expect(await isReachable(false)).toBe(true);
   } finally {
     fake.stop();
   }

@@ -39,7 +39,7 @@ test.each([
   async ({ isReadOnly, changes, notes }) => {
     vi.clearAllMocks();
     vi.mocked(runMode.isReadOnlyRun).mockReturnValue(isReadOnly);
-    vi.mocked(lifecycle.strandedAmong).mockResolvedValue([stranded]);
+    vi.mocked(lifecycle.findStranded).mockResolvedValue([stranded]);
     vi.mocked(lifecycle.startStranded).mockResolvedValue([stranded]);
     const info = vi.spyOn(pulumi.log, "info").mockResolvedValue(undefined);
     const layer = { reconcile: vi.fn() };

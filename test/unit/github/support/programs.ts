@@ -28,7 +28,7 @@ export function complaint({ code, out, err }: Ended, expected = 1): string {
  *
  * @param env in the place of the variables that GitHub Actions sets.
  */
-export async function runProgram(
+export async function runScript(
   name: string,
   args: readonly string[],
   github: GitHub,

@@ -1,6 +1,10 @@
 import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
-import { concernOf, deployedStacks, inRolloutOrder } from "../../../../github/support/stacks.ts";
+import {
+  affectedStacks,
+  deployedStacks,
+  inRolloutOrder,
+} from "../../../../github/support/stacks.ts";
 
 const project = ["Pulumi.yaml", "Pulumi.vagrant.yaml", "index.ts", "README.md"];
 const files = [...project, "Pulumi.dev.yaml", "Pulumi.prod.yaml", "Pulumi.staging.yaml"];
@@ -28,11 +32,14 @@ test.each([
   [["Pulumi.dev.yaml", "lib/cluster/plan/agents.ts"], all],
   [["Pulumi.vagrant.yaml"], []],
   [["README.md", "LICENSE", "Vagrantfile", "renovate.json", "eslint.config.mjs"], []],
-  [["test/unit/a.test.ts", "test/bench/main.ts", "machine/provision", ".github/workflows/a.yml"], []],
+  [
+    ["test/unit/a.test.ts", "test/bench/main.ts", "machine/provision", ".github/workflows/a.yml"],
+    [],
+  ],
   [[".prettierrc.json", ".ci/run", "github/comment.ts", "cli/development/check.ts"], []],
   [[], []],
 ])("a change of %j concerns %j", (changed, stacks) => {
-  expect(concernOf(files, changed)).toEqual({ stacks, removed: [] });
+  expect(affectedStacks(files, changed)).toEqual({ stacks, removed: [] });
 });
 
 test.each([
@@ -40,10 +47,10 @@ test.each([
   ...["cli/setup/tools/versions.ts", "cli/preview.ts", "policy/index.ts"],
   ...["a-new-folder/a.ts", "a-new-file", "docs.ts"],
 ])("a change of %s concerns all stacks", (file) => {
-  expect(concernOf(files, [file]).stacks).toEqual(all);
+  expect(affectedStacks(files, [file]).stacks).toEqual(all);
 });
 
 test("a removed stack's file names the stack and concerns no other", () => {
   const changed = ["Pulumi.edge.yaml", "Pulumi.dev.yaml"];
-  expect(concernOf(files, changed)).toEqual({ stacks: ["dev"], removed: ["edge"] });
+  expect(affectedStacks(files, changed)).toEqual({ stacks: ["dev"], removed: ["edge"] });
 });

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from "vitest";
-import { dataFolders, keepUnnamedData } from "../../../../lib/apps/dataFolders.ts";
+import { dataFolders, migrateAnonymousVolumes } from "../../../../lib/apps/dataFolders.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { recordedInstance } from "../../../../lib/apps/recorded.ts";
 
@@ -130,5 +130,7 @@ test("data that nothing can copy any more is not removed, and the message says h
   const db = { Id: "old", Names: ["/serf-dev-db-1-app"], State: "running", Labels: labels };
   answers["/containers/json"] = [{ ...db, Ports: [], NetworkSettings: { Networks: {} } }];
   answers["/containers/old/json"] = { Mounts: [{ Destination: data, Name: anonymous }] };
-  await expect(keepUnnamedData(own)).rejects.toThrow(`docker cp serf-dev-db-1-app:${data} FOLDER`);
+  await expect(migrateAnonymousVolumes(own)).rejects.toThrow(
+    `docker cp serf-dev-db-1-app:${data} FOLDER`,
+  );
 });

@@ -6,15 +6,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test, vi } from "vitest";
 import {
-  isWaitingEntry,
+  isWaitEntrypoint,
   programBehind,
-  readingEntry,
-  readingEntryIn,
+  secretsEntrypoint,
+  secretsEntrypointIn,
   secretsFolder,
-  restoringEntry,
-  waitingEntry,
+  restoreEnvCommand,
+  waitEntrypoint,
 } from "../../../../lib/apps/entrypoint.ts";
-import { run as runProgram } from "../../../../lib/host/run.ts";
+import { run as runScript } from "../../../../lib/host/run.ts";
 import { randomNumbers } from "../../../support/random.ts";
 
 vi.mock("../../../../lib/docker/api.ts", async (original) => {
@@ -36,7 +36,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Runs a program behind the entry point, on this machine. */
 function runBehind(variables: Readonly<Record<string, string>>, ...program: string[]): string {
-  const [file, ...args] = readingEntry(variables).map((one) =>
+  const [file, ...args] = secretsEntrypoint(variables).map((one) =>
     one.replaceAll(secretsFolder, folder),
   );
   return execFileSync(file!, [...args, ...program], { encoding: "utf8", stdio: "pipe" });
@@ -77,7 +77,7 @@ test("the program starts when the other app answers, which its log says", async 
   const { port } = server.address() as { readonly port: number };
   server.close();
   await once(server, "close");
-  const [file, ...args] = waitingEntry([{ host: "127.0.0.1", port }]);
+  const [file, ...args] = waitEntrypoint([{ host: "127.0.0.1", port }]);
   const waiting = spawn(file!, [...args, "echo", "a  b"]);
   let output = "";
   waiting.stdout.on("data", (text) => (output += String(text)));
@@ -91,7 +91,7 @@ test("the program starts when the other app answers, which its log says", async 
 });
 
 test("an instance that waits can be stopped", async () => {
-  const [file, ...args] = waitingEntry([{ host: "127.0.0.1", port: 1 }]);
+  const [file, ...args] = waitEntrypoint([{ host: "127.0.0.1", port: 1 }]);
   const waiting = spawn(file!, [...args, "echo", "started"]);
   await once(waiting.stderr, "data");
   waiting.kill("SIGTERM");
@@ -100,15 +100,15 @@ test("an instance that waits can be stopped", async () => {
 
 test("a program beside the app gets its variables, and waits for nobody", () => {
   const [waiting, reading] = [
-    waitingEntry([{ host: "db", port: 5432 }]),
-    readingEntry({ TOKEN: "token" }),
+    waitEntrypoint([{ host: "db", port: 5432 }]),
+    secretsEntrypoint({ TOKEN: "token" }),
   ];
-  expect(isWaitingEntry([...waiting, ...reading])).toBe(true);
-  expect(isWaitingEntry(reading)).toBe(false);
-  expect(readingEntryIn([...waiting, ...reading])).toEqual(reading);
-  expect(readingEntryIn(reading)).toEqual(reading);
+  expect(isWaitEntrypoint([...waiting, ...reading])).toBe(true);
+  expect(isWaitEntrypoint(reading)).toBe(false);
+  expect(secretsEntrypointIn([...waiting, ...reading])).toEqual(reading);
+  expect(secretsEntrypointIn(reading)).toEqual(reading);
   for (const none of [waiting, ["/bin/sh", "-c", "serve"], null]) {
-    expect(readingEntryIn(none)).toEqual([]);
+    expect(secretsEntrypointIn(none)).toEqual([]);
   }
 });
 
@@ -126,8 +126,8 @@ test("variables whose names a shell drops reach the program", async () => {
   const env = { "discovery.type": "single node", "-odd": "a=b", "my-name": "", PLAIN: "$x" };
   const variables = Object.entries(env).map((variable) => variable.join("="));
   const printing = [process.execPath, "-p", "JSON.stringify(process.env)"];
-  const [file, ...args] = [...waitingEntry([]), ...restoringEntry(variables), ...printing];
-  const printed = await runProgram(file!, args, { env: { ...process.env, ...env } });
+  const [file, ...args] = [...waitEntrypoint([]), ...restoreEnvCommand(variables), ...printing];
+  const printed = await runScript(file!, args, { env: { ...process.env, ...env } });
   expect(JSON.parse(printed)).toMatchObject(env);
   expect(await programBehind("known", [], ["a.b=1"])).toEqual([
     "env",

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { peersIn, statusFailure } from "../../../../lib/apps/instances.ts";
+import { parsePeers, statusFailure } from "../../../../lib/apps/instances.ts";
 
 test.each([
   ["HTTP/1.1 200 OK\r\n", undefined],
@@ -22,5 +22,5 @@ test("the addresses to which a container is connected are read from the kernel's
    3: 070A1FAC:1F90 010A1FAC:DDDE 01 00000000:00000000 00:00000000 00000000  7946        0 84233 1
    4: 070A1FAC:A3F6 E60A1FAC:0BB8 02 00000001:00000000 01:00000042 00000000  7946        0 84234 2
 `;
-  expect(peersIn(text)).toEqual(["172.31.10.229", "172.31.10.1", "172.31.10.230"]);
+  expect(parsePeers(text)).toEqual(["172.31.10.229", "172.31.10.1", "172.31.10.230"]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { plannedTriggers } from "../../../../lib/apps/savedPlan.ts";
-import { imageType, unknownText } from "../../../../lib/naming/resourceTypes.ts";
+import { imageType, unknownString } from "../../../../lib/naming/resourceTypes.ts";
 import { withEachValueReplaced } from "../../support/replacedValues.ts";
 
 const planWith = (inputDiff: object) => ({
@@ -14,7 +14,7 @@ test.each([
   [{ adds: { pullTriggers: ["sha256:1", "pulled"] } }, ["sha256:1", "pulled"]],
   [{ updates: { pullTriggers: ["sha256:2"] } }, ["sha256:2"]],
   [{ deletes: ["pullTriggers"] }, []],
-  [{ updates: { pullTriggers: unknownText } }, undefined],
+  [{ updates: { pullTriggers: unknownString } }, undefined],
 ])("a plan with the changes %j allows the triggers %j", (changes, expected) => {
   expect(plannedTriggers(planWith(changes), "db-app", ["recorded"])).toEqual(expected);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { connectionsIn, serversOfAll, serversIn } from "../../../../lib/apps/servers.ts";
+import { parseConnections, mergeServers, parseServers } from "../../../../lib/apps/servers.ts";
 
 const columns = [
   ...["pxname", "svname", "qcur", "scur", "status", "rate"],
@@ -13,7 +13,7 @@ test("instances of the cluster and members with an app are told apart by their n
     "web,web-1:0123456789ab:80,0,2,UP,7,L7OK,200,OK,Layer7 check passed,10.0.0.9:80,1,4",
     "own,agent-1_10.0.0.8:81,1,2,no check,0,,,,,10.0.0.8:81",
   ];
-  const [own, other] = serversIn(answer(...rows));
+  const [own, other] = parseServers(answer(...rows));
   expect(own).toEqual({
     backend: "web",
     member: "web-1",
@@ -47,31 +47,31 @@ test.each([
   ],
   ["MAINT (resolution),0,,,,", "its container does not run"],
 ])("%s is down, with the reason", (row, check) => {
-  const [found] = serversIn(answer(`web,web-1:a:80,0,0,${row},10.0.0.9:80`));
+  const [found] = parseServers(answer(`web,web-1:a:80,0,0,${row},10.0.0.9:80`));
   expect(found).toMatchObject({ status: "down", check, address: "10.0.0.9" });
 });
 
 test("one that is removed gets no requests any more", () => {
-  const [found] = serversIn(answer("web,web-1_10.0.0.9:80,0,1,MAINT,0,,,,,10.0.0.9:80"));
+  const [found] = parseServers(answer("web,web-1_10.0.0.9:80,0,1,MAINT,0,,,,,10.0.0.9:80"));
   expect(found).toMatchObject({ status: "drain", check: "" });
 });
 
 test("several balancers have the requests of an instance together, which is down if one cannot reach it", () => {
   const rows = ["UP,0,L7OK,200,,", "DOWN,0,L4TOUT,,,Layer4 timeout"];
-  const answers = rows.map((row) => serversIn(answer(`web,web-1:a:80,2,1,${row},10.0.0.9:80`)));
+  const answers = rows.map((row) => parseServers(answer(`web,web-1:a:80,2,1,${row},10.0.0.9:80`)));
   const [one] = answers[0]!;
-  expect(serversOfAll(answers)).toEqual([
+  expect(mergeServers(answers)).toEqual([
     { ...one, status: "down", check: "Layer4 timeout", sessions: 6, failed: 2 * one!.failed },
   ]);
-  expect(serversOfAll([])).toBeUndefined();
+  expect(mergeServers([])).toBeUndefined();
 });
 
 test("a balancer without servers has none", () => {
-  expect(serversIn(`# ${columns.join(",")},\n`)).toEqual([]);
+  expect(parseServers(`# ${columns.join(",")},\n`)).toEqual([]);
 });
 
 test("the fullest port says whether another client has to wait", () => {
   const rows = ["stats_in,FRONTEND,1,2000", "http_in,FRONTEND,2000,2000", "db_tcp,FRONTEND,7,2000"];
   const answer = `# pxname,svname,scur,slim,\n${rows.join(",\n")},\n\n`;
-  expect(connectionsIn(answer)).toEqual({ open: 2000, most: 2000 });
+  expect(parseConnections(answer)).toEqual({ open: 2000, most: 2000 });
 });

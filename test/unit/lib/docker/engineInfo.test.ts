@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { type EngineFacts, whyElsewhere } from "../../../../lib/docker/engineInfo.ts";
+import { type EngineInfo, remoteEngineReason } from "../../../../lib/docker/engineInfo.ts";
 import { facts } from "../../support/inventory.ts";
 
-const engine: EngineFacts = { ...facts, bridges: ["docker0", "br-0123456789ab"] };
+const engine: EngineInfo = { ...facts, bridges: ["docker0", "br-0123456789ab"] };
 const host = { ...facts, interfaces: ["lo", ...engine.bridges] };
 
-const why = (told: Partial<EngineFacts>, isListening?: boolean, seen: Partial<typeof host> = {}) =>
-  whyElsewhere({ ...engine, ...told }, { ...host, ...seen }, isListening);
+const why = (told: Partial<EngineInfo>, isListening?: boolean, seen: Partial<typeof host> = {}) =>
+  remoteEngineReason({ ...engine, ...told }, { ...host, ...seen }, isListening);
 
 test("an engine on this host is recognized, even if sockets cannot be inspected", () => {
   expect(why({}, true)).toBeUndefined();

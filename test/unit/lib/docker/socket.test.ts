@@ -5,8 +5,8 @@ import { engineSocket } from "../../../../lib/docker/socket.ts";
 const engine = vi.hoisted(() => ({ isRootless: false, isHere: false }));
 
 vi.mock("../../../../lib/docker/engineInfo.ts", () => ({
-  engineFacts: () => Promise.resolve({ ...engine, name: engine.isHere ? hostname() : "there" }),
-  isEngineHere: () => Promise.resolve(engine.isHere && !engine.isRootless),
+  engineInfo: () => Promise.resolve({ ...engine, name: engine.isHere ? hostname() : "there" }),
+  isEngineOnThisHost: () => Promise.resolve(engine.isHere && !engine.isRootless),
 }));
 
 const [usual, ofUser] = ["/var/run/docker.sock", "/run/user/1000/docker.sock"];

@@ -49,7 +49,7 @@ function errorOf(values: Record<string, string>, stack = "dev-app"): string {
 }
 
 test("after an npm script, advice can be typed as it is", () => {
-  vi.stubEnv(advice.commandStack, "dev");
+  vi.stubEnv(advice.commandStackVariable, "dev");
   expect(advice.assignment("balancer.port", 8081)).toBe(
     "`npm run pulumi -- config set --stack dev --path balancer.port 8081`",
   );

@@ -7,7 +7,7 @@ import {
   backendAddress,
   backendName,
   currentUser,
-  isLostIn,
+  isStateLost,
   isSameBackend,
   wayToShare,
 } from "../../../../lib/host/backend.ts";
@@ -21,16 +21,16 @@ test("the name of a backend has neither credentials nor options", () => {
 
 test("a clone's own backend is known after the clone was moved, and that of a new clone in its place is another", () => {
   const folder = temporaryFolder();
-  const nameIn = (clone: string) =>
+  const nameFromUrn = (clone: string) =>
     nameOf(pathToFileURL(join(folder, clone, ".serf", "state")).href);
   mkdirSync(join(folder, "clone"));
-  const before = nameIn("clone");
+  const before = nameFromUrn("clone");
   expect(backendAddress(before)).toBe(`file://${hostname()}${folder}/clone/.serf/state`);
 
   renameSync(join(folder, "clone"), join(folder, "renamed"));
   mkdirSync(join(folder, "clone"));
-  expect(isSameBackend(before, nameIn("renamed"))).toBe(true);
-  expect(isSameBackend(before, nameIn("clone"))).toBe(false);
+  expect(isSameBackend(before, nameFromUrn("renamed"))).toBe(true);
+  expect(isSameBackend(before, nameFromUrn("clone"))).toBe(false);
 });
 
 test.each([
@@ -46,12 +46,12 @@ test.each([
 
 test("a state that is gone is another organization's or account's, where the backend's name does not tell", () => {
   for (const backend of ["s3://states/serf", "gs://states", "file://one/state#7"]) {
-    expect(isLostIn(backend, backend)).toBe(true);
+    expect(isStateLost(backend, backend)).toBe(true);
   }
   for (const backend of ["https://api.pulumi.com", "azblob://states"]) {
-    expect(isLostIn(backend, backend)).toBe(false);
+    expect(isStateLost(backend, backend)).toBe(false);
   }
-  expect(isLostIn("s3://states/serf", "s3://states/other")).toBe(false);
+  expect(isStateLost("s3://states/serf", "s3://states/other")).toBe(false);
 });
 
 test.each([

@@ -1,7 +1,7 @@
 import * as markdown from "prettier/plugins/markdown";
 import { describe, expect, test } from "vitest";
 import { eventLine } from "../../../../cli/support/events.ts";
-import { screenOf } from "../../../../cli/support/status/screen.ts";
+import { formatStatus } from "../../../../cli/support/status/screen.ts";
 import { driftBody } from "../../../../github/support/drift.ts";
 import { commentOf, parseReview } from "../../../../github/support/review.ts";
 import { onOneLine, printable, quoted } from "../../../../lib/host/printable.ts";
@@ -130,10 +130,10 @@ describe("whatever others write", () => {
         },
       ];
       const status = { groups: [], members: [], faults: [], waiting };
-      const lines = screenOf("dev", status).split("\n");
+      const lines = formatStatus("dev", status).split("\n");
       expectHarmless(lines.join("\n"));
       expect(lines, `seed ${seed}`).toHaveLength(
-        screenOf("dev", {
+        formatStatus("dev", {
           ...status,
           waiting: [{ ...waiting[0]!, member: "m", check: "c" }],
         }).split("\n").length,

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import {
   configFile,
   projectFolder,
-  projectPlaces,
+  projectLocations,
   readYaml,
 } from "../../../../lib/host/projectFiles.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
@@ -29,7 +29,7 @@ test("the project's file may name the backend and the folder of the stacks' file
   process.chdir(folder);
   const places = (text: string) => {
     writeFileSync("Pulumi.yaml", text);
-    return projectPlaces();
+    return projectLocations();
   };
   const usual = { backend: undefined, stackFolder: "." };
   expect(places("name: serf\n")).toEqual(usual);

@@ -4,7 +4,7 @@ import { labelList } from "../../../../lib/naming/labels.ts";
 import { appNotes, siteWarnings, stepsSinceRelease } from "../../../../lib/review/apps.ts";
 import type { PreviewStep } from "../../../../lib/review/preview.ts";
 import { serviceChanges } from "../../../../lib/review/services.ts";
-import { lostData } from "../../../../lib/review/verdict.ts";
+import { dataLossWarnings } from "../../../../lib/review/verdict.ts";
 
 const container = "docker:index/container:Container";
 const state = (labels: Readonly<Record<string, string>>) => ({
@@ -72,7 +72,7 @@ test("the data of an app is no data of agents", () => {
     urn: `urn:pulumi:dev::serf::serf:cluster:App$${type}::db-1-data`,
     oldState: { type, inputs: { name: "serf-dev-db-1-data" } },
   };
-  expect(lostData(lost)).toEqual([
+  expect(dataLossWarnings(lost)).toEqual([
     "The volume serf-dev-db-1-data is deleted, with the data of an app.",
   ]);
 });

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { unknownText } from "../../../../lib/naming/resourceTypes.ts";
+import { unknownString } from "../../../../lib/naming/resourceTypes.ts";
 import { markdownReview, textReview } from "../../../../lib/review/markdown.ts";
 import { parsePreview, type Preview } from "../../../../lib/review/preview.ts";
 import { withEachValueReplaced } from "../../support/replacedValues.ts";
@@ -14,7 +14,7 @@ const folder = join(import.meta.dirname, "previews");
 function* withEachInputHidden(preview: Preview): Generator<Preview> {
   const { steps = [] } = preview;
   const ways = [
-    { hidden: unknownText, states: ["newState"] },
+    { hidden: unknownString, states: ["newState"] },
     { hidden: "[secret]", states: ["newState", "oldState"] },
   ] as const;
   for (const [index, step] of steps.entries()) {
@@ -38,7 +38,7 @@ test.each(readdirSync(folder).filter((file) => file !== "fault.json"))(
       (hidden) => markdownReview(hidden, stack) + textReview(hidden, stack),
     );
     expect(reviews.length).toBeGreaterThan(10);
-    const garbage = new RegExp(`.*(${unknownText}|undefined|NaN|\\[object).*`);
+    const garbage = new RegExp(`.*(${unknownString}|undefined|NaN|\\[object).*`);
     expect([...new Set(reviews.flatMap((review) => garbage.exec(review)?.[0] ?? []))]).toEqual([]);
   },
 );

@@ -1,6 +1,10 @@
 import { expect, test } from "vitest";
 import { labelList } from "../../../../lib/naming/labels.ts";
-import { agentDrift, driftIn, recreationNote } from "../../../../lib/cluster/observe/observedCluster.ts";
+import {
+  agentDrift,
+  parseDriftNotes,
+  recreationNote,
+} from "../../../../lib/cluster/observe/observedCluster.ts";
 import { textReview } from "../../../../lib/review/markdown.ts";
 import type { PreviewStep } from "../../../../lib/review/preview.ts";
 
@@ -78,7 +82,7 @@ test("the host's agent is replaced only if the command that starts it changes", 
 });
 
 test("only the notes on members that are recreated tell of drift", () => {
-  expect(driftIn(["Destroying a.", recreationNote("a", [memory])])).toEqual(
+  expect(parseDriftNotes(["Destroying a.", recreationNote("a", [memory])])).toEqual(
     new Map([["a", "memory is 64 MiB instead of 128 MiB"]]),
   );
 });

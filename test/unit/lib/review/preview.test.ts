@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { markdownReview, maxCharacters, textReview } from "../../../../lib/review/markdown.ts";
 import {
-  isRefusedOnly,
+  failedOnlyByPolicy,
   policySentences,
   type PolicyViolation,
   refusal,
@@ -75,10 +75,10 @@ test("a refusal names each policy once, and advice refuses nothing", () => {
 
 test("a preview that failed for something else as well is no review", () => {
   const { preview, violations } = refused;
-  expect(isRefusedOnly(preview, violations)).toBe(true);
+  expect(failedOnlyByPolicy(preview, violations)).toBe(true);
   const diagnostics = [...preview.diagnostics, { severity: "error", message: "no engine" }];
-  expect(isRefusedOnly({ ...preview, diagnostics }, violations)).toBe(false);
-  expect(isRefusedOnly(preview, [advisory("a", "x")])).toBe(false);
+  expect(failedOnlyByPolicy({ ...preview, diagnostics }, violations)).toBe(false);
+  expect(failedOnlyByPolicy(preview, [advisory("a", "x")])).toBe(false);
 });
 
 test("what several resources break is said once", () => {

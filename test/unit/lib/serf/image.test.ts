@@ -2,7 +2,11 @@ import { chmodSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:f
 import { dirname, join, relative } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { hashBuild, secretFileIn } from "../../../../lib/docker/images/buildContext.ts";
-import { inRegistry, isRepository, registryOf } from "../../../../lib/docker/images/registry.ts";
+import {
+  registryImageName,
+  isRepository,
+  registryOf,
+} from "../../../../lib/docker/images/registry.ts";
 import { imageRef } from "../../../../lib/serf/image.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
 import { place } from "../../support/settings.ts";
@@ -122,7 +126,7 @@ test("an image keeps its tag, and the login is that of the registry's host", () 
   expect(registry.address).toBe("registry.example:5000");
   const plain = registryOf(parseSettings({ ...values, registryInsecure: "true" }, place));
   expect(plain.address).toBe("http://registry.example:5000");
-  expect(inRegistry(registry, "serf-demo:0123456789ab")).toBe(
+  expect(registryImageName(registry, "serf-demo:0123456789ab")).toBe(
     "registry.example:5000/team/serf:0123456789ab",
   );
 });

@@ -1,7 +1,7 @@
 import { createServer } from "node:net";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { childStream } from "../../../../lib/docker/ssh.ts";
-import { toHostAgent } from "../../../../lib/serf/open.ts";
+import { connectToHostAgent } from "../../../../lib/serf/open.ts";
 import type { RpcOptions } from "../../../../lib/serf/connection.ts";
 import { queryTime, SerfRpc } from "../../../../lib/serf/rpc.ts";
 import { collect } from "../../support/collect.ts";
@@ -19,7 +19,7 @@ afterEach(() => {
 });
 
 function open(options: Partial<RpcOptions> = {}): Promise<SerfRpc> {
-  return SerfRpc.open(toHostAgent(agent.port), { name: "a", ...options });
+  return SerfRpc.open(connectToHostAgent(agent.port), { name: "a", ...options });
 }
 
 const payload = Uint8Array.of(0xff, 0x00);
@@ -239,11 +239,11 @@ test("reports a peer with another protocol, and one that cannot be reached", asy
   const other = createServer((socket) => socket.resume().end("HTTP/1.1 400 Bad Request\r\n\r\n"));
   await new Promise<void>((resolve) => other.listen(0, "127.0.0.1", resolve));
   const { port } = other.address() as { port: number };
-  await expect(SerfRpc.open(toHostAgent(port), { name: "a" })).rejects.toThrow(
+  await expect(SerfRpc.open(connectToHostAgent(port), { name: "a" })).rejects.toThrow(
     "The agent of a does not speak Serf's RPC: a header was expected, but received 72.",
   );
   await new Promise((resolve) => other.close(resolve));
-  await expect(SerfRpc.open(toHostAgent(port), { name: "a" })).rejects.toThrow(
+  await expect(SerfRpc.open(connectToHostAgent(port), { name: "a" })).rejects.toThrow(
     /^The connection to the agent of a failed: connect ECONNREFUSED /,
   );
 });

@@ -1,11 +1,11 @@
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { endAgent } from "../../../../lib/serf/process.ts";
+import { terminateAgent } from "../../../../lib/serf/process.ts";
 import {
   abandonedAgents,
-  belongingOf,
-  isForeignHere,
+  checkAgentOwnership,
+  isForeignAgentInClone,
   runningAgents,
   stopStackAgent,
 } from "../../../../lib/serf/stackAgent.ts";
@@ -29,7 +29,7 @@ describe.runIf(process.platform === "linux")("a stack's agent", () => {
 
   afterEach(async () => {
     vi.restoreAllMocks();
-    for (const agent of runningAgents(name)) await endAgent(agent);
+    for (const agent of runningAgents(name)) await terminateAgent(agent);
   });
 
   const start = (dir: string, token = "the token") =>
@@ -42,8 +42,8 @@ describe.runIf(process.platform === "linux")("a stack's agent", () => {
     expect(found()).toMatchObject({ dir: there, isAbandoned: false });
     expect(found().args).toContain("-bind=172.30.0.1:7946");
     expect(runningAgents("serf-other-host")).toEqual([]);
-    expect(await belongingOf(found(), "the token")).toBe("own");
-    expect(await belongingOf(found(), "another token")).toBe("foreign");
+    expect(await checkAgentOwnership(found(), "the token")).toBe("own");
+    expect(await checkAgentOwnership(found(), "another token")).toBe("foreign");
     expect(abandonedAgents(names)).toEqual([]);
   });
 
@@ -57,8 +57,8 @@ describe.runIf(process.platform === "linux")("a stack's agent", () => {
   test("is found when its files are gone, and is its stack's if it accepts the token", async () => {
     await start(there);
     rmSync(cloneOf(there), { recursive: true });
-    expect(await belongingOf(found(), "the token")).toBe("own");
-    expect(await belongingOf(found(), "another token")).toBe("unknown");
+    expect(await checkAgentOwnership(found(), "the token")).toBe("own");
+    expect(await checkAgentOwnership(found(), "another token")).toBe("unknown");
     expect(abandonedAgents(names)).toMatchObject([{ dir: there, isOfThisClone: false }]);
     mkdirSync(cloneOf(there));
     vi.spyOn(process, "cwd").mockReturnValue(cloneOf(there));
@@ -94,7 +94,7 @@ describe.runIf(process.platform === "linux")("a stack's agent", () => {
 
   test("is not one of another state in this clone", async () => {
     await start(here);
-    expect((await stop("another token")).filter(isForeignHere)).toHaveLength(1);
+    expect((await stop("another token")).filter(isForeignAgentInClone)).toHaveLength(1);
     expect(runningAgents(name)).toHaveLength(1);
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { broken, container, labelled, service } from "../../support/resources.ts";
-import { type Placed, unknownValue } from "../../../../policy/rules/rule.ts";
+import { type StackResource, unknownValue } from "../../../../policy/rules/rule.ts";
 
 test("a hardened container breaks no rule", () => {
   expect(broken(container())).toEqual([]);
@@ -13,7 +13,7 @@ test("a hardened service breaks no rule", () => {
   expect(broken(service({ spec: { privileges } }))).toEqual([]);
 });
 
-const violations: Readonly<Record<string, Placed>> = {
+const violations: Readonly<Record<string, StackResource>> = {
   "not-privileged: privileged is true, allowed is false.": container({ privileged: true }),
   "read-only-root: readOnly is false, allowed is true.": container({ readOnly: false }),
   "read-only-root: readOnly is not set, allowed is true.": container({ readOnly: undefined }),

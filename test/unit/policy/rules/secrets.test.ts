@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { serviceConfigType, serviceType } from "../../../../lib/naming/resourceTypes.ts";
-import { type Placed, unknownValue } from "../../../../policy/rules/rule.ts";
+import { type StackResource, unknownValue } from "../../../../policy/rules/rule.ts";
 import { derivedSecrets } from "../../../../policy/rules/secrets.ts";
 import {
   broken,
@@ -14,14 +14,14 @@ import {
 
 const where = "stdin of a command, or a file that only the agent reads.";
 const whereServices = "a docker.Secret that the service's containers get as a file.";
-const allowedFor = ({ type }: Placed) =>
+const allowedFor = ({ type }: StackResource) =>
   [serviceType, serviceConfigType].includes(type) ? whereServices : where;
-const configuration = (inputs: object, more: Partial<Placed> = {}) =>
+const configuration = (inputs: object, more: Partial<StackResource> = {}) =>
   resource(serviceConfigType, "joiner", { labels: labelled(), ...inputs }, more);
 const encoded = (text: string) => ({ data: Buffer.from(text).toString("base64") });
 
 describe("a value that is named like a secret", () => {
-  test.each<[string, Placed]>([
+  test.each<[string, StackResource]>([
     ["SERF_RPC_AUTH", container({ envs: ["SERF_RPC_AUTH=hunter2"] })],
     ["GOSSIP_KEY", container({ envs: ["GOMAXPROCS=1", "GOSSIP_KEY=hunter2"] })],
     ["-encrypt", container({ command: ["seed.json", "-encrypt=hunter2"] })],
@@ -78,7 +78,7 @@ describe("a value that is named like a secret", () => {
   });
 });
 
-test.each<[string, (more: Partial<Placed>) => Placed, ...string[]]>([
+test.each<[string, (more: Partial<StackResource>) => StackResource, ...string[]]>([
   [
     "a container",
     (more) => container({}, more),

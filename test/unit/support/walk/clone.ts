@@ -6,7 +6,7 @@ import { destroy, removeLost } from "../../../../cli/support/destroy.ts";
 import { refuseProtected } from "../../../../cli/support/destroyChecks.ts";
 import { StackSettings } from "../../../../cli/support/stack/settings.ts";
 import { noState } from "../../../../cli/support/stack/state.ts";
-import { backendOf } from "../../../../components/stack/identity.ts";
+import { backendToRecord } from "../../../../components/stack/identity.ts";
 import { removeUnrecordedObjects } from "../../../../components/stack/reconcile.ts";
 import { takenNames } from "../../../../lib/cluster/preflight/takenNames.ts";
 import { defaultProvider, readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
@@ -22,7 +22,7 @@ import type { EngineModel, Kind, Thing } from "./engineModel.ts";
 // Whoever runs the tests may have a stack of the same name, whose agent must go on.
 vi.mock("../../../../lib/serf/process.ts", async (original) => ({
   ...(await original<object>()),
-  livingAgent: () => undefined,
+  readRunningAgent: () => undefined,
 }));
 vi.mock("../../../../lib/serf/stackAgent.ts", () => ({ abandonedAgents: () => [] }));
 
@@ -215,7 +215,7 @@ export class Clone {
       labels: { ...labels, ...more },
     });
     const env = { PULUMI_BACKEND_URL: this.backend };
-    const backend = backendOf({ labels }, readRecordedState(this.state!.resources), env);
+    const backend = backendToRecord({ labels }, readRecordedState(this.state!.resources), env);
     const lease = { "serf.owner": "anna", ...(backend && { "serf.backend": backend }) };
     const net = thing("network", names.network);
     const member = (name: string, role: string) => ({

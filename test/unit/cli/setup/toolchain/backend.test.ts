@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { backendEnv, placesAsTyped } from "../../../../../cli/setup/toolchain.ts";
+import { backendEnv, absoluteBackendPaths } from "../../../../../cli/setup/toolchain.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 let home: string;
@@ -63,13 +63,13 @@ test.each<[string, string?]>([
   ["s3://bucket"],
   [""],
 ])("%s, typed in a folder, is %s", (url, place) => {
-  const places = placesAsTyped({ INIT_CWD: "/home/me/a b", PULUMI_BACKEND_URL: url });
+  const places = absoluteBackendPaths({ INIT_CWD: "/home/me/a b", PULUMI_BACKEND_URL: url });
   expect(places["PULUMI_BACKEND_URL"]).toBe(place);
 });
 
 test("the passphrase file is relative to that folder as well", () => {
   const file = (path: string) =>
-    placesAsTyped({ INIT_CWD: "/home/me", PULUMI_CONFIG_PASSPHRASE_FILE: path });
+    absoluteBackendPaths({ INIT_CWD: "/home/me", PULUMI_CONFIG_PASSPHRASE_FILE: path });
   expect(file("./pass.txt")).toEqual({ PULUMI_CONFIG_PASSPHRASE_FILE: "/home/me/pass.txt" });
   expect(file("/pass.txt")).toEqual({ PULUMI_CONFIG_PASSPHRASE_FILE: "/pass.txt" });
 });

@@ -13,7 +13,7 @@ vi.mock("../../../../../lib/docker/api.ts", async (original) => ({
     Promise.resolve().then(() => running.clone!.engine.answer(request)),
 }));
 vi.mock("../../../../../lib/apps/dataFolders.ts", () => ({
-  keepUnnamedData: ({ "serf.state": state }: Readonly<Record<string, string>>) => {
+  migrateAnonymousVolumes: ({ "serf.state": state }: Readonly<Record<string, string>>) => {
     const containers = running.clone!.engine.of("container");
     copies.push(containers.filter(({ labels }) => labels["serf.state"] === state).length);
     return Promise.resolve();

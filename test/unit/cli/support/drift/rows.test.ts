@@ -6,11 +6,11 @@ import {
   swarmRows,
 } from "../../../../../cli/support/drift/rows.ts";
 import { groupConfig } from "../../../../../lib/serf/config.ts";
-import { sealFile, sealOf } from "../../../../../lib/serf/keyring.ts";
+import { sealFile, createSeal } from "../../../../../lib/serf/keyring.ts";
 import type { AgentContainer } from "../../../../../lib/cluster/containers/description.ts";
 import type { ObservedCluster } from "../../../../../lib/cluster/observe/observedCluster.ts";
 import type { Inventory } from "../../../../../lib/docker/found.ts";
-import { viewThrough } from "../../../../../lib/cluster/membership/views.ts";
+import { containerView } from "../../../../../lib/cluster/membership/views.ts";
 import { readLastUp } from "../../../../../lib/cluster/state/lastUp.ts";
 import { fleet, joiner, resources, seed, volumes } from "../../../support/deployed.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
@@ -22,8 +22,8 @@ const files = new Map([
   ["rpc-token", "token"],
   ["keyring", '["key"]\n'],
 ]);
-files.set(sealFile("members"), sealOf(files, ["seed.json", "rpc-token", "keyring"], "6"));
-files.set(sealFile("joiners"), sealOf(files, ["joiner.json"], "6"));
+files.set(sealFile("members"), createSeal(files, ["seed.json", "rpc-token", "keyring"], "6"));
+files.set(sealFile("joiners"), createSeal(files, ["joiner.json"], "6"));
 const running = (id: string, { name }: AgentContainer) => ({
   id,
   name,
@@ -79,7 +79,7 @@ test("each thing that is missing or different is a row", () => {
   expect(only({}, { files: new Map([...files, ["joiner.json", "{}"]]) })).toEqual([
     "file joiner.json in serf-test-config: as written, changed",
   ]);
-  const older = new Map([...files, [sealFile("joiners"), sealOf(files, ["joiner.json"], "5")]]);
+  const older = new Map([...files, [sealFile("joiners"), createSeal(files, ["joiner.json"], "5")]]);
   expect(only({}, { files: older })).toEqual([
     "file seal in serf-test-config: as written, changed",
   ]);
@@ -145,7 +145,7 @@ test("the same holds for the tasks of services", () => {
     refused: [],
     swarm: { services: [], tasks: [], nodes: [] },
     views: [
-      { view: viewThrough(found.containers[0]!), members, differences: [], error: undefined },
+      { view: containerView(found.containers[0]!), members, differences: [], error: undefined },
     ],
     error: undefined,
   };

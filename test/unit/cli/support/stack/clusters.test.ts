@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { chosenFrom } from "../../../../../cli/support/stack/clusters.ts";
+import { selectCluster } from "../../../../../cli/support/stack/clusters.ts";
 
 const running = ["dev-app", "dev-app", "dev-jobs", "prod-app"];
 
@@ -9,7 +9,7 @@ test.each([
   [running, "prod-app", "prod-app"],
   [["dev-app", "dev-my-dev-app"], "dev-app", "dev-app"],
 ])("of %s, %s means %s", (all, named, expected) => {
-  expect(chosenFrom(all, named)).toBe(expected);
+  expect(selectCluster(all, named)).toBe(expected);
 });
 
 test.each([
@@ -18,5 +18,5 @@ test.each([
   [running, "web", '--cluster is "web"; name one of'],
   [[], undefined, "No cluster of this program runs"],
 ])("of %s, %s means none", (all, named, fault) => {
-  expect(() => chosenFrom(all, named)).toThrow(fault);
+  expect(() => selectCluster(all, named)).toThrow(fault);
 });

@@ -1,6 +1,9 @@
 /** Programs with clusters, on mocks of Pulumi, the engine and the cluster. */
 import * as pulumi from "@pulumi/pulumi";
-import type { SerfCluster, SerfClusterArgs } from "../../../../../components/package/serfCluster.ts";
+import type {
+  SerfCluster,
+  SerfClusterArgs,
+} from "../../../../../components/package/serfCluster.ts";
 import { declare, type Declared } from "../../../support/mocks.ts";
 import "../../../support/program.ts";
 

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test, vi } from "vitest";
 import { balancerConfig, balancerConfigFile } from "../../../../../lib/apps/balancer/config.ts";
-import { deliverConfig, errorsOfLines } from "../../../../../lib/apps/balancer/deliver.ts";
+import { deliverConfig, parseLineErrors } from "../../../../../lib/apps/balancer/deliver.ts";
 import { parseBalancer } from "../../../../../lib/settings/apps/balancer.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { EngineError } from "../../../../../lib/docker/api.ts";
@@ -87,7 +87,10 @@ test("a fault is that of the line that the user has written, whatever stands aro
     const found = config
       .split("\n")
       .flatMap((_, index) =>
-        errorsOfLines(config, `[ALERT] (7) : config : parsing [/dev/stdin:${index + 1}] : wrong.`),
+        parseLineErrors(
+          config,
+          `[ALERT] (7) : config : parsing [/dev/stdin:${index + 1}] : wrong.`,
+        ),
       );
     const wanted = Object.entries(own).flatMap(([setting, text]) =>
       text.flatMap((line, index) =>

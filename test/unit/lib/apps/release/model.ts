@@ -172,11 +172,11 @@ export class Model {
             expect(one.hasAnswered || !one.isReleased, "released without a check").toBe(true);
           }
         }),
-      tryOut: async (container, signal): Promise<Refusal | undefined> => {
+      checkCandidates: async (container, signal): Promise<Refusal | undefined> => {
         signal.throwIfAborted();
         const one = the(container);
         if (one.isReleased) return undefined;
-        const refused = (hasEnded: boolean) => ({ reason: `${one.place} is refused`, hasEnded });
+        const refused = (hasExited: boolean) => ({ reason: `${one.place} is refused`, hasExited });
         if (one.behaviour === "hangs") return refused(false);
         const isFine =
           one.behaviour === "good" ||
@@ -192,7 +192,7 @@ export class Model {
         await act(() => (one.isRunning = false));
         return refused(true);
       },
-      changeOver: () =>
+      switchOver: () =>
         act(() => {
           this.directed = apps.flatMap(({ instances }) =>
             instances.map((one) => (one.volumes.length > 0 ? one.place : one.container)),

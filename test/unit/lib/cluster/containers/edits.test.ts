@@ -4,7 +4,7 @@ import {
   type AgentContainer,
   describeContainer,
 } from "../../../../../lib/cluster/containers/description.ts";
-import { editsOf } from "../../../../../lib/cluster/containers/edits.ts";
+import { findContainerDrift } from "../../../../../lib/cluster/containers/edits.ts";
 import type { InspectedContainer } from "../../../../../lib/docker/found.ts";
 
 const unpublished: AgentContainer = {
@@ -101,20 +101,20 @@ const withNetworks = (
 ): InspectedContainer => ({ ...found, NetworkSettings: { Networks } });
 
 test("an unchanged container has no edits", () => {
-  expect(editsOf(made, found)).toEqual([]);
+  expect(findContainerDrift(made, found)).toEqual([]);
 });
 
 test("neither a port that Docker chooses nor the host's network is an edit", () => {
   const chosen = { "7946/tcp": [{ HostIp: "127.0.0.1", HostPort: "" }] };
   const auto = madeOf({ ...seed, publish: { address: "127.0.0.1", port: 0 } });
   const bindings = { ...chosen, "7946/udp": [{ HostIp: "127.0.0.1", HostPort: "0" }] };
-  expect(editsOf(auto, withHost({ PortBindings: bindings }))).toEqual([]);
+  expect(findContainerDrift(auto, withHost({ PortBindings: bindings }))).toEqual([]);
   const networks = { host: { IPAddress: "", IPAMConfig: null } };
   const onHost = {
     ...withHost({ PortBindings: {} }),
     NetworkSettings: { Networks: networks },
   };
-  expect(editsOf(madeOf({ ...unpublished, network: "host" }), onHost)).toEqual([]);
+  expect(findContainerDrift(madeOf({ ...unpublished, network: "host" }), onHost)).toEqual([]);
 });
 
 test.each<[string, InspectedContainer, string, string]>([
@@ -142,5 +142,5 @@ test.each<[string, InspectedContainer, string, string]>([
   ["image", withConfig({ Image: "x" }), "serf-test:1", "x"],
   ["command", withConfig({ Cmd: null }), found.Config.Cmd!.join(" "), ""],
 ])("a changed %s is an edit", (what, inspected, before, now) => {
-  expect(editsOf(made, inspected)).toEqual([{ what, made: before, found: now }]);
+  expect(findContainerDrift(made, inspected)).toEqual([{ what, made: before, found: now }]);
 });

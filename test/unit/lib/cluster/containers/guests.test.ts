@@ -1,6 +1,9 @@
 import { beforeEach, expect, test } from "vitest";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
-import { guestConflicts, guestsOnNetwork } from "../../../../../lib/cluster/containers/guests.ts";
+import {
+  blockingContainerErrors,
+  foreignContainersOnNetwork,
+} from "../../../../../lib/cluster/containers/guests.ts";
 import { query } from "../../../../../lib/docker/api.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
@@ -33,14 +36,14 @@ beforeEach(async () => {
 });
 
 test("guests are on the network without belonging to the stack", async () => {
-  expect(await guestsOnNetwork("serf-test", labels)).toMatchObject([
+  expect(await foreignContainersOnNetwork("serf-test", labels)).toMatchObject([
     { id: "guest-id", name: "guest", addresses: { "serf-test": "10.9.0.200" } },
   ]);
 });
 
 test("a removal names who is in its way, and what to do", async () => {
   const removed = { networks: ["serf-test"], volumes: ["serf-test-data"] };
-  expect(await guestConflicts(removed, labels, "is removed")).toEqual([
+  expect(await blockingContainerErrors(removed, labels, "is removed")).toEqual([
     "the container guest is on the network serf-test, which is removed; disconnect it with " +
       "`docker network disconnect serf-test guest`",
     "the container copy mounts the volume serf-test-data, which is removed; remove it with " +
@@ -49,6 +52,8 @@ test("a removal names who is in its way, and what to do", async () => {
 });
 
 test("nobody is in the way of a removal of nothing, and the engine is not asked", async () => {
-  expect(await guestConflicts({ networks: [], volumes: [] }, labels, "is removed")).toEqual([]);
+  expect(
+    await blockingContainerErrors({ networks: [], volumes: [] }, labels, "is removed"),
+  ).toEqual([]);
   expect(fake.asked).toEqual([]);
 });

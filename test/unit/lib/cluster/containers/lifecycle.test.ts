@@ -3,7 +3,7 @@ import {
   logsOfExited,
   removeContainers,
   startStranded,
-  strandedAmong,
+  findStranded,
 } from "../../../../../lib/cluster/containers/lifecycle.ts";
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
 import { FakeEngine, frame } from "../../../support/fakeEngine.ts";
@@ -76,7 +76,7 @@ test("a few are simply stopped and removed", async () => {
 });
 
 test("an error gets the logs of containers that ended or were restarted, of three at most", async () => {
-  const answersOf = (name: string, Running: boolean, RestartCount: number, log = "") => {
+  const queryContainers = (name: string, Running: boolean, RestartCount: number, log = "") => {
     const state = { Name: `/${name}`, State: { Running }, RestartCount };
     return {
       [`GET /v1.41/containers/${name}/json`]: { body: JSON.stringify(state) },
@@ -88,11 +88,11 @@ test("an error gets the logs of containers that ended or were restarted, of thre
   };
   fake.answers = {
     "GET /v1.41/containers/gone/json": { status: 404, body: '{"message":"No such container"}' },
-    ...answersOf("well", true, 0),
-    ...answersOf("a", true, 3, "no such tag\n"),
-    ...answersOf("b", false, 0, "one\ntwo\n"),
-    ...answersOf("c", false, 0),
-    ...answersOf("d", false, 0, "one more"),
+    ...queryContainers("well", true, 0),
+    ...queryContainers("a", true, 3, "no such tag\n"),
+    ...queryContainers("b", false, 0, "one\ntwo\n"),
+    ...queryContainers("c", false, 0),
+    ...queryContainers("d", false, 0, "one more"),
   };
   expect(await logsOfExited(["gone", "well"])).toBe("");
   expect(await logsOfExited(["gone", "well", "a", "b", "c", "d"])).toBe(
@@ -113,7 +113,7 @@ test("only what an engine could not start for want of its network is started aga
     "POST /v1.41/containers/stuck/start": { status: 500, body: '{"message":"no"}' },
   };
   const others = [container("runs"), container("stopped", "exited")];
-  const stranded = await strandedAmong([...others, lost, stuck]);
+  const stranded = await findStranded([...others, lost, stuck]);
   expect(stranded).toEqual([lost, stuck]);
   expect(await startStranded(stranded)).toEqual([lost]);
 });

@@ -3,7 +3,7 @@ import {
   adviceOnLargeCluster,
   describeStates,
   failingMembers,
-  mistaggedIn,
+  membersWithWrongTags,
 } from "../../../../../lib/cluster/membership/convergence.ts";
 import type { Difference, ViewState } from "../../../../../lib/cluster/membership/compare.ts";
 
@@ -32,7 +32,9 @@ test("the logs are those of members that do not answer, or that others do not se
 });
 
 test("members with other tags than configured are told to reload once, whoever sees them", () => {
-  expect(mistaggedIn([state("seed", [lost, mistagged]), state("b", [mistagged])])).toEqual(["c"]);
+  expect(membersWithWrongTags([state("seed", [lost, mistagged]), state("b", [mistagged])])).toEqual(
+    ["c"],
+  );
 });
 
 test("a large cluster that does not form gets a hint about the profile wan, unless it is set", () => {

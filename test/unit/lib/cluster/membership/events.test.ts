@@ -1,5 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { type MemberEventsInput, sendEvents } from "../../../../../lib/cluster/membership/events.ts";
+import {
+  type MemberEventsInput,
+  sendEvents,
+} from "../../../../../lib/cluster/membership/events.ts";
 import { viewThroughFake } from "../../../support/agentProcess.ts";
 import { FakeAgent } from "../../../support/fakeAgent.ts";
 

@@ -3,10 +3,10 @@ import {
   describeDown,
   describeStop,
   downMembers,
-  isDownAnyway,
-  judgeStep,
+  isAlreadyDown,
+  evaluateStep,
   type MembersView,
-  nameSome,
+  summarizeNames,
   nextBatch,
   type PresentMember,
 } from "../../../../../lib/cluster/membership/rollout.ts";
@@ -51,7 +51,7 @@ describe("downMembers", () => {
   });
 });
 
-describe("isDownAnyway", () => {
+describe("isAlreadyDown", () => {
   const [failed, unknown] = [{ a: "failed" }, { a: "unknown" }] as const;
   test.each<[boolean, string, PresentMember[], MembersView[]]>([
     [true, "does not exist", present().slice(0, 1), [look("seed")]],
@@ -74,7 +74,7 @@ describe("isDownAnyway", () => {
     [false, "the only member that was asked does not know", present(), [look("seed", unknown)]],
     [false, "is not reported on by any member", present(), [silent("seed")]],
   ])("is %s for a member that: %s", (expected, _, members, looks) => {
-    expect(isDownAnyway("a", { present: members, looks })).toBe(expected);
+    expect(isAlreadyDown("a", { present: members, looks })).toBe(expected);
   });
 });
 
@@ -112,9 +112,9 @@ describe("nextBatch", () => {
   });
 });
 
-describe("judgeStep", () => {
+describe("evaluateStep", () => {
   const judge = (looks: MembersView[], members = present(), excused: readonly string[] = []) => {
-    const { faults, lost } = judgeStep(["a"], { present: members, looks }, excused);
+    const { faults, lost } = evaluateStep(["a"], { present: members, looks }, excused);
     return { faults: Object.fromEntries(faults), lost };
   };
   const nothing = { faults: {}, lost: [] };
@@ -148,16 +148,16 @@ describe("judgeStep", () => {
 
   test("judges each of several new members by itself", () => {
     const looks = [look("seed", { b: "left" }), look("a", { b: "left" }), silent("b")];
-    const { faults, lost } = judgeStep(["a", "b"], { present: present(), looks }, []);
+    const { faults, lost } = evaluateStep(["a", "b"], { present: present(), looks }, []);
     expect([...faults]).toEqual([["b", "its agent does not answer"]]);
     expect(lost).toEqual([]);
   });
 });
 
-test("nameSome lists the first of many, ordered by index", () => {
+test("summarizeNames lists the first of many, ordered by index", () => {
   const many = [10, 2, 1, 4, 3].map((index) => `joiner-${index}`);
-  expect(nameSome(many)).toBe("joiner-1, joiner-2, joiner-3, joiner-4 and 1 more");
-  expect(nameSome(many.slice(0, 2))).toBe("joiner-2, joiner-10");
+  expect(summarizeNames(many)).toBe("joiner-1, joiner-2, joiner-3, joiner-4 and 1 more");
+  expect(summarizeNames(many.slice(0, 2))).toBe("joiner-2, joiner-10");
 });
 
 test("describeDown lists the members that are down, the setting and its value", () => {

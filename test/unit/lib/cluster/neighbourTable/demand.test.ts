@@ -1,12 +1,15 @@
 import { describe, expect, test } from "vitest";
 import { declareNeighbourTable } from "../../../../../components/cluster/engines.ts";
-import { maybeTooSmall, tooSmall } from "../../../../../lib/cluster/neighbourTable/check.ts";
+import {
+  tableSizeWarning,
+  tableTooSmallError,
+} from "../../../../../lib/cluster/neighbourTable/check.ts";
 import {
   defaultLimits,
   demandOf,
-  raisedFor,
+  raiseLimitsFor,
   totalDemand,
-  wantedEntries,
+  requiredEntries,
 } from "../../../../../lib/cluster/neighbourTable/demand.ts";
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
@@ -21,7 +24,7 @@ test.each([
   [33, 1056, false],
   [102, 10_302, false],
 ])("%i agents need %i entries; the kernel's default suffices: %s", (agents, entries, suffices) => {
-  expect(wantedEntries(agents)).toBe(entries);
+  expect(requiredEntries(agents)).toBe(entries);
   expect(entries <= defaultLimits.gc_thresh3).toBe(suffices);
 });
 
@@ -54,11 +57,11 @@ test("a stack that has claimed its demand counts once, with the larger value", (
 
 describe("limits", () => {
   test("are kept if they suffice, whatever the lower two are", () => {
-    expect(raisedFor(1024, defaultLimits)).toEqual(defaultLimits);
+    expect(raiseLimitsFor(1024, defaultLimits)).toEqual(defaultLimits);
   });
 
   test("are raised so that no entry is evicted", () => {
-    expect(raisedFor(10_302, defaultLimits)).toEqual({
+    expect(raiseLimitsFor(10_302, defaultLimits)).toEqual({
       gc_thresh1: 16_384,
       gc_thresh2: 65_536,
       gc_thresh3: 131_072,
@@ -67,7 +70,7 @@ describe("limits", () => {
 
   test("are never lowered", () => {
     const present = { gc_thresh1: 50_000, gc_thresh2: 50_000, gc_thresh3: 10_000 };
-    expect(raisedFor(10_302, present)).toEqual({
+    expect(raiseLimitsFor(10_302, present)).toEqual({
       gc_thresh1: 50_000,
       gc_thresh2: 65_536,
       gc_thresh3: 131_072,
@@ -80,7 +83,7 @@ const command =
   "net.ipv4.neigh.default.gc_thresh3=131072";
 
 test("the refusal has the numbers and the commands", () => {
-  const said = tooSmall(102, 20, defaultLimits, false);
+  const said = tableTooSmallError(102, 20, defaultLimits, false);
   expect(said).toContain(
     "the kernel's neighbour table holds 1024 entries, but the 102 agents on this host need 10302, " +
       "in addition to the 20 of its other stacks; without them packets are dropped, and members flap.",
@@ -92,17 +95,17 @@ test("the refusal has the numbers and the commands", () => {
       `${command} | sudo tee /etc/sysctl.d/60-serf-neighbours.conf`,
     ]),
   );
-  expect(tooSmall(102, 0, defaultLimits, false)).toContain("need 10302; without");
+  expect(tableTooSmallError(102, 0, defaultLimits, false)).toContain("need 10302; without");
 });
 
 test("the refusal says so if tuneKernel is set without root", () => {
-  const said = tooSmall(102, 0, defaultLimits, true);
+  const said = tableTooSmallError(102, 0, defaultLimits, true);
   expect(said).toContain("tuneKernel is true, but only root can enlarge it");
   expect(said).toContain(command);
 });
 
 test("for another machine only the defaults are known", () => {
-  const said = maybeTooSmall(102);
+  const said = tableSizeWarning(102);
   expect(said).toContain("which holds 1024 by default");
   expect(said).toContain(command);
 });

@@ -1,13 +1,17 @@
 import { expect, test } from "vitest";
-import { claimTable, type Ledger, releaseTable } from "../../../../../lib/cluster/neighbourTable/limits.ts";
+import {
+  claimTable,
+  type Ledger,
+  releaseTable,
+} from "../../../../../lib/cluster/neighbourTable/limits.ts";
 import {
   defaultLimits,
-  raisedFor,
+  raiseLimitsFor,
   type Thresholds,
 } from "../../../../../lib/cluster/neighbourTable/demand.ts";
 
 const hundred = 10_302;
-const raised = raisedFor(hundred, defaultLimits);
+const raised = raiseLimitsFor(hundred, defaultLimits);
 const undone = { ledger: undefined, limits: defaultLimits, foreign: [] };
 
 function claim(claimant: string, entries: number, present: Thresholds, ledger?: Ledger) {

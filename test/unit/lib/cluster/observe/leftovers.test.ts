@@ -4,7 +4,7 @@ import type { FoundVolume } from "../../../../../lib/docker/found.ts";
 import {
   inheritedVolumes,
   isAppVolume,
-  keptNotes,
+  keptVolumeNotes,
   type DockerObjects,
 } from "../../../../../lib/cluster/observe/leftovers.ts";
 
@@ -56,7 +56,7 @@ test("the command that removes kept data reaches its engine", () => {
     ...volume(name, "own"),
     engine: { name: engine.host, ...engine },
   });
-  expect(keptNotes([on("x", one), on("y", other), on("z", one)])).toEqual([
+  expect(keptVolumeNotes([on("x", one), on("y", other), on("z", one)])).toEqual([
     "Stack dev keeps data in the volumes x, z, for apps that start again. `docker --host ssh://me@a volume rm x z` deletes that data permanently.",
     "Stack dev keeps data in the volume y, for apps that start again. `docker --host tcp://b:2376 --tlsverify --tlscacert=/certs/ca.pem " +
       "--tlscert=/certs/cert.pem --tlskey=/certs/key.pem volume rm y` deletes that data permanently.",

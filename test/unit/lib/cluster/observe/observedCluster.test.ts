@@ -1,11 +1,21 @@
 import { emptyInventory } from "../../../support/inventory.ts";
 import { describe, expect, test } from "vitest";
-import { sealedGeneration, sealFile, sealOf } from "../../../../../lib/serf/keyring.ts";
+import { sealedGeneration, sealFile, createSeal } from "../../../../../lib/serf/keyring.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
-import { unexpectedAmong, withDepartures } from "../../../../../lib/cluster/membership/compare.ts";
+import {
+  findUnexpectedMembers,
+  withGracefulLeaves,
+} from "../../../../../lib/cluster/membership/compare.ts";
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
-import { describeEdits, hasSecrets, type ObservedCluster } from "../../../../../lib/cluster/observe/observedCluster.ts";
-import { readRecordedState, type RecordedState } from "../../../../../lib/cluster/state/recorded.ts";
+import {
+  describeEdits,
+  hasSecrets,
+  type ObservedCluster,
+} from "../../../../../lib/cluster/observe/observedCluster.ts";
+import {
+  readRecordedState,
+  type RecordedState,
+} from "../../../../../lib/cluster/state/recorded.ts";
 
 const member = (name: string, changes: Partial<Member> = {}): Member => ({
   name,
@@ -26,8 +36,8 @@ const written = new Map([
 const sealed = (members: string, joiners: string) =>
   new Map([
     ...written,
-    [sealFile("members"), sealOf(written, own.members, members)],
-    [sealFile("joiners"), sealOf(written, own.joiners, joiners)],
+    [sealFile("members"), createSeal(written, own.members, members)],
+    [sealFile("joiners"), createSeal(written, own.joiners, joiners)],
   ]);
 const files = sealed("1", "1");
 
@@ -61,13 +71,16 @@ test("unexpected members are alive or failed; members that leave or have left do
     member("c", { status: "left" }),
     member("d", { status: "leaving" }),
   ];
-  expect(unexpectedAmong(members, [member("seed")]).map(({ name }) => name)).toEqual(["a", "b"]);
+  expect(findUnexpectedMembers(members, [member("seed")]).map(({ name }) => name)).toEqual([
+    "a",
+    "b",
+  ]);
 });
 
 test("a member that another agent has seen leave has not failed", () => {
   const seen = ["a", "b", "c"].map((name) => member(name, { status: "failed" }));
   const others = [member("a", { status: "left" }), member("b", { status: "failed" })];
-  const all = withDepartures(
+  const all = withGracefulLeaves(
     [member("seed"), ...seen],
     [member("seed", { status: "left" }), ...others],
   );

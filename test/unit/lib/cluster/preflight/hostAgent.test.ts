@@ -8,7 +8,7 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import { stopAgent } from "../../../../../lib/serf/process.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
-import type { EngineFacts } from "../../../../../lib/docker/engineInfo.ts";
+import type { EngineInfo } from "../../../../../lib/docker/engineInfo.ts";
 import { hostAgentErrors } from "../../../../../lib/cluster/preflight/hostAgent.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { startProcess } from "../../../support/agentProcess.ts";
@@ -36,7 +36,7 @@ async function errors(
     isHere = true,
     own = [] as FoundContainer[],
     ...told
-  }: Partial<EngineFacts> & {
+  }: Partial<EngineInfo> & {
     isHere?: boolean;
     own?: FoundContainer[];
   } = {},

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { takenData } from "../../../../../lib/apps/preflight.ts";
-import { otherStates, takenNames } from "../../../../../lib/cluster/preflight/takenNames.ts";
+import { volumeConflicts } from "../../../../../lib/apps/preflight.ts";
+import { otherStateErrors, takenNames } from "../../../../../lib/cluster/preflight/takenNames.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { imageRef } from "../../../../../lib/serf/image.ts";
@@ -94,7 +94,7 @@ test("the data of another stack's app is refused, and what this stack has left i
   });
   const settings = parseSettings({ groups }, place);
   const faults = (id: string, ...stackVolumes: string[]) =>
-    takenData(settings, [{ id, group: "a-db" }], names, { stackVolumes });
+    volumeConflicts(settings, [{ id, group: "a-db" }], names, { stackVolumes });
   expect(faults("a-db-1")).toEqual([]);
   expect(faults("a-db-1", "serf-test-a-db-1-data")).toEqual([
     "the engine has a volume named serf-test-a-db-1-data that does not belong to this stack, which needs the name; it has " +
@@ -126,8 +126,8 @@ test("a stack of the same name with another state is in the way if it has a name
     networks: [],
     volumes: [{ name: "serf-test-lease", labels: { ...other, ...lease } }],
   };
-  expect(otherStates(labels, namesakes, ["serf-test-joiner-1"])).toEqual([]);
-  expect(otherStates(labels, namesakes, ["serf-test-seed"])).toEqual([
+  expect(otherStateErrors(labels, namesakes, ["serf-test-joiner-1"])).toEqual([]);
+  expect(otherStateErrors(labels, namesakes, ["serf-test-seed"])).toEqual([
     "the engine has the stack test of anna, created 2026-12-17 20:05 UTC, with its state in " +
       "file://host/home/anna/state, which is not the current state; to work on that one, move that state to a backend " +
       "that both reach; or give yours another name, " +

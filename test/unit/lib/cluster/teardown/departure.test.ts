@@ -2,7 +2,10 @@ import { expect, test, vi } from "vitest";
 import { prepareDestroy } from "../../../../../lib/apps/teardown.ts";
 import * as lifecycle from "../../../../../lib/cluster/containers/lifecycle.ts";
 import { leaveInOrder } from "../../../../../lib/cluster/membership/convergence.ts";
-import { dissolveCluster, dissolveReaders } from "../../../../../lib/cluster/teardown/teardown.ts";
+import {
+  removeAllAgents,
+  removeAgentsUsingVolume,
+} from "../../../../../lib/cluster/teardown/teardown.ts";
 import {
   findContainers,
   listNetworks,
@@ -28,7 +31,7 @@ test("a member leaves alone when it is its turn, and with all others when the cl
   for (const list of [listNetworks, listVolumes, listOwnContainers])
     vi.mocked(list).mockResolvedValue([]);
   await leaveInOrder({ name: "joiner-2", turn: 0, labels });
-  await dissolveCluster({ labels }, prepareDestroy);
+  await removeAllAgents({ labels }, prepareDestroy);
   expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([[[two]], [[one, two]]]);
 });
 
@@ -36,7 +39,7 @@ test("with a volume only the members leave that read it", async () => {
   vi.mocked(lifecycle.removeContainers).mockClear();
   vi.mocked(lifecycle.agentContainers).mockResolvedValue([one!, two!]);
   vi.mocked(findContainers).mockResolvedValue([one!, { ...two!, id: "a guest" }]);
-  await dissolveReaders(labels, "serf-test-config-b", prepareDestroy);
+  await removeAgentsUsingVolume(labels, "serf-test-config-b", prepareDestroy);
   expect(vi.mocked(findContainers).mock.calls).toEqual([[{ volume: ["serf-test-config-b"] }]]);
   expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([[[one]]]);
 });

@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { buildKitFeature, frontendOf, withoutFrontend } from "../../../../../lib/docker/images/dockerfile.ts";
+import {
+  buildKitFeature,
+  frontendOf,
+  withoutFrontend,
+} from "../../../../../lib/docker/images/dockerfile.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 
 const legacy = [

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { digestsOf, nameOnEngine } from "../../../../../lib/docker/images/pull.ts";
+import { digestsOf, normalizeImageName } from "../../../../../lib/docker/images/pull.ts";
 
 test.each([
   ["team/shop:2", "team/shop"],
@@ -31,6 +31,6 @@ test("an image that no registry has, or another one than its name says, has no d
 });
 
 test("the engine calls an image without a tag latest", () => {
-  expect(nameOnEngine("localhost:5000/shop")).toBe("localhost:5000/shop:latest");
-  expect(nameOnEngine("docker.io/library/nginx:1.29")).toBe("nginx:1.29");
+  expect(normalizeImageName("localhost:5000/shop")).toBe("localhost:5000/shop:latest");
+  expect(normalizeImageName("docker.io/library/nginx:1.29")).toBe("nginx:1.29");
 });

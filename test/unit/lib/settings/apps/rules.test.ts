@@ -2,7 +2,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { unknownText } from "../../../../../lib/naming/resourceTypes.ts";
+import { unknownString } from "../../../../../lib/naming/resourceTypes.ts";
 import { appNotes, appWarnings, pemError } from "../../../../../lib/settings/apps/rules.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { faultsOf, place } from "../../../support/settings.ts";
@@ -35,7 +35,7 @@ test("an expired certificate is named with its date", () => {
       /^secrets\.site has a certificate that expired on 2126-11-27, and browsers refuse it\. Renew it; set it with `/,
     ),
   ]);
-  expect(appWarnings(settingsOf({ tls }, unknownText), later)).toEqual([]);
+  expect(appWarnings(settingsOf({ tls }, unknownString), later)).toEqual([]);
 });
 
 test("an ACME server that may not reach the balancer is a warning", () => {
@@ -104,7 +104,7 @@ test("the settings refuse what no authority can issue", () => {
 
 test("the settings refuse what HAProxy could not read", () => {
   const faults = (site: string) => faultsOf(configured({ tls }, site), { isSecret });
-  expect(faults(unknownText)).toEqual([]);
+  expect(faults(unknownString)).toEqual([]);
   expect(faults(certificate)).toEqual([
     expect.stringMatching(
       /^secrets\.site is no certificate with its private key, .* --path secrets\.site < FILE`$/,

@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { isTimeZone, parseSchedule, scheduleError } from "../../../../../lib/settings/apps/schedule.ts";
+import {
+  isTimeZone,
+  parseSchedule,
+  scheduleError,
+} from "../../../../../lib/settings/apps/schedule.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 
 test.each([

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { groupsOf } from "../../../../../../cli/support/status/members.ts";
-import { isHealthy, noStatus, screenOf } from "../../../../../../cli/support/status/screen.ts";
+import { isHealthy, noStatus, formatStatus } from "../../../../../../cli/support/status/screen.ts";
 import type { BalancedServer } from "../../../../../../lib/apps/servers.ts";
 import type { Member } from "../../../../../../lib/serf/members.ts";
 import type { FoundContainer } from "../../../../../../lib/docker/found.ts";
@@ -63,7 +63,9 @@ test("an app whose containers are the user's own is shown as the balancer sees i
   const servers = [server("web-1", "up")];
   const [, web] = groupsOf({ expected, members: expected, containers: [], servers });
   expect(web!.app).toEqual({ images: [], running: undefined, up: 1, rate: 2 });
-  expect(screenOf("dev", { ...noStatus, groups: [web!] })).toMatch(/web +2 of 2 +your own +1 +2$/);
+  expect(formatStatus("dev", { ...noStatus, groups: [web!] })).toMatch(
+    /web +2 of 2 +your own +1 +2$/,
+  );
 });
 
 test.each([
@@ -78,11 +80,15 @@ test.each([
 });
 
 test("the screen says first whether all is healthy, and last what is mended", () => {
-  expect(screenOf("dev", noStatus)).toMatch(/^Stack dev is healthy\.\n/);
-  expect(screenOf("dev", noStatus, true)).toContain("Every request gets the maintenance page");
+  expect(formatStatus("dev", noStatus)).toMatch(/^Stack dev is healthy\.\n/);
+  expect(formatStatus("dev", noStatus, true)).toContain("Every request gets the maintenance page");
   const waiting = [server("web-2", "down")];
   const fault = { what: "container web-2", declared: "running", found: "removed" };
-  const screen = screenOf("dev", { ...noStatus, waiting, faults: [{ ...fault, side: "engine" }] });
+  const screen = formatStatus("dev", {
+    ...noStatus,
+    waiting,
+    faults: [{ ...fault, side: "engine" }],
+  });
   expect(screen).toMatch(/^Stack dev is unhealthy\./);
   expect(screen).toMatch(/web-2 +10\.0\.0\.9:80 +down +Connection refused/);
   expect(screen).toMatch(/container web-2 +removed, not running$/);
@@ -101,7 +107,7 @@ test.each([
 ])("a cluster is unhealthy when its balancer is not: %o", (found, sentence) => {
   const status = { ...noStatus, ...found };
   expect(isHealthy(status)).toBe(false);
-  expect(screenOf("dev", status)).toContain(sentence);
+  expect(formatStatus("dev", status)).toContain(sentence);
 });
 
 test("each host has its certificate, or the reason why it has none", () => {
@@ -114,7 +120,7 @@ test("each host has its certificate, or the reason why it has none", () => {
   const away = { host: "away.example", fault: "connection refused" };
   const ill = { ...noStatus, certificates: [...certificates, away] };
   expect(isHealthy(ill)).toBe(false);
-  const screen = screenOf("dev", ill);
+  const screen = formatStatus("dev", ill);
   expect(screen).toMatch(/^ +shop\.example +valid until 2027-03-01$/m);
   expect(screen).toMatch(/^ +new\.example +ordered$/m);
   expect(screen).toMatch(/balancer\.tls\.email[^]*^ +away\.example +none +connection refused$/m);

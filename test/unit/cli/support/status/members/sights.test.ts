@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { sightsOf } from "../../../../../../cli/support/status/members.ts";
+import { measureReachability } from "../../../../../../cli/support/status/members.ts";
 import type { Member } from "../../../../../../lib/serf/members.ts";
 import type { View } from "../../../../../../lib/cluster/membership/views.ts";
 
@@ -27,11 +27,11 @@ vi.mock("../../../../../../lib/cluster/membership/views.ts", async (original) =>
 
 test("each member is seen by all others that answer, in milliseconds or by their word for it", async () => {
   const views = ["a", "b", "silent"].map((name): View => ({ kind: "container", name }));
-  const sights = await sightsOf([member("a"), member("b"), member("c")], views);
+  const sights = await measureReachability([member("a"), member("b"), member("c")], views);
   expect(Object.fromEntries(sights)).toEqual({
     a: { b: 1 },
     b: { a: "failed" },
     c: { a: "missing", b: "missing" },
   });
-  expect(await sightsOf([member("a")], views.slice(2))).toEqual(new Map());
+  expect(await measureReachability([member("a")], views.slice(2))).toEqual(new Map());
 });

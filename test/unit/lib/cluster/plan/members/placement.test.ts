@@ -1,5 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { renamedEngineError, enginesWithData, spread } from "../../../../../../lib/cluster/plan/members.ts";
+import {
+  renamedEngineError,
+  enginesWithData,
+  spread,
+} from "../../../../../../lib/cluster/plan/members.ts";
 
 const engine = (name: string, labels: Record<string, string> = {}) => ({
   name,

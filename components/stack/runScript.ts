@@ -1,6 +1,6 @@
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { programLine } from "../../lib/host/packageFolder.ts";
+import { scriptCommand } from "../../lib/host/packageFolder.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { knownValue } from "./outputValues.ts";
 
@@ -22,10 +22,10 @@ export interface ProgramArgs {
 }
 
 /** The input of a helper script. Its properties may be outputs of other resources. */
-export type ProgramInput<T> = { readonly [Key in keyof T]: pulumi.Input<T[Key]> };
+export type ScriptInput<T> = { readonly [Key in keyof T]: pulumi.Input<T[Key]> };
 
 /** Declares a command that runs a helper script in the project's folder, for work that no provider can do. */
-export function runProgram(
+export function runScript(
   name: string,
   args: ProgramArgs,
   opts: pulumi.CustomResourceOptions,
@@ -38,7 +38,7 @@ export function runProgram(
       ...more,
       ...(environment && { environment }),
       ...(create !== undefined && { create: pulumi.output(create).apply(commandLine) }),
-      ...(remove !== undefined && { delete: programLine(remove) }),
+      ...(remove !== undefined && { delete: scriptCommand(remove) }),
       ...(input !== undefined && { stdin: toJson(input) }),
       addPreviousOutputInEnv: remembers,
     },
@@ -48,7 +48,7 @@ export function runProgram(
 
 /** The provider skips a command that resolves to undefined, although its types do not allow that value. */
 function commandLine(program: string | undefined): string {
-  return (program && programLine(program))!;
+  return (program && scriptCommand(program))!;
 }
 
 /** Whether a command's last run had this input. False if Pulumi skipped the command, for example with `--target`. */
@@ -60,21 +60,21 @@ export async function hasRunWith(
 }
 
 /** The standard output of a helper script; undefined in a unit test of a user's program. */
-export type Printed = pulumi.Output<string | undefined>;
+export type ScriptOutput = pulumi.Output<string | undefined>;
 
 interface ProgramRunArgs extends ProgramArgs {
   /** The component's inputs in the state. */
   readonly inputs?: pulumi.Inputs;
   /** Returns the component's outputs, which the next `up` reads from the state. */
-  readonly outputs?: (printed: Printed) => pulumi.Inputs;
+  readonly outputs?: (printed: ScriptOutput) => pulumi.Inputs;
   /** Dependencies of the command only, not of the component, so that Pulumi starts the command sooner. */
   readonly first?: pulumi.Resource[];
   readonly ignoreChanges?: string[];
 }
 
 /** The base of components whose only child is a command. */
-export abstract class ProgramRun extends pulumi.ComponentResource {
-  readonly printed: Printed;
+export abstract class ScriptComponent extends pulumi.ComponentResource {
+  readonly printed: ScriptOutput;
 
   constructor(
     type: string,
@@ -83,7 +83,7 @@ export abstract class ProgramRun extends pulumi.ComponentResource {
     opts?: pulumi.ComponentResourceOptions,
   ) {
     super(type, name, inputs, opts);
-    this.printed = runProgram(name, args, { parent: this, dependsOn, ignoreChanges }).stdout;
+    this.printed = runScript(name, args, { parent: this, dependsOn, ignoreChanges }).stdout;
     this.registerOutputs(outputs?.(this.printed));
   }
 }

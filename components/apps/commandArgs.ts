@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import {
-  isWaitingEntry,
+  isWaitEntrypoint,
   programBehind,
-  readingEntry,
+  secretsEntrypoint,
   shell,
-  waitingEntry,
+  waitEntrypoint,
 } from "../../lib/apps/entrypoint.ts";
 import type { AppPlan, PlannedContainer } from "../../lib/apps/plan/app.ts";
 import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
@@ -26,7 +26,7 @@ interface ProgramContext extends ShellCheck {
 }
 
 /** A container's command, wrapped in the entrypoint scripts that it needs; see `lib/apps/entrypoint.ts`. */
-export function programArgs(
+export function commandArgs(
   context: ProgramContext,
   { spec, recorded, others }: PlannedContainer,
   command: readonly string[],
@@ -39,14 +39,14 @@ export function programArgs(
     return configuredCommand && { command: configuredCommand };
   const hasShell = async (image: string) => {
     const isSame = recorded?.image === image && recorded.labels.get(specLabel) === spec;
-    if (isSame) return hasSecrets || isWaitingEntry(recorded.entry);
+    if (isSame) return hasSecrets || isWaitEntrypoint(recorded.entry);
     return await context.hasShell();
   };
   const entry = image.apply(async (image) => {
     if (await hasShell(image)) {
       return [
-        ...(others.length > 0 ? waitingEntry(others) : []),
-        ...(hasSecrets ? readingEntry(app.secretEnvironment) : []),
+        ...(others.length > 0 ? waitEntrypoint(others) : []),
+        ...(hasSecrets ? secretsEntrypoint(app.secretEnvironment) : []),
       ];
     }
     if (!hasSecrets) return [];
