@@ -114,6 +114,12 @@ export class Project {
     this.write(`Pulumi.${stack}.yaml`, configText(config));
   }
 
+  /** What the npm scripts run. A checkout of a released version has it in another folder. */
+  #runner(): string {
+    const runner = this.path("cli/setup/run.mjs");
+    return existsSync(runner) ? runner : this.path("setup/run.mjs");
+  }
+
   /** Runs `npm run NAME -- ARGS` without npm's own output. */
   run(name: string, ...args: string[]): Promise<Result> {
     return this.start(name, ...args).ended;
@@ -124,7 +130,7 @@ export class Project {
     const env = Object.fromEntries(
       Object.entries(process.env).filter(([key]) => !key.startsWith("PULUMI_")),
     );
-    const program = [process.execPath, this.path("cli/setup/run.mjs"), `cli/${name}.ts`, ...args];
+    const program = [process.execPath, this.#runner(), `cli/${name}.ts`, ...args];
     const [file, ...rest] = this.hasGroups ? ["setsid", ...program] : program;
     Object.assign(env, this.variables);
     const options = { cwd: this.dir, env, timeout: this.#timeout, maxBuffer: 2 ** 26 };

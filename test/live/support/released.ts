@@ -29,12 +29,14 @@ export async function checkOutReleased(project: Project, commit = releasedCommit
   }
 }
 
-/** The packages that a clone's lock file names. The entry without a path is the project itself. */
+/** The packages that a clone's lock file names. Its other entries are the project itself and its workspace. */
 function packagesOf(clone: string): object {
   const lock = JSON.parse(readFileSync(join(clone, "package-lock.json"), "utf8")) as {
     readonly packages: Readonly<Record<string, unknown>>;
   };
-  return { ...lock.packages, "": undefined };
+  const isPackage = (path: string) =>
+    path.startsWith("node_modules/") && !path.endsWith("/serf-cluster-node");
+  return Object.entries(lock.packages).filter(([path]) => isPackage(path));
 }
 
 /**

@@ -98,11 +98,11 @@ describe("the link to the engine", () => {
   });
 
   /** A resource's inputs and options after the transformation. */
-  const transformed = async (isOffline: boolean, type: string, props: object) => {
+  const transformed = async (isOffline: boolean, type: string, props: object, opts = {}) => {
     let result: { props: unknown; opts: unknown } | undefined;
     await declare(() => {
       const [transform] = linkEngine(stackCluster(), chosen, isOffline).transforms!;
-      const args = { type, props, opts: {}, name: "x", custom: true };
+      const args = { type, props, opts, name: "x", custom: true };
       result = transform!(args) as typeof result;
     });
     return result;
@@ -114,6 +114,11 @@ describe("the link to the engine", () => {
       props: { create: "true", environment: { OWN: "1", DOCKER_HOST: chosen.host } },
     });
     expect(await transformed(false, types.container, {})).toBeUndefined();
+  });
+
+  test("offline, a command still ignores the changes that it names itself", async () => {
+    const result = await transformed(true, types.command, command, { ignoreChanges: ["stdin"] });
+    expect(result?.opts).toEqual({ ignoreChanges: expect.arrayContaining(["stdin"]) as string[] });
   });
 
   test("offline, another engine is not a change of a command", async () => {

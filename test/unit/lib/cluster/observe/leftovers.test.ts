@@ -5,8 +5,10 @@ import {
   inheritedVolumes,
   isAppVolume,
   keptVolumeNotes,
+  removeObjects,
   type DockerObjects,
 } from "../../../../../lib/cluster/observe/leftovers.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
 
 const labels = labelsOf("serf", "dev", "own");
 
@@ -61,4 +63,23 @@ test("the command that removes kept data reaches its engine", () => {
     "Stack dev keeps data in the volume y, for apps that start again. `docker --host tcp://b:2376 --tlsverify --tlscacert=/certs/ca.pem " +
       "--tlscert=/certs/cert.pem --tlskey=/certs/key.pem volume rm y` deletes that data permanently.",
   ]);
+});
+
+test("a volume is removed only on the engine on which it was found", async () => {
+  const fakes = [await FakeEngine.start(), await FakeEngine.start()];
+  const request = "DELETE /v1.41/volumes/serf-dev-db-1-data";
+  const engines = fakes.map((fake, index) => {
+    fake.answers = { [request]: { status: 204, body: "" } };
+    return { name: `engine-${index}`, host: `unix://${fake.dir}/socket` };
+  });
+  const volumes = [{ ...volume("serf-dev-db-1-data", "own"), engine: engines[1] }];
+  await removeObjects(labels, {
+    containers: [],
+    networks: [],
+    volumes,
+    images: [],
+    swarm: [],
+    engines,
+  });
+  expect(fakes.map(({ asked }) => asked.map(({ request }) => request))).toEqual([[], [request]]);
 });
