@@ -44,7 +44,7 @@ export default defineConfig(
   },
   {
     files: ["{cli,components,github,lib}/**/*.ts"],
-    ignores: ["cli/development/**", "lib/host/printable.ts"],
+    ignores: ["cli/{development,setup}/**", "lib/host/printable.ts"],
     rules: {
       // What others have written must not act on the reader's terminal: lib/host/printable.ts prints.
       "no-console": "error",

@@ -22,7 +22,7 @@ export interface GroupProxiesArgs {
   readonly imageName: string;
 }
 
-export interface PlannedProxy extends SupportContainer {
+interface PlannedProxy extends SupportContainer {
   readonly group: string;
   /** The name of the group's network. */
   readonly network: pulumi.Input<string>;

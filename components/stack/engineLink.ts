@@ -45,7 +45,7 @@ export function explicitEngine(): EngineHost | undefined {
  * @param recorded the previous builder, which is kept if the Docker engine is unreachable.
  * @param named the Docker engine, if the provider must be configured with it.
  */
-export function imageBuilder(
+function imageBuilder(
   recorded: ImageBuilder | undefined,
   isReachable: boolean,
   named: EngineHost | undefined,

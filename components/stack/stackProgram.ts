@@ -15,7 +15,7 @@ import { removeUnrecordedObjects } from "./reconcile.ts";
 import type { StackPlan } from "./stackPlan.ts";
 
 /** Plans a cluster and declares it. */
-export type DeclareCluster<LayerPlan> = (
+type DeclareCluster<LayerPlan> = (
   cluster: Cluster,
 ) => Promise<DeclaredCluster & { readonly plans: Plans<LayerPlan> }>;
 

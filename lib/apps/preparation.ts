@@ -16,7 +16,7 @@ export interface AppPreparationInput {
   readonly revisions: readonly string[];
 }
 
-export interface LabelledVolume {
+interface LabelledVolume {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
 }

@@ -125,7 +125,7 @@ function textError(key: string, value: unknown): string {
       : "which is not a string, and YAML may have changed its spelling";
   return (
     `${problem}, ${reason}; quote it in the stack's file, or run ` +
-    `${byUsage(`\`${configCommand("set", `--path --type string ${key} TEXT`)}\``, "a string")}`
+    byUsage(`\`${configCommand("set", `--path --type string ${key} TEXT`)}\``, "a string")
   );
 }
 

@@ -38,7 +38,7 @@ export interface AppPlan {
 }
 
 /** A stack that predates the command gets it only with new containers, so that its preview shows no change. */
-export type PreparationMode = "run" | "keep" | "omit";
+type PreparationMode = "run" | "keep" | "omit";
 
 export interface PlannedContainer {
   /** The name of its resource. */

@@ -42,7 +42,7 @@ export interface PulledImagePlan {
   readonly tagOn: (engine: string | undefined) => TagOnEngine;
 }
 
-export interface TagOnEngine extends ResolvedTag {
+interface TagOnEngine extends ResolvedTag {
   /** Whether the tag names another image than after the last `up`. */
   readonly hasMoved: boolean;
   /**

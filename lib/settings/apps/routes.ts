@@ -84,7 +84,7 @@ export function routeErrors(balancer: Balancer, apps: readonly BalancedApp[]): s
     errors.push(
       `${silent.map(({ group }) => `groups.${group}.app`).join(" and ")} have only a port, which does not say who gets ` +
         "the requests from outside; give that one a check, for example " +
-        `${assignment(`groups.${silent[0]!.group}.app.check`, "/")}`,
+        assignment(`groups.${silent[0]!.group}.app.check`, "/"),
     );
   }
   const owners = new Map<string, string>();

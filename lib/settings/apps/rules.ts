@@ -193,7 +193,7 @@ function acmeError({ certificate, authority }: BalancerTls, apps: readonly Balan
   return (
     certifiedHosts(apps).length === 0 &&
     `${email}, but no app has a host for which a certificate could be ordered; name it, for example with ` +
-      `${assignment(`groups.${apps[0]?.group ?? "web"}.app.host`, "shop.example")}`
+      assignment(`groups.${apps[0]?.group ?? "web"}.app.host`, "shop.example")
   );
 }
 

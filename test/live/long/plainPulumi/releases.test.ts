@@ -86,6 +86,14 @@ describe("a rejected version stays rejected", () => {
     await pulumi.succeed("refresh", "--run-program", ...atOnce);
     await expectGoodVersions();
   });
+
+  test("and the review names what a failed `up` has left in the state without releasing it", async () => {
+    expect(await site.review()).toContain(
+      "The app of db: 1 instance stops before a new one starts",
+    );
+    await restore();
+    expect(await site.review()).not.toContain("The app of");
+  });
 });
 
 test("a saved plan applies a new image of an app with volumes", async () => {
@@ -97,14 +105,6 @@ test("a saved plan applies a new image of an app with volumes", async () => {
 });
 
 describe("the review", () => {
-  test("names what a failed `up` has left in the state without releasing it", async () => {
-    expect(await site.review()).toContain(
-      "The app of db: 1 instance stops before a new one starts",
-    );
-    await restore();
-    expect(await site.review()).not.toContain("The app of");
-  });
-
   test("names an image that is not built yet", async () => {
     site.writeImage("web", "second");
     const review = await site.review();
