@@ -20,12 +20,17 @@ async function changesOf(stack: string): Promise<string[]> {
   );
 }
 
-/**
- * What a preview shows because it contacts no engine, with the released program as well: one of several engines has a
- * provider of its own, which would connect to the engine if its address were named.
- */
-const withoutEngine: Readonly<Record<string, readonly string[]>> = {
+/** The changes that a stack's preview shows, each for a reason that is not the program's. */
+const expectedChanges: Readonly<Record<string, readonly string[]>> = {
+  // The released program shows these offline as well. Each engine's provider would connect if its address were named.
   "released-engines": ["update engine-a (host)", "update engine-b (host)"],
+  // The scheduler's Go program has changed since: it records failed runs. No member, balancer, app or job is replaced.
+  "released-site": [
+    "replace clock (image)",
+    "replace clock-image (name)",
+    "replace clock-image-removal (stdin, triggers[0])",
+    "update clock-image-build (stdin)",
+  ],
 };
 
 /**
@@ -38,6 +43,7 @@ const again = [
   /^create ([\w-]+-departure|departure(-[ab])?|packages) \(\)$/,
   // Steps of a destroy, which run nothing now.
   /^create (host-)?cleanup \(\)$/,
+  /^update packages \(stdin\)$/,
   // The configuration of a host's container is written after the seed, from its endpoint.
   /^create hosts?-config(-[ab])? \(\)$/,
   /^update storage(-[ab])? \(environment.*\)$/,
@@ -52,5 +58,5 @@ test.concurrent.for(recordedStacks)("%s does not change", async (stack, { expect
   const changes = steps
     .filter((step) => step !== "same" && !again.some((known) => known.test(step)))
     .toSorted();
-  expect(changes).toEqual(withoutEngine[stack] ?? []);
+  expect(changes).toEqual(expectedChanges[stack] ?? []);
 });
