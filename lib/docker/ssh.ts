@@ -65,6 +65,9 @@ export function childStream(file: string, args: readonly string[]): Duplex {
       done(error);
     },
   });
+  // The engine closes a connection that has been idle for minutes. A half-open stream would stay in the HTTP agent's
+  // pool, and swallow the next request.
+  stream.once("end", () => stream.destroy());
   let errorOutput = "";
   child.stdin.on("error", () => undefined);
   child.stdout.on("data", (data) => stream.push(data));

@@ -1,9 +1,10 @@
 import { createServer, type Server } from "node:http";
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import type { AddressInfo, ListenOptions } from "node:net";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 import { pingEngine } from "../../../../lib/docker/api.ts";
+import { pause } from "../../../../lib/host/run.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 let server: Server | undefined;
@@ -49,6 +50,27 @@ test("a path before the API's", async () => {
   const port = await serve({ host: "127.0.0.1", port: 0 }, "/engines/a");
   expect(await versionAt(`tcp://127.0.0.1:${port}/engines/a`)).toBe("20.10");
   await expect(versionAt(`tcp://127.0.0.1:${port}`)).rejects.toThrow("elsewhere");
+});
+
+test("an SSH connection that the engine has closed while it was idle is not used again", async () => {
+  const folder = temporaryFolder();
+  const [path, exited] = [join(folder, "docker.sock"), join(folder, "exited")];
+  await serve({ path });
+  const ssh = `#!${process.execPath}
+    const socket = require("node:net").connect(${JSON.stringify(path)});
+    process.stdin.pipe(socket).pipe(process.stdout);
+    socket.on("close", () => {
+      require("node:fs").writeFileSync(${JSON.stringify(exited)}, "");
+      process.exit(0);
+    });`;
+  writeFileSync(join(folder, "ssh"), ssh, { mode: 0o755 });
+  vi.stubEnv("PATH", folder + delimiter + process.env["PATH"]!);
+  expect(await versionAt("ssh://idle.example")).toBe("20.10");
+  server!.closeAllConnections();
+  await expect.poll(() => existsSync(exited), { timeout: 30_000 }).toBe(true);
+  // This process hears of the exit a moment later.
+  await pause(1000);
+  expect(await pingEngine(10_000)).toBe("20.10");
 });
 
 test("TLS says which files it needs", async () => {
