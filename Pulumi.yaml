@@ -12,43 +12,43 @@ main: index.ts
 # while the program says what it received, what is allowed, and every other fault at once.
 config:
   joiners:
-    description: "How many joiners the cluster has, in addition to those in groups: a whole number from 0 to 1000. Default: 3, or 0 if there are groups."
+    description: "The number of joiners, in addition to those in groups: a whole number from 0 to 1000. Default: 3, or 0 if there are groups."
     default: ""
   groups:
-    description: "Groups of joiners by name: a map from names to count, tags, app, on, serfVersion, builderImage and runtimeImage."
+    description: "Named groups of joiners: a map from names to count, tags, app, on, serfVersion, builderImage and runtimeImage."
     default: {}
   join:
-    description: "Whether members join the seed by its address (ip) or name (dns), or the host's agent (gateway): one of ip, dns, gateway."
+    description: "Whether members join through the seed's address (ip), the seed's name (dns) or the host agent (gateway): one of ip, dns, gateway."
     default: ip
   subnet:
     description: "The IPv4 subnet of the cluster's network: a private IPv4 network in CIDR notation, from /16 to /28, for example 172.30.0.0/24, or auto for a free one in 10.83.0.0/16."
     default: auto
   gossipPort:
-    description: "The host's port, TCP and UDP, at which the seed's gossip port is published: a whole number from 1 to 65535, or auto for a free one from 23000 to 23255."
+    description: "The host port (TCP and UDP) on which the seed's gossip port is published: a whole number from 1 to 65535, or auto for a free one from 23000 to 23255."
     default: auto
   publishAddress:
-    description: "The host's address on which the gossip port is published: an IPv4 address of the host."
+    description: "The host address on which the gossip port is published: an IPv4 address of the host."
     default: 127.0.0.1
   hostAgent:
-    description: "Whether the engine's host runs an agent that joins the cluster: true or false."
+    description: "Whether the Docker host runs an agent that joins the cluster: true or false."
     default: "true"
   hostAgentIn:
-    description: "Where the host's agent runs: one of auto, process, container. Default: a process if the engine is on this Linux host, else a container."
+    description: "Where the host agent runs: one of auto, process, container. Default: a process if the engine is on this Linux host, else a container."
     default: auto
   hostAgentPort:
-    description: "The gossip port, TCP and UDP, of the host's agent on the bridge's gateway: a whole number from 1024 to 65535."
+    description: "The host agent's gossip port (TCP and UDP) on the bridge gateway: a whole number from 1024 to 65535."
     default: "7946"
   rpcPort:
-    description: "The loopback port of the RPC of the host's agent: a whole number from 1 to 65535, or auto for a free one from 24000 to 24255."
+    description: "The host agent's RPC port on the loopback interface: a whole number from 1 to 65535, or auto for a free one from 24000 to 24255."
     default: auto
   dockerHost:
     description: "The address of the Docker engine: unix:///PATH, tcp://HOST[:PORT] or ssh://[USER@]HOST[:PORT][/SOCKET], with an IPv6 HOST in brackets, or empty for the docker client's engine. Default: the docker client's engine."
     default: ""
   dockerCertPath:
-    description: "The folder with ca.pem, cert.pem and key.pem for a tcp:// engine with TLS: an absolute path. Default: no TLS."
+    description: "The directory that contains ca.pem, cert.pem and key.pem for a tcp:// engine that uses TLS: an absolute path. Default: no TLS."
     default: ""
   engines:
-    description: "Several engines of one Swarm on which the members run, each in a container; the first is a manager: a list of maps with name, host, certPath and labels."
+    description: "The Docker engines that run the members as containers (all in one Swarm; the first must be a manager): a list of maps with name, host, certPath and labels."
     default: []
   limits:
     description: "The resource limits of each agent's container: a map with memory, a whole number from 32 to 65536 MiB, and cpus, a number from 0.1 to 64. Default: 128 MiB, 1 CPU."
@@ -57,76 +57,76 @@ config:
     description: "Serf's timing profile, which sets how often agents probe and how long they wait for each other: one of lan, wan, local."
     default: lan
   convergenceTimeout:
-    description: "Seconds until the cluster must have formed: a whole number from 1 to 3600."
+    description: "Seconds to wait for the cluster to converge: a whole number from 1 to 3600."
     default: "60"
   maxUnavailable:
-    description: "How many members a change may take down at once: a whole number from 1 to 1000, or all."
+    description: "The maximum number of members that can be unavailable during an update: a whole number from 1 to 1000, or all."
     default: all
   tags:
-    description: "Tags of every member, in addition to role: a map from names to strings, at most 512 bytes in total."
+    description: "Tags to set on every member, in addition to the role tag: a map from names to strings, at most 512 bytes in total."
     default: {}
   handlers:
-    description: "Event handlers, in addition to load: a map from scripts to the events that they handle."
+    description: "Event handlers, in addition to the built-in load handler: a map from scripts to the events that they handle."
     default: {}
   handlerFolder:
-    description: "The folder with your own scripts for handlers: a path relative to the project, for example ./handlers. Default: none; there are those that come with the project."
+    description: "The directory that contains your own handler scripts: a path relative to the project, for example ./handlers. Default: none; there are those that come with the project."
     default: ""
   events:
-    description: "Events that are sent, in this order, after each up that changed the members: a list of maps with name, payload and coalesce."
+    description: "Events to send, in order, after each `up` that changes the members: a list of maps with name, payload and coalesce."
     default: []
   guests:
-    description: "Names of agents that you run yourself, and that may join without being waited for: a list of member names, in which * stands for any characters, for example monitor-*."
+    description: "The names of agents that you run yourself, which may join the cluster but which deployments do not wait for: a list of member names, in which * stands for any characters, for example monitor-*."
     default: []
   balancer:
-    description: "HAProxy, which sends requests to the apps of the groups: a map with port and others. Default: none."
+    description: "The HAProxy load balancer, which routes requests to the groups' apps: a map with port and others. Default: none."
     default: {}
   gossipKey:
-    description: "The key that encrypts gossip, a secret: base64 of 16, 24 or 32 bytes. Default: generated with the stack."
+    description: "The gossip encryption key (a secret): base64 of 16, 24 or 32 bytes. Default: generated with the stack."
     default: ""
   keyRotation:
-    description: "A counter; another number generates a new gossip key: a whole number from 0 to 1000000."
+    description: "A counter that generates a new gossip key whenever you change it: a whole number from 0 to 1000000."
     default: "0"
   swarm:
-    description: "Whether the members are services of the engine's Swarm, which runs them on all its nodes: one of off, services."
+    description: "Whether to run the members as services across all nodes of the Docker engine's Swarm: one of off, services."
     default: off
   registry:
-    description: "The repository to which the image is pushed, and from which a Swarm's nodes pull it: a repository with its registry's host and without a tag, for example registry.example:5000/team/serf. Default: none, which a Swarm needs."
+    description: "The repository that the image is pushed to and that Swarm nodes pull it from: a repository with its registry's host and without a tag, for example registry.example:5000/team/serf. Default: none, which a Swarm needs."
     default: ""
   registryUser:
-    description: "The user at the registry: a name. Default: no login."
+    description: "The registry username: a name. Default: no login."
     default: ""
   registryPassword:
-    description: "The user's password at the registry, a secret: a string. Default: no login."
+    description: "The registry password (a secret): a string. Default: no login."
     default: ""
   registryInsecure:
-    description: "Whether the registry has no TLS: true or false."
+    description: "Whether the registry is insecure (does not use TLS): true or false."
     default: "false"
   startAfterPowerLoss:
-    description: "Whether a container on each of several engines, which has the engine's socket, starts what Docker leaves stopped after a power loss: true or false."
+    description: "Whether each of the engines runs a container that mounts the Docker socket and starts the containers that Docker leaves stopped after a power loss: true or false."
     default: "false"
   secrets:
-    description: "Encrypted strings by name, which apps get as files: a map from names to strings, each set with --secret."
+    description: "Named secrets, which are stored encrypted and provided to apps as files: a map from names to strings, each set with --secret."
     default: {}
   requireGossipKey:
-    description: "Whether gossipKey must be set, instead of being generated: true or false."
+    description: "Whether to require an explicit gossipKey instead of generating one: true or false."
     default: "false"
   protect:
-    description: "Whether the stack is protected from being destroyed: true or false."
+    description: "Whether to protect the stack from being destroyed: true or false."
     default: "false"
   retainData:
-    description: "Whether the volume with the agents' data is kept when the stack is destroyed: true or false."
+    description: "Whether to keep the agents' data volume when the stack is destroyed: true or false."
     default: "false"
   owner:
-    description: "Who has the stack, in the list of `npm run stacks`: at most 64 letters, digits, spaces and characters of . _ @ + -. Default: who brought it up first."
+    description: "The owner of the stack, as shown by `npm run stacks`: at most 64 letters, digits, spaces and characters of . _ @ + -. Default: who brought it up first."
     default: ""
   ttl:
-    description: "The time since its creation after which `npm run stacks -- --prune` takes the stack down: a whole number of minutes, hours or days, for example 90m, 8h or 3d. Default: never."
+    description: "The age, measured from creation, after which `npm run stacks -- --prune` destroys the stack: a whole number of minutes, hours or days, for example 90m, 8h or 3d. Default: never."
     default: ""
   tuneKernel:
-    description: "Whether the kernel's neighbour table may be enlarged to the size that the agents need: true or false."
+    description: "Whether to allow enlarging the kernel's neighbour table to the size that the agents need: true or false."
     default: "false"
   serfVersion:
-    description: "The Serf release in the image: one of 0.11.0, 0.10.4."
+    description: "The Serf version in the image: one of 0.11.0, 0.10.4."
     default: 0.11.0
   builderImage:
     description: "The image that Serf is compiled in, instead of the one pinned in docker/Dockerfile: an image reference, for example registry.example/busybox:1.37. Default: pinned."

@@ -16,16 +16,20 @@ export type Arguments = Readonly<Record<string, Argument>>;
 /** The fields of nested arguments (maps and lists), by type name. */
 export const parts: Readonly<Record<string, Arguments>> = {
   SerfGroupArgs: {
-    count: { ...table.joiners, description: "How many joiners the group has", meaning: "" },
-    tags: { ...table.tags, description: "Tags of its members, in addition to those of all" },
+    count: { ...table.joiners, description: "The number of joiners in the group", meaning: "" },
+    tags: {
+      ...table.tags,
+      description: "Tags to set on the group's members, in addition to the cluster-wide tags",
+    },
     app: {
       argument: "SerfAppArgs",
-      description: "The container of your own that runs beside each of its members",
+      description: "Your own container, which runs alongside each member of the group",
       meaning: "none",
     },
     on: {
       argument: "Readonly<Record<string, string>>",
-      description: "Labels that an engine, or a node of the Swarm, must have to run its members",
+      description:
+        "The labels that a Docker engine or Swarm node must have to run the group's members",
       meaning: "none",
     },
     ...imageSettings,
@@ -35,7 +39,7 @@ export const parts: Readonly<Record<string, Arguments>> = {
   SerfBuildArgs: { ...buildSettings, context: { ...buildSettings.context, meaning: "" } },
   SerfBalancerArgs: {
     ...balancerSettings,
-    tls: { argument: "SerfTlsArgs", description: "HTTPS", meaning: "none" },
+    tls: { argument: "SerfTlsArgs", description: "The HTTPS settings", meaning: "none" },
   },
   SerfTlsArgs: tlsSettings,
   SerfLimitsArgs: Object.fromEntries(
@@ -48,22 +52,27 @@ export const parts: Readonly<Record<string, Arguments>> = {
   SerfHandlerArgs: {
     on: {
       argument: "string | readonly string[]",
-      description: "Serf's events that it handles, for example `user:deploy`",
+      description: "The Serf events that trigger the handler, for example `user:deploy`",
       meaning: "the usual ones of a built-in handler",
     },
     timeout: {
       argument: "number",
-      description: "Seconds after which it is stopped",
+      description: "Seconds that the handler may run before it is stopped",
       allowed: "a whole number from 1 to 300",
       default: "5",
     },
   },
   SerfEventArgs: {
-    name: { argument: "string", description: "What handlers know it by", meaning: "" },
-    payload: { argument: "string", description: "What the handlers get", meaning: "empty" },
+    name: { argument: "string", description: "The event name that handlers match on", meaning: "" },
+    payload: {
+      argument: "string",
+      description: "The payload that is passed to the handlers",
+      meaning: "empty",
+    },
     coalesce: {
       argument: "boolean",
-      description: "Whether members get only the last of several with this name within 3 s",
+      description:
+        "Whether members receive only the last of several events with this name sent within 3 seconds",
       default: "false",
     },
   },
@@ -85,7 +94,7 @@ export function argumentTypes(): string {
     "// Written by `npm run generate` from lib/settings/table.ts.",
     'import type * as pulumi from "@pulumi/pulumi";',
     "",
-    "/** The arguments of a `SerfCluster`. Most are plain values, because they decide which resources exist. */",
+    "/** The arguments of a `SerfCluster`. Most are plain values, because they determine which resources are created. */",
     ...declaration("SerfClusterArgs", clusterArguments),
     ...Object.entries(parts).flatMap(([name, settings]) => ["", ...declaration(name, settings)]),
     "",

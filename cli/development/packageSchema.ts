@@ -15,22 +15,22 @@ import {
 type TypeSpec = Readonly<Record<string, unknown>>;
 
 const text = (description?: string) => ({ type: "string", description });
-const address = text("Its IPv4 address on the cluster's network.");
+const address = text("The member's IPv4 address on the cluster's network.");
 
 const outputTypes = {
   Member: {
-    name: text("Its name."),
+    name: text("The member's name."),
     address,
-    status: text("`alive`, or what else Serf reported."),
-    tags: { type: "object", additionalProperties: text(), description: "Its tags." },
+    status: text("The status that Serf reported, for example `alive`."),
+    tags: { type: "object", additionalProperties: text(), description: "The member's tags." },
   },
   Seed: {
-    name: text("Its name."),
+    name: text("The member's name."),
     ip: address,
-    endpoint: text("`host:port` at which the engine's host reaches its gossip port."),
+    endpoint: text("The `host:port` at which the Docker host can reach the seed's gossip port."),
   },
   BalancerAddress: {
-    address: text("The address at which its ports are published."),
+    address: text("The address on which the balancer's ports are published."),
     url: text("For example `http://127.0.0.1:8080`."),
   },
 };
@@ -39,25 +39,27 @@ const outputs = {
   members: {
     type: "array",
     items: reference("Member"),
-    description: "The members, as the cluster saw them at the end of the last `up`.",
+    description: "The members that the cluster reported at the end of the last `up`.",
   },
   groups: {
     type: "object",
     additionalProperties: { type: "array", items: reference("Member") },
     description:
-      "The same members by group; `seed`, `joiner`, `balancer` and `host` are groups as well.",
+      "The same members by group. `seed`, `joiner`, `balancer` and `host` also count as groups.",
   },
   seed: { ...reference("Seed"), description: "The member that the others join." },
-  network: text("The name of the cluster's Docker network, for containers of your own."),
+  network: text(
+    "The name of the cluster's Docker network, to which you can attach your own containers.",
+  ),
   apps: {
     type: "object",
     additionalProperties: text(),
     description:
-      "Where containers on that network reach the apps, by group: `name:port`, or the name alone if the app has no port.",
+      "The address of each app on the cluster's network, by group: `name:port`, or only the name if the app has no port.",
   },
   balancer: {
     ...reference("BalancerAddress"),
-    description: "Where clients reach the balancer; missing if there is none.",
+    description: "The address at which clients reach the balancer. Unset if there is no balancer.",
   },
 };
 
@@ -82,7 +84,7 @@ export function packageSchema(): string {
       [clusterType]: {
         isComponent: true,
         description:
-          "A HashiCorp Serf cluster on a Docker engine. It exists when all members see each other.",
+          "A HashiCorp Serf cluster on a Docker engine. Creation completes when all members see each other.",
         inputProperties,
         requiredInputs,
         properties: outputs,

@@ -66,7 +66,7 @@ function formatEntry([key, setting]: NamedSetting): string {
   return [
     `- **${code(key)}**: ${description}.`,
     `  - Allowed: ${allowed}. Default: ${meaning}.`,
-    `  - A change: ${change}.`,
+    `  - On change: ${change}.`,
   ]
     .map(wrap)
     .join("\n");
@@ -103,16 +103,16 @@ const topics: readonly Topic[] = [
   {
     title: "Apps",
     note:
-      "What `groups.NAME.app` can have. [apps.md](apps.md) has examples, and says what a deploy does, " +
-      "also [on a Swarm](apps.md#on-a-swarm), where it is another.",
+      "These settings go under `groups.NAME.app`. See [apps.md](apps.md) for examples and for how a deployment works. " +
+      "Deployments work differently [on a Swarm](apps.md#on-a-swarm).",
     settings: [...Object.entries(appSettings), ...within("build", buildSettings)],
   },
   {
     title: "Balancer",
     note:
-      "While the balancer's container is replaced, nobody gets an answer for a second or two. It is also replaced when " +
-      "`tls` or its `email` is added or removed, and when the agents get another image. " +
-      "[On a Swarm](apps.md#on-a-swarm) each change replaces the balancers, node by node.",
+      "Replacing the balancer's container causes a second or two of downtime. The container is also replaced when " +
+      "`tls` or `tls.email` is added or removed, and when the agent image changes. " +
+      "[On a Swarm](apps.md#on-a-swarm), every change replaces the balancers node by node.",
     settings: [
       ...named("balancer"),
       ...within("balancer", balancerSettings),
@@ -131,7 +131,7 @@ const topics: readonly Topic[] = [
   { title: "Docker engine", settings: named("dockerHost", "dockerCertPath") },
   {
     title: "Several hosts",
-    note: "[scale.md](scale.md) says what they need, and what is different there.",
+    note: "See [scale.md](scale.md) for the requirements and for how multi-host stacks differ.",
     settings: [
       ...named("engines", "startAfterPowerLoss", "swarm"),
       ...named("registry", "registryUser", "registryPassword", "registryInsecure"),

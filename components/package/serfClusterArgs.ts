@@ -1,19 +1,22 @@
 // Written by `npm run generate` from lib/settings/table.ts.
 import type * as pulumi from "@pulumi/pulumi";
 
-/** The arguments of a `SerfCluster`. Most are plain values, because they decide which resources exist. */
+/** The arguments of a `SerfCluster`. Most are plain values, because they determine which resources are created. */
 export interface SerfClusterArgs {
   /**
-   * How many joiners the cluster has, in addition to those in groups: a whole number from 0 to 1000. Default: 3, or 0
-   * if there are groups.
+   * The number of joiners, in addition to those in groups: a whole number from 0 to 1000. Default: 3, or 0 if there
+   * are groups.
    */
   readonly joiners?: number;
   /**
-   * Groups of joiners by name: a map from names to count, tags, app, on, serfVersion, builderImage and runtimeImage.
+   * Named groups of joiners: a map from names to count, tags, app, on, serfVersion, builderImage and runtimeImage.
    * Default: none.
    */
   readonly groups?: Readonly<Record<string, SerfGroupArgs>>;
-  /** Whether members join the seed by its address (ip) or name (dns), or the host's agent (gateway). Default: ip. */
+  /**
+   * Whether members join through the seed's address (ip), the seed's name (dns) or the host agent (gateway). Default:
+   * ip.
+   */
   readonly join?: "ip" | "dns" | "gateway";
   /**
    * The IPv4 subnet of the cluster's network: a private IPv4 network in CIDR notation, from /16 to /28, for example
@@ -21,24 +24,24 @@ export interface SerfClusterArgs {
    */
   readonly subnet?: string;
   /**
-   * The host's port, TCP and UDP, at which the seed's gossip port is published: a whole number from 1 to 65535, or
-   * auto for a free one from 23000 to 23255. Default: auto.
+   * The host port (TCP and UDP) on which the seed's gossip port is published: a whole number from 1 to 65535, or auto
+   * for a free one from 23000 to 23255. Default: auto.
    */
   readonly gossipPort?: number | "auto";
-  /** The host's address on which the gossip port is published: an IPv4 address of the host. Default: 127.0.0.1. */
+  /** The host address on which the gossip port is published: an IPv4 address of the host. Default: 127.0.0.1. */
   readonly publishAddress?: string;
   /**
-   * Whether the engine's host runs an agent that joins the cluster. Default: false, or true with services, which need
+   * Whether the Docker host runs an agent that joins the cluster. Default: false, or true with services, which need
    * it.
    */
   readonly hostAgent?: boolean;
   /**
-   * The gossip port, TCP and UDP, of the host's agent on the bridge's gateway: a whole number from 1024 to 65535.
-   * Default: 7946.
+   * The host agent's gossip port (TCP and UDP) on the bridge gateway: a whole number from 1024 to 65535. Default:
+   * 7946.
    */
   readonly hostAgentPort?: number;
   /**
-   * The loopback port of the RPC of the host's agent: a whole number from 1 to 65535, or auto for a free one from
+   * The host agent's RPC port on the loopback interface: a whole number from 1 to 65535, or auto for a free one from
    * 24000 to 24255. Default: auto.
    */
   readonly rpcPort?: number | "auto";
@@ -47,10 +50,13 @@ export interface SerfClusterArgs {
    * IPv6 HOST in brackets, or empty for the docker client's engine. Default: the docker client's engine.
    */
   readonly dockerHost?: string;
-  /** The folder with ca.pem, cert.pem and key.pem for a tcp:// engine with TLS: an absolute path. Default: no TLS. */
+  /**
+   * The directory that contains ca.pem, cert.pem and key.pem for a tcp:// engine that uses TLS: an absolute path.
+   * Default: no TLS.
+   */
   readonly dockerCertPath?: string;
   /**
-   * Several engines of one Swarm on which the members run, each in a container; the first is a manager: a list of
+   * The Docker engines that run the members as containers (all in one Swarm; the first must be a manager): a list of
    * maps with name, host, certPath and labels. Default: none.
    */
   readonly engines?: readonly SerfEngineArgs[];
@@ -61,67 +67,72 @@ export interface SerfClusterArgs {
   readonly limits?: SerfLimitsArgs;
   /** Serf's timing profile, which sets how often agents probe and how long they wait for each other. Default: lan. */
   readonly profile?: "lan" | "wan" | "local";
-  /** Seconds until the cluster must have formed: a whole number from 1 to 3600. Default: 60. */
+  /** Seconds to wait for the cluster to converge: a whole number from 1 to 3600. Default: 60. */
   readonly convergenceTimeout?: number;
-  /** How many members a change may take down at once: a whole number from 1 to 1000, or all. Default: all. */
+  /**
+   * The maximum number of members that can be unavailable during an update: a whole number from 1 to 1000, or all.
+   * Default: all.
+   */
   readonly maxUnavailable?: number | "all";
   /**
-   * Tags of every member, in addition to role: a map from names to strings, at most 512 bytes in total. Default:
-   * none.
+   * Tags to set on every member, in addition to the role tag: a map from names to strings, at most 512 bytes in
+   * total. Default: none.
    */
   readonly tags?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
-  /** Event handlers, in addition to load: a map from scripts to the events that they handle. Default: none. */
+  /**
+   * Event handlers, in addition to the built-in load handler: a map from scripts to the events that they handle.
+   * Default: none.
+   */
   readonly handlers?: Readonly<Record<string, string | boolean | SerfHandlerArgs>>;
   /**
-   * The folder with your own scripts for handlers: a path relative to the project, for example ./handlers. Default:
-   * none; there are those that come with the project.
+   * The directory that contains your own handler scripts: a path relative to the project, for example ./handlers.
+   * Default: none; there are those that come with the project.
    */
   readonly handlerFolder?: string;
   /**
-   * Events that are sent, in this order, after each up that changed the members: a list of maps with name, payload
-   * and coalesce. Default: none.
+   * Events to send, in order, after each `up` that changes the members: a list of maps with name, payload and
+   * coalesce. Default: none.
    */
   readonly events?: readonly SerfEventArgs[];
   /**
-   * Names of agents that you run yourself, and that may join without being waited for: a list of member names, in
-   * which * stands for any characters, for example monitor-*. Default: none.
+   * The names of agents that you run yourself, which may join the cluster but which deployments do not wait for: a
+   * list of member names, in which * stands for any characters, for example monitor-*. Default: none.
    */
   readonly guests?: readonly string[];
-  /** HAProxy, which sends requests to the apps of the groups: a map with port and others. Default: none. */
+  /** The HAProxy load balancer, which routes requests to the groups' apps: a map with port and others. Default: none. */
   readonly balancer?: SerfBalancerArgs;
-  /** The key that encrypts gossip, a secret: base64 of 16, 24 or 32 bytes. Default: generated with the stack. */
+  /** The gossip encryption key (a secret): base64 of 16, 24 or 32 bytes. Default: generated with the stack. */
   readonly gossipKey?: pulumi.Input<string>;
-  /** A counter; another number generates a new gossip key: a whole number from 0 to 1000000. Default: 0. */
+  /** A counter that generates a new gossip key whenever you change it: a whole number from 0 to 1000000. Default: 0. */
   readonly keyRotation?: number;
-  /** Whether the members are services of the engine's Swarm, which runs them on all its nodes. Default: off. */
+  /** Whether to run the members as services across all nodes of the Docker engine's Swarm. Default: off. */
   readonly swarm?: "off" | "services";
   /**
-   * The repository to which the image is pushed, and from which a Swarm's nodes pull it: a repository with its
-   * registry's host and without a tag, for example registry.example:5000/team/serf. Default: none, which a Swarm
-   * needs.
+   * The repository that the image is pushed to and that Swarm nodes pull it from: a repository with its registry's
+   * host and without a tag, for example registry.example:5000/team/serf. Default: none, which a Swarm needs.
    */
   readonly registry?: string;
-  /** The user at the registry: a name. Default: no login. */
+  /** The registry username: a name. Default: no login. */
   readonly registryUser?: string;
-  /** The user's password at the registry, a secret: a string. Default: no login. */
+  /** The registry password (a secret): a string. Default: no login. */
   readonly registryPassword?: pulumi.Input<string>;
-  /** Whether the registry has no TLS. Default: false. */
+  /** Whether the registry is insecure (does not use TLS). Default: false. */
   readonly registryInsecure?: boolean;
   /**
-   * Whether a container on each of several engines, which has the engine's socket, starts what Docker leaves stopped
-   * after a power loss. Default: false.
+   * Whether each of the engines runs a container that mounts the Docker socket and starts the containers that Docker
+   * leaves stopped after a power loss. Default: false.
    */
   readonly startAfterPowerLoss?: boolean;
   /**
-   * Encrypted strings by name, which apps get as files: a map from names to strings, each set with --secret. Default:
-   * none.
+   * Named secrets, which are stored encrypted and provided to apps as files: a map from names to strings, each set
+   * with --secret. Default: none.
    */
   readonly secrets?: Readonly<Record<string, pulumi.Input<string>>>;
-  /** Whether the volume with the agents' data is kept when the stack is destroyed. Default: false. */
+  /** Whether to keep the agents' data volume when the stack is destroyed. Default: false. */
   readonly retainData?: boolean;
-  /** Whether the kernel's neighbour table may be enlarged to the size that the agents need. Default: false. */
+  /** Whether to allow enlarging the kernel's neighbour table to the size that the agents need. Default: false. */
   readonly tuneKernel?: boolean;
-  /** The Serf release in the image. Default: 0.11.0. */
+  /** The Serf version in the image. Default: 0.11.0. */
   readonly serfVersion?: "0.11.0" | "0.10.4";
   /**
    * The image that Serf is compiled in, instead of the one pinned in docker/Dockerfile: an image reference, for
@@ -136,18 +147,18 @@ export interface SerfClusterArgs {
 }
 
 export interface SerfGroupArgs {
-  /** How many joiners the group has: a whole number from 0 to 1000. */
+  /** The number of joiners in the group: a whole number from 0 to 1000. */
   readonly count: number;
   /**
-   * Tags of its members, in addition to those of all: a map from names to strings, at most 512 bytes in total.
-   * Default: none.
+   * Tags to set on the group's members, in addition to the cluster-wide tags: a map from names to strings, at most
+   * 512 bytes in total. Default: none.
    */
   readonly tags?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
-  /** The container of your own that runs beside each of its members. Default: none. */
+  /** Your own container, which runs alongside each member of the group. Default: none. */
   readonly app?: SerfAppArgs;
-  /** Labels that an engine, or a node of the Swarm, must have to run its members. Default: none. */
+  /** The labels that a Docker engine or Swarm node must have to run the group's members. Default: none. */
   readonly on?: Readonly<Record<string, string>>;
-  /** The Serf release in the image. Default: 0.11.0. */
+  /** The Serf version in the image. Default: 0.11.0. */
   readonly serfVersion?: "0.11.0" | "0.10.4";
   /**
    * The image that Serf is compiled in, instead of the one pinned in docker/Dockerfile: an image reference, for
@@ -163,147 +174,156 @@ export interface SerfGroupArgs {
 
 export interface SerfEngineArgs {
   /**
-   * What it is called here: lower-case letters and digits in parts that begin with a letter, joined by dashes, at
-   * most 16 characters.
+   * The name of the Docker engine in this configuration: lower-case letters and digits in parts that begin with a
+   * letter, joined by dashes, at most 16 characters.
    */
   readonly name: string;
-  /** Its address: unix:///PATH, tcp://HOST[:PORT] or ssh://[USER@]HOST[:PORT][/SOCKET], with an IPv6 HOST in brackets. */
+  /**
+   * The address of the Docker engine: unix:///PATH, tcp://HOST[:PORT] or ssh://[USER@]HOST[:PORT][/SOCKET], with an
+   * IPv6 HOST in brackets.
+   */
   readonly host: string;
-  /** The folder with ca.pem, cert.pem and key.pem for a tcp:// engine with TLS: an absolute path. Default: no TLS. */
+  /**
+   * The directory that contains ca.pem, cert.pem and key.pem for a tcp:// engine that uses TLS: an absolute path.
+   * Default: no TLS.
+   */
   readonly certPath?: string;
-  /** What the `on` of groups is compared with. Default: none. */
+  /** The labels that a group's `on` is matched against. Default: none. */
   readonly labels?: Readonly<Record<string, string>>;
 }
 
 export interface SerfAppArgs {
   /**
-   * The image, from a registry or on the engine: an image reference, for example nginx:1.29. Default: none; then
-   * build or container must be set.
+   * The image to run, either from a registry or already on the Docker engine: an image reference, for example
+   * nginx:1.29. Default: none; then build or container must be set.
    */
   readonly image?: pulumi.Input<string>;
   /**
-   * The folder with a Dockerfile from which the image is built: the path of a folder, for example ./web, ../web,
-   * /srv/web or ~/web; or a map with context, dockerfile, target, args, secrets, ssh. Default: none; then image or
-   * container must be set.
+   * The directory to build the image from, which contains a Dockerfile: the path of a folder, for example ./web,
+   * ../web, /srv/web or ~/web; or a map with context, dockerfile, target, args, secrets, ssh. Default: none; then
+   * image or container must be set.
    */
   readonly build?: string | SerfBuildArgs;
   /**
-   * The name, on the cluster's network, of containers of your own that are the app: the name or a network alias of
+   * The name, on the cluster's network, of your own containers that serve as the app: the name or a network alias of
    * containers, for example api. Default: none; then image or build must be set.
    */
   readonly container?: string;
   /**
-   * The port at which the app listens: a whole number from 1 to 65535. Default: none; then it is a worker, which gets
+   * The port that the app listens on: a whole number from 1 to 65535. Default: none; then it is a worker, which gets
    * no requests.
    */
   readonly port?: number;
   /**
-   * The path that answers with a status below 400 when the app can take requests: a path that begins with /, without
-   * spaces. Default: the port accepts connections.
+   * The health check path, which must return a status below 400 when the app is ready for requests: a path that
+   * begins with /, without spaces. Default: the port accepts connections.
    */
   readonly check?: string;
   /**
-   * The host name of the requests that the balancer sends to the app: a host name, for example shop.example.com, or
-   * *.example.com for all below one; or a list of them. Default: any.
+   * The host name that the balancer routes to the app: a host name, for example shop.example.com, or *.example.com
+   * for all below one; or a list of them. Default: any.
    */
   readonly host?: string | readonly string[];
-  /** Whether requests for its other host names are redirected to the first. Default: false. */
+  /** Whether to redirect requests for the app's other host names to the first one. Default: false. */
   readonly redirect?: boolean;
   /**
-   * With what the path of these requests begins: a path that begins with /, of letters, digits and characters of . _
-   * ~ / -. Default: any.
+   * The path prefix that the balancer routes to the app: a path that begins with /, of letters, digits and characters
+   * of . _ ~ / -. Default: any.
    */
   readonly path?: string;
-  /** Whether the app gets these requests without that beginning. Default: false. */
+  /** Whether to strip the path prefix before forwarding requests to the app. Default: false. */
   readonly stripPath?: boolean;
-  /** Lines of HAProxy's configuration for these requests: lines that HAProxy accepts. Default: none. */
+  /** Custom HAProxy configuration lines for requests to this app: lines that HAProxy accepts. Default: none. */
   readonly haproxy?: string;
-  /**
-   * The balancer's port for an app that does not speak HTTP: a whole number from 1 to 65535. Default: none; then it
-   * speaks HTTP.
-   */
+  /** The balancer's TCP port for a non-HTTP app: a whole number from 1 to 65535. Default: none; then it speaks HTTP. */
   readonly tcp?: number;
-  /** Whether only other apps reach it, although it has a check. Default: false. */
+  /** Whether the app is reachable only by other apps, even though it has a health check. Default: false. */
   readonly internal?: boolean;
-  /** The groups whose apps must answer before it starts: a list of names. Default: none. */
+  /** The groups whose apps must be healthy before this app starts: a list of names. Default: none. */
   readonly after?: readonly string[];
-  /** The arguments of the image's entry point, instead of the image's own: a list of strings. Default: none. */
+  /**
+   * The arguments to the image's entrypoint, which override the image's default command: a list of strings. Default:
+   * none.
+   */
   readonly command?: readonly pulumi.Input<string>[];
   /**
-   * A command that runs once in the cluster before the new instances start, such as a database's migration; the
-   * arguments of the image's entry point: a list of strings. Default: none.
+   * A command that runs once per cluster before the new instances start, such as a database migration. It is passed
+   * as arguments to the image's entrypoint: a list of strings. Default: none.
    */
   readonly release?: readonly string[];
-  /** Seconds until that command must have finished: a whole number from 1 to 86400. Default: 600. */
+  /** Seconds to wait for the release command to finish: a whole number from 1 to 86400. Default: 600. */
   readonly releaseTimeout?: number;
   /** Environment variables, in plain text: a map from names to strings. Default: none. */
   readonly environment?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
   /**
-   * Environment variables, and the entries of the setting secrets that they have: a map from names to names. Default:
-   * none.
+   * Environment variables that take their values from entries of the top-level secrets setting: a map from names to
+   * names. Default: none.
    */
   readonly secretEnvironment?: Readonly<Record<string, string>>;
-  /** Entries of the setting secrets, each a file in /run/secrets: a list of names. Default: none. */
+  /** Entries of the top-level secrets setting to provide as files in /run/secrets: a list of names. Default: none. */
   readonly secrets?: readonly string[];
   /**
-   * Files in the container, which have the content of files of this machine; at most 10 MB together: a map from
-   * absolute paths to paths such as ./site.conf. Default: none.
+   * Local files to copy into the container, at most 10 MB in total: a map from absolute paths to paths such as
+   * ./site.conf. Default: none.
    */
   readonly files?: Readonly<Record<string, string>>;
   /**
-   * Volumes of each instance, which outlive its container: a map from names to absolute paths in the container.
-   * Default: none.
+   * Per-instance volumes, which persist when the container is removed: a map from names to absolute paths in the
+   * container. Default: none.
    */
   readonly volumes?: Readonly<Record<string, string>>;
   /**
-   * Volumes that all instances use at the same time, during a release the old ones beside the new: a map from names
-   * to absolute paths in the container. Default: none.
+   * Volumes shared by all instances. During a release, old and new instances use them at the same time: a map from
+   * names to absolute paths in the container. Default: none.
    */
   readonly sharedVolumes?: Readonly<Record<string, string>>;
   /**
-   * Previous entries of volumes or sharedVolumes without whose data the app may start; the volumes stay on the
-   * engine: a map from names to absolute paths in the container. Default: none.
+   * Previous entries of volumes or sharedVolumes whose data the app may start without. The volumes remain on the
+   * Docker engine: a map from names to absolute paths in the container. Default: none.
    */
   readonly detachedVolumes?: Readonly<Record<string, string>>;
   /**
-   * A folder with files whose names change with their content; those of the previous version are served as well: an
-   * absolute path below /. Default: none.
+   * A directory of files with content-hashed names. The previous version's files are also served: an absolute path
+   * below /. Default: none.
    */
   readonly assets?: string;
   /**
-   * The name of a network that the app shares with the others that name it, and with the balancer alone: up to 16
-   * lower-case letters, digits and dashes, beginning with a letter. Default: the cluster's, with all members and
+   * The name of an isolated network, shared only with the balancer and other apps that specify the same name: up to
+   * 16 lower-case letters, digits and dashes, beginning with a letter. Default: the cluster's, with all members and
    * apps.
    */
   readonly network?: string;
   /**
-   * The most memory and CPUs of an instance: a map with memory, a whole number from 32 to 65536 MiB, and cpus, a
+   * The memory and CPU limits of each instance: a map with memory, a whole number from 32 to 65536 MiB, and cpus, a
    * number from 0.1 to 64. Default: no limits.
    */
   readonly limits?: SerfLimitsArgs;
   /**
-   * The user and the group as which it runs: a name or an ID, also with a group, for example 1000:1000. Default: the
+   * The user and group that the app runs as: a name or an ID, also with a group, for example 1000:1000. Default: the
    * image's.
    */
   readonly user?: string;
-  /** Whether a small init process passes signals on and removes zombies. Default: false. */
+  /** Whether to run a small init process that forwards signals and reaps zombie processes. Default: false. */
   readonly init?: boolean;
-  /** Whether an instance stops before its successor starts, so that it never runs twice. Default: false. */
+  /**
+   * Whether to stop an instance before starting its replacement, so that the two never run at the same time. Default:
+   * false.
+   */
   readonly stopFirst?: boolean;
   /**
-   * When the app runs, once in the whole cluster, instead of all the time: the five fields of a crontab, minute,
-   * hour, day, month and weekday, for example 0 3 * * MON-FRI; or a shortcut such as @daily. Default: none; then it
-   * runs all the time.
+   * A cron schedule. The app runs once per cluster at each scheduled time, instead of continuously: the five fields
+   * of a crontab, minute, hour, day, month and weekday, for example 0 3 * * MON-FRI; or a shortcut such as @daily.
+   * Default: none; then it runs all the time.
    */
   readonly schedule?: string;
   /** The time zone of the schedule: the name of a time zone, for example Europe/Berlin. Default: UTC. */
   readonly timeZone?: string;
   /**
-   * Seconds that a run by the schedule may take before it is stopped: a whole number from 1 to 604800. Default: as
-   * many as it takes.
+   * Seconds that a scheduled run may take before it is stopped: a whole number from 1 to 604800. Default: as many as
+   * it takes.
    */
   readonly runTimeout?: number;
-  /** Seconds until a new instance must answer: a whole number from 1 to 3600. Default: 60. */
+  /** Seconds to wait for a new instance to pass its health check: a whole number from 1 to 3600. Default: 60. */
   readonly startTimeout?: number;
   /**
    * Seconds that an instance must run without exiting before it counts as healthy: a whole number from 0 to 3600.
@@ -311,126 +331,144 @@ export interface SerfAppArgs {
    */
   readonly minUptime?: number;
   /**
-   * Seconds that an instance has for its last requests, and then for its end: a whole number from 0 to 86400.
-   * Default: 10.
+   * Seconds to wait for an instance to finish in-flight requests, and then again for it to exit: a whole number from
+   * 0 to 86400. Default: 10.
    */
   readonly stopTimeout?: number;
 }
 
 export interface SerfBuildArgs {
-  /** The folder that the build can read: the path of a folder, for example ./web, ../web, /srv/web or ~/web. */
+  /**
+   * The build context, which is the directory that the build can read: the path of a folder, for example ./web,
+   * ../web, /srv/web or ~/web.
+   */
   readonly context: string;
-  /** The Dockerfile, in that folder: a path below the folder, for example Dockerfile.prod. Default: Dockerfile. */
+  /**
+   * The path of the Dockerfile, relative to the build context: a path below the folder, for example Dockerfile.prod.
+   * Default: Dockerfile.
+   */
   readonly dockerfile?: string;
-  /** The stage of the Dockerfile that becomes the image: the name of a stage. Default: the last one. */
+  /** The target stage of the Dockerfile to build: the name of a stage. Default: the last one. */
   readonly target?: string;
-  /** Arguments of the Dockerfile, in plain text: a map from names to strings. Default: none. */
+  /** Build arguments, in plain text: a map from names to strings. Default: none. */
   readonly args?: Readonly<Record<string, string>>;
-  /** Entries of the setting secrets, for RUN --mount=type=secret,id=NAME: a list of names. Default: none. */
+  /**
+   * Entries of the top-level secrets setting to expose to RUN --mount=type=secret,id=NAME: a list of names. Default:
+   * none.
+   */
   readonly secrets?: readonly string[];
   /**
-   * SSH agents or keys, for RUN --mount=type=ssh: a list of default, for your SSH agent, or ID=PATH, for a key.
-   * Default: none.
+   * SSH agents or keys to expose to RUN --mount=type=ssh: a list of default, for your SSH agent, or ID=PATH, for a
+   * key. Default: none.
    */
   readonly ssh?: readonly string[];
 }
 
 export interface SerfBalancerArgs {
-  /** The host's port for HTTP: a whole number from 1 to 65535. Default: 8080. */
+  /** The host port for HTTP: a whole number from 1 to 65535. Default: 8080. */
   readonly port?: number;
   /**
-   * The host's address at which the balancer's ports are published: an address of the host, 0.0.0.0 for all IPv4
+   * The host address on which the balancer's ports are published: an address of the host, 0.0.0.0 for all IPv4
    * addresses, or :: for those of IPv6 as well. Default: 127.0.0.1.
    */
   readonly address?: string;
   /**
-   * How many balancers there are. With 2 no request fails when they are replaced; the second takes as much memory
-   * again: a whole number from 1 to 2. Default: 1.
+   * The number of balancers. Two balancers can be replaced without downtime, but use twice the memory: a whole number
+   * from 1 to 2. Default: 1.
    */
   readonly count?: number;
-  /** Seconds that an app may take for an answer, or for its next part: a whole number from 1 to 86400. Default: 60. */
+  /**
+   * Seconds to wait for an app's response, or for the next part of the response: a whole number from 1 to 86400.
+   * Default: 60.
+   */
   readonly answerTimeout?: number;
-  /** Seconds that a websocket or a TCP connection may be silent: a whole number from 1 to 86400. Default: 3600. */
+  /** Seconds that a WebSocket or TCP connection may be idle: a whole number from 1 to 86400. Default: 3600. */
   readonly idleTimeout?: number;
   /**
-   * The most connections of clients at once, from which the memory follows: a whole number from 10 to 100000.
-   * Default: 2000.
+   * The maximum number of concurrent client connections, which determines the balancer's memory limit: a whole number
+   * from 10 to 100000. Default: 2000.
    */
   readonly maxConnections?: number;
   /**
-   * The addresses of proxies in front of the balancer, whose X-Forwarded-For and X-Forwarded-Proto the apps get: a
-   * list of IPv4 addresses and ranges, for example 10.0.0.0/8. Default: none; the balancer writes these headers
-   * itself.
+   * The addresses of proxies in front of the balancer whose X-Forwarded-For and X-Forwarded-Proto headers are passed
+   * to the apps: a list of IPv4 addresses and ranges, for example 10.0.0.0/8. Default: none; the balancer writes
+   * these headers itself.
    */
   readonly trustedProxies?: readonly string[];
   /**
-   * Where apps of guests get requests, in addition to the cluster's network: a list of IPv4 addresses and ranges, for
-   * example 10.0.0.0/8. Default: nowhere else.
+   * The networks in which guests' apps may receive requests, in addition to the cluster's network: a list of IPv4
+   * addresses and ranges, for example 10.0.0.0/8. Default: nowhere else.
    */
   readonly guestNetworks?: readonly string[];
   /**
-   * The host's loopback port with HAProxy's statistics, and the metrics for Prometheus at /metrics: a whole number
+   * The loopback port on the host that serves HAProxy statistics, and Prometheus metrics at /metrics: a whole number
    * from 1 to 65535. Default: none.
    */
   readonly stats?: number;
   /**
-   * The image with HAProxy, instead of the one pinned in components/apps/images/balancer/Dockerfile: an image
-   * reference, for example registry.example/busybox:1.37. Default: pinned.
+   * The HAProxy image, instead of the one pinned in components/apps/images/balancer/Dockerfile: an image reference,
+   * for example registry.example/busybox:1.37. Default: pinned.
    */
   readonly image?: string;
-  /** Whether every request is answered by a page that says so, with status 503. Default: false. */
+  /** Whether to respond to every request with a maintenance page and status 503. Default: false. */
   readonly maintenance?: boolean;
-  /** Whether the balancer's log has a line for each request. Default: false. */
+  /** Whether the balancer logs each request. Default: false. */
   readonly accessLog?: boolean;
-  /** Lines of HAProxy's configuration for the requests to all apps: lines that HAProxy accepts. Default: none. */
+  /** Custom HAProxy configuration lines for requests to all apps: lines that HAProxy accepts. Default: none. */
   readonly haproxy?: string;
-  /** HTTPS. Default: none. */
+  /** The HTTPS settings. Default: none. */
   readonly tls?: SerfTlsArgs;
 }
 
 export interface SerfTlsArgs {
-  /** The host's port for HTTPS: a whole number from 1 to 65535. Default: 8443. */
+  /** The host port for HTTPS: a whole number from 1 to 65535. Default: 8443. */
   readonly port?: number;
   /**
-   * The entry of secrets with the certificates and the private key in PEM: the name of an entry of secrets. Default:
-   * none; then email must be set.
+   * The entry of the secrets setting that contains the certificates and the private key in PEM format: the name of an
+   * entry of secrets. Default: none; then email must be set.
    */
   readonly certificate?: string;
   /**
-   * Has certificates ordered for all other hosts, and renewed; the address is for the authority's mails: an email
-   * address. Default: none are ordered.
+   * The address for the certificate authority's emails. If set, certificates are ordered and renewed for all hosts
+   * that the certificate setting does not cover: an email address. Default: none are ordered.
    */
   readonly email?: string;
   /**
-   * The ACME server that issues them: the URL of a directory, which begins with https://. Default:
+   * The ACME server that issues the certificates: the URL of a directory, which begins with https://. Default:
    * https://acme-v02.api.letsencrypt.org/directory.
    */
   readonly directory?: string;
-  /** Who has signed the certificate of that server: a certificate in PEM. Default: an authority that everybody knows. */
+  /**
+   * The certificate authority that signed the ACME server's own certificate: a certificate in PEM. Default: an
+   * authority that everybody knows.
+   */
   readonly directoryRoot?: string;
-  /** Whether requests by HTTP are redirected to HTTPS. Default: true. */
+  /** Whether to redirect HTTP requests to HTTPS. Default: true. */
   readonly redirect?: boolean;
 }
 
 export interface SerfLimitsArgs {
-  /** Memory in MiB: a whole number from 32 to 65536. */
+  /** The memory limit in MiB: a whole number from 32 to 65536. */
   readonly memory?: number;
-  /** Number of CPUs: a number from 0.1 to 64. */
+  /** The CPU limit, as a number of CPUs: a number from 0.1 to 64. */
   readonly cpus?: number;
 }
 
 export interface SerfHandlerArgs {
-  /** Serf's events that it handles, for example `user:deploy`. Default: the usual ones of a built-in handler. */
+  /**
+   * The Serf events that trigger the handler, for example `user:deploy`. Default: the usual ones of a built-in
+   * handler.
+   */
   readonly on?: string | readonly string[];
-  /** Seconds after which it is stopped: a whole number from 1 to 300. Default: 5. */
+  /** Seconds that the handler may run before it is stopped: a whole number from 1 to 300. Default: 5. */
   readonly timeout?: number;
 }
 
 export interface SerfEventArgs {
-  /** What handlers know it by. */
+  /** The event name that handlers match on. */
   readonly name: string;
-  /** What the handlers get. Default: empty. */
+  /** The payload that is passed to the handlers. Default: empty. */
   readonly payload?: string;
-  /** Whether members get only the last of several with this name within 3 s. Default: false. */
+  /** Whether members receive only the last of several events with this name sent within 3 seconds. Default: false. */
   readonly coalesce?: boolean;
 }

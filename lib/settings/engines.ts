@@ -22,7 +22,7 @@ export function enginesFor(
 export const engineSettings = {
   name: {
     argument: "string",
-    description: "What it is called here",
+    description: "The name of the Docker engine in this configuration",
     allowed:
       "lower-case letters and digits in parts that begin with a letter, joined by dashes, at most 16 characters",
     meaning: "",
@@ -31,7 +31,7 @@ export const engineSettings = {
   },
   host: {
     argument: "string",
-    description: "Its address",
+    description: "The address of the Docker engine",
     // An entry of `engines` cannot default to the docker client's engine.
     allowed: allowedEngineHosts.replace(/, or empty.*/, ""),
     meaning: "",
@@ -42,14 +42,15 @@ export const engineSettings = {
   },
   certPath: {
     argument: "string",
-    description: "The folder with ca.pem, cert.pem and key.pem for a tcp:// engine with TLS",
+    description:
+      "The directory that contains ca.pem, cert.pem and key.pem for a tcp:// engine that uses TLS",
     allowed: "an absolute path",
     meaning: "no TLS",
     parse: (received: string) => (isAbsolute(received) ? received : undefined),
   },
   labels: {
     argument: "Readonly<Record<string, string>>",
-    description: "What the `on` of groups is compared with",
+    description: "The labels that a group's `on` is matched against",
     meaning: "none",
   },
 } satisfies Record<keyof Engine, object>;

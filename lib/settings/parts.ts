@@ -12,7 +12,7 @@ import {
 } from "./values/kinds.ts";
 import { matching, type SettingsReader } from "./values/reader.ts";
 
-export const allContainers = "the containers of the agents are replaced; apps keep running";
+export const allContainers = "the agent containers are replaced; apps keep running";
 
 /** Converts a `ttl` to seconds; undefined if the string is invalid. */
 export function ttlSeconds(text: string): number | undefined {
@@ -24,13 +24,13 @@ export function ttlSeconds(text: string): number | undefined {
 /** A container's resource limits, with the defaults for agents. */
 export const limitSettings = {
   memory: integer([32, 65536], {
-    description: "Memory in MiB",
+    description: "The memory limit in MiB",
     default: "128",
     change: allContainers,
   }),
   cpus: text({
     argument: "number",
-    description: "Number of CPUs",
+    description: "The CPU limit, as a number of CPUs",
     default: "1",
     allowed: "a number from 0.1 to 64",
     parse: (received) => {
@@ -66,7 +66,7 @@ export const imageSettings = {
       defaultSerfVersion,
       ...Object.keys(serfChecksums).filter((version) => version !== defaultSerfVersion),
     ],
-    { description: "The Serf release in the image", change: baseImage.change },
+    { description: "The Serf version in the image", change: baseImage.change },
     refusedSerf,
   ),
   builderImage: optionalText({
@@ -83,12 +83,11 @@ export const imageSettings = {
 export const swarmSettings = {
   swarm: oneOf(["off", "services"], {
     description:
-      "Whether the members are services of the engine's Swarm, which runs them on all its nodes",
-    change: "the stack moves to a Swarm, or back: destroy it first",
+      "Whether to run the members as services across all nodes of the Docker engine's Swarm",
+    change: "the stack moves to or from a Swarm; destroy the stack first",
   }),
   registry: optionalText({
-    description:
-      "The repository to which the image is pushed, and from which a Swarm's nodes pull it",
+    description: "The repository that the image is pushed to and that Swarm nodes pull it from",
     meaning: "none, which a Swarm needs",
     allowed:
       "a repository with its registry's host and without a tag, for example registry.example:5000/team/serf",
@@ -96,32 +95,34 @@ export const swarmSettings = {
     change: "all tasks are replaced",
   }),
   registryUser: optionalText({
-    description: "The user at the registry",
+    description: "The registry username",
     meaning: "no login",
     allowed: "a name",
     parse: (received) => received,
   }),
   registryPassword: optionalText({
     argument: "pulumi.Input<string>",
-    description: "The user's password at the registry, a secret",
+    description: "The registry password (a secret)",
     meaning: "no login",
     allowed: "a string",
     parse: (received) => received,
   }),
-  registryInsecure: flag(false, { description: "Whether the registry has no TLS" }),
+  registryInsecure: flag(false, {
+    description: "Whether the registry is insecure (does not use TLS)",
+  }),
   startAfterPowerLoss: flag(false, {
     description:
-      "Whether a container on each of several engines, which has the engine's socket, starts what Docker leaves stopped " +
-      "after a power loss",
+      "Whether each of the engines runs a container that mounts the Docker socket and starts the containers that Docker " +
+      "leaves stopped after a power loss",
     change: "these containers are added or removed",
   }),
 };
 
-const changesOwnershipRecord = "an empty volume that nothing mounts is replaced";
+const changesOwnershipRecord = "an empty, unmounted volume is replaced";
 
 export const ownershipSettings = {
   owner: optionalText({
-    description: "Who has the stack, in the list of `npm run stacks`",
+    description: "The owner of the stack, as shown by `npm run stacks`",
     meaning: "who brought it up first",
     allowed: "at most 64 letters, digits, spaces and characters of . _ @ + -",
     parse: matching(/^[\p{L}\p{N}][\p{L}\p{N} ._@+-]{0,63}$/u),
@@ -129,7 +130,7 @@ export const ownershipSettings = {
   }),
   ttl: optionalText({
     description:
-      "The time since its creation after which `npm run stacks -- --prune` takes the stack down",
+      "The age, measured from creation, after which `npm run stacks -- --prune` destroys the stack",
     meaning: "never",
     allowed: "a whole number of minutes, hours or days, for example 90m, 8h or 3d",
     parse: (received) => (ttlSeconds(received) === undefined ? undefined : received),

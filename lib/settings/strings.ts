@@ -5,10 +5,10 @@ import { json, type Setting } from "./values/kinds.ts";
 import { type Form, quote, type SettingsReader } from "./values/reader.ts";
 
 /** The effect of changing a setting that an app's containers are created from. */
-export const newInstances = "new instances start; the old ones end when the new ones answer";
+export const newInstances = "new instances start; the old ones stop once the new ones are healthy";
 
 /** Like {@link newInstances}, for apps whose old and new instances must not overlap. */
-export const successors = "the old instances end, and new ones start in their place";
+export const successors = "the old instances stop before their replacements start";
 
 type Described = Pick<Setting<unknown>, "description" | "allowed"> &
   Partial<Pick<Setting<unknown>, "argument" | "change">>;

@@ -32,13 +32,13 @@ import {
 } from "./values/kinds.ts";
 import type { Form } from "./values/reader.ts";
 
-const reloaded = "running agents reload it; nothing is restarted";
-const rotates = "the key rotates; nothing is restarted";
-const added = "joiners are added or removed; no other member is touched";
-const hostAgentOnly = "the host's agent is restarted";
+const reloaded = "running agents reload the setting without a restart";
+const rotates = "the key is rotated without a restart";
+const added = "joiners are added or removed; other members are not affected";
+const hostAgentOnly = "the host agent is restarted";
 const seedOnly = "the seed's container is replaced";
 const movesToAnotherEngine =
-  "the stack moves to another engine: destroy it first, unless it is another manager of its Swarm";
+  "the stack moves to another Docker engine; destroy the stack first, unless the new engine is a manager of the same Swarm";
 
 /** Adds `auto` to the allowed values, and makes it the default. */
 function orAuto<T>(
@@ -57,55 +57,56 @@ function orAuto<T>(
 export const table = {
   joiners: optionalText({
     ...wholeNumber(0, maxJoiners),
-    description: "How many joiners the cluster has, in addition to those in groups",
+    description: "The number of joiners, in addition to those in groups",
     meaning: "3, or 0 if there are groups",
     change: added,
   }),
   groups: json("object", {
     argument: "Readonly<Record<string, SerfGroupArgs>>",
-    description: "Groups of joiners by name",
+    description: "Named groups of joiners",
     allowed: "a map from names to count, tags, app, on, serfVersion, builderImage and runtimeImage",
     change: added,
     read: readGroups,
   }),
   join: oneOf(["ip", "dns", "gateway"], {
     description:
-      "Whether members join the seed by its address (ip) or name (dns), or the host's agent (gateway)",
+      "Whether members join through the seed's address (ip), the seed's name (dns) or the host agent (gateway)",
     change: reloaded,
   }),
   subnet: text({
     description: "The IPv4 subnet of the cluster's network",
     ...orAuto({ allowed: allowedSubnets, parse: planSubnet }, `a free one in ${subnetPool}`),
-    change: "the network and all members are replaced; refused if maxUnavailable is a number",
+    change:
+      "the network and all members are replaced; the change is rejected if maxUnavailable is a number",
   }),
   gossipPort: text({
-    description: "The host's port, TCP and UDP, at which the seed's gossip port is published",
+    description: "The host port (TCP and UDP) on which the seed's gossip port is published",
     ...orAuto(wholeNumber(1, 65535), `a free one from ${rangeOf(portPools.gossipPort)}`),
     change: seedOnly,
   }),
   publishAddress: text({
-    description: "The host's address on which the gossip port is published",
+    description: "The host address on which the gossip port is published",
     default: "127.0.0.1",
     allowed: "an IPv4 address of the host",
     parse: (received) => (isAddress(received) ? received : undefined),
     change: seedOnly,
   }),
   hostAgent: flag(true, {
-    description: "Whether the engine's host runs an agent that joins the cluster",
-    change: "the host's agent joins or leaves",
+    description: "Whether the Docker host runs an agent that joins the cluster",
+    change: "the host agent joins or leaves the cluster",
   }),
   hostAgentIn: oneOf(["auto", "process", "container"], {
-    description: "Where the host's agent runs",
+    description: "Where the host agent runs",
     meaning: "a process if the engine is on this Linux host, else a container",
     change: hostAgentOnly,
   }),
   hostAgentPort: integer([1024, 65535], {
-    description: "The gossip port, TCP and UDP, of the host's agent on the bridge's gateway",
+    description: "The host agent's gossip port (TCP and UDP) on the bridge gateway",
     default: String(agentPort),
     change: hostAgentOnly,
   }),
   rpcPort: text({
-    description: "The loopback port of the RPC of the host's agent",
+    description: "The host agent's RPC port on the loopback interface",
     ...orAuto(wholeNumber(1, 65535), `a free one from ${rangeOf(portPools.rpcPort)}`),
     change: hostAgentOnly,
   }),
@@ -120,10 +121,10 @@ export const table = {
   engines: json("array", {
     argument: "readonly SerfEngineArgs[]",
     description:
-      "Several engines of one Swarm on which the members run, each in a container; the first is a manager",
+      "The Docker engines that run the members as containers (all in one Swarm; the first must be a manager)",
     allowed: `a list of maps with ${engineKeys}`,
     change:
-      "joiners of an engine that is removed, or that has lost a label of their group, move to others",
+      "joiners move to other engines if their engine is removed or loses a label that their group requires",
     read: readEngines,
   }),
   limits: limits(readAll, {
@@ -134,15 +135,14 @@ export const table = {
   profile: oneOf(profiles, {
     description:
       "Serf's timing profile, which sets how often agents probe and how long they wait for each other",
-    change:
-      "the containers of the agents are replaced, and the host's agent is restarted; apps keep running",
+    change: "the agent containers are replaced and the host agent is restarted; apps keep running",
   }),
   convergenceTimeout: integer([1, 3600], {
-    description: "Seconds until the cluster must have formed",
+    description: "Seconds to wait for the cluster to converge",
     default: "60",
   }),
   maxUnavailable: text({
-    description: "How many members a change may take down at once",
+    description: "The maximum number of members that can be unavailable during an update",
     default: "all",
     argument: 'number | "all"',
     allowed: `a whole number from 1 to ${maxJoiners}, or all`,
@@ -151,38 +151,38 @@ export const table = {
   }),
   tags: json("object", {
     argument: inputMap,
-    description: "Tags of every member, in addition to role",
+    description: "Tags to set on every member, in addition to the role tag",
     allowed: "a map from names to strings, at most 512 bytes in total",
     change: reloaded,
     read: readTags,
   }),
   handlers: json("object", {
     argument: "Readonly<Record<string, string | boolean | SerfHandlerArgs>>",
-    description: "Event handlers, in addition to load",
+    description: "Event handlers, in addition to the built-in load handler",
     allowed: "a map from scripts to the events that they handle",
     change:
-      "running agents reload it; a new or changed script is part of a new image, which replaces the members",
+      "running agents reload the setting; a new or changed script rebuilds the image, which replaces the members",
     // The allowed values depend on which scripts exist; see settings.ts.
     read: (reader, key) =>
       reader.textOf(key) === undefined ? {} : reader.within(key, handlerForm).values,
   }),
   handlerFolder: optionalText({
-    description: "The folder with your own scripts for handlers",
+    description: "The directory that contains your own handler scripts",
     meaning: "none; there are those that come with the project",
     allowed: "a path relative to the project, for example ./handlers",
     parse: (received) => (isInProject(received) ? received : undefined),
-    change: "its scripts are part of a new image, which replaces the members",
+    change: "the image is rebuilt with the directory's scripts, which replaces the members",
   }),
   events: json("array", {
     argument: "readonly SerfEventArgs[]",
-    description: "Events that are sent, in this order, after each up that changed the members",
+    description: "Events to send, in order, after each `up` that changes the members",
     allowed: "a list of maps with name, payload and coalesce",
     read: readEvents,
   }),
   guests: json("array", {
     argument: "readonly string[]",
     description:
-      "Names of agents that you run yourself, and that may join without being waited for",
+      "The names of agents that you run yourself, which may join the cluster but which deployments do not wait for",
     allowed: allowedGuests,
     read: (reader, key) =>
       reader.readList(key).flatMap((name, index) => {
@@ -193,16 +193,16 @@ export const table = {
       }),
   }),
   balancer: json("object", {
-    description: "HAProxy, which sends requests to the apps of the groups",
+    description: "The HAProxy load balancer, which routes requests to the groups' apps",
     argument: "SerfBalancerArgs",
     meaning: "none",
     allowed: "a map with port and others",
-    change: "the balancer joins or leaves, or does what is said beside each of its settings",
+    change: "the balancer is added or removed; for other changes, see the individual settings",
     read: (reader, key) => parseBalancer(reader.readMap(key), reader.report),
   }),
   gossipKey: optionalText({
     argument: "pulumi.Input<string>",
-    description: "The key that encrypts gossip, a secret",
+    description: "The gossip encryption key (a secret)",
     meaning: "generated with the stack",
     allowed: "base64 of 16, 24 or 32 bytes",
     // Validated in rules.ts, by messages that never contain the key.
@@ -210,30 +210,30 @@ export const table = {
     change: rotates,
   }),
   keyRotation: integer([0, 1_000_000], {
-    description: "A counter; another number generates a new gossip key",
+    description: "A counter that generates a new gossip key whenever you change it",
     default: "0",
     change: rotates,
   }),
   ...swarmSettings,
   secrets: json("object", {
     argument: "Readonly<Record<string, pulumi.Input<string>>>",
-    description: "Encrypted strings by name, which apps get as files",
+    description: "Named secrets, which are stored encrypted and provided to apps as files",
     allowed: "a map from names to strings, each set with --secret",
     change:
-      "the apps that use them are replaced; the old instances stop when the new ones are healthy",
+      "apps that use the changed secrets are redeployed; the old instances stop once the new ones are healthy",
     read: readSecrets,
   }),
   requireGossipKey: flag(false, {
-    description: "Whether gossipKey must be set, instead of being generated",
+    description: "Whether to require an explicit gossipKey instead of generating one",
   }),
-  protect: flag(false, { description: "Whether the stack is protected from being destroyed" }),
+  protect: flag(false, { description: "Whether to protect the stack from being destroyed" }),
   retainData: flag(false, {
-    description: "Whether the volume with the agents' data is kept when the stack is destroyed",
+    description: "Whether to keep the agents' data volume when the stack is destroyed",
   }),
   ...ownershipSettings,
   tuneKernel: flag(false, {
     description:
-      "Whether the kernel's neighbour table may be enlarged to the size that the agents need",
+      "Whether to allow enlarging the kernel's neighbour table to the size that the agents need",
   }),
   ...imageSettings,
 };

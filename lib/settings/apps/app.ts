@@ -24,7 +24,7 @@ const hostName: Form<string> = {
   parse: (received) => matching(hostPattern)(received)?.toLowerCase(),
 };
 
-const reloadsBalancer = "the balancer reloads; no request fails";
+const reloadsBalancer = "the balancer reloads without downtime";
 
 const port = wholeNumber(1, 65535);
 
@@ -52,7 +52,7 @@ export const filesLimit = 10;
 export const appSettings = {
   image: optionalText({
     argument: "pulumi.Input<string>",
-    description: "The image, from a registry or on the engine",
+    description: "The image to run, either from a registry or already on the Docker engine",
     meaning: "none; then build or container must be set",
     allowed: "an image reference, for example nginx:1.29",
     parse: matching(/^[a-z0-9][\w./:@-]*$/),
@@ -60,7 +60,7 @@ export const appSettings = {
   }),
   build: buildSetting,
   container: optionalText({
-    description: "The name, on the cluster's network, of containers of your own that are the app",
+    description: "The name, on the cluster's network, of your own containers that serve as the app",
     meaning: "none; then image or build must be set",
     allowed: "the name or a network alias of containers, for example api",
     parse: matching(/^[a-zA-Z0-9][\w.-]*$/),
@@ -68,12 +68,13 @@ export const appSettings = {
   }),
   port: optionalText({
     ...port,
-    description: "The port at which the app listens",
+    description: "The port that the app listens on",
     meaning: "none; then it is a worker, which gets no requests",
     change: newInstances,
   }),
   check: optionalText({
-    description: "The path that answers with a status below 400 when the app can take requests",
+    description:
+      "The health check path, which must return a status below 400 when the app is ready for requests",
     meaning: "the port accepts connections",
     allowed: "a path that begins with /, without spaces",
     parse: matching(/^\/\S*$/),
@@ -82,7 +83,7 @@ export const appSettings = {
   host: {
     type: "string",
     argument: "string | readonly string[]",
-    description: "The host name of the requests that the balancer sends to the app",
+    description: "The host name that the balancer routes to the app",
     allowed: `${hostName.allowed}; or a list of them`,
     default: "",
     meaning: "any",
@@ -97,48 +98,50 @@ export const appSettings = {
     },
   } satisfies Setting<string | readonly string[] | undefined>,
   redirect: flag(false, {
-    description: "Whether requests for its other host names are redirected to the first",
+    description: "Whether to redirect requests for the app's other host names to the first one",
     change: reloadsBalancer,
   }),
   path: optionalText({
-    description: "With what the path of these requests begins",
+    description: "The path prefix that the balancer routes to the app",
     meaning: "any",
     allowed: "a path that begins with /, of letters, digits and characters of . _ ~ / -",
     parse: matching(/^\/[\w.~/-]*$/),
     change: reloadsBalancer,
   }),
   stripPath: flag(false, {
-    description: "Whether the app gets these requests without that beginning",
+    description: "Whether to strip the path prefix before forwarding requests to the app",
     change: reloadsBalancer,
   }),
-  haproxy: haproxyLines("these requests", reloadsBalancer),
+  haproxy: haproxyLines("requests to this app", reloadsBalancer),
   tcp: optionalText({
     ...port,
-    description: "The balancer's port for an app that does not speak HTTP",
+    description: "The balancer's TCP port for a non-HTTP app",
     meaning: "none; then it speaks HTTP",
-    change: "the balancer's container is replaced, unless there are two",
+    change: "the balancer's container is replaced, unless there are two balancers",
   }),
   internal: flag(false, {
-    description: "Whether only other apps reach it, although it has a check",
+    description:
+      "Whether the app is reachable only by other apps, even though it has a health check",
     change: reloadsBalancer,
   }),
   after: texts({
-    description: "The groups whose apps must answer before it starts",
+    description: "The groups whose apps must be healthy before this app starts",
     allowed: "a list of names",
   }),
   command: texts({
     argument: "readonly pulumi.Input<string>[]",
-    description: "The arguments of the image's entry point, instead of the image's own",
+    description:
+      "The arguments to the image's entrypoint, which override the image's default command",
     allowed: "a list of strings",
   }),
   release: texts({
     description:
-      "A command that runs once in the cluster before the new instances start, such as a database's migration; the " +
-      "arguments of the image's entry point",
+      "A command that runs once per cluster before the new instances start, such as a database migration. It is passed as " +
+      "arguments to the image's entrypoint",
     allowed: "a list of strings",
   }),
   releaseTimeout: integer([1, 86_400], {
-    description: "Seconds until that command must have finished",
+    description: "Seconds to wait for the release command to finish",
     default: "600",
   }),
   environment: stringMap(
@@ -151,7 +154,8 @@ export const appSettings = {
   ),
   secretEnvironment: stringMap(
     {
-      description: "Environment variables, and the entries of the setting secrets that they have",
+      description:
+        "Environment variables that take their values from entries of the top-level secrets setting",
       allowed: "a map from names to names",
     },
     {
@@ -160,77 +164,79 @@ export const appSettings = {
     },
   ),
   secrets: texts({
-    description: "Entries of the setting secrets, each a file in /run/secrets",
+    description: "Entries of the top-level secrets setting to provide as files in /run/secrets",
     allowed: "a list of names",
   }),
   files: stringMap(
     {
-      description: `Files in the container, which have the content of files of this machine; at most ${filesLimit} MB together`,
+      description: `Local files to copy into the container, at most ${filesLimit} MB in total`,
       allowed: "a map from absolute paths to paths such as ./site.conf",
     },
     { ...absolutePath, allowed: "absolute paths below /" },
     { allowed: "the path of a file", parse: matching(/./s) },
   ),
-  volumes: volumes("Volumes of each instance, which outlive its container", successors),
+  volumes: volumes("Per-instance volumes, which persist when the container is removed", successors),
   sharedVolumes: volumes(
-    "Volumes that all instances use at the same time, during a release the old ones beside the new",
+    "Volumes shared by all instances. During a release, old and new instances use them at the same time",
     newInstances,
   ),
   detachedVolumes: volumes(
-    "Previous entries of volumes or sharedVolumes without whose data the app may start; the volumes stay on the engine",
-    "nothing by itself",
+    "Previous entries of volumes or sharedVolumes whose data the app may start without. The volumes remain on the Docker engine",
+    "no effect by itself",
     // A volume that an image declares is named after its folder.
     { allowed: "letters, digits and dashes", parse: matching(/^[a-zA-Z0-9-]+$/) },
   ),
   assets: optionalText({
     description:
-      "A folder with files whose names change with their content; those of the previous version are served as well",
+      "A directory of files with content-hashed names. The previous version's files are also served",
     meaning: "none",
     ...absolutePath,
-    change: "nothing, until the next release",
+    change: "takes effect with the next release",
   }),
   network: optionalText({
     description:
-      "The name of a network that the app shares with the others that name it, and with the balancer alone",
+      "The name of an isolated network, shared only with the balancer and other apps that specify the same name",
     meaning: "the cluster's, with all members and apps",
     allowed: "up to 16 lower-case letters, digits and dashes, beginning with a letter",
     parse: matching(/^[a-z][a-z0-9-]{0,15}$/),
-    change: `${newInstances}; with another network the balancer is replaced`,
+    change: `${newInstances}; a different network also replaces the balancer`,
   }),
   limits: limits(readGiven, {
-    description: "The most memory and CPUs of an instance",
+    description: "The memory and CPU limits of each instance",
     meaning: "no limits",
     change: newInstances,
   }),
   user: optionalText({
-    description: "The user and the group as which it runs",
+    description: "The user and group that the app runs as",
     meaning: "the image's",
     allowed: "a name or an ID, also with a group, for example 1000:1000",
     parse: matching(/^[\w.-]+(:[\w.-]+)?$/),
     change: newInstances,
   }),
   init: flag(false, {
-    description: "Whether a small init process passes signals on and removes zombies",
+    description:
+      "Whether to run a small init process that forwards signals and reaps zombie processes",
     change: newInstances,
   }),
   stopFirst: flag(false, {
     description:
-      "Whether an instance stops before its successor starts, so that it never runs twice",
+      "Whether to stop an instance before starting its replacement, so that the two never run at the same time",
     change: successors,
   }),
   ...scheduleSettings,
   startTimeout: integer([1, 3600], {
-    description: "Seconds until a new instance must answer",
+    description: "Seconds to wait for a new instance to pass its health check",
     default: "60",
   }),
   minUptime: optionalText({
     ...wholeNumber(0, 3600),
     description: "Seconds that an instance must run without exiting before it counts as healthy",
     meaning: "5 for a worker, 0 for an app with a port",
-    change: "nothing, until the next release",
+    change: "takes effect with the next release",
   }),
   stopTimeout: integer([0, 86_400], {
-    description: "Seconds that an instance has for its last requests, and then for its end",
+    description:
+      "Seconds to wait for an instance to finish in-flight requests, and then again for it to exit",
     default: "10",
     change: newInstances,
   }),

@@ -18,19 +18,19 @@ import {
 import { SettingsReader } from "../values/reader.ts";
 
 const changesContainer = "the balancer's container is replaced";
-const isReloaded = "the balancer reloads it; no request fails";
+const isReloaded = "the balancer reloads without downtime";
 
 const ports = [1, 65535] as const;
 
 /** The settings of the balancer, apart from `tls`. */
 export const balancerSettings = {
   port: integer(ports, {
-    description: "The host's port for HTTP",
+    description: "The host port for HTTP",
     default: "8080",
     change: changesContainer,
   }),
   address: text({
-    description: "The host's address at which the balancer's ports are published",
+    description: "The host address on which the balancer's ports are published",
     default: "127.0.0.1",
     allowed:
       "an address of the host, 0.0.0.0 for all IPv4 addresses, or :: for those of IPv6 as well",
@@ -41,59 +41,61 @@ export const balancerSettings = {
   count: unlessDefault(
     integer([1, 2], {
       description:
-        "How many balancers there are. With 2 no request fails when they are replaced; the second takes as much memory again",
+        "The number of balancers. Two balancers can be replaced without downtime, but use twice the memory",
       default: "1",
-      change: "the balancer's containers are replaced, and its ports are published by others",
+      change: "the balancer's containers are replaced, and different containers publish its ports",
     }),
   ),
   answerTimeout: integer([1, 86_400], {
-    description: "Seconds that an app may take for an answer, or for its next part",
+    description: "Seconds to wait for an app's response, or for the next part of the response",
     default: "60",
     change: isReloaded,
   }),
   idleTimeout: integer([1, 86_400], {
-    description: "Seconds that a websocket or a TCP connection may be silent",
+    description: "Seconds that a WebSocket or TCP connection may be idle",
     default: "3600",
     change: isReloaded,
   }),
   maxConnections: integer([10, 100_000], {
-    description: "The most connections of clients at once, from which the memory follows",
+    description:
+      "The maximum number of concurrent client connections, which determines the balancer's memory limit",
     default: "2000",
     change: changesContainer,
   }),
   trustedProxies: ranges({
     description:
-      "The addresses of proxies in front of the balancer, whose X-Forwarded-For and X-Forwarded-Proto the apps get",
+      "The addresses of proxies in front of the balancer whose X-Forwarded-For and X-Forwarded-Proto headers are passed to the apps",
     meaning: "none; the balancer writes these headers itself",
   }),
   guestNetworks: ranges({
-    description: "Where apps of guests get requests, in addition to the cluster's network",
+    description:
+      "The networks in which guests' apps may receive requests, in addition to the cluster's network",
     meaning: "nowhere else",
   }),
   stats: optionalText({
     ...wholeNumber(...ports),
     description:
-      "The host's loopback port with HAProxy's statistics, and the metrics for Prometheus at /metrics",
+      "The loopback port on the host that serves HAProxy statistics, and Prometheus metrics at /metrics",
     meaning: "none",
     change: changesContainer,
   }),
   image: optionalText({
     ...baseImage,
     description:
-      "The image with HAProxy, instead of the one pinned in components/apps/images/balancer/Dockerfile",
+      "The HAProxy image, instead of the one pinned in components/apps/images/balancer/Dockerfile",
     change: changesContainer,
   }),
   maintenance: flag(false, {
-    description: "Whether every request is answered by a page that says so, with status 503",
+    description: "Whether to respond to every request with a maintenance page and status 503",
     change: isReloaded,
   }),
   accessLog: unlessDefault(
     flag(false, {
-      description: "Whether the balancer's log has a line for each request",
+      description: "Whether the balancer logs each request",
       change: isReloaded,
     }),
   ),
-  haproxy: haproxyLines("the requests to all apps", isReloaded),
+  haproxy: haproxyLines("requests to all apps", isReloaded),
 };
 
 function ranges(texts: { readonly description: string; readonly meaning: string }) {
@@ -113,12 +115,13 @@ function ranges(texts: { readonly description: string; readonly meaning: string 
 
 export const tlsSettings = {
   port: integer(ports, {
-    description: "The host's port for HTTPS",
+    description: "The host port for HTTPS",
     default: "8443",
     change: changesContainer,
   }),
   certificate: optionalText({
-    description: "The entry of secrets with the certificates and the private key in PEM",
+    description:
+      "The entry of the secrets setting that contains the certificates and the private key in PEM format",
     meaning: "none; then email must be set",
     allowed: "the name of an entry of secrets",
     parse: (received) => received,
@@ -126,14 +129,14 @@ export const tlsSettings = {
   }),
   email: optionalText({
     description:
-      "Has certificates ordered for all other hosts, and renewed; the address is for the authority's mails",
+      "The address for the certificate authority's emails. If set, certificates are ordered and renewed for all hosts that the certificate setting does not cover",
     meaning: "none are ordered",
     allowed: "an email address",
     parse: (received) => (/^[^\s@]+@[^\s@]+$/.test(received) ? received : undefined),
-    change: "the balancer's container is replaced when it is added or removed",
+    change: "the balancer's container is replaced when the setting is added or removed",
   }),
   directory: text({
-    description: "The ACME server that issues them",
+    description: "The ACME server that issues the certificates",
     default: "https://acme-v02.api.letsencrypt.org/directory",
     allowed: "the URL of a directory, which begins with https://",
     parse: (received) =>
@@ -141,14 +144,14 @@ export const tlsSettings = {
     change: isReloaded,
   }),
   directoryRoot: optionalText({
-    description: "Who has signed the certificate of that server",
+    description: "The certificate authority that signed the ACME server's own certificate",
     meaning: "an authority that everybody knows",
     allowed: "a certificate in PEM",
     parse: (received) => (isCertificate(received) ? received : undefined),
     change: isReloaded,
   }),
   redirect: flag(true, {
-    description: "Whether requests by HTTP are redirected to HTTPS",
+    description: "Whether to redirect HTTP requests to HTTPS",
     change: isReloaded,
   }),
 };
@@ -178,7 +181,7 @@ function unlessDefault<T>(setting: Setting<T>): Setting<T | undefined> {
 /** Raw HAProxy configuration lines. HAProxy validates them; see `lib/apps/balancer/deliver.ts`. */
 export function haproxyLines(subject: string, change: string) {
   return optionalText({
-    description: `Lines of HAProxy's configuration for ${subject}`,
+    description: `Custom HAProxy configuration lines for ${subject}`,
     meaning: "none",
     allowed: "lines that HAProxy accepts",
     parse: (received) => received,

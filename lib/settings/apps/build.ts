@@ -6,14 +6,14 @@ import { optionalText, readAll, type Setting } from "../values/kinds.ts";
 import { matching } from "../values/reader.ts";
 
 const context = {
-  description: "The folder that the build can read",
+  description: "The build context, which is the directory that the build can read",
   allowed: "the path of a folder, for example ./web, ../web, /srv/web or ~/web",
   // `~ann` would be another user's home folder.
   parse: matching(/^(?!~(?!\/))[^\n]+$/),
   change: newInstances,
 };
 
-const nextBuild = "nothing until the image is built again";
+const nextBuild = "takes effect with the next image build";
 
 const sshEntry = {
   allowed: "default, for your SSH agent, or ID=PATH, for a key",
@@ -26,7 +26,7 @@ export const buildSettings = {
     read: (reader, key) => reader.readRequired(key, context),
   } satisfies Setting<string | undefined>,
   dockerfile: optionalText({
-    description: "The Dockerfile, in that folder",
+    description: "The path of the Dockerfile, relative to the build context",
     meaning: "Dockerfile",
     allowed: "a path below the folder, for example Dockerfile.prod",
     parse: (received) =>
@@ -36,7 +36,7 @@ export const buildSettings = {
     change: newInstances,
   }),
   target: optionalText({
-    description: "The stage of the Dockerfile that becomes the image",
+    description: "The target stage of the Dockerfile to build",
     meaning: "the last one",
     allowed: "the name of a stage",
     parse: matching(/^\w[\w.-]*$/),
@@ -44,18 +44,19 @@ export const buildSettings = {
   }),
   args: stringMap(
     {
-      description: "Arguments of the Dockerfile, in plain text",
+      description: "Build arguments, in plain text",
       allowed: "a map from names to strings",
     },
     { allowed: "letters, digits and _", parse: matching(/^[a-zA-Z_]\w*$/) },
   ),
   secrets: texts({
-    description: "Entries of the setting secrets, for RUN --mount=type=secret,id=NAME",
+    description:
+      "Entries of the top-level secrets setting to expose to RUN --mount=type=secret,id=NAME",
     allowed: "a list of names",
     change: nextBuild,
   }),
   ssh: texts({
-    description: "SSH agents or keys, for RUN --mount=type=ssh",
+    description: "SSH agents or keys to expose to RUN --mount=type=ssh",
     allowed: `a list of ${sshEntry.allowed}`,
     change: nextBuild,
   }),
@@ -64,7 +65,7 @@ export const buildSettings = {
 export const buildSetting: Setting<ImageSource | undefined> = {
   type: "string",
   argument: "string | SerfBuildArgs",
-  description: "The folder with a Dockerfile from which the image is built",
+  description: "The directory to build the image from, which contains a Dockerfile",
   meaning: "none; then image or container must be set",
   allowed: `${context.allowed}; or a map with ${Object.keys(buildSettings).join(", ")}`,
   default: "",

@@ -31,11 +31,12 @@ const shortcuts = new Map([
 /** The maximum number of days in each month. */
 const monthLengths = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
-const newRun = "counts from the next run on";
+const newRun = "takes effect with the next run";
 
 export const scheduleSettings = {
   schedule: optionalText({
-    description: "When the app runs, once in the whole cluster, instead of all the time",
+    description:
+      "A cron schedule. The app runs once per cluster at each scheduled time, instead of continuously",
     meaning: "none; then it runs all the time",
     allowed:
       "the five fields of a crontab, minute, hour, day, month and weekday, for example 0 3 * * MON-FRI; or a shortcut such as @daily",
@@ -52,7 +53,7 @@ export const scheduleSettings = {
   }),
   runTimeout: optionalText({
     ...wholeNumber(1, 604_800),
-    description: "Seconds that a run by the schedule may take before it is stopped",
+    description: "Seconds that a scheduled run may take before it is stopped",
     meaning: "as many as it takes",
     change: newRun,
   }),

@@ -36,7 +36,7 @@ type Text<T> = Described & Form<T> & Partial<Pick<Setting<T>, "argument">>;
 export function text<T>(setting: Text<T> & { default: string }): Setting<T> {
   return {
     argument: "string",
-    change: "nothing",
+    change: "no effect on a running cluster",
     ...setting,
     type: "string",
     read: (reader, key) => reader.read(key, setting.parse(setting.default)!, setting),
@@ -46,7 +46,7 @@ export function text<T>(setting: Text<T> & { default: string }): Setting<T> {
 export function optionalText<T>(setting: Text<T>): Setting<T | undefined> {
   return {
     argument: "string",
-    change: "nothing",
+    change: "no effect on a running cluster",
     ...setting,
     type: "string",
     default: "",
@@ -76,7 +76,7 @@ export const baseImage = {
   allowed: "an image reference, for example registry.example/busybox:1.37",
   parse: matching(/^[a-z0-9][\w./:@-]*$/),
   meaning: "pinned",
-  change: "all containers with that image are replaced",
+  change: "all containers that use the image are replaced",
 };
 
 export const truth = {
@@ -114,7 +114,12 @@ export function json<T>(
   type: "object" | "array",
   setting: Described & Pick<Setting<T>, "allowed" | "argument" | "read">,
 ): Setting<T> {
-  return { change: "nothing", ...setting, type, default: type === "object" ? "{}" : "[]" };
+  return {
+    change: "no effect on a running cluster",
+    ...setting,
+    type,
+    default: type === "object" ? "{}" : "[]",
+  };
 }
 
 type Table = Readonly<Record<string, Setting<unknown>>>;
