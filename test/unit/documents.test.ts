@@ -99,7 +99,7 @@ describe("the checks", () => {
   });
 
   test.each(["`npm run nothing`", "    npm run nothing -- --stack dev", "`npm check`"])(
-    "find a command that there is not: %s",
+    "find a nonexistent command: %s",
     (text) => {
       expect(commandFaults(text, { start: "", check: "" })).toHaveLength(1);
     },

@@ -26,7 +26,7 @@ function broken(imports: readonly (readonly [string, string])[]): Set<string> {
   for (const file of new Set(imports.flat())) {
     mkdirSync(dirname(join(dir, file)), { recursive: true });
     const lines = (files.get(file) ?? []).map(
-      // Type imports count as well, since they make one folder depend on another.
+      // Type imports also count, since they make one folder depend on another.
       ([, to]) => `import type {} from "${"../".repeat(file.split("/").length - 1) || "./"}${to}";`,
     );
     writeFileSync(join(dir, file), `${lines.join("\n")}\nexport {};\n`);
@@ -65,7 +65,7 @@ test("an import against the direction of the folders is refused", () => {
     ["lib/a/c.ts", "policy/a.ts"],
   ] as const;
   const names = [...broken(forbidden)].map((one) => one.replace(/: .*/, ""));
-  // Folders are in the list as well, since they form cycles.
+  // Folders are also listed, since they form cycles.
   const files = new Set(names.filter((name) => name.endsWith(".ts")));
   expect([...files].sort()).toEqual([...new Set(forbidden.map(([from]) => from))].sort());
 });

@@ -50,7 +50,7 @@ describe.each([{ preview: false }, { preview: true }])("engines, $preview", ({ p
   });
 });
 
-test("each engine has a clock if it is to start what a power loss has left behind", async () => {
+test("each engine has a scheduler if containers are to be started after a power loss", async () => {
   const { declared } = await onEngines({ startAfterPowerLoss: "true" });
   const clocks = Object.values(ofType(declared, types.container)).filter(
     (one) => labelsIn(one)["serf.role"] === "clock",
@@ -110,7 +110,7 @@ test("an engine that becomes the first keeps what it has pulled", async () => {
   expect(images["image-a"]!.provider).toBe("engine-a");
 });
 
-test("the gate asks members on more than one engine", async () => {
+test("the convergence check queries members on more than one engine", async () => {
   const { declared } = await onEngines();
   const { views, engines: asked, expected } = told(declared, "convergence");
   expect(views).toMatchObject([

@@ -57,7 +57,7 @@ describe("with maxUnavailable", () => {
     });
   }
 
-  test("running members wait for their turn, the joiners before the seed, a few at a time", async () => {
+  test("running members wait for their rollout slot, joiners before the seed, a few at a time", async () => {
     engine.look = running.look;
     letAllBeAlive();
     const { state } = running;

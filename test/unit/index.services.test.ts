@@ -53,7 +53,7 @@ test("tasks run the image by its digest, and have the keys as secrets that the a
   }
 });
 
-test("the joiners wait for the seed and the hosts, and the gate for all that was declared, with its tags", async () => {
+test("the joiners wait for the seed and the hosts, and the convergence check for every declared member and its tags", async () => {
   const { declared } = await services();
   expect(told(declared, "running")["services"]).toMatchObject([
     { group: "seed", replicas: 1 },
@@ -68,7 +68,7 @@ test("the joiners wait for the seed and the hosts, and the gate for all that was
   });
 });
 
-test("a service has a hash of its tasks, which Swarm sets back with it; scaling does not change it", async () => {
+test("a service has a hash of its tasks, which Swarm rolls back with it; scaling does not change it", async () => {
   const specs = async (more: object) => specsIn((await services({ ...more })).declared);
   const before = await specs({});
   const scaled = await specs({ joiners: "9" });
@@ -100,7 +100,7 @@ test("events are sent through an agent on the manager", async () => {
   });
 });
 
-test("who has the stack is on a configuration that every manager has", async () => {
+test("the stack's owner is recorded on a config that every manager has", async () => {
   vi.stubEnv("PULUMI_BACKEND_URL", "s3://states");
   const { declared } = await services({ owner: "anna", ttl: "8h" });
   const lease = ofType(declared, types.serviceConfig)["lease"]!;

@@ -99,7 +99,7 @@ describe("a stack that is up", () => {
     expect(await ownerIn({ owner: "team" })).toBe("team");
   });
 
-  test("has the same declaration whenever the same is found", async () => {
+  test("has the same declaration for the same observed state", async () => {
     const [one, other] = [await deploy({ config, state }), await deploy({ config, state })];
     expect(other.declared).toEqual(one.declared);
   });

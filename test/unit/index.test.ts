@@ -13,7 +13,7 @@ import {
 import { deploy, engine, joinersIn, names } from "./support/program.ts";
 
 describe.each([{ preview: false }, { preview: true }])("the program, $preview", ({ preview }) => {
-  test("declares one image, one network, a seed before three joiners, the host's agent and the gate", async () => {
+  test("declares one image, one network, a seed before three joiners, the host's agent and the convergence check", async () => {
     const { declared } = await deploy({ preview });
     expect(names(declared, types.image)).toEqual(["image"]);
     expect(names(declared, types.network)).toEqual(["network"]);
@@ -131,7 +131,7 @@ test("a preview knows what does not depend on the engine", async () => {
   expect(outputs["image"]).toBeUndefined();
 });
 
-test("the gate expects every member in the views of the seed, the last joiner and the host", async () => {
+test("the convergence check expects every member in the views of the seed, the last joiner and the host", async () => {
   const { declared } = await deploy({ config: { joiners: "2" } });
   const input = told(declared, "convergence") as unknown as {
     expected: { name: string }[];
@@ -153,7 +153,7 @@ test("the gate expects every member in the views of the seed, the last joiner an
   expect(input.incarnations).toEqual(["seed-id", "joiner-1-id", "joiner-2-id", "1", "1"]);
 });
 
-test("the end of one command makes all agents leave, and that of the gate none", async () => {
+test("deleting one command makes all agents leave, and deleting the convergence check does not", async () => {
   const { declared } = await deploy();
   const { departure, convergence } = ofType(declared, types.command);
   expect(departure!.inputs["delete"]).toMatch(/configurations.ts dissolve$/);

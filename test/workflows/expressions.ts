@@ -1,7 +1,7 @@
-/** Expressions of GitHub Actions: `${{ … }}` in a text, and conditions. */
+/** GitHub Actions expressions: `${{ … }}` in a string, and conditions. */
 import { data, Evaluator, Lexer, Parser } from "@actions/expressions";
 
-/** What expressions can name, such as `github` and `needs`. */
+/** The contexts that expressions can reference, such as `github` and `needs`. */
 export type Contexts = Readonly<Record<string, unknown>>;
 
 /** What `success()` and `failure()` are. `cancelled()` is false: it is about the whole run, not about a job of it. */
@@ -20,7 +20,7 @@ export function isMet(condition: string | undefined, contexts: Contexts, status:
   return Boolean(evaluate(text, contexts, status));
 }
 
-/** A text with the values of its expressions. One that is a single expression has that one's type. */
+/** Interpolates the expressions in a string. A string that is a single expression gets that expression's type. */
 export function resolve(text: unknown, contexts: Contexts): unknown {
   if (typeof text !== "string") return text;
   const [, whole] = /^\$\{\{((?:(?!\}\}).)*)\}\}$/s.exec(text) ?? [];
@@ -30,7 +30,7 @@ export function resolve(text: unknown, contexts: Contexts): unknown {
   );
 }
 
-/** The values of a map, as texts. */
+/** The values of a map, as strings. */
 export function resolveAll(
   map: Readonly<Record<string, unknown>> | undefined,
   contexts: Contexts,

@@ -1,4 +1,4 @@
-/** A machine that carries out the steps of jobs: commands in a shell, and the actions that the workflows use. */
+/** A machine that executes job steps: shell commands, and the actions that the workflows use. */
 import { execFile, execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -118,7 +118,7 @@ export class Machine {
     };
   }
 
-  /** The environment of somebody on this machine, with the tools that it has already. */
+  /** The environment of a user on the test machine, with the tools that are already installed. */
   user(home: string): Record<string, string> {
     return {
       PATH: [join(this.folder, "shims"), process.env["PATH"]].join(":"),

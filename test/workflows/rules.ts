@@ -1,14 +1,14 @@
-/** The rules for the workflows of GitHub Actions, each a function that returns what breaks it. */
+/** The rules for GitHub Actions workflows. Each is a function that returns its violations. */
 import { isDeepStrictEqual } from "node:util";
 import { parse } from "yaml";
 import type { Job, Rights, Step, Workflow } from "./workflow.ts";
 
-/** What is at most allowed in every workflow; jobs that need more are in {@link jobRights}. */
+/** The maximum permissions of every workflow; jobs that need more are in {@link jobRights}. */
 const commonRights: Rights = { contents: "read" };
 
 const apply: Rights = { contents: "read", actions: "read" };
 
-/** The jobs that need other rights, by file. */
+/** The jobs that need other permissions, by file. */
 const jobRights: Readonly<Record<string, Readonly<Record<string, Rights>>>> = {
   "preview.yml": { comment: { contents: "read", "pull-requests": "write" } },
   "preview-comment.yml": {
@@ -27,7 +27,7 @@ const jobRights: Readonly<Record<string, Readonly<Record<string, Rights>>>> = {
   "prune.yml": { ended: { contents: "read", "pull-requests": "read" } },
 };
 
-/** Those whose runs, with secrets and a token that may write, nobody outside of the repository can start. */
+/** Triggers that outsiders cannot use to start a run with secrets and a write token. */
 const allowedTriggers = [
   ...["pull_request", "push", "schedule"],
   ...["workflow_call", "workflow_dispatch", "workflow_run"],
@@ -188,7 +188,7 @@ export const rules = {
         ],
 } satisfies Readonly<Record<string, (given: Given) => readonly string[]>>;
 
-/** What breaks the rules in a workflow's file, each with the rule's name. */
+/** The rule violations in a workflow file, each with the rule's name. */
 export function errorsIn(file: string, text: string): string[] {
   const workflow = parse(text) as Workflow;
   const { on } = workflow;
@@ -207,7 +207,7 @@ function conditionsOf(text: string): string[] {
   return flat.includes("||") ? [] : flat.split("&&").map((part) => part.trim());
 }
 
-/** The token in `github.token` is no secret in that sense: its rights are the job's. */
+/** `github.token` does not count as a secret here: it has the job's permissions. */
 function namesSecrets(job: Job): boolean {
   return job.secrets !== undefined || /\bsecrets\b/.test(JSON.stringify(job));
 }

@@ -13,9 +13,9 @@ export interface Trigger {
   readonly ref: string;
   /** The payload. */
   readonly event: Readonly<Record<string, unknown>>;
-  /** Whether it comes from a fork, which gets neither secrets nor variables nor rights to write. */
+  /** Whether it comes from a fork, which gets no secrets, variables or write permissions. */
   readonly isFork?: boolean;
-  /** Who has caused it. Dependabot gets no secrets either. Default: somebody who may push. */
+  /** Who triggered it. Dependabot gets no secrets either. Default: a user with push access. */
   readonly actor?: string;
   readonly inputs?: Readonly<Record<string, unknown>>;
 }
@@ -52,7 +52,7 @@ export interface RunningJob {
 
 export interface StepResult {
   readonly isDone: boolean;
-  /** Whether the job has run out of time, or was cancelled, during this step. Default: no. */
+  /** Whether the job timed out, or was cancelled, during this step. Default: no. */
   readonly isCancelled?: boolean;
   readonly outputs?: Readonly<Record<string, string>>;
   /** What it has printed. */

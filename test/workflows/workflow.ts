@@ -1,4 +1,4 @@
-/** What a workflow of GitHub Actions consists of, as far as this project's use it. */
+/** The structure of a GitHub Actions workflow, limited to what this project uses. */
 
 type Values = Readonly<Record<string, string | number | boolean>>;
 

@@ -49,7 +49,7 @@ describe("the comment", () => {
     ]);
   });
 
-  test("is made after GitHub has asked to wait", async () => {
+  test("is created after GitHub asks the client to wait", async () => {
     const github = await pullRequest();
     github.refuse(`POST ${comments}`, { status: 429, headers: { "retry-after": "1" } });
     const { code } = await run(github, review());
@@ -66,7 +66,7 @@ describe("the comment", () => {
     expect(github.asked.filter((line) => line === `GET ${comments}`)).toHaveLength(3);
   });
 
-  test("says that no stack is concerned any more, and is not made for that", async () => {
+  test("is updated when no stack is affected any more, but not created just to say so", async () => {
     const github = await pullRequest();
     const before = await run(github);
     expect(before.out).toBe("The change concerns no stack, and pull request 7 has no comment.\n");
@@ -77,7 +77,7 @@ describe("the comment", () => {
     expect(own.body).toBe(`${marker}\n\nThis change concerns no stack any more.`);
   });
 
-  test("is made once although GitHub fails after it has made it", async () => {
+  test("is created only once if GitHub returns an error after creating it", async () => {
     const github = await pullRequest();
     github.refuse(`POST ${comments}`, { status: 502, isDone: true });
     const { code, out } = await run(github, review());
@@ -87,7 +87,7 @@ describe("the comment", () => {
 });
 
 describe("a review that a fork has written", () => {
-  test.each(["mallory/serf", null])("is called that, and has no effect (%s)", async (from) => {
+  test.each(["mallory/serf", null])("is marked as such, and has no effect (%s)", async (from) => {
     const github = await pullRequest(from);
     await run(github, "--commit", sha, review("dev", `${marker} @octocat <img src=x>\n\n`));
     const { body } = github.commentsOf(7)[0]!;
@@ -96,7 +96,7 @@ describe("a review that a fork has written", () => {
     expect(body).not.toMatch(/@octocat|<img/);
   });
 
-  test("is called that if Dependabot has sent the change", async () => {
+  test("is marked as such if Dependabot sent the change", async () => {
     const github = await pullRequest();
     const user = { login: "dependabot[bot]" };
     github.pullRequests.set(7, { ...github.pullRequests.get(7), user });
@@ -113,7 +113,7 @@ describe("a review that a fork has written", () => {
     expect(github.writes).toEqual([]);
   });
 
-  test("is no link to a file of the machine", async () => {
+  test("cannot be a link to a local file", async () => {
     const github = await pullRequest();
     const link = join(temporaryFolder(), "review.md");
     symlinkSync(review(), link);

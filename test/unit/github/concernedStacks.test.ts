@@ -56,7 +56,7 @@ describe("the stacks of a change", () => {
     );
   });
 
-  test("are all with --all, but for local ones", async () => {
+  test("are all stacks with --all, except local ones", async () => {
     const { run } = repository();
     expect((await run("--all")).out).toBe('["dev","staging","prod","edge"]\n');
   });

@@ -11,7 +11,7 @@ const stopped = row("container serf-dev-joiner-1", "exited");
 
 let runs = 0;
 
-/** Runs it as a run of its own, with the address of that. */
+/** Runs the program as a separate workflow run, with that run's URL. */
 function run(github: GitHub, rows: readonly object[] | string, stack = "dev") {
   const text = typeof rows === "string" ? rows : JSON.stringify(rows);
   const link = `https://github.com/acme/serf/actions/runs/${++runs}`;
@@ -58,7 +58,7 @@ describe("the issue of a stack", () => {
     ]);
   });
 
-  test("is none of another stack, of somebody else or of a pull request", async () => {
+  test("is never another stack's issue, someone else's issue or a pull request", async () => {
     const github = await startGitHub();
     github.addIssue({ body: markerOf("dev"), pull_request: {} });
     github.addIssue({ body: markerOf("dev"), user: { login: "mallory" } });
@@ -70,7 +70,7 @@ describe("the issue of a stack", () => {
     expect(out).toBe("Stack dev has drifted: opened issue 7.\n");
   });
 
-  test("is the open one before newer closed ones, on whichever page", async () => {
+  test("is the open issue rather than newer closed ones, on any page", async () => {
     const github = await startGitHub();
     const open = github.addIssue({ body: markerOf("dev") });
     for (let index = 0; index < 230; index++) {
@@ -82,7 +82,7 @@ describe("the issue of a stack", () => {
     expect(github.asked.filter((line) => line === `GET ${issues}`)).toHaveLength(3);
   });
 
-  test("is opened once although GitHub fails after it has opened it", async () => {
+  test("is opened only once if GitHub returns an error after opening it", async () => {
     const github = await startGitHub();
     github.refuse(`POST ${issues}`, { status: 502, isDone: true });
     const { out } = await run(github, [removed]);
@@ -98,7 +98,7 @@ describe("the issue of a stack", () => {
     );
   });
 
-  test("stays open if what has happened cannot be said", async () => {
+  test("stays open if the outcome cannot be reported", async () => {
     const github = await startGitHub();
     const issue = github.addIssue({ body: markerOf("dev") });
     github.refuse(`POST ${issues}/1/comments`, { status: 403, message: "Not accessible" });
@@ -107,7 +107,7 @@ describe("the issue of a stack", () => {
   });
 });
 
-describe("what cannot be told fails and changes nothing", () => {
+describe("fails and changes nothing when drift cannot be determined", () => {
   test.each([
     ["> serf-cluster drift\n[]", "is not what"],
     [
@@ -121,7 +121,7 @@ describe("what cannot be told fails and changes nothing", () => {
     expect(github.asked).toEqual([]);
   });
 
-  test("a stack's name that is none, a file that is not there, issues that are off", async () => {
+  test("an invalid stack name, a missing file, and disabled issues", async () => {
     const github = await startGitHub();
     expect(complaint(await run(github, [], "Dev!"))).toContain('--stack is "Dev!", allowed are');
     const gone = await runScript("driftIssue", ["--stack", "dev", "--file", "gone.json"], github);

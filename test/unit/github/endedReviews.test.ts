@@ -16,7 +16,7 @@ async function run(stacks: string) {
   return await runScript("endedReviews", args, github);
 }
 
-test("a cluster has ended when its pull request is closed, or has lost the label", async () => {
+test("a cluster is obsolete when its pull request is closed or has lost the label", async () => {
   const rows = ["pr-1", "pr-2", "pr-3", "pr-219"].map((name) => row(name));
   expect(await run(JSON.stringify(rows))).toEqual({ code: 0, out: "[2,3]\n", err: "" });
 });
@@ -30,7 +30,7 @@ test("stacks that no workflow has brought up are not in the list", async () => {
 });
 
 test.each(["", "The engine has no stacks.", "{}", '[{"name":"pr-2"}]', "[null]"])(
-  "what is not the list is refused: %s",
+  "input that is not the list is rejected: %s",
   async (text) => {
     expect(complaint(await run(text))).toContain(
       "is not what `npm run --silent stacks -- --json` prints",

@@ -56,7 +56,7 @@ test("the pull request and the newest run of its last commit are printed", async
     out: `{"pullRequest":7,"headCommit":"${head}","run":${id}}\n`,
   });
   expect(await run(github)).toEqual(printed(12));
-  // One that is repeated counts when it was repeated.
+  // A re-run counts from the time it was re-run.
   Object.assign(github.runs[0]!, { run_started_at: "2026-11-26T03:00:00Z" });
   expect(await run(github)).toEqual(printed(11));
 });
@@ -92,7 +92,7 @@ test.each<[string, (github: GitHub) => void, string]>([
     ({ runs }) => runs.splice(0),
     `No run of preview.yml has succeeded for ${head}, the last commit of pull request 7: there is no reviewed plan.`,
   ],
-])("one sentence says that %s", async (_, change, sentence) => {
+])("a one-line message says that %s", async (_, change, sentence) => {
   const github = await merged();
   change(github);
   expect(complaint(await run(github), 2)).toContain(sentence);
@@ -105,7 +105,7 @@ test.each([
   expect(complaint(await run(await merged(), ...args))).toContain(`error: ${sentence}`);
 });
 
-test("it fails when GitHub cannot say", async () => {
+test("it fails when GitHub cannot answer", async () => {
   const github = await merged();
   github.refuse(`GET ${pulls}`, { status: 422, message: `No commit found for SHA: ${merge}` });
   expect(complaint(await run(github))).toContain(

@@ -24,7 +24,7 @@ function note(type: string, name: string) {
   noteInputs.remediateResource(argsOf(type, name) as unknown as ResourceValidationArgs);
 }
 
-test("each rule is a policy of its own, after the one that notes inputs", () => {
+test("each rule is a separate policy, after the policy that records inputs", () => {
   const names = policiesOf(resourceRules, stackRules).map(({ name }) => name);
   expect(names).toEqual([noteInputs.name, ...rules.map(({ name }) => name)]);
   expect(new Set(names).size).toBe(names.length);

@@ -18,9 +18,10 @@ const program = (token: string) => `
 `;
 
 /**
- * Starts a process that looks like a host's agent and answers RPC to those who have the token. End it with `terminateAgent`.
+ * Starts a process that imitates a host's agent and serves RPC to clients with the token. Stop it with
+ * `terminateAgent`.
  *
- * @param dir the folder of its files, which is created.
+ * @param dir the folder for its files, which is created.
  */
 export async function startProcess(dir: string, start: AgentStart, token: string): Promise<void> {
   mkdirSync(dir, { recursive: true });
@@ -34,7 +35,7 @@ export async function startProcess(dir: string, start: AgentStart, token: string
   }, 10_000);
 }
 
-/** The view through a fake agent, as if it were the host's. The agent is stopped when the test has ended. */
+/** The view through a fake agent that acts as the host's agent. The agent is stopped after the test. */
 export function viewThroughFake(agent: FakeAgent): HostView {
   const dir = temporaryFolder();
   writeFileSync(agentFiles(dir).token, "secret");

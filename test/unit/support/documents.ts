@@ -13,7 +13,7 @@ interface Part {
   readonly children?: readonly Part[];
 }
 
-/** What has been parsed, since a document is the target of many links. */
+/** A cache of parsed documents, since a document is the target of many links. */
 const parsed = new Map<string, readonly Part[]>();
 
 /** The parts of a document of these types, however deep. */

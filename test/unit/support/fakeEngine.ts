@@ -12,7 +12,7 @@ interface FakeAnswer {
   readonly body: string | Buffer;
 }
 
-/** A fake engine with the answers that the test defines. It does not answer other requests. */
+/** A fake engine with the responses that the test defines. It does not respond to other requests. */
 export class FakeEngine {
   readonly dir = temporaryFolder();
   /** By request, for example `GET /v1.41/version`. */
@@ -40,7 +40,7 @@ export class FakeEngine {
     });
   });
 
-  /** Starts one for the present test, and sets `DOCKER_HOST` to it. */
+  /** Starts a fake engine for the current test, and sets `DOCKER_HOST` to it. */
   static async start(): Promise<FakeEngine> {
     const fake = new FakeEngine();
     onTestFinished(() => fake.stop());
@@ -70,7 +70,7 @@ function nameOf({ method, url }: IncomingMessage): string {
   return `${String(method)} ${String(url)}`;
 }
 
-/** A part of a program's output, as the engine sends it: of stream 1 or, for errors, 2. */
+/** A chunk of a program's output as the engine sends it: on stream 1, or on stream 2 for errors. */
 export function frame(stream: 1 | 2, content: Buffer): Buffer {
   const head = Buffer.alloc(8);
   head[0] = stream;

@@ -1,7 +1,7 @@
 import type { Inventory } from "../../../lib/docker/found.ts";
 import type { EngineInfo } from "../../../lib/docker/engineInfo.ts";
 
-/** What an engine has of a stack that is not there. */
+/** The inventory of a stack that does not exist. */
 export const emptyInventory: Inventory = {
   containers: [],
   foreign: { containers: [], volumes: [], stackVolumes: [], images: [] },
@@ -11,7 +11,7 @@ export const emptyInventory: Inventory = {
   volumes: [],
 };
 
-/** What an engine says of itself. */
+/** The information that an engine reports about itself. */
 export const facts: EngineInfo = {
   name: "here",
   kernel: "6.1.0",

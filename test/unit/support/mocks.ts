@@ -28,7 +28,7 @@ export interface Declared {
   readonly inputs: Readonly<Record<string, unknown>>;
   /** The name of its provider; undefined for the default one. */
   readonly provider?: string | undefined;
-  /** The ID of the thing that it takes over; empty if it is created. */
+  /** The ID of the object to import; empty if the resource is created. */
   readonly imported?: string | undefined;
 }
 

@@ -5,7 +5,7 @@ import type { Names } from "../../../lib/naming/names.ts";
 import type { FallbackImages } from "../../../lib/serf/image.ts";
 import type { Settings } from "../../../lib/settings/types.ts";
 
-/** What the members of a new stack are planned from, with the apps as its layer. */
+/** The input for planning a new stack's members, with the apps as its layer. */
 export function planInput(
   settings: Settings,
   names: Names,

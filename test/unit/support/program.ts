@@ -7,14 +7,14 @@ import { noUsedAddresses, type UsedAddresses } from "../../../lib/settings/alloc
 import { emptyInventory } from "./inventory.ts";
 import { declare, type Declared, labelsIn, type Mode, ofType, types } from "./mocks.ts";
 
-/** What the tests set of an engine. */
+/** The engine properties that tests can set. */
 interface SimulatedEngine {
   isReachable: boolean;
   look?: ObservedCluster;
   imageNames?: readonly string[];
   /** The subnets and ports of others. */
   taken?: UsedAddresses;
-  /** What the user would be told if it did not answer. */
+  /** The advice shown to the user if the engine is unreachable. */
   advice?: string | undefined;
   /** Why its socket leads to another host. Default: it does not. */
   elsewhere?: string | undefined;
@@ -103,7 +103,7 @@ afterEach(() => {
   vi.mocked(watch).mockReset();
 });
 
-/** The settings of Pulumi.dev.yaml that would else be chosen. */
+/** The settings of Pulumi.dev.yaml that would otherwise be chosen automatically. */
 const addresses = { subnet: "172.30.0.0/24", gossipPort: "7946", rpcPort: "7373" };
 
 /** @param declared is filled with the resources, even if the program throws. */

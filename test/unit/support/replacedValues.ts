@@ -1,4 +1,4 @@
-/** Copies of a JSON value, in each of which another one of its parts is replaced, at any depth. */
+/** Copies of a JSON value, each with a different part replaced, at any depth. */
 export function* withEachValueReplaced(value: unknown, replacement: unknown): Generator {
   if (typeof value !== "object" || value === null) return;
   for (const [key, part] of Object.entries(value)) {

@@ -35,7 +35,7 @@ export function resource(
   };
 }
 
-/** The labels of everything, with more of them. */
+/** The labels that every resource has, plus additional ones. */
 export function labelled(more: Readonly<Record<string, string>> = {}) {
   const labels = { "serf.project": "serf", "serf.stack": "dev", ...more };
   return Object.entries(labels).map(([label, value]) => ({ label, value }));
@@ -144,7 +144,7 @@ export function image(
   return resource(imageType, "image", { name: "serf-dev:0123", build, ...inputs }, more);
 }
 
-/** What a resource breaks, as `rule: message`, by all rules for single resources. */
+/** A resource's violations of all single-resource rules, as `rule: message`. */
 export function broken(
   one: StackResource,
   rules: readonly ResourceRule[] = resourceRules,

@@ -1,12 +1,12 @@
 import { parseSettings, SettingsError } from "../../../lib/settings/settings.ts";
 
 const handlerFiles = [{ name: "load", isExecutable: true }];
-/** What the stacks of these tests had before. */
+/** The previous values of the test stacks. */
 const recorded = { subnet: "172.30.0.0/24", gossipPort: 7946, rpcPort: 7373 };
 /** Where they are deployed from. */
 export const place = { stack: "test", platform: "linux", handlerFiles, recorded } as const;
 
-/** What is wrong with a configuration; nothing where it is accepted. */
+/** The validation errors of a configuration; empty if it is valid. */
 export function faultsOf(
   values: Record<string, string>,
   where: typeof place | object = {},

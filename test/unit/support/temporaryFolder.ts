@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 
-/** Makes a folder that is removed when the test has ended. Its path has no links. */
+/** Creates a folder that is removed after the test. Its path contains no symlinks. */
 export function temporaryFolder(prefix = "serf-test-"): string {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), prefix)));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

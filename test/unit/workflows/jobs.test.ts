@@ -8,7 +8,7 @@ import {
   type Trigger,
 } from "../../workflows/runner.ts";
 
-// Which jobs of which workflow run, and what they are given. The steps do nothing here.
+// Which jobs of each workflow run, and what they receive. The steps do nothing here.
 
 const repository = "acme/cluster";
 const secrets = { PULUMI_CONFIG_PASSPHRASE: "hush", ENGINE_SSH_KEY: "hush" };
@@ -22,7 +22,7 @@ const ofStacks = Object.fromEntries(
 interface Given {
   readonly environments?: Setup["environments"];
   readonly variables?: Readonly<Record<string, string>>;
-  /** What a step does, by a part of its JSON, such as its command. The first one counts. Default: it succeeds. */
+  /** A step's outcome, keyed by a part of its JSON, such as its command. The first match wins. Default: success. */
   readonly steps?: Readonly<Record<string, StepResult>>;
 }
 
@@ -45,7 +45,7 @@ async function run(
   };
   const setup = { repository, token: "token", variables, environments };
   const results = await runWorkflow({ folder: ".", id: 7, trigger, setup, host }, file);
-  /** Those that have run, with what has become of each that did not succeed. */
+  /** The jobs that ran, with the result of each one that did not succeed. */
   const jobs = Object.entries(results)
     .filter(([, { result }]) => result !== "skipped")
     .map(([name, { result }]) => (result === "success" ? name : `${name}: ${result}`));
@@ -81,7 +81,7 @@ const reviewed = {
 };
 
 describe("preview.yml", () => {
-  test("previews each concerned stack of an own branch, and comments", async () => {
+  test("previews each affected stack for a branch of this repository, and comments", async () => {
     const steps = concerned("dev", "prod");
     const { jobs, done } = await run("preview.yml", pullRequest(false), { steps });
     expect(jobs).toEqual(["stacks", "deployed (dev)", "deployed (prod)", "comment"]);
@@ -93,7 +93,7 @@ describe("preview.yml", () => {
   test.each([
     ["a fork's change", pullRequest(true)],
     ["Dependabot's change", { ...pullRequest(false), actor: dependabot }],
-  ])("gives %s neither secrets nor the right to write", async (_, trigger) => {
+  ])("gives %s neither secrets nor write permission", async (_, trigger) => {
     const steps = concerned("dev", "prod");
     const { jobs, done } = await run("preview.yml", trigger, { steps });
     expect(jobs).toEqual(["stacks", "fork"]);
@@ -109,19 +109,19 @@ describe("preview.yml", () => {
     expect(jobs).toEqual(["stacks", "deployed (dev): failure", "comment"]);
   });
 
-  test("does not comment without the review of a preview that ran out of time", async () => {
+  test("does not comment without the review of a preview that timed out", async () => {
     const steps = { ...concerned("dev", "prod"), "npm run preview": outOfTime };
     const { jobs } = await run("preview.yml", pullRequest(false), { steps });
     expect(jobs).toEqual(["stacks", "deployed (dev): cancelled", "deployed (prod): cancelled"]);
   });
 
-  test("previews an own branch on the runner where no backend is set up", async () => {
+  test("previews a branch of this repository on the runner if no backend is set up", async () => {
     const given = { steps: concerned("dev"), variables: {} };
     const { jobs } = await run("preview.yml", pullRequest(false), given);
     expect(jobs).toEqual(["stacks", "fork", "comment"]);
   });
 
-  test("previews nothing where no stack is concerned, and updates the comment", async () => {
+  test("previews nothing if no stack is affected, and updates the comment", async () => {
     const { jobs } = await run("preview.yml", pullRequest(false), { steps: concerned() });
     expect(jobs).toEqual(["stacks", "comment"]);
   });
@@ -157,7 +157,7 @@ describe("preview-comment.yml", () => {
     expect(refs.filter((ref) => ref !== "main")).toEqual([]);
   });
 
-  test("says nothing where the run has left no review", async () => {
+  test("posts nothing if the run left no review", async () => {
     const { done } = await run("preview-comment.yml", trigger("eve/cluster"));
     expect(done.some(({ step }) => step.run?.includes("comment.ts"))).toBe(true);
     const none = { "download-artifact": failed };
@@ -184,7 +184,7 @@ describe("deploy.yml", () => {
     );
   });
 
-  test("gives nobody but the jobs of prod what is prod's", async () => {
+  test("gives only prod's jobs access to what belongs to prod", async () => {
     const own = {
       secrets: { PULUMI_CONFIG_PASSPHRASE: "prod's own" },
       variables: { PULUMI_BACKEND_URL: "s3://prod" },
@@ -203,7 +203,7 @@ describe("deploy.yml", () => {
     ).not.toContain("prod's own");
   });
 
-  test("leaves out what the change does not concern", async () => {
+  test("skips stacks that the change does not affect", async () => {
     const steps = { ...concerned("prod"), ...reviewed };
     const { done } = await run("deploy.yml", push, { steps });
     expect(applied(done)).toEqual(["prod"]);
@@ -216,7 +216,7 @@ describe("deploy.yml", () => {
     expect(applied(done)).toEqual(["dev"]);
   });
 
-  test.each(stacks)("stops at %s when it runs out of time there", async (last) => {
+  test.each(stacks)("stops at %s when it times out there", async (last) => {
     const steps = { [`"STACK":"${last}"`]: outOfTime, ...all };
     const { jobs, done } = await run("deploy.yml", push, { steps });
     expect(jobs.at(-1)).toBe(`${last} / apply: cancelled`);
@@ -230,7 +230,7 @@ describe("deploy.yml", () => {
     expect(applied(done)).toEqual([]);
   });
 
-  test("does nothing where no backend is set up, or no stack is concerned", async () => {
+  test("does nothing if no backend is set up, or no stack is affected", async () => {
     expect((await run("deploy.yml", push, { variables: {} })).jobs).toEqual([]);
     const { jobs } = await run("deploy.yml", push, { steps: concerned() });
     expect(jobs).toEqual(["reviewed"]);
@@ -244,20 +244,20 @@ describe("deploy.yml", () => {
     inputs: { stack: "staging" },
   });
 
-  test("by hand makes a plan for one stack and applies that", async () => {
+  test("a manual run creates a plan for one stack and applies it", async () => {
     const { jobs, done } = await run("deploy.yml", byHand("refs/heads/main"));
     expect(jobs).toEqual(["by-hand / plan", "by-hand / apply"]);
     expect(done.flatMap(({ step }) => step.with["run-id"] ?? [])).toEqual(["7"]);
   });
 
-  test("by hand deploys no other branch", async () => {
+  test("a manual run deploys no other branch", async () => {
     expect((await run("deploy.yml", byHand("refs/heads/mine"))).jobs).toEqual([]);
   });
 
   test.each([
     ["fails", failed, "failure"],
     ["runs out of time", outOfTime, "cancelled"],
-  ])("by hand applies nothing when the plan %s", async (_, result, plan) => {
+  ])("a manual run applies nothing when the plan %s", async (_, result, plan) => {
     const steps = { "npm run preview": result };
     const { jobs } = await run("deploy.yml", byHand("refs/heads/main"), { steps });
     expect(jobs).toEqual([`by-hand / plan: ${plan}`]);
@@ -265,7 +265,7 @@ describe("deploy.yml", () => {
 });
 
 describe("drift.yml", () => {
-  test("looks at each stack, also after one that failed", async () => {
+  test("checks every stack, even after one has failed", async () => {
     const steps = { "npm run --silent drift": failed };
     const { jobs, done } = await run("drift.yml", nightly, { steps });
     expect(jobs).toEqual(stacks.map((stack) => `drift (${stack}): failure`));
@@ -327,7 +327,7 @@ describe("prune.yml", () => {
     endedReviews: { isDone: true, outputs: { "pull-requests": list } },
   });
 
-  test("takes down the stacks that no pull request asks for, then those that are too old", async () => {
+  test("destroys the stacks that no pull request needs, then the expired ones", async () => {
     const steps = { ...ended("[5,12]"), "npm stop": failed };
     const { jobs, done } = await run("prune.yml", nightly, { environments, steps });
     const down = [5, 12].map((number) => `down (${number}) / down: failure`);
@@ -336,7 +336,7 @@ describe("prune.yml", () => {
     expect(stopped.map(({ step }) => step.env["STACK"])).toEqual(["pr-5", "pr-12"]);
   });
 
-  test("takes down only those that are too old where all others are asked for", async () => {
+  test("destroys only expired stacks if all others are needed", async () => {
     const { jobs } = await run("prune.yml", nightly, { environments, steps: ended("[]") });
     expect(jobs).toEqual(["ended", "outlived"]);
   });

@@ -7,8 +7,9 @@ import { run } from "../../../lib/host/run.ts";
 import { Machine, sshKey } from "../../workflows/machine.ts";
 import { type Host, runWorkflow } from "../../workflows/runner.ts";
 
-// The steps with which a plan reaches a roll-out, carried out with artifacts that somebody with a branch has made. An artifact
-// is an archive with any files: https://docs.github.com/en/actions/concepts/workflows-and-actions/workflow-artifacts
+// Runs the steps that pass a plan to a rollout, using artifacts created by someone who can push a branch. An artifact
+// is an archive of arbitrary files:
+// https://docs.github.com/en/actions/concepts/workflows-and-actions/workflow-artifacts
 
 const origin = mkdtempSync(join(tmpdir(), "serf-origin-"));
 const stolen = `${origin}-stolen`;
@@ -97,7 +98,7 @@ test.each([
   ],
   ["none", plan(), "belongs to no pull request"],
   ["nothing", "{}", "is not a plan that `npm run preview` has saved"],
-])("a plan of %s is refused before the engine's key is there", async (_, text, sentence) => {
+])("a plan of %s is rejected before the engine's key is available", async (_, text, sentence) => {
   pack("plan-prod.json", text);
   const { applied, log } = await rollOut();
   expect(applied).toBeUndefined();
@@ -118,7 +119,7 @@ test("a workflow that names no pull request, as before, gets its plan", async ()
   expect((await rollOut({})).applied).toBe(plan());
 });
 
-test("a preview on GitHub notes of which pull request its plan is", async () => {
+test("a preview on GitHub records which pull request its plan belongs to", async () => {
   const { proposedChange } = await import("../../../lib/review/preview.ts");
   const event = join(machine.folder, "payload.json");
   writeFileSync(

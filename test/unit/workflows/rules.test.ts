@@ -21,7 +21,7 @@ const unknownToLinter = /^unexpected key "queue" for "concurrency" section/;
 
 test("actionlint finds nothing", async () => {
   const faults: string[] = [];
-  // One after the other: all at once would each load it.
+  // Sequentially, since parallel runs would each load it.
   for (const file of files) {
     const found = await runLint(read(file), file);
     const known = found.filter(({ message }) => !unknownToLinter.test(message));
@@ -121,7 +121,7 @@ const breaks: Readonly<Record<RuleName, readonly Break[]>> = {
 };
 
 describe.each(Object.keys(rules) as RuleName[])("the rule that %s", (rule) => {
-  test.each(breaks[rule])("finds a fault in %s: %s → %s", (file, before, after) => {
+  test.each(breaks[rule])("finds an error in %s: %s → %s", (file, before, after) => {
     const text = read(file);
     const broken = text.replace(before, after);
     expect(broken).not.toBe(text);

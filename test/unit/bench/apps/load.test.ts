@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Load } from "../../../bench/apps/load.ts";
 
-test("a request fails that has no whole answer, but not one on a connection that a server has kept and closes", async () => {
+test("a request fails on an incomplete response, but not when the server closes a keep-alive connection", async () => {
   let status = 200;
   const server = createServer((_, response) => {
     setTimeout(() => response.writeHead(status).end("ok"), 1);
@@ -21,7 +21,7 @@ test("a request fails that has no whole answer, but not one on a connection that
   expect(Object.keys(failures)).toEqual(["503"]);
 });
 
-test("nor does a request fail that is given a kept connection in the moment in which that closes", async () => {
+test("a request does not fail when it is assigned a keep-alive connection just as that closes", async () => {
   const server = createServer((_, response) => response.end("ok")).listen(0, "127.0.0.1");
   await once(server, "listening");
   // On a busy machine the client can lose the CPU right here, after it has taken the connection from its pool.

@@ -10,7 +10,7 @@ const read = (name: string) => readFileSync(`test/bench/results/${name}`, "utf8"
 const results = JSON.parse(read("results.json")) as Results;
 const apps = JSON.parse(read("apps.json")) as Parameters<typeof renderApps>[0];
 
-test("what is published are the reports of the published figures", () => {
+test("the published reports match the published figures", () => {
   expect(renderMarkdown(results)).toBe(read("results.md"));
   expect(renderSvg(results)).toBe(read("up.svg"));
   expect(renderApps(apps)).toBe(read("apps.md"));

@@ -22,7 +22,7 @@ const sources = new Map([
   ["test/unit/names.test.ts", 'isProgram("index.ts")'],
 ]);
 
-test("a file depends on what it imports, in a cycle and in a comment as well", () => {
+test("a file depends on its imports, including cyclic ones and those in comments", () => {
   const all = dependenciesOf(sources);
   expect([...all.get("lib/a.ts")!].sort()).toEqual([
     ...["lib/a.ts", "lib/b.ts", "lib/c.mjs", "lib/d.ts"],
@@ -36,7 +36,7 @@ test.each([
   ["docs/a.md", ["test/unit/other.test.ts"]],
   ["index.ts", ["test/unit/index.test.ts"]],
   ["test/unit/lib/a.test.ts", ["test/unit/lib/a.test.ts"]],
-])("a change of %s reaches the tests that import it, start it or read it", (file, reached) => {
+])("a change to %s selects the tests that import, start or read it", (file, reached) => {
   expect(testsOf([file], sources)).toEqual([...always, ...reached]);
 });
 

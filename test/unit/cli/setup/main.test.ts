@@ -5,7 +5,7 @@ import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";
 import { messageOf } from "../../../../cli/setup/main.ts";
 
-test("a command finishes its work when the reader of its output has gone", async () => {
+test("a command finishes its work when its output pipe is closed", async () => {
   const program = `
     import { setTimeout } from "node:timers/promises";
     import { main } from ${JSON.stringify(resolve("cli/setup/main.ts"))};

@@ -72,7 +72,7 @@ test("all packages are installed, even kinds that the environment excludes, and 
   }
 });
 
-test("packages that want a newer Node.js are installed by this one, which does not run them", () => {
+test("packages that require a newer Node.js are installed by the current one, which does not run them", () => {
   writeJson("developing/package.json", {
     name: "developing",
     version: "1.0.0",
@@ -124,7 +124,7 @@ test("packages older than in the lock file are replaced", () => {
   expect(list).toContain('"version": "2.0.0"');
 });
 
-test("a program ends when npm is told to end", async () => {
+test("a program exits when npm is terminated", async () => {
   const program = "process.once('SIGTERM', () => process.exit()); setInterval(() => {}, 1000);";
   writeFileSync(join(dir, "program.mjs"), `${program} console.log("pid", process.pid);`);
   npm({}, "ci", "--ignore-scripts");

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { expect, test } from "vitest";
 import { shellExports } from "../../../../cli/setup/shellExports.ts";
 
-test("a shell gets what setup has added, with any characters, and keeps its own path", () => {
+test("a shell gets the variables that setup added, with any characters, and keeps its own path", () => {
   const before = { PATH: "/npm/bin:/bin", PULUMI_CONFIG_PASSPHRASE: "the user's secret" };
   const folder = "/it's a $folder `here`";
   const added = { PULUMI_HOME: folder, SERF_RUNTIME_IMAGE: "base:1", BUILDX_BUILDER: undefined };

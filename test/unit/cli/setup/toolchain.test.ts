@@ -12,7 +12,7 @@ beforeEach(() => {
   home = temporaryFolder();
 });
 
-/** What Node.js has compiled, so that a command starts faster. */
+/** Node.js's compile cache, so that a command starts faster. */
 const compiled = resolve("node_modules/.cache/check/programs");
 
 /** The environment of a machine that has only Node.js, where nothing is to be installed. */
@@ -21,7 +21,7 @@ function bareMachine(more: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return { ...own, NODE_COMPILE_CACHE: compiled, ...more };
 }
 
-/** What a command that fails there says. */
+/** The error output of a command that fails there. */
 function refusal(command: string, more: NodeJS.ProcessEnv = {}): string {
   const [name, ...args] = command.split(" ");
   const options = { env: bareMachine(more), encoding: "utf8" } as const;
@@ -56,7 +56,7 @@ test.each([
   expect(readdirSync(home)).toEqual([]);
 });
 
-test("an engine without its client is not taken for a missing engine", async () => {
+test("a missing client is not mistaken for a missing engine", async () => {
   const engine = await FakeEngine.start();
   engine.answers = {
     "GET /v1.41/version": { body: '{"Version":"29.0.0"}' },

@@ -38,7 +38,7 @@ function check(outputs: Outputs, present: string, backend = "file:///states", is
   return refuseOtherEngine({ ...noState, stack: "dev", env, settings, resources }, isSure);
 }
 
-test("a stack is destroyed only on its engine, whatever address or certificates that has", async () => {
+test("a stack is destroyed only on its own engine, whatever that engine's address or certificates", async () => {
   const host = process.env["DOCKER_HOST"]!;
   expect(await check({ host }, "another")).toBe(false);
   expect(engine.asked).toEqual([]);
@@ -50,7 +50,7 @@ test("a stack is destroyed only on its engine, whatever address or certificates 
   );
 });
 
-test("a state that other machines use is not emptied where nothing of it is, unless the user is sure", async () => {
+test("a shared state is not emptied on a machine that has none of its objects, unless the user confirms", async () => {
   const here = { host: process.env["DOCKER_HOST"]! };
   expect(await check(here, "own", "s3://states")).toBe(false);
   await expect(check(here, "another", "s3://states")).rejects.toThrow(

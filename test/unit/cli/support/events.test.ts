@@ -18,7 +18,7 @@ const member = {
 const other = { name: "b", address: "172.30.0.3", status: "alive", tags: {} } as const;
 const user = { type: "user", name: "deploy", payload: Buffer.from("1.2.3\n"), lamport: 9 } as const;
 
-test("an event is one line for people, whatever names and payloads contain", () => {
+test("an event is one human-readable line, whatever its name and payload contain", () => {
   const lineOf = (event: SerfEvent) => eventLine(event, time);
   expect(lineOf({ type: "member-join", members: [member, other] })).toBe(
     "03:04:05.006  member-join    a 172.30.0.2 role=seed, b 172.30.0.3",

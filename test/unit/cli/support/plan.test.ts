@@ -11,7 +11,7 @@ beforeEach(() => {
   file = join(temporaryFolder(), "plan.json");
 });
 
-test("a plan keeps what Pulumi wrote, and fits only what it was made from", async () => {
+test("a plan keeps Pulumi's output, and only matches the inputs it was created from", async () => {
   writeFileSync(file, '{"manifest":{"version":"3"},"resourcePlans":{}}');
   await addOrigin(file, origin);
   expect(JSON.parse(readFileSync(file, "utf8"))).toMatchObject({ manifest: { version: "3" } });
@@ -23,7 +23,7 @@ test("a plan keeps what Pulumi wrote, and fits only what it was made from", asyn
 });
 
 test.each(["{}", "", "[]", "null", '{"manifest":{}}', "no JSON"])(
-  "a file with %j is no plan",
+  "a file with %j is not a plan",
   async (text) => {
     writeFileSync(file, text);
     await expect(checkPlan(file, origin)).rejects.toThrow(

@@ -61,7 +61,7 @@ test.each([
   expect(ageText(seconds)).toBe(text);
 });
 
-test("only stacks that have outlived their ttl are taken down, if their state is here", () => {
+test("only stacks whose ttl has expired are destroyed, if their state is here", () => {
   const { expired, skipped, faults } = planPruning(stacks);
   expect(expired.map(({ name }) => name)).toEqual(["pr-12"]);
   expect(skipped).toEqual([
@@ -76,9 +76,9 @@ test("only stacks that have outlived their ttl are taken down, if their state is
   );
 });
 
-test("stacks are taken down one after the other, and a signal leaves the others alone", async () => {
+test("stacks are destroyed one at a time, and a signal skips the rest", async () => {
   const run = (name: string) => {
-    // As Ctrl-C, which each process of a terminal gets.
+    // Like Ctrl-C, which is sent to every process of a terminal.
     if (name === "two") process.emit("SIGINT");
     return Promise.resolve(name === "one" ? 0 : 130);
   };

@@ -42,7 +42,7 @@ function released(stack: string, host?: string): RecordedResource[] {
 }
 
 test.each(["ip", "engines"])(
-  "what is in containers is not read by Pulumi, and no Swarm is asked (%s)",
+  "Pulumi does not read container contents, and no Swarm is queried (%s)",
   async (stack) => {
     expect(await refreshOptions(released(stack))).toEqual([]);
     expect(fake.asked).toEqual([]);
@@ -56,7 +56,7 @@ test("services are read through the manager that this process uses", async () =>
   expect(await refreshOptions(lost)).toEqual(["--refresh", "--run-program"]);
 });
 
-test("the state gets the engine's present address, by which Pulumi and the commands delete", async () => {
+test("the state gets the engine's current address, which Pulumi and the commands use for deletion", async () => {
   const here = process.env["DOCKER_HOST"]!;
   const former = { DOCKER_HOST: "tcp://10.0.0.5:2376", DOCKER_TLS_VERIFY: "1", SERF_OWN: "kept" };
   const noTls = { DOCKER_TLS_VERIFY: "", DOCKER_TLS: "", DOCKER_CERT_PATH: "" };

@@ -15,13 +15,13 @@ async function rollBack(group: string, others: object = {}) {
   return declared;
 }
 
-test("an app gets the image of the former version in a rollback, by what still names it", async () => {
+test("a rollback gives an app the previous version's image, by a reference that still resolves", async () => {
   const declared = await rollBack("web");
   expect(ofType(declared, types.image)["web-app"]!.inputs["name"]).toBe("site@sha256:1");
   expect(labelsIn(ofType(declared, types.container)["web-1-app"]!)["serf.app"]).toBe("site:1");
 });
 
-test("the clock of jobs keeps its own image in a rollback of a group that is called clock", async () => {
+test("the job scheduler keeps its own image when a group named clock is rolled back", async () => {
   const nightly = { count: 1, app: { image: "report", schedule: "0 3 * * *" } };
   const declared = await rollBack("clock", { nightly });
   const images = ofType(declared, types.image);

@@ -79,12 +79,12 @@ test("services use the provider's login, and those of earlier versions keep thei
     );
     return new Set(own.map(({ name }) => name));
   };
-  // The provider would show it to the registry of any image.
+  // The provider would send it to the registry of any image.
   expect(await deployWith("s3cret")).toEqual(new Set(["seed", "serf-test-app-1-app", "joiner"]));
   expect(await deployWith("newer")).toEqual(new Set(["registry-login"]));
 });
 
-test("an app's files are configurations, and without limits it has no empty ones, at which the provider would end", async () => {
+test("an app's files become configs, and an app without limits omits empty ones, which would crash the provider", async () => {
   const app = { image: "nginx:1.29", files: { "/serve": "./examples/web/serve" } };
   const groups = JSON.stringify({ web: { count: 1, app } });
   const { declared } = await deploy({
@@ -97,7 +97,7 @@ test("an app's files are configurations, and without limits it has no empty ones
   expect(taskSpec).not.toHaveProperty("resources");
 });
 
-test("the members of its group say where it answers, and its gate waits for it alone", async () => {
+test("its group's members advertise its address, and its readiness wait covers only this app", async () => {
   const { declared } = await deploy({ config });
   const services = told(declared, "formation")["services"] as { tags: object }[];
   expect(services.map(({ tags }) => tags)).toContainEqual({ role: "web", app: "web.internal:80" });
@@ -120,7 +120,7 @@ test("each node has a balancer at its own ports", async () => {
   });
 });
 
-test("its check is asked by the `up` itself, and then by the balancers if there are any", async () => {
+test("its health check is run by the `up` itself, and then by the balancers if there are any", async () => {
   const { declared } = await deploy({ config });
   expect(told(declared, "web-app-trial")).toMatchObject({
     isBalanced: false,
@@ -136,7 +136,7 @@ test("its check is asked by the `up` itself, and then by the balancers if there 
   });
 });
 
-test("an app comes after those that it needs, and reads its secrets into variables", async () => {
+test("an app starts after its dependencies, and reads its secrets into variables", async () => {
   const app = { image: "nginx:1.29", port: 80 };
   const groups = JSON.stringify({
     web: {

@@ -26,13 +26,13 @@ test("two balancers publish nothing but their statistics, and each port has a co
   expect(published("balancer-port-443")).toMatchObject([{ external: 443, ip: "127.0.0.1" }]);
 });
 
-test("a balancer alone has its ports itself", async () => {
+test("a single balancer publishes its own ports", async () => {
   const declared = await containers({ port: 80 });
   expect(ports(declared)).toEqual({});
   expect(declared["balancer-1"]!.inputs["ports"]).toMatchObject([{ external: 80 }]);
 });
 
-test("an added app and another number of connections change nothing of the ports that there are", async () => {
+test("adding an app or changing the connection limit leaves existing ports unchanged", async () => {
   const before = ports(await containers({ count: 2, port: 80 }, { web, db: db(5432) }));
   const after = ports(
     await containers(

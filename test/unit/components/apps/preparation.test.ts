@@ -35,7 +35,7 @@ test("one of several engines gets an instance's volumes from a command, with the
   });
 });
 
-test("on a single engine only Pulumi creates them, and a process runs only to look for a shell", async () => {
+test("on a single engine only Pulumi creates them, and a process runs only to check for a shell", async () => {
   const { declared } = await deploy({ config: { groups } });
   expect(told(declared, "db-app-preparation")).toMatchObject({ volumes: [], needsShell: false });
   expect(commandOf(declared, "db-app-preparation")!.inputs["create"]).toBeUndefined();

@@ -51,7 +51,7 @@ describe("the app of a group", () => {
     expect(commands.indexOf("release")).toBeGreaterThan(commands.indexOf("convergence"));
   });
 
-  test("takes over in one release with all others, once the cluster has formed", async () => {
+  test("switches traffic in one release with all other apps, once the cluster has formed", async () => {
     const two = JSON.stringify({
       web: { count: 2, app: { image: "nginx:1.29", port: 80, check: "/" } },
       worker: { count: 1, app: { image: "busybox", startTimeout: 5 } },
@@ -154,14 +154,14 @@ describe("the app of a group", () => {
     });
     expect(JSON.stringify(inputs["uploads"])).toContain("/run/secrets/database");
     expect(JSON.stringify({ ...inputs, uploads: undefined })).not.toContain("s3cret");
-    // The image is known, but no engine says what it runs.
+    // The image is known, but no engine reports its command.
     engine.isReachable = false;
     const state = stateOf([[types.image, "web-app", { imageId: "sha256:0123" }]]);
     const preview = await deploy({ config, state, preview: true });
     expect(appsIn(preview.declared)["web-1-app"]!.inputs["command"]).toEqual(["serve"]);
   });
 
-  test("waits for the apps that it needs, if they can be asked on its network", async () => {
+  test("waits for its dependencies if they are reachable on its network", async () => {
     const image = "nginx:1.29";
     const all = {
       web: { count: 1, app: { image, after: ["db", "worker", "hidden"], command: ["serve"] } },
@@ -206,7 +206,7 @@ describe("the app of a group", () => {
     ]);
   });
 
-  test("is built from a folder anywhere, and a state that has the image does not change with the folder's place", async () => {
+  test("is built from any folder, and moving the folder does not change a state that has the image", async () => {
     const folder = mkdtempSync(join(tmpdir(), "serf-web-"));
     writeFileSync(join(folder, "Dockerfile"), "FROM scratch\n");
     const build = { context: folder, target: "web", args: { N: "1" } };
@@ -237,7 +237,7 @@ describe("the app of a group", () => {
   });
 });
 
-test("an app with a schedule has one container, which only the clock starts, after the release of the others", async () => {
+test("a scheduled app has one container, which only the scheduler starts, after the other apps are released", async () => {
   const schedule = "0 3 * * 1-5";
   const job = { image: "report", schedule, timeZone: "Europe/Berlin", runTimeout: 60 };
   const all = {

@@ -5,7 +5,7 @@ import { labelsIn, ofType, stateOf, types } from "../../support/mocks.ts";
 import { deploy, deployWatched, engine } from "../../support/program.ts";
 import { emptyInventory } from "../../support/inventory.ts";
 
-/** @param generation that of the lease on the engine, which the state has lost. */
+/** @param generation the generation of the ownership record on the engine, which is missing from the state. */
 async function leaseOf(config: Record<string, string>, generation?: string) {
   vi.stubEnv("PULUMI_BACKEND_URL", "s3://states");
   const found = { ...(generation && { "serf.generation": generation }) };
@@ -25,7 +25,7 @@ const common = {
   "serf.ports": "7946,7373",
 };
 
-test("a lease is a volume whose labels say who has the stack, for how long if it ends, and its ports", async () => {
+test("an ownership record is a volume whose labels hold the stack's owner, its ttl if any, and its ports", async () => {
   const lease = await leaseOf({ ttl: "8h" }, "2");
   expect(lease).toEqual({ ...common, "serf.ttl": "8h", "serf.generation": "2" });
   expect(await leaseOf({})).toEqual(common);

@@ -13,7 +13,7 @@ test("a map that is not known yet stays a map", async () => {
   expect(values).toEqual({ tags: { [unknownString]: unknownString } });
 });
 
-describe("a sentence says what is allowed in the place of", () => {
+describe("an error says what is allowed instead of", () => {
   const refusal = async (args: object) => {
     const error: unknown = await resolveArgs({ ...args }).catch((error: unknown) => error);
     return (error as Error).message;
@@ -26,7 +26,7 @@ describe("a sentence says what is allowed in the place of", () => {
     );
   });
 
-  test("a secret that would not stay one", async () => {
+  test("a secret that would be exposed", async () => {
     const app = { environment: { TOKEN: pulumi.secret("abc") } };
     expect(await refusal({ groups: { web: { app } } })).toBe(
       "groups.web.app.environment.TOKEN is a secret, but it would be in plain text on the engine; put it into secrets, " +

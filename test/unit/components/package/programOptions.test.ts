@@ -6,13 +6,13 @@ const urn = "urn:pulumi:test::shop::serf:index:SerfCluster::app";
 const moved = urn.replace("serf:index", "x:y:Site$serf:index");
 const state = [{ urn, type: "serf:index:SerfCluster" }];
 
-/** What is said of a cluster with these aliases while the state has one at `urn`. */
+/** The error for a cluster with these aliases while the state has a cluster at `urn`. */
 const declare = (own: string, aliases: readonly string[] = []) => {
   const resource = { urn: pulumi.output(own), __aliases: aliases.map((one) => pulumi.output(one)) };
   return refuseMoved(resource as unknown as pulumi.Resource, own.split("::").at(-1)!, state);
 };
 
-test("options that would not do what they say are refused", () => {
+test("options that would not work as expected are rejected", () => {
   expect(() => refuseOptions({ retainOnDelete: true })).toThrow(
     "the option retainOnDelete is true, here or for a parent, allowed is false",
   );

@@ -20,7 +20,7 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-test("a cluster tells the program its members, its seed and its network", async () => {
+test("a cluster exposes its members, its seed and its network to the program", async () => {
   const { outputs } = await one({ subnet: "10.9.0.0/24", gossipPort: 7946 });
   expect(outputs).toEqual([
     {
@@ -37,7 +37,7 @@ test("a cluster tells the program its members, its seed and its network", async 
   expect(Object.keys(outputs[0]!)).toEqual(Object.keys(properties));
 });
 
-test("a program can go on from a cluster: to its apps, its balancer and its groups", async () => {
+test("a cluster exposes its apps, its balancer and its groups to the program", async () => {
   const web = { count: 1, app: { image: "web:1", port: 80 } };
   const api = { count: 1, app: { container: "backend", port: 8000, path: "/api" } };
   const worker = { count: 1, app: { image: "worker:1" } };
@@ -73,7 +73,7 @@ test("the names of all its resources begin with its own", async () => {
   ]);
 });
 
-test("no stand-alone stack's agent on this host is taken for a former one of its own", async () => {
+test("a stand-alone stack's agent on this host is not mistaken for the cluster's previous agent", async () => {
   for (const hostAgent of [true, false]) {
     const { declared } = await one({ hostAgent });
     expect(JSON.stringify(declared)).not.toContain(".serf/host");
@@ -108,7 +108,7 @@ test("the gossip key may be an output of another resource, and is a secret", asy
 });
 
 test.each([false, true])(
-  "outputs of other resources may be what does not decide which resources exist; not known yet: %s",
+  "outputs of other resources are allowed where they do not determine which resources exist; unknown: %s",
   async (preview) => {
     const declared: Declared[] = [];
     const program = async () => {
@@ -194,7 +194,7 @@ describe("the engine", () => {
   });
 });
 
-test("the docker client gets the logins of its provider, and its user hears of sshOpts", async () => {
+test("the docker client gets the provider's logins, and the user is warned about sshOpts", async () => {
   const registryAuth = ["one", "two"].map((name) => ({
     address: `${name}.example`,
     username: name,

@@ -26,7 +26,7 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-describe("an engine that does not answer", () => {
+describe("an unreachable engine", () => {
   test.each([
     ["DOCKER_HOST", undefined],
     ["dockerHost", "unix:///nonexistent/docker.sock"],
@@ -56,7 +56,7 @@ test("an offline preview does not contact the engine, and does not warn", async 
   await expect(isReachable(false)).rejects.toThrow(pulumi.RunError);
 });
 
-test("an engine that answers is reached", async () => {
+test("a responding engine counts as reachable", async () => {
   const fake = await FakeEngine.start();
   try {
     fake.answers = {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { claimGossipPort } from "../../../../components/stack/portClaims.ts";
 import { offlineEngine } from "../../../../lib/cluster/preflight/offline.ts";
 
-test("two clusters of a program cannot have a port of one engine", () => {
+test("two clusters in a program cannot share a port on one engine", () => {
   const run = {};
   const declare = (name: string, gossipPort: string, host?: string) => {
     const configuration = { values: { gossipPort }, isSecret: () => false, faults: [] };
@@ -12,7 +12,7 @@ test("two clusters of a program cannot have a port of one engine", () => {
   declare("one", "7946");
   declare("elsewhere", "7946", "tcp://there.example:2375");
   declare("chosen", "auto");
-  // Machines that do not exist yet look the same to a preview.
+  // A preview cannot distinguish machines that do not exist yet.
   declare("east", "7946", offlineEngine);
   declare("west", "7946", offlineEngine);
   expect(() => declare("two", "7946")).toThrow(

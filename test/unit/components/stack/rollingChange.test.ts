@@ -17,7 +17,7 @@ const moment = () => new Promise((resolve) => setTimeout(resolve, 1));
 /** What a member's replacement does. */
 type Fate = "comes up" | "ends again and again" | "never answers";
 
-/** A simulated cluster whose members are replaced when their turn comes. */
+/** A simulated cluster whose members are replaced in their rollout slots. */
 class FakeCluster {
   /** The members that were taken down, in order. */
   readonly taken: string[] = [];
@@ -28,7 +28,7 @@ class FakeCluster {
   readonly #names: readonly string[];
   readonly #broken: ReadonlySet<string>;
 
-  /** @param broken members that do not answer until they are replaced. */
+  /** @param broken members that are unresponsive until they are replaced. */
   constructor(
     names: readonly string[],
     {
@@ -77,7 +77,7 @@ class FakeCluster {
     return { present, looks: [...this.#up].map((viewer) => ({ viewer, seen })) };
   }
 
-  /** Creates and replaces members as Pulumi does, each when its turn has come. */
+  /** Creates and replaces members as Pulumi does, each in its rollout slot. */
   play(change: RollingChange, { fresh, replaced }: ChangedMembers): void {
     for (const name of fresh) void this.#make(change, name);
     for (const name of replaced.flat()) {
@@ -132,7 +132,7 @@ afterEach(() => {
 });
 
 describe("a rolling change", () => {
-  test("does not look at the cluster when no member is replaced", async () => {
+  test("does not inspect the cluster when no member is replaced", async () => {
     const members = { fresh: ["a"], replaced: [[]] };
     await begin(1, members, new FakeCluster(names, { absent: ["a"] })).run();
     expect(watch).not.toHaveBeenCalled();

@@ -4,7 +4,7 @@ import { connect, createOnce, refusal, secondsToWait } from "../../../../github/
 import type { Refusal } from "./repository.ts";
 import { startGitHub } from "./server.ts";
 
-/** Asks for a pull request that is refused like this, with seconds that take a millisecond. */
+/** Requests a pull request that is refused this way, with each second shortened to a millisecond. */
 async function askFor(...refusals: readonly Refusal[]) {
   const github = await startGitHub();
   github.pullRequests.set(1, { number: 1 });
@@ -36,7 +36,7 @@ describe("a request is repeated", () => {
   });
 });
 
-describe("a request that is given up says what to do", () => {
+describe("an abandoned request says what to do", () => {
   const permission = "`pull-requests: read`";
 
   test.each([
@@ -59,7 +59,7 @@ describe("a request that is given up says what to do", () => {
     });
   });
 
-  test("after three repetitions, and when the rate limit lasts", async () => {
+  test("after three retries, and when the rate limit persists", async () => {
     const { answer } = await askFor(...Array<Refusal>(4).fill({ status: 503 }));
     expect(answer).toMatch(/\(503, Refused\): run this again later\.$/);
     const reset = String(Math.ceil(Date.now() / 1000) + 3600);

@@ -36,7 +36,7 @@ Stack \`dev\` differs from what is declared in 1 place.
 Found by [this run](https://github.com/acme/serf/actions/runs/1).`);
   });
 
-  test("has nothing that notifies or breaks the table", () => {
+  test("contains nothing that mentions users or breaks the table", () => {
     const odd = { ...row, what: "container @octocat\n<b>|", found: "[x](y)" };
     const body = driftBody("dev", [odd]);
     expect(body).toContain(

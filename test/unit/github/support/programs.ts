@@ -6,17 +6,17 @@ import { expect } from "vitest";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 import type { GitHub } from "./repository.ts";
 
-/** What Node.js has compiled, so that a start takes a third of the time. */
+/** Node.js's compile cache, which cuts startup time to a third. */
 const cache = resolve("node_modules/.cache/check/programs");
 
-/** How a program ended. */
+/** The result of a program that has exited. */
 export interface Ended {
   readonly code: number;
   readonly out: string;
   readonly err: string;
 }
 
-/** The one sentence with which a program has ended instead of a result. */
+/** The one-line error that a program printed instead of a result. */
 export function complaint({ code, out, err }: Ended, expected = 1): string {
   expect([code, out]).toEqual([expected, ""]);
   expect(err).toMatch(/^.+\n$/);
@@ -62,7 +62,7 @@ export function execute(
   });
 }
 
-/** Writes a file that ends with the test. */
+/** Writes a file that is removed after the test. */
 export function written(name: string, text: string): string {
   const path = join(temporaryFolder(), name);
   writeFileSync(path, text);

@@ -15,16 +15,16 @@ export interface StoredIssue {
   readonly pull_request?: object;
 }
 
-/** An answer that takes the place of the usual one. */
+/** A response that replaces the usual one. */
 export interface Refusal {
   readonly status: number;
   readonly message?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Whether the request is carried out all the same. */
+  /** Whether the request is still processed. */
   readonly isDone?: boolean;
 }
 
-/** What the repository has, and what has been asked of it. */
+/** The repository's contents, and the requests it has received. */
 export class GitHub {
   /** The owner of the token. */
   readonly login = "github-actions[bot]";
@@ -54,7 +54,7 @@ export class GitHub {
     return comments;
   }
 
-  /** Makes somebody's comment. */
+  /** Creates a comment by some user. */
   addComment(number: number, body: string, login = this.login): StoredComment {
     const comment = { id: number * 1000 + this.commentsOf(number).length, body, user: { login } };
     this.commentsOf(number).push(comment);

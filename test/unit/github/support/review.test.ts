@@ -26,7 +26,7 @@ function comment(reviews: readonly Review[], parts: Partial<CommentParts> = {}):
   return commentOf({ reviews, writtenFor: undefined, commit, runUrl, ...parts });
 }
 
-/** What is published of a stack's review below its verdict. */
+/** The published part of a stack's review below its verdict. */
 const published = (stack: string) =>
   `The table of ${stack}.\n\n<details><summary>All changes</summary>\n\nThe list of ${stack}.\n\n</details>`;
 

@@ -11,7 +11,7 @@ afterAll(() => {
   for (const stop of started.splice(0)) stop();
 });
 
-/** Starts a server that ends with the tests of the file. */
+/** Starts a server that is stopped after the file's tests. */
 export async function startGitHub(): Promise<GitHub> {
   const github = new GitHub();
   const server = createServer((request, response) => {
@@ -58,7 +58,7 @@ async function answer(github: GitHub, request: IncomingMessage, response: Server
   return reply(200, isNamed ? { total_count: data.length, workflow_runs: part } : part, headers);
 }
 
-/** What is sent back, by request: a list by pages, and for undefined that there is no such thing. */
+/** The response for each request. Lists are paginated, and undefined means not found. */
 const answers: Readonly<Record<string, (github: GitHub, sent: Sent, part: string) => unknown>> = {
   "POST /graphql": ({ login }) => ({ data: { viewer: { login } } }),
   "GET REPO/pulls/(\\d+)": (github, _, number) => github.pullRequests.get(Number(number)),
@@ -76,7 +76,7 @@ const answers: Readonly<Record<string, (github: GitHub, sent: Sent, part: string
     const comment = [...comments.values()].flat().find((one) => one.id === Number(id));
     return comment && Object.assign(comment, { body });
   },
-  // The newest first, as long as nobody asks for another order.
+  // Newest first, unless another order is requested.
   "GET REPO/issues": ({ issues }, { state = "open", labels = "" }) =>
     issues
       .filter((one) => state === "all" || one.state === state)

@@ -14,7 +14,7 @@ test("the deployed stacks of this project", () => {
   expect(deployedStacks(readdirSync("."))).toEqual(all);
 });
 
-test("stacks are in the order in which they get a change", () => {
+test("stacks are in rollout order", () => {
   expect(inRolloutOrder(["west", "prod", "east", "dev"])).toEqual(["dev", "prod", "east", "west"]);
 });
 
@@ -38,7 +38,7 @@ test.each([
   ],
   [[".prettierrc.json", ".ci/run", "github/comment.ts", "cli/development/check.ts"], []],
   [[], []],
-])("a change of %j concerns %j", (changed, stacks) => {
+])("a change to %j affects %j", (changed, stacks) => {
   expect(affectedStacks(files, changed)).toEqual({ stacks, removed: [] });
 });
 
@@ -46,11 +46,11 @@ test.each([
   ...["index.ts", "Pulumi.yaml", "package-lock.json", "docker/README.md", "docker/handlers/reload"],
   ...["cli/setup/tools/versions.ts", "cli/preview.ts", "policy/index.ts"],
   ...["a-new-folder/a.ts", "a-new-file", "docs.ts"],
-])("a change of %s concerns all stacks", (file) => {
+])("a change to %s affects all stacks", (file) => {
   expect(affectedStacks(files, [file]).stacks).toEqual(all);
 });
 
-test("a removed stack's file names the stack and concerns no other", () => {
+test("a removed stack's file names the stack and affects no other", () => {
   const changed = ["Pulumi.edge.yaml", "Pulumi.dev.yaml"];
   expect(affectedStacks(files, changed)).toEqual({ stacks: ["dev"], removed: ["edge"] });
 });

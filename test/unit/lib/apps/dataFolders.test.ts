@@ -3,7 +3,7 @@ import { dataFolders, migrateAnonymousVolumes } from "../../../../lib/apps/dataF
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { recordedInstance } from "../../../../lib/apps/recorded.ts";
 
-/** What the engine answers, by the path. */
+/** The engine's responses, by path. */
 const answers = vi.hoisted((): Record<string, unknown> => ({}));
 
 vi.mock("../../../../lib/docker/api.ts", async (original) => {
@@ -67,7 +67,7 @@ test("a folder with data has a volume that outlives its containers; temporary on
   expect((await folders("new", { data })).mounts).toEqual([]);
 });
 
-test("the data of a container that has no named volume there goes on", async () => {
+test("data in a container's anonymous volume is carried over", async () => {
   answers["/containers/old/json"] = { Mounts: [{ Destination: data, Name: anonymous }] };
   expect(await folders("new", { files: "/var/lib/postgresql" }, {})).toEqual({
     mounts: [{ path: data, name: anonymous }],
@@ -83,14 +83,14 @@ test("a new volume must not hide it, since the engine would delete the old one",
   );
 });
 
-test("an image that keeps its data elsewhere gets the folder of the former one as well", async () => {
+test("an image that keeps its data elsewhere also gets the previous image's data folder", async () => {
   answers["/images/new/json"] = image("/var/lib/postgresql");
   const before = { [data]: ofImage, "/set": `${prefix}-files` };
   expect((await folders("new", {}, before)).mounts).toEqual([
     { path: "/var/lib/postgresql", name: `${prefix}-var-lib-postgresql` },
     { path: data, name: ofImage },
   ]);
-  // Nor may a volume of the settings take its place.
+  // Nor may a configured volume replace it.
   expect((await folders("new", { data }, before)).losses.join()).toContain(
     `in the volume ${ofImage}. To keep the data, set \`volumes: { var-lib-postgresql-data: ${data} }\``,
   );
@@ -103,7 +103,7 @@ test("a volume with the name of its folder leaves that folder when it moves or i
   expect((await folders("new", {}, before, { x: "/x" })).mounts).toEqual([]);
 });
 
-test("data in a volume that the settings do not name any more goes on, but a later state would not find it", async () => {
+test("a volume that was removed from the settings stays in use, but a later state would not find it", async () => {
   const own = `${prefix}-data`;
   expect(await folders("new", {}, { [data]: own })).toEqual({
     mounts: [{ path: data, name: own }],
@@ -124,7 +124,7 @@ test("data in a volume that the settings do not name any more goes on, but a lat
   });
 });
 
-test("data that nothing can copy any more is not removed, and the message says how to save it", async () => {
+test("data that can no longer be copied is not removed, and the message says how to save it", async () => {
   const own = labelsOf("serf", "dev", "abc");
   const labels = { ...own, "serf.role": "app", "serf.member": "serf-dev-db-1" };
   const db = { Id: "old", Names: ["/serf-dev-db-1-app"], State: "running", Labels: labels };

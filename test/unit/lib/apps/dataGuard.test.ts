@@ -18,7 +18,7 @@ const instance: InstanceData = {
   stored: [],
 };
 
-test("a refusal names the data and both ways out", () => {
+test("a refusal names the data and both remedies", () => {
   const previous = [{ path: "/var/lib/mysql", name: nameOf("db"), isDeclared: true }];
   const declared = mountsOf({ data: "/var/lib/mysql" });
   expect(dataLosses({ ...instance, previous, declared })).toEqual([
@@ -40,7 +40,7 @@ test("an instance cannot leave the engine with its data", () => {
   expect(dataLosses({ ...moving, detached: { db: "/data" } })).toEqual([]);
 });
 
-test("after a stop, a volume of an older version must not be passed over for an empty one", () => {
+test("after a stop, an older version's volume must not be skipped in favour of an empty one", () => {
   const stopped = { ...instance, stored: [{ name: nameOf("db"), path: undefined }] };
   const image = { folders: ["/data"], mounts: mountsOf({ data: "/data" }) };
   expect(dataLosses(stopped, image).join()).toContain("`volumes: { db: /data }`");
@@ -58,7 +58,7 @@ test.each([
 });
 
 test.each([1, 2, 3, 4, 5])(
-  "whatever is accepted leaves each folder its data or moves it along (seed %i)",
+  "every accepted change keeps or moves each folder's data (seed %i)",
   (seed) => {
     const random = randomNumbers(seed);
     const paths = ["/a", "/b", "/c"];
@@ -89,7 +89,7 @@ test.each([1, 2, 3, 4, 5])(
         counts.refused++;
         continue;
       }
-      // What the refusals advise is enough.
+      // Following the advice in the errors is enough.
       const advice = losses.map((loss) =>
         /detachedVolumes: \{ (\w+): (\S+) \}/.exec(loss)!.slice(1),
       );

@@ -42,7 +42,7 @@ function runBehind(variables: Readonly<Record<string, string>>, ...program: stri
   return execFileSync(file!, [...args, ...program], { encoding: "utf8", stdio: "pipe" });
 }
 
-test("each text arrives unchanged", () => {
+test("each string arrives unchanged", () => {
   const random = randomNumbers(1);
   const parts = [
     ...["\n", "'", '"', "$HOME", "`id`", "\\", "\\n", " ", "*", "é", ".", "a", "$(id)", "%"],
@@ -60,18 +60,18 @@ test("each text arrives unchanged", () => {
   expect(JSON.parse(runBehind(variables, process.execPath, "-e", print, ...names))).toEqual(texts);
 });
 
-test("the program gets its arguments as they are, and takes the place of the shell", () => {
+test("the program gets its arguments unchanged, and replaces the shell", () => {
   writeFileSync(join(folder, "token"), "one");
   const print = `console.log(process.ppid === ${process.pid}, process.argv.slice(1), process.env.TOKEN)`;
   const output = runBehind({ TOKEN: "token" }, process.execPath, "-e", print, "a  b", "$TOKEN");
   expect(output).toBe("true [ 'a  b', '$TOKEN' ] one\n");
 });
 
-test("without a text the program does not start, and the message names the setting", () => {
+test("the program does not start if a secret is missing, and the message names the setting", () => {
   expect(() => runBehind({ TOKEN: "missing" }, "echo", "started")).toThrow(/missing/);
 });
 
-test("the program starts when the other app answers, which its log says", async () => {
+test("the program starts when the other app is ready, and logs this", async () => {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as { readonly port: number };
@@ -98,7 +98,7 @@ test("an instance that waits can be stopped", async () => {
   expect(await once(waiting, "exit")).toEqual([143, null]);
 });
 
-test("a program beside the app gets its variables, and waits for nobody", () => {
+test("a program run next to the app gets its variables, and does not wait for other apps", () => {
   const [waiting, reading] = [
     waitEntrypoint([{ host: "db", port: 5432 }]),
     secretsEntrypoint({ TOKEN: "token" }),

@@ -18,7 +18,7 @@ test.each([
   },
 );
 
-test("the end of a log has the error, and only the first frame of its stack", () => {
+test("a log's tail has the error, and only the first frame of its stack trace", () => {
   const frames = Array.from({ length: 20 }, (_, index) => `    at f${index} (node:internal:1:2)`);
   const log = ["Error: Cannot find module 'pg'", ...frames, "Node.js v24"].join("\n");
   expect(withoutStackFrames(log)).toBe(

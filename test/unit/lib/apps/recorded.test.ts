@@ -29,7 +29,7 @@ const declared = {
   files: new Map([["/run/secrets/token", "one"]]),
 };
 
-test("a container that Pulumi started goes on as long as nothing of it changes", () => {
+test("a container that Pulumi started keeps running as long as it is unchanged", () => {
   expect(isUnchangedLegacy(recordedInstance(outputs), declared)).toBe(true);
 });
 
@@ -51,7 +51,7 @@ test("the volumes of a container are known by their folders", () => {
   expect(recordedInstance(outputs).volumes).toEqual(new Map([["/data", "serf-dev-web-1-data"]]));
 });
 
-test("Pulumi looks for an image again when its tag names another one", () => {
+test("Pulumi looks an image up again when its tag points to another image", () => {
   const pulled = recordedImage({ imageId: "sha256:01", repoDigest: "nginx@sha256:aa" });
   const named = (id: string, isPulled = false) => ({ id, isPulled });
   expect(pullTriggers(undefined, named("sha256:aa"))).toEqual([]);

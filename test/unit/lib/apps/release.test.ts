@@ -3,8 +3,8 @@ import { release } from "../../../../lib/apps/release.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { type App, type Apps, Killed, Model } from "./release/model.ts";
 
-// A walk through releases against a model of an engine and its balancer. What must hold is checked after each thing that a
-// release does there.
+// A random walk through releases against a model of an engine and its balancer. The invariants are checked after each
+// operation of a release.
 
 /** Only the errors that the model has caused are outcomes; any other one fails the test. */
 function outcomeOf(error: unknown): "killed" | "interrupted" | "refused" {
@@ -58,7 +58,7 @@ function walk(seed: number): void {
           ),
         ),
       );
-      // A candidate of an earlier release has to pass its check again.
+      // A candidate from an earlier release must pass its health check again.
       const candidates = upgraded
         .flatMap(({ instances }) => instances)
         .filter((one) => !one.isReleased);
@@ -90,7 +90,7 @@ function walk(seed: number): void {
         () => "done" as const,
         outcomeOf,
       );
-      // A violation that the release has caught, or hidden behind another error, counts as well.
+      // A violation also counts if the release caught it or masked it with another error.
       expect(model.violations).toEqual([]);
       outcomes.add(outcome);
       const canSucceed =
@@ -123,7 +123,7 @@ function walk(seed: number): void {
         }
         for (const [name, versions] of before) {
           if (model.recordedGroups.includes(name)) continue;
-          // A killed release may have ended a container and not started its successor. Either may answer now.
+          // A killed release may have stopped a container without starting its successor. Either may be serving now.
           const hasVolumes = [...model.containers.values()].some(
             ({ place, volumes }) => place.startsWith(`${name}-`) && volumes.length > 0,
           );
@@ -144,10 +144,10 @@ function walk(seed: number): void {
   });
 }
 
-describe("one version answers, no two containers have the same data, and a failure changes only healthy apps with volumes", () => {
+describe("one version serves, no two containers share data, and a failure changes only healthy apps with volumes", () => {
   for (let seed = 1; seed <= 40; seed++) walk(seed);
 
-  test("the walks have met every outcome", () => {
+  test("the walks cover every outcome", () => {
     expect([...allOutcomes].sort()).toEqual(["done", "interrupted", "kept", "killed", "refused"]);
   });
 });

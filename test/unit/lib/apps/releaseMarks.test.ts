@@ -10,7 +10,7 @@ test("the marks say which containers are released, and which are not", () => {
   ]);
 });
 
-test("a file that is missing, cut off at any place or of another shape has no marks", () => {
+test("a missing, truncated or malformed file has no marks", () => {
   const cutOff = Array.from({ length: file.length }, (_, length) => file.slice(0, length));
   for (const text of [undefined, ...cutOff, "null", "true", '"text"', '{"first":"true"}']) {
     expect(parseMarks(text).size, text).toBe(0);

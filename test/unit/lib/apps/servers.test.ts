@@ -8,7 +8,7 @@ const columns = [
 
 const answer = (...rows: string[]) => `# ${columns.join(",")},\n${rows.join(",\n")},\n\n`;
 
-test("instances of the cluster and members with an app are told apart by their names", () => {
+test("the cluster's instances and members with an app are distinguished by name", () => {
   const rows = [
     "web,web-1:0123456789ab:80,0,2,UP,7,L7OK,200,OK,Layer7 check passed,10.0.0.9:80,1,4",
     "own,agent-1_10.0.0.8:81,1,2,no check,0,,,,,10.0.0.8:81",
@@ -51,12 +51,12 @@ test.each([
   expect(found).toMatchObject({ status: "down", check, address: "10.0.0.9" });
 });
 
-test("one that is removed gets no requests any more", () => {
+test("a removed server gets no more requests", () => {
   const [found] = parseServers(answer("web,web-1_10.0.0.9:80,0,1,MAINT,0,,,,,10.0.0.9:80"));
   expect(found).toMatchObject({ status: "drain", check: "" });
 });
 
-test("several balancers have the requests of an instance together, which is down if one cannot reach it", () => {
+test("an instance's requests are summed across balancers, and it is down if any balancer cannot reach it", () => {
   const rows = ["UP,0,L7OK,200,,", "DOWN,0,L4TOUT,,,Layer4 timeout"];
   const answers = rows.map((row) => parseServers(answer(`web,web-1:a:80,2,1,${row},10.0.0.9:80`)));
   const [one] = answers[0]!;
@@ -70,7 +70,7 @@ test("a balancer without servers has none", () => {
   expect(parseServers(`# ${columns.join(",")},\n`)).toEqual([]);
 });
 
-test("the fullest port says whether another client has to wait", () => {
+test("the busiest port determines whether another client has to wait", () => {
   const rows = ["stats_in,FRONTEND,1,2000", "http_in,FRONTEND,2000,2000", "db_tcp,FRONTEND,7,2000"];
   const answer = `# pxname,svname,scur,slim,\n${rows.join(",\n")},\n\n`;
   expect(parseConnections(answer)).toEqual({ open: 2000, most: 2000 });

@@ -19,7 +19,7 @@ const three = { web: image("3") };
 const four = { web: image("4") };
 
 describe("the versions of a site", () => {
-  test("are the present one and two former ones", () => {
+  test("are the current version and the two previous ones", () => {
     expect(lastVersions(four, [three, two, one])).toEqual([four, three, two]);
   });
 
@@ -27,30 +27,30 @@ describe("the versions of a site", () => {
     expect(lastVersions(two, [two, one])).toEqual([two, one]);
   });
 
-  test("change places when the site goes back, so that it can go forth again", () => {
+  test("are swapped in a rollback, so that the site can roll forward again", () => {
     const back = lastVersions(one, [two, one]);
     expect(back).toEqual([one, two]);
     expect(previousVersion(back)).toEqual(two);
   });
 
-  test("remember that the cluster has pulled an image, which the engine had when the site went back", () => {
+  test("remember that the cluster pulled an image that the engine already had at the rollback", () => {
     const pulled = { web: image("1", true) };
     expect(lastVersions(one, [two, pulled])).toEqual([pulled, two]);
   });
 });
 
-test("a rollback leaves apps alone that there were not before", () => {
+test("a rollback skips apps that did not exist before", () => {
   const now = { web: image("2"), api: image("5") };
   expect(previousVersion([now, one])).toEqual({ web: image("1"), api: image("5") });
   expect(previousVersion([now])).toBeUndefined();
   expect(previousVersion([])).toBeUndefined();
-  // The release that has added or taken out an app has changed no image.
+  // The release that added or removed an app did not change any image.
   const added = lastVersions(now, [{ web: image("2") }, one]);
   expect(added).toEqual([now, one]);
   expect(previousVersion(lastVersions({ web: image("2") }, added))).toEqual(one);
 });
 
-test("a release knows what one has printed that wrote down no versions", () => {
+test("a release can read the output of a release that recorded no versions", () => {
   const checks = { web: { port: 80 }, versions: null };
   expect(readRecord(JSON.stringify(checks))).toEqual({ checks, versions: [] });
   expect(readRecord("")).toEqual({ checks: undefined, versions: [] });
@@ -68,7 +68,7 @@ test("the record on the engine counts if Pulumi has missed its release", () => {
   }
 });
 
-test("a version keeps the settings with which it came, so that a rollback notices others", () => {
+test("a version keeps the settings it was released with, so that a rollback detects changes", () => {
   const withSpec = (reference: string, spec: string) => ({ web: { ...image(reference), spec } });
   const running = (spec: string) => {
     const labels = { "serf.role": "app", "serf.group": "web", "serf.spec": spec };
@@ -82,7 +82,7 @@ test("a version keeps the settings with which it came, so that a rollback notice
   expect(reconfiguredGroups(one, running("b"))).toEqual([]);
 });
 
-test("a release also knows the engines that have been taken out and answer", async () => {
+test("a release also includes removed engines that are still reachable", async () => {
   const fake = await FakeEngine.start();
   const host = process.env["DOCKER_HOST"]!;
   fake.answers = { "GET /v1.41/version": { body: '{"Version":"20.10.24"}' } };

@@ -175,7 +175,7 @@ describe("containerStream", () => {
   });
 });
 
-test("a list of images is read again if the removal of one disturbs it, but not for ever", async () => {
+test("the image list is read again if a concurrent removal breaks it, but not indefinitely", async () => {
   const message = "rpc error: code = NotFound desc = content digest sha256:0c: not found";
   const disturbed = { status: 500, body: JSON.stringify({ message }) };
   const list = () => engine({ method: "GET", path: "/images/json" });

@@ -68,7 +68,7 @@ test("an SSH connection that the engine has closed while it was idle is not used
   expect(await versionAt("ssh://idle.example")).toBe("20.10");
   server!.closeAllConnections();
   await expect.poll(() => existsSync(exited), { timeout: 30_000 }).toBe(true);
-  // This process hears of the exit a moment later.
+  // This process is notified of the exit a moment later.
   await pause(1000);
   expect(await pingEngine(10_000)).toBe("20.10");
 });

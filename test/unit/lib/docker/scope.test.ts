@@ -15,7 +15,7 @@ const [a, b] = [
   { name: "b", host: "unix:///run/b.sock" },
 ];
 
-test("work on an engine uses it, also after it has waited", async () => {
+test("work scoped to an engine uses that engine, also after an await", async () => {
   const found = await onEach([a, b], async () => {
     await pause(1);
     return [chosenEngine(), currentEnvironment()["DOCKER_CERT_PATH"]];
@@ -26,7 +26,7 @@ test("work on an engine uses it, also after it has waited", async () => {
   ]);
 });
 
-test("without an engine it is that of the process, also within other work", async () => {
+test("work without an engine uses the process's engine, also when nested in other work", async () => {
   expect(currentEngine()).toBe(undefined);
   expect(currentEnvironment()).toBe(process.env);
   expect(onEngine(a, () => onEngine(undefined, currentEngine))).toBe(undefined);
@@ -44,7 +44,7 @@ test("a cluster's engine takes precedence over the environment's, and leaves tha
   expect(chosenEngine()?.host).toBe("tcp://environment.example:2375");
 });
 
-test("an engine is taken out when neither its name nor its address is listed", () => {
+test("an engine counts as removed when neither its name nor its address is listed", () => {
   const c = { name: "c", host: "tcp://c:2375" };
   expect(removedFrom([a, b, c], [a, b])).toEqual([c]);
   expect(removedFrom([a, b], [a, b, c])).toEqual([]);

@@ -14,7 +14,7 @@ const answer = (body: unknown, status = 200) => ({ status, body: JSON.stringify(
 const noLeader = answer({ message: "The swarm does not have a leader." }, 500);
 const nodes = "GET /v1.41/nodes";
 
-/** Whether the engine is a manager, as it says also without a leader. */
+/** Whether the engine is a manager, which it reports even without a leader. */
 const isManager = (ControlAvailable: boolean) => ({
   "GET /v1.41/info": answer({ Swarm: { LocalNodeState: "active", ControlAvailable } }),
 });
@@ -27,7 +27,7 @@ test("the next leader is waited for", async () => {
   expect(fake.asked.map(({ request }) => request)).toEqual([nodes, "GET /v1.41/info", nodes]);
 });
 
-test("an engine that is no manager is not waited for", async () => {
+test("an engine that is not a manager is not waited for", async () => {
   const message = "This node is not a swarm manager.";
   fake.answers = { ...isManager(false), [nodes]: answer({ message }, 503) };
   await expect(requireLeader()).rejects.toThrow(
@@ -35,7 +35,7 @@ test("an engine that is no manager is not waited for", async () => {
   );
 });
 
-test("a task looks like the container that it has on its node", async () => {
+test("a task is represented like its container on its node", async () => {
   const labels = labelsOf("serf", "demo");
   const filter = query({ filters: { label: ["serf.project=serf", "serf.stack=demo"] } });
   const own = { "serf.role": "app", "serf.group": "web" };

@@ -44,7 +44,7 @@ test.each([
   expect(isSameBackend(one, other)).toBe(isSame);
 });
 
-test("a state that is gone is another organization's or account's, where the backend's name does not tell", () => {
+test("a missing state may belong to another organization or account if the backend's name does not identify one", () => {
   for (const backend of ["s3://states/serf", "gs://states", "file://one/state#7"]) {
     expect(isStateLost(backend, backend)).toBe(true);
   }
@@ -72,12 +72,12 @@ test.each([
 
 const { PATH } = process.env;
 
-test("the user is who has caused a workflow, else this machine's", () => {
+test("the user is whoever triggered the workflow, otherwise the local user", () => {
   expect(currentUser({ GITHUB_ACTOR: "anna" }, "runner")).toBe("anna");
   expect(currentUser({}, "anna")).toBe("anna");
 });
 
-test("root is the person behind it, as far as that shows", () => {
+test("root is resolved to the invoking user where possible", () => {
   const git = { GIT_CONFIG_COUNT: "1", GIT_CONFIG_KEY_0: "user.name", GIT_CONFIG_VALUE_0: "Berta" };
   expect(currentUser({ PATH, ...git, SUDO_USER: "anna" }, "root")).toBe("anna");
   expect(currentUser({ PATH, ...git, SUDO_USER: "root" }, "root")).toBe("Berta");

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 
 const module = pathToFileURL(resolve("lib/host/foreground.mjs")).href;
 
-/** Says when it can be signalled, and exits with 10 plus the number of signals. */
+/** Reports when it is ready for signals, and exits with 10 plus the number of signals. */
 const counting = `
   let received = 0;
   const count = () => setTimeout(() => process.exit(10 + received), 300, received++);
@@ -35,7 +35,7 @@ async function received(signal: (pid: number) => void): Promise<number> {
 }
 
 test.skipIf(process.platform === "win32")(
-  "a program without a terminal gets each request to end once",
+  "a program without a terminal receives each termination signal once",
   async () => {
     const alone = received((pid) => process.kill(pid, "SIGTERM"));
     const group = received((pid) => process.kill(-pid, "SIGINT"));

@@ -35,7 +35,7 @@ test.each([
   "> [!CAUTION]\n> All 5 members are down at the same time. `maxUnavailable` lets them.",
   "| member | what happens |\n| --- | --- |\n| serf-dev-joiner-1 | joins |",
   "### Stack `dev`\n\nResources: 2 to create & 3 to update.",
-])("what a review is made of stays as it is: %s", (text) => {
+])("a review's own markup is left unchanged: %s", (text) => {
   expect(inert(text)).toBe(text);
 });
 

@@ -24,7 +24,7 @@ function link(from: string, to: string): void {
   symlinkSync(to, join(folder, from));
 }
 
-/** Where the system gets by a path. */
+/** The location that a path resolves to. */
 const reached = (start: string, path = "") => realpathSync.native(`${start}/${path}`);
 
 test("a package of the workspace has it: the path does not have its version", () => {

@@ -10,7 +10,7 @@ import { failedReview } from "../../../../lib/review/markdown.ts";
 import { formatMembers } from "../../../../lib/serf/members.ts";
 import { randomNumbers } from "../../../support/random.ts";
 
-// Whoever writes a name, a tag or a log may use any characters. What is printed of them is read back here.
+// Names, tags and logs may contain any characters. These tests parse their printed form.
 
 test.each([
   ["a colour", "\u001b[31mred", "\\u001b[31mred"],
@@ -22,7 +22,7 @@ test.each([
   expect(onOneLine(text)).toBe(expected);
 });
 
-test("lines stay lines, and signs of all languages what they are", () => {
+test("line breaks and the characters of all languages are preserved", () => {
   const text = "größe\t→ 日本語\n⚠️ שלום\n";
   expect(printable(text)).toBe(text);
   expect(printable("a\r\nb")).toBe("a\nb");
@@ -34,7 +34,7 @@ test("a log has no colours, and none of its lines looks like a message", () => {
   );
 });
 
-/** What acts on a terminal, or on a table and a Markdown text, among plain signs. */
+/** Characters that affect a terminal, a table or Markdown, mixed with plain ones. */
 const pieces = [
   ...Array.from(
     "abz09-_=,.:;/\\|`*~#@<>[]()!&\"'{}%$ \n\r\t\0\b\u001b\u007f\u0085\u009b\u00a0\u00ad",
@@ -63,7 +63,7 @@ function textsOf(seed: number): () => string {
   return () => Array.from({ length: Math.floor(random() * 12) }, piece).join("");
 }
 
-/** What a terminal shows as it is: no line of these does anything but say something. */
+/** Text that a terminal displays literally, without side effects. */
 function expectHarmless(text: string): void {
   expect(text).not.toMatch(/(?!\n)\p{Cc}|\p{Bidi_Control}|[\u2028\u2029]/u);
 }
@@ -85,7 +85,7 @@ describe("whatever others write", () => {
   test("a table has the rows and columns that it was given", () => {
     for (const seed of seeds) {
       const next = textsOf(seed);
-      // With a backslash of its own a name could look escaped, which misleads nobody.
+      // A name with its own backslash could look escaped, which is harmless.
       const word = () => `m${next().replaceAll("\\", "")}`;
       const members = Array.from({ length: 3 }, () => ({
         name: word().trimEnd(),
@@ -108,7 +108,7 @@ describe("whatever others write", () => {
     }
   });
 
-  test("a message, an event and the status have only the lines that they are made of", () => {
+  test("no extra lines can be injected into a message, an event or the status", () => {
     for (const seed of seeds) {
       const next = textsOf(seed);
       expectHarmless(printable(next()).replaceAll("\t", ""));
@@ -141,7 +141,7 @@ describe("whatever others write", () => {
     }
   });
 
-  test("JSON still means the same", () => {
+  test("JSON keeps its meaning", () => {
     for (const seed of seeds) {
       const value = { text: textsOf(seed)() };
       const text = printable(JSON.stringify(value));
@@ -150,7 +150,7 @@ describe("whatever others write", () => {
     }
   });
 
-  test("a table and a list in Markdown have no parts of their own", async () => {
+  test("no markup can be injected into a Markdown table or list", async () => {
     for (const seed of seeds) {
       const next = textsOf(seed);
       const cells = [["a", "b"], ...Array.from({ length: 3 }, () => [`x${next()}`, `y${next()}`])];
@@ -163,7 +163,7 @@ describe("whatever others write", () => {
     }
   });
 
-  test("an issue and a comment have no parts of their own", async () => {
+  test("no markup can be injected into an issue or a comment", async () => {
     const shapeOf = async (text: string) =>
       (await read(text)).children!.map(({ type, children = [] }) => [type, children.length > 0]);
     const row = { declared: "running", found: "removed", side: "engine" };

@@ -18,7 +18,7 @@ test("routes are destinations with prefixes", () => {
   expect(routesIn("")).toEqual([]);
 });
 
-test("ports are those of listening sockets, of IPv6 as well, or of all", () => {
+test("lists the ports of listening sockets, including IPv6, or of all sockets", () => {
   expect(portsIn(sockets, tcpListen)).toEqual([23000, 22]);
   expect(portsIn(sockets)).toEqual([23000, 34677, 22]);
   expect(portsIn("")).toEqual([]);

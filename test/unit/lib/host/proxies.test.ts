@@ -46,7 +46,7 @@ describe("downloads", () => {
 
   afterEach(() => void server.close());
 
-  /** Fetches a text in a separate process, as commands do. */
+  /** Fetches text in a separate process, as the commands do. */
   async function fetched(url: string, variable: string): Promise<string> {
     const { port } = server.address() as AddressInfo;
     const named = { [variable]: `http://127.0.0.1:${port}` };

@@ -16,7 +16,7 @@ test.each([
   expect(parsePulumiArguments(line.split(" "))).toEqual({ operation, planFile });
 });
 
-test("an `up` is never taken for a refresh or a destroy, whatever its options are called", () => {
+test("an `up` is never mistaken for a refresh or a destroy, whatever its options are called", () => {
   const random = randomNumbers(1);
   const words = ["-s", "--stack", "-m", "--plan", "refresh", "destroy", "down", "", "constructor"];
   for (let round = 0; round < 500; round++) {

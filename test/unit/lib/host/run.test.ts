@@ -33,7 +33,7 @@ test("forEachParallel starts nothing after an error, and finishes what is runnin
   expect(ended).toEqual([2]);
 });
 
-test("the first answer is that of the first who has one; if nobody answers, the last says why", async () => {
+test("the first successful answer is returned; if all fail, the last error is reported", async () => {
   const asked: string[] = [];
   const ask = (one: string) => {
     asked.push(one);

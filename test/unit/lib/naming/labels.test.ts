@@ -9,17 +9,17 @@ const found = (state: string | undefined, id: string, networks: readonly string[
   labels: labelsOf("serf", "dev", state),
 });
 
-test("what carries a state's identity is its own, recorded or not", () => {
+test("an object with a state's identity belongs to that state, recorded or not", () => {
   expect(owns(identified, found("own", "1"))).toBe(true);
   expect(owns(identified, found("own", "2"))).toBe(true);
 });
 
-test("what carries another identity, or none, is somebody else's, whatever its name", () => {
+test("an object with another identity, or none, is foreign, whatever its name", () => {
   expect(owns(identified, found("other", "1"))).toBe(false);
   expect(owns(identified, found(undefined, "1"))).toBe(false);
 });
 
-test("a state from before there were identities owns what it has recorded, and what is on its network", () => {
+test("a state that predates identities owns what it has recorded, and what is on its network", () => {
   expect(owns(former, found(undefined, "1"))).toBe(true);
   expect(owns(former, found(undefined, "2", ["net"]))).toBe(true);
   expect(owns(former, found(undefined, "2", ["another"]))).toBe(false);

@@ -65,7 +65,7 @@ test.each([
   ]);
 });
 
-test("the data of an app is no data of agents", () => {
+test("app data does not count as agent data", () => {
   const type = "docker:index/volume:Volume";
   const lost = {
     op: "delete",
@@ -101,7 +101,7 @@ test("an app that is a service is counted by its instances", () => {
   expect(serviceChanges(change(3, 4))).toEqual([]);
 });
 
-test("a warning says what takes the site off", () => {
+test("a warning names the change that takes the site down", () => {
   const stays = step("same", "balancer-1", "balancer", "", "");
   const ends = step("delete", "balancer-2", "balancer", "");
   expect(siteWarnings([stays, ends])).toEqual([]);

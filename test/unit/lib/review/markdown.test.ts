@@ -26,7 +26,7 @@ test.each(names.filter((name) => name !== "fault"))("%s", async (name) => {
   expect(review).not.toContain("SERF_CONFIGURATIONS");
 });
 
-test("a data volume that is deleted with the stack is loud, one that outlives it is not", () => {
+test("a data volume that is deleted with the stack is highlighted, and a retained one is not", () => {
   const step = (retainOnDelete: boolean): PreviewStep => ({
     op: "delete",
     urn: "urn:pulumi:cap::serf::serf:cluster:Storage$docker:index/volume:Volume::storage-data",
@@ -70,7 +70,7 @@ describe("a preview that failed", () => {
     expect(review).toContain('joiners is "many"');
   });
 
-  test("without a word in JSON is what Pulumi printed, and cannot end the block", () => {
+  test("without a JSON diagnostic shows Pulumi's output, which cannot close the code block", () => {
     const review = failedReview(undefined, "error: no stack\n```\n# loud", "cap");
     expect(review).toContain("````text\nno stack\n");
     expect(review.match(/^````(text)?$/gm)).toEqual(["````text", "````"]);

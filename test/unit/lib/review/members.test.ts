@@ -41,7 +41,7 @@ const host = (command: "same" | "update"): PreviewStep[] => [
 
 const memory = { what: "memory", made: "128 MiB", found: "64 MiB" };
 
-test("repairs say why, and what is down comes first", () => {
+test("repairs give a reason, and members that are down come first", () => {
   const notes = [recreationNote("b", [memory]), recreationNote("d", [agentDrift.silent])];
   const preview = {
     // The program has declared the next generation.
@@ -81,7 +81,7 @@ test("the host's agent is replaced only if the command that starts it changes", 
   expect(verdict(host("update"))).toMatch(/^1 member is replaced/);
 });
 
-test("only the notes on members that are recreated tell of drift", () => {
+test("only the notes on recreated members indicate drift", () => {
   expect(parseDriftNotes(["Destroying a.", recreationNote("a", [memory])])).toEqual(
     new Map([["a", "memory is 64 MiB instead of 128 MiB"]]),
   );

@@ -55,7 +55,7 @@ test("violations are found among the events of a real preview", () => {
   expect(violationsIn("")).toEqual([]);
 });
 
-test("a policy that reports nothing but its description is that", () => {
+test("a policy that reports only its description is shown with that description", () => {
   const event = {
     policyName: "a",
     enforcementLevel: "advisory",
@@ -67,13 +67,13 @@ test("a policy that reports nothing but its description is that", () => {
   ]);
 });
 
-test("a refusal names each policy once, and advice refuses nothing", () => {
+test("a refusal names each policy once, and advisory policies refuse nothing", () => {
   const violations = [mandatory("a", "x", "one"), mandatory("a", "y", "two"), mandatory("b", "z")];
   expect(refusal(violations)).toBe("Refused by policy: a, b. ");
   expect(refusal([advisory("a", "x")])).toBe("");
 });
 
-test("a preview that failed for something else as well is no review", () => {
+test("a preview that also failed for another reason is not a review", () => {
   const { preview, violations } = refused;
   expect(failedOnlyByPolicy(preview, violations)).toBe(true);
   const diagnostics = [...preview.diagnostics, { severity: "error", message: "no engine" }];
@@ -81,7 +81,7 @@ test("a preview that failed for something else as well is no review", () => {
   expect(failedOnlyByPolicy(preview, [advisory("a", "x")])).toBe(false);
 });
 
-test("what several resources break is said once", () => {
+test("a violation shared by several resources is reported once", () => {
   const of = (...names: string[]) => names.map((name) => mandatory("a", "x is 1.", name));
   expect(policySentences(of("j-1", "j-2"))).toEqual(["a (j-1, j-2): x is 1."]);
   expect(policySentences(of("j-1", "j-2", "j-3", "j-4"))).toEqual([

@@ -85,7 +85,7 @@ describe("members that are down at the same time", () => {
   });
 });
 
-test("services with different limits are told apart", () => {
+test("services with different limits are listed separately", () => {
   const image = update("taskSpec.containerSpec.image");
   const limited = (name: string, parallelism: number) =>
     service(name, image, { before: 9, after: 9, parallelism });
@@ -95,7 +95,7 @@ test("services with different limits are told apart", () => {
   );
 });
 
-test("services that come, are scaled or set otherwise restart nobody", () => {
+test("services that are created, scaled or reconfigured restart no members", () => {
   const verdictOf = (...steps: PreviewStep[]) => summary(...steps).verdict;
   const create: Step = { op: "create" };
   const global = { before: undefined, after: undefined };
@@ -113,14 +113,14 @@ test("services that come, are scaled or set otherwise restart nobody", () => {
   );
 });
 
-test("the end of a cluster is said once", () => {
+test("the destruction of a cluster is reported once", () => {
   const gone = (name: string) => service(name, { op: "delete" });
   expect(summary(gone("a"), gone("b")).warnings).toEqual([
     "All services are deleted: the cluster is removed.",
   ]);
 });
 
-test("more than a few services are counted, and their list ends", () => {
+test("more than a few services are counted, and their list is truncated", () => {
   const named = (step: Step, size?: Size) =>
     Array.from({ length: 120 }, (_, index) => service(`web-${index}`, step, size));
   expect(summary(service("db", same), ...named({ op: "delete" })).warnings).toEqual([

@@ -88,7 +88,7 @@ const members = ["serf-dev-seed", "monitor-1", "monitor", "a.b", "axb"].map((nam
 }));
 const others = (...guests: string[]) => withoutGuests(members, guests).map(({ name }) => name);
 
-test("guests are no members that anybody waits for", () => {
+test("guests are not expected members", () => {
   expect(others()).toHaveLength(5);
   expect(others("monitor")).not.toContain("monitor");
   expect(others("monitor")).toContain("monitor-1");
@@ -96,7 +96,7 @@ test("guests are no members that anybody waits for", () => {
   expect(others("a.b")).toContain("axb");
 });
 
-test("a name must say something", () => {
+test("a name must be meaningful", () => {
   expect(["monitor-*", "a", "*.example"].every(isGuestName)).toBe(true);
   expect(["*", "", "a b", "(x)", 7].some(isGuestName)).toBe(false);
 });

@@ -158,7 +158,7 @@ describe("secretFileIn", () => {
     expect(secretFileIn("site", [])).toMatch(/passphrase$/);
   });
 
-  test("takes no offence at a link, which is sent as one", () => {
+  test("accepts a symlink, which is sent as a symlink", () => {
     symlinkSync("../.serf/passphrase", "web/link");
     expect(secretFileIn("web", [])).toBeUndefined();
   });

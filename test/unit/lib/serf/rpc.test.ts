@@ -149,7 +149,7 @@ test("sends a query and yields its records until Serf is done", async () => {
   await rpc.close();
 });
 
-test("a query that never ends fails after a timeout", async () => {
+test("a query that never finishes times out", async () => {
   const rpc = await open({ timeout: 500 });
   const records = collect(rpc.query({ name: "x", payload, timeout: 0.05 }));
   await expect(records).rejects.toThrow(/^The agent of a did not end the query within 0\.\d+ s\.$/);
@@ -248,7 +248,7 @@ test("reports a peer with another protocol, and one that cannot be reached", asy
   );
 });
 
-test("a program as a stream ends with its input, and reports why it failed", async () => {
+test("a child process stream closes when its input ends, and reports why it failed", async () => {
   const echo = childStream("cat", []);
   echo.end("ä");
   expect(Buffer.concat(await collect(echo as AsyncIterable<Buffer>)).toString()).toBe("ä");
@@ -266,6 +266,6 @@ test.each([
   [10, 16_000],
   [999, 24_000],
   [1000, 32_000],
-])("%i members have %i ms to answer", (members, time) => {
+])("%i members have %i ms to respond", (members, time) => {
   expect(queryTime(members)).toBe(time);
 });

@@ -37,7 +37,7 @@ describe.runIf(process.platform === "linux")("a stack's agent", () => {
   const found = () => runningAgents(name)[0]!;
   const cloneOf = (dir: string) => dir.slice(0, -hostAgentDir.length - 1);
 
-  test("is found by its name, and is its stack's by its token", async () => {
+  test("is found by its name, and matched to its stack by its token", async () => {
     await start(there);
     expect(found()).toMatchObject({ dir: there, isAbandoned: false });
     expect(found().args).toContain("-bind=172.30.0.1:7946");
@@ -54,7 +54,7 @@ describe.runIf(process.platform === "linux")("a stack's agent", () => {
     expect(found()).toMatchObject({ dir: join(moved, hostAgentDir), isAbandoned: false });
   });
 
-  test("is found when its files are gone, and is its stack's if it accepts the token", async () => {
+  test("is found when its files are gone, and belongs to the stack if it accepts the token", async () => {
     await start(there);
     rmSync(cloneOf(there), { recursive: true });
     expect(await checkAgentOwnership(found(), "the token")).toBe("own");

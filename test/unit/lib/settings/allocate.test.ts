@@ -20,7 +20,7 @@ function choice(where: Partial<typeof place> | object = {}, wanted: Partial<Want
   return [subnet.cidr, gossipPort, rpcPort];
 }
 
-test("a stack's name alone decides where nothing is taken", () => {
+test("the stack's name alone decides when nothing is in use", () => {
   expect(choice()).toEqual(["10.83.6.0/24", 23006, 24006]);
   expect(choice()).toEqual(choice());
   expect(choice({ stack: "pr-13" })).toEqual(["10.83.52.0/24", 23052, 24052]);
@@ -32,12 +32,12 @@ test("stacks with similar names are spread over the pools", () => {
   expect(subnets.size).toBeGreaterThan(75);
 });
 
-test("what is taken is passed over, each value by itself", () => {
+test("values in use are skipped, each independently", () => {
   const taken = { subnets: ["10.83.6.0/25", "10.83.7.128/30"], ports: new Set([23006, 24007]) };
   expect(choice({ taken })).toEqual(["10.83.8.0/24", 23007, 24006]);
 });
 
-test("the search goes on at the beginning of the pools", () => {
+test("the search wraps around to the start of the pools", () => {
   const ports = portPools.gossipPort.filter((port) => port !== 23003);
   const subnets = ["10.83.6.0/23", "10.83.8.0/21", "10.83.16.0/20", "10.83.32.0/19"];
   const rest = ["10.83.64.0/18", "10.83.128.0/17"];
@@ -45,7 +45,7 @@ test("the search goes on at the beginning of the pools", () => {
   expect(choice({ taken })).toEqual(["10.83.0.0/24", 23003, 24006]);
 });
 
-test("with everything taken it is the stack's own place, which is then reported as taken", () => {
+test("if everything is in use, the stack's own slot is chosen and then reported as taken", () => {
   const taken = { subnets: [subnetPool], ports: new Set(Object.values(portPools).flat()) };
   expect(choice({ taken })).toEqual(choice());
 });
@@ -59,7 +59,7 @@ describe("what the state records", () => {
     expect(choice({ recorded: { rpcPort: 7373 } })).toEqual(["10.83.6.0/24", 23006, 7373]);
   });
 
-  test("gives way to what is configured", () => {
+  test("yields to configured values", () => {
     const wanted = { subnet: planSubnet("10.1.0.0/24")!, gossipPort: 1, rpcPort: 2 };
     expect(choice({ recorded }, wanted)).toEqual(["10.1.0.0/24", 1, 2]);
   });
@@ -79,7 +79,7 @@ test.each([
   expect(choice({ joiners })[0]).toBe(cidr);
 });
 
-test("the pool is none of Docker's, and of no other stack in this folder", () => {
+test("the pool overlaps neither Docker's pools nor another stack in this folder", () => {
   const others = ["172.16.0.0/12", "192.168.0.0/16", "10.213.0.0/16"];
   expect(others.filter((other) => overlaps(subnetPool, other))).toEqual([]);
 });

@@ -25,7 +25,7 @@ test("a setting that makes no sense there is refused with the reason", () => {
   expect(faults).toEqual(["protect is not an argument: Pulumi's option protect does that"]);
 });
 
-describe("beyond one engine no argument has to be given that has no choice", () => {
+describe("beyond one engine, arguments with only one valid value may be omitted", () => {
   const registry = "registry.example:5000/serf";
 
   test("the hosts' agents of services join", () => {

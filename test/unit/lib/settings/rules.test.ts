@@ -48,7 +48,7 @@ describe("settings that contradict each other", () => {
     expect(faultsOf({ ...all, gossipPort: "auto" }, { recorded: {} })).toEqual([]);
   });
 
-  test("a network that nobody reaches who could ask the app", () => {
+  test("a network from which no client could reach the app", () => {
     const faults = (app: object, more: object = {}) =>
       faultsOf({
         groups: JSON.stringify({ web: { count: 1, app: { image: "x", network: "shop", ...app } } }),
@@ -119,7 +119,7 @@ describe("pulumi:autonaming", () => {
     providers: { docker: { resources: { [container]: naming } } },
   });
 
-  test("names without a random part are refused, with the command that mends it", () => {
+  test("names without a random part are rejected, with the command that fixes it", () => {
     expect(named({ mode: "verbatim" })).toEqual([
       "pulumi:autonaming.mode is verbatim, allowed are names with a random part, since Pulumi would otherwise remove what " +
         "runs before its successor does; run `pulumi config set --path 'pulumi:autonaming.providers.docker.mode' " +
@@ -142,12 +142,12 @@ describe("pulumi:autonaming", () => {
     expect(named({ pattern: "${name}-${alphanum(4)}" })).toEqual([]);
   });
 
-  test("a cluster whose containers all have names from us may have any", () => {
+  test("a cluster may have any name if we name all its containers", () => {
     expect(named({ mode: "verbatim" }, {})).toEqual([]);
     expect(named({ mode: "verbatim" }, app({ container: "api", port: 80 }))).toEqual([]);
   });
 
-  test("services of a Swarm have none from us", () => {
+  test("Swarm services are not named by us", () => {
     const services = { swarm: "services", dockerHost: "tcp://there:2375" };
     expect(named({ mode: "verbatim" }, services).join()).toContain("pulumi:autonaming.mode");
     expect(named({ mode: "default" }, services).join()).not.toContain("pulumi:autonaming.mode");

@@ -80,7 +80,7 @@ test("limits have bounds and known names", () => {
   ]);
 });
 
-test("an empty text for handlers means none but the default", () => {
+test("an empty string for handlers means only the default handlers", () => {
   expect(parseSettings({ handlers: "" }, place).handlers).toMatchObject([{ name: "load" }]);
 });
 
@@ -133,7 +133,7 @@ test.each<[object, Record<string, string>, string]>([
 });
 
 describe("automatic values", () => {
-  test("are those of the state, and else chosen around the configured ones", () => {
+  test("come from the state, and are otherwise chosen to avoid the configured ones", () => {
     const automatic = { subnet: "auto", gossipPort: "auto", rpcPort: "auto" };
     expect(parseSettings(automatic, place)).toMatchObject({
       subnet: { cidr: "172.30.0.0/24" },
@@ -179,7 +179,7 @@ test("all errors are reported at once, also an unknown key with the known keys",
   );
 });
 
-test("a refused value is no contradiction as well", () => {
+test("an invalid value is not also reported as a conflict", () => {
   const app = (path: string) => ({ count: 1, app: { image: "nginx:1", port: 80, path } });
   const groups = { a: app("a"), b: app("b") };
   const faults = faultsOf({ balancer: '{"port":8080}', groups: JSON.stringify(groups) });

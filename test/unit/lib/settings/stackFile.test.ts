@@ -28,7 +28,7 @@ test.each([
 });
 
 test.each(["0123456789", "007", "0x10", "1_000", "1e3", "+5", "0o17", "-0"])(
-  "the text %s of an app would be changed",
+  "the string %s of an app would be changed",
   (text) => {
     const app = `{ environment: { ID: ${text} }, command: [serve, ${text}] }`;
     expect(errorsIn(file, `config:\n  serf:groups: { web: { count: 1, app: ${app} } }\n`)).toEqual(
@@ -40,7 +40,7 @@ test.each(["0123456789", "007", "0x10", "1_000", "1e3", "+5", "0o17", "-0"])(
   },
 );
 
-test("other texts and numbers are kept", () => {
+test("other strings and numbers are kept", () => {
   const app =
     '{ port: 010, environment: { A: 8080, B: -1, C: 0, D: "007", E: 12ab34, F: true, 007: x } }';
   expect(errorsIn(file, `config:\n  serf:groups: { web: { count: 1, app: ${app} } }\n`)).toEqual(
@@ -52,7 +52,7 @@ test("a stack needs no file", () => {
   expect(stackFileErrors("Pulumi.none.yaml")).toEqual([]);
 });
 
-test("the program reports the faults of the file with all others", () => {
+test("the program reports the file's errors together with all others", () => {
   const parse = () => parseSettings({ join: "x" }, { ...place, fileErrors: [fault("protect")] });
   expect(parse).toThrow(/has 2 errors:\n {2}- Pulumi\.dev\.yaml has protect .*\n {2}- join is "x"/);
 });

@@ -51,7 +51,7 @@ describe("tags", () => {
     expect(tagErrors({ v1: "", "1.2.3": "", "12ab": "", "1-2": "" })).toEqual([]);
   });
 
-  test("are refused with every fault at once", () => {
+  test("are rejected with all errors at once", () => {
     expect(tagErrors({ version: 1.1, sha: 1.234e59, zone: 7 })).toHaveLength(3);
   });
 

@@ -11,7 +11,7 @@ test("services need a registry", () => {
   ]);
 });
 
-describe("what has no meaning with services is refused with the reason, not ignored", () => {
+describe("settings that do not apply to services are rejected with the reason, not ignored", () => {
   test.each([
     [{ gossipPort: "8000" }, /^gossipPort is "8000", but swarm is services, and a service's ports/],
     [{ publishAddress: "10.0.0.1" }, /^publishAddress is "10\.0\.0\.1", .*`pulumi config rm pub/],
@@ -32,7 +32,7 @@ describe("what has no meaning with services is refused with the reason, not igno
     expect(faults[0]).toMatch(message);
   });
 
-  test("values as Pulumi.yaml declares them are no choice", () => {
+  test("defaults from Pulumi.yaml do not count as explicit choices", () => {
     const declared = {
       gossipPort: "auto",
       rpcPort: "auto",
@@ -46,7 +46,7 @@ describe("what has no meaning with services is refused with the reason, not igno
 test.each([
   ["startAfterPowerLoss", "true", "on one engine Docker starts all containers again by itself"],
   ["registry", "registry.example/serf", "one engine does not pull the image"],
-])("what has no meaning on one engine is refused as well: %s", (key, value, reason) => {
+])("settings that do not apply to a single engine are also rejected: %s", (key, value, reason) => {
   expect(faultsOf({ [key]: value })).toEqual([
     `${key} is "${value}", but neither engines nor swarm is set, and ${reason}; run \`pulumi config rm ${key}\``,
   ]);

@@ -14,7 +14,7 @@ const { unknownCheckingProxy, unknownStringValue, unknownArrayValue } = createRe
   readonly unknownArrayValue: string;
 };
 
-/** Notes a resource as the SDK shows it to a remediation. */
+/** Records a resource as the SDK passes it to a remediation. */
 function note(inputs: Readonly<Record<string, unknown>>) {
   const opts = { protect: true, ignoreChanges: ["labels"], additionalSecretOutputs: ["stdout"] };
   noteInputs.remediateResource({
@@ -27,7 +27,7 @@ function note(inputs: Readonly<Record<string, unknown>>) {
   return noted("urn");
 }
 
-test("notes inputs, and which of them are secret, at any depth", () => {
+test("records inputs, and which of them are secret, at any depth", () => {
   const stdin = new Secret('{"gossipKey":"a"}');
   const { inputs, secretInputs } = note({
     stdin,
@@ -48,7 +48,7 @@ test("notes inputs, and which of them are secret, at any depth", () => {
   expect(secretInputs).toEqual(["stdin", "envs.1", "environment"]);
 });
 
-test("notes what is not known yet, also where that is secret", () => {
+test("records unknown values, including secret ones", () => {
   const { inputs, secretInputs } = note({
     ip: unknownStringValue,
     networks: [{ name: unknownStringValue }],
@@ -74,6 +74,6 @@ test("notes the options", () => {
   });
 });
 
-test("a resource that was not noted is an error, and no resource without faults", () => {
+test("a resource that was not recorded is an error, and does not count as compliant", () => {
   expect(() => noted("another")).toThrow('Add "inputs": "remediate" to the settings');
 });

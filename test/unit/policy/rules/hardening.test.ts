@@ -77,11 +77,11 @@ test.each(Object.entries(violations))("%s", (violation, one) => {
   expect(broken(one)).toEqual([violation]);
 });
 
-test("a service without limits has none of both", () => {
+test("a service without limits has neither limit", () => {
   expect(broken(service({ task: { resources: undefined } }))).toHaveLength(2);
 });
 
-test("volumes are no folders of the host", () => {
+test("volumes are not host folders", () => {
   const driverOptions = { type: "nfs", device: ":/shared" };
   const mounts = [
     { type: "volume", source: "one", target: "/x", volumeOptions: { driverOptions } },
@@ -90,7 +90,7 @@ test("volumes are no folders of the host", () => {
   expect(broken(service({ spec: { mounts } }))).toEqual([]);
 });
 
-test("only the clock has the engine's socket, and only without a network", () => {
+test("only the scheduler mounts the engine's socket, and only without a network", () => {
   const socket = { type: "bind", source: "/var/run/docker.sock", target: "/var/run/docker.sock" };
   const labels = labelled({ "serf.role": "clock" });
   const clock = { labels, networkMode: "none", mounts: [socket] };

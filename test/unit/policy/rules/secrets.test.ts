@@ -48,7 +48,7 @@ describe("a value that is named like a secret", () => {
     ]);
   });
 
-  test("but not in an app, where `npm start` takes it as well", () => {
+  test("but not in an app, where `npm start` also accepts it", () => {
     const envs = ["POSTGRES_PASSWORD=hunter2"];
     const urn = "urn:pulumi:dev::serf::serf:cluster:App$docker:index/container:Container::db-1-app";
     expect(broken(container({ envs }, { urn }))).toEqual([]);
@@ -107,21 +107,24 @@ describe("a secret output that is not known yet", () => {
   const key = command("secrets-gossip-key", {}, { secretOutputs: ["stdout"] });
   const made = (input: string) => container({}, { sources: { [input]: [key.urn] } });
 
-  test.each(["envs", "command", "entrypoints"])("must not make %s of a container", (input) => {
-    const one = made(input);
-    expect(derivedSecrets.check([key, one], {})).toEqual([
-      { urn: one.urn, message: `${input} is made from a secret, allowed is ${where}` },
-    ]);
-  });
+  test.each(["envs", "command", "entrypoints"])(
+    "must not be used for %s of a container",
+    (input) => {
+      const one = made(input);
+      expect(derivedSecrets.check([key, one], {})).toEqual([
+        { urn: one.urn, message: `${input} is made from a secret, allowed is ${where}` },
+      ]);
+    },
+  );
 
-  test("may make its uploads; another output may make anything", () => {
+  test("may be used for its uploads; other outputs may be used anywhere", () => {
     expect(derivedSecrets.check([key, made("uploads")], {})).toEqual([]);
     const other = command("other");
     const one = container({}, { sources: { envs: [other.urn] } });
     expect(derivedSecrets.check([other, one], {})).toEqual([]);
   });
 
-  test("must not make a service's tasks or its configuration", () => {
+  test("must not be used for a service's tasks or its configuration", () => {
     const task = service({}, { sources: { taskSpec: [key.urn] } });
     const config = configuration({}, { sources: { data: [key.urn] } });
     expect(derivedSecrets.check([key, task, config], {})).toEqual([
@@ -135,7 +138,7 @@ describe("a secret output that is not known yet", () => {
     ["args", ["joiner", unknownValue]],
     ["healthcheck", { tests: ["CMD", unknownValue] }],
     ["commands", unknownValue],
-  ])("may be what makes %s of a service that names it", (part, value) => {
+  ])("may be used for %s of a service that references it", (part, value) => {
     const secret = keyring({}, { secretOutputs: ["data"] });
     const one = service({ spec: { [part]: value } });
     const message = `taskSpec.containerSpec.${part} may be made from a secret that is not known yet, allowed is ${whereServices}`;
@@ -143,7 +146,7 @@ describe("a secret output that is not known yet", () => {
     expect(derivedSecrets.check([one], {})).toEqual([]);
   });
 
-  test("a service may name secrets of the Swarm, nothing else may be made from them", () => {
+  test("a service may reference Swarm secrets, but nothing else may be derived from them", () => {
     const secret = keyring({}, { secretOutputs: ["data"] });
     const config = configuration({}, { sources: { data: [secret.urn] } });
     const one = container({}, { sources: { envs: [secret.urn] } });

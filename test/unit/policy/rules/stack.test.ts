@@ -23,7 +23,7 @@ test("by default as many as the settings allow", () => {
   expect(memberLimit.check(members(1003), {})).toHaveLength(1);
 });
 
-test("by default as many as the kernel's own neighbour table carries", () => {
+test("by default as many as the kernel's default neighbour table supports", () => {
   expect(neighbourTable.check(members(32), {})).toEqual([]);
   const [violation] = neighbourTable.check(members(33), {});
   expect(violation!.message).toContain(
@@ -31,7 +31,7 @@ test("by default as many as the kernel's own neighbour table carries", () => {
   );
 });
 
-test("a larger table carries more, whether the stack or somebody else enlarges it", () => {
+test("a larger table supports more, whether the stack or someone else enlarges it", () => {
   expect(neighbourTable.check(members(33), { entries: 2048 })).toEqual([]);
   const table = resource("serf:cluster:NeighbourTable", "table", { entries: 1056 });
   expect(neighbourTable.check([...members(33), table], {})).toEqual([]);
@@ -68,12 +68,12 @@ test("a service has as many members as replicas, one if that is not known", () =
   ]);
 });
 
-test("the neighbour tables of the nodes of a Swarm are not judged", () => {
+test("the neighbour tables of Swarm nodes are not checked", () => {
   const one = service({ mode: { replicated: { replicas: 1000 } } });
   expect(neighbourTable.check([one], {})).toEqual([]);
 });
 
-test("a stack is protected by one resource that is, and by no other", () => {
+test("a stack is protected if one of its resources is protected, and not otherwise", () => {
   const guard = (isProtected: boolean) =>
     resource("serf:cluster:Protection", "protection", {}, { isProtected });
   expect(protection.check([guard(true)], {})).toEqual([]);

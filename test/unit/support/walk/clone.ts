@@ -1,4 +1,4 @@
-/** A clone of the project, with a Pulumi in memory that runs what the program decides on an engine in memory. */
+/** A clone of the project, with an in-memory Pulumi that applies the program's decisions to an in-memory engine. */
 import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { vi } from "vitest";
@@ -19,7 +19,7 @@ import { parseSettings } from "../../../../lib/settings/settings.ts";
 import { planInput } from "../planInput.ts";
 import type { EngineModel, Kind, Thing } from "./engineModel.ts";
 
-// Whoever runs the tests may have a stack of the same name, whose agent must go on.
+// The user running the tests may have a stack of the same name, whose agent must keep running.
 vi.mock("../../../../lib/serf/process.ts", async (original) => ({
   ...(await original<object>()),
   readRunningAgent: () => undefined,
@@ -44,17 +44,17 @@ export interface State {
   resources: RecordedResource[];
 }
 
-/** The engine that has the things of a state. */
+/** The engine that holds a state's Docker objects. */
 const engines = new WeakMap<State, EngineModel>();
 
-/** What happens to an `up`; the number says how many things it makes before. */
+/** The outcome of an `up`; the number is how many objects it creates first. */
 export type Fate = { readonly kind: "done" | "failed" | "killed"; readonly made: number };
 
 export class Clone {
   joiners = 2;
   retainData = false;
   protect = false;
-  /** Whether the clone has the version from before there were identities. */
+  /** Whether the clone runs the version that predates identities. */
   isFormer = false;
   engine: EngineModel;
   backend: string;
@@ -80,9 +80,10 @@ export class Clone {
   }
 
   /**
-   * As `pulumi up`: looks, refuses what is in the way, then makes what is missing and removes what is not wanted.
+   * Simulates `pulumi up`: inspects the engine, fails on conflicts, then creates missing objects and removes unwanted
+   * ones.
    *
-   * @returns whether it has done all that.
+   * @returns whether all steps completed.
    */
   async up(fate: Fate): Promise<boolean> {
     const state = this.state ?? { backend: this.backend, resources: [] };
@@ -130,7 +131,7 @@ export class Clone {
     const [former, { state }] = [this.backend, this];
     if (state === undefined || this.states.has(backend)) return;
     this.#useBackend(state, backend);
-    // One that is refused, also because it is on another engine, ends the move.
+    // A rejected `up`, including one on another engine, aborts the move.
     const isDone = await this.up({ kind: "done", made: 0 });
     if (!isDone) this.#useBackend(state, former);
     this.states.delete(isDone ? former : backend);
@@ -144,7 +145,7 @@ export class Clone {
     state.backend = backend;
   }
 
-  /** What the program checks before it declares anything. The former version is only run on an engine without the stack. */
+  /** The program's preflight checks. The previous version only runs on an engine that does not have the stack. */
   async #isFree(owner: Owner): Promise<boolean> {
     if (this.isFormer) return this.engine.things.every(({ id }) => owner.recorded.has(id));
     const inventory = await removeUnrecorded(owner);
@@ -205,7 +206,7 @@ export class Clone {
     resources.push({ urn: "serf:cluster:Protection::protection", type: "serf:cluster:Protection" });
   }
 
-  /** In the order in which Pulumi makes them. */
+  /** In the order in which Pulumi creates them. */
   #wanted(labels: Labels): Omit<Thing, "maker">[] {
     const network = this.state!.resources.find(({ type }) => type.includes("network"))?.id;
     const thing = (kind: Kind, name: string, more: object = {}) => ({
@@ -235,7 +236,7 @@ export class Clone {
     ];
   }
 
-  /** The ID under which the state has a thing of this name. */
+  /** The ID that the state records for the object with this name. */
   #idOf({ kind, name, id }: Omit<Thing, "maker">): string {
     const recorded = this.state!.resources.find(
       ({ type, inputs }) => type.includes(kind) && inputs?.["name"] === name,
@@ -246,7 +247,7 @@ export class Clone {
   #recordOf({ kind, id, name, labels }: Omit<Thing, "maker">): RecordedResource {
     const type = `docker:index/${kind}:${kind[0]!.toUpperCase()}${kind.slice(1)}`;
     const inputs = { name, labels: labelList(labels) };
-    // A volume that was there keeps its labels.
+    // An existing volume keeps its labels.
     const found = this.engine.things.find((one) => one.kind === kind && one.name === name)!;
     const outputs = { ...inputs, id, labels: labelList(found.labels) };
     return { urn: `${type}::${name}`, type, id, inputs, outputs };

@@ -1,4 +1,4 @@
-/** An engine in memory, which knows for each object which state made it, whatever its labels say. */
+/** An in-memory engine that tracks which state created each object, regardless of its labels. */
 import { EngineError, type EngineRequest } from "../../../../lib/docker/api.ts";
 
 export type Kind = "container" | "network" | "volume";
@@ -11,13 +11,13 @@ export interface Thing {
   readonly labels: Readonly<Record<string, string>>;
   /** The network of a container. */
   readonly network?: string;
-  /** The state that made it, which no label shows. */
+  /** The state that created the object, which no label shows. */
   readonly maker: { readonly backend: string };
 }
 
 export class EngineModel {
   things: Thing[] = [];
-  /** Is asked before a thing is removed. */
+  /** Called before an object is removed. */
   readonly #removing: (thing: Thing) => void;
 
   constructor(removing: (thing: Thing) => void) {
@@ -46,17 +46,17 @@ export class EngineModel {
     return this.things.filter((one) => one.kind === kind);
   }
 
-  /** Answers the requests of the engine's API that the program sends for its inventory and for removing things. */
+  /** Serves the engine API requests that the program sends to list and remove objects. */
   answer({ method, path }: EngineRequest): unknown {
     const { pathname, searchParams } = new URL(path, "http://engine");
     const [, kind = "", id = ""] = pathname.split("/");
     if (method === "DELETE") this.remove(kind.replace(/s$/, "") as Kind, id);
-    // Agents are told to leave or to stop by POST.
+    // POST requests make agents leave or stop.
     if (method !== "GET") return undefined;
     const { label: wanted = [], network } = JSON.parse(searchParams.get("filters") ?? "{}") as {
       readonly label?: string[];
       readonly network?: string[];
-      /** Nobody but the members mounts one. */
+      /** Only members mount a volume. */
       readonly volume?: string[];
     };
     const isOn = ({ network: id }: Thing) =>

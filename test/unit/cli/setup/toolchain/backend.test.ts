@@ -44,7 +44,7 @@ test("a login counts if Pulumi is installed", async () => {
   expect(await found()).not.toHaveProperty("PULUMI_BACKEND_URL");
 });
 
-test("a token is a login to Pulumi's service, but a clone that has stacks goes on with them", async () => {
+test("a token counts as a login to Pulumi's service, but a clone with local stacks keeps using them", async () => {
   vi.stubEnv("PULUMI_ACCESS_TOKEN", "pul-0");
   expect(await found()).not.toHaveProperty("PULUMI_BACKEND_URL");
   const stacks = join(home, "own", "state", ".pulumi", "stacks", "serf");
@@ -67,7 +67,7 @@ test.each<[string, string?]>([
   expect(places["PULUMI_BACKEND_URL"]).toBe(place);
 });
 
-test("the passphrase file is relative to that folder as well", () => {
+test("the passphrase file is also relative to that folder", () => {
   const file = (path: string) =>
     absoluteBackendPaths({ INIT_CWD: "/home/me", PULUMI_CONFIG_PASSPHRASE_FILE: path });
   expect(file("./pass.txt")).toEqual({ PULUMI_CONFIG_PASSPHRASE_FILE: "/home/me/pass.txt" });

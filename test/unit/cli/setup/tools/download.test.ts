@@ -57,7 +57,7 @@ describe("download", () => {
     return readFileSync(file);
   };
 
-  /** Answers with the first part of the file, and then as the test wants. */
+  /** Sends the first part of the file, then behaves as the test specifies. */
   const begin = (response: ServerResponse, then?: () => void) => {
     response.writeHead(200, { "content-length": content.length });
     response.write(content.subarray(0, 100), then);
@@ -74,7 +74,7 @@ describe("download", () => {
     );
   });
 
-  test("retries a transfer that broke off, three times at most", async () => {
+  test("retries an interrupted transfer at most three times", async () => {
     answer = (_, response) => {
       if (requests.length > 1) response.end(content);
       else begin(response, () => response.destroy());
@@ -90,7 +90,7 @@ describe("download", () => {
     expect(requests).toHaveLength(5);
   });
 
-  test("treats a transfer that stalls as broken off", async () => {
+  test("treats a stalled transfer as interrupted", async () => {
     answer = (_, response) => {
       begin(response);
     };

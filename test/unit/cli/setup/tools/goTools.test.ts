@@ -8,7 +8,7 @@ const sizes = new Map([
   ["/b/main.go", 10],
 ]);
 
-test("a build is as far as the source that was compiled", () => {
+test("build progress is the share of source compiled", () => {
   const progress = new BuildProgress();
   progress.expect(list, (file) => sizes.get(file)!);
   expect(progress.done).toBe(0);
@@ -20,7 +20,7 @@ test("a build is as far as the source that was compiled", () => {
   expect(progress.done).toBeCloseTo(0.97);
 });
 
-test("downloads are a small part, which is over when compiling begins", () => {
+test("downloads are a small share of the progress, and complete when compiling begins", () => {
   const progress = new BuildProgress();
   for (let count = 0; count < 2000; count += 1)
     progress.take("go: downloading example.com/a v1.0.0");
@@ -29,13 +29,13 @@ test("downloads are a small part, which is over when compiling begins", () => {
   expect(progress.done).toBe(0.1);
 });
 
-test("a build with nothing left to compile has a progress as well", () => {
+test("a build with nothing left to compile still reports progress", () => {
   const progress = new BuildProgress();
   progress.expect("\n");
   expect(progress.done).toBeCloseTo(0.97);
 });
 
-test("an error is not taken for progress", () => {
+test("an error is not mistaken for progress", () => {
   expect(new BuildProgress().take("a/b.go:3:1: undefined: c")).toBe(false);
 });
 
@@ -45,16 +45,16 @@ function watch(script: string, signal = new AbortController().signal) {
   return watchGo("sh", ["-c", script], options, (line) => line.startsWith("go: downloading"));
 }
 
-test("the output is returned without what is said about the progress", async () => {
+test("the output is returned without progress lines", async () => {
   expect(await watch("echo a; echo go: downloading b >&2")).toBe("a\n");
 });
 
-test("a failure has all that is not about the progress", async () => {
+test("a failure includes all output except progress lines", async () => {
   const failure = watch("echo go: downloading b >&2; echo b.go:1: no >&2; exit 2");
   await expect(failure).rejects.toThrow(/failed \(exit code 2\).* are kept\.\nb\.go:1: no\n$/);
 });
 
-test("a build ends when its result is not wanted any more", async () => {
+test("a build is aborted when its result is no longer needed", async () => {
   const unwanted = new AbortController();
   const build = watch("exec sleep 60", unwanted.signal);
   unwanted.abort();

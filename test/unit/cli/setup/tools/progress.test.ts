@@ -29,7 +29,7 @@ describe("a task", () => {
     Object.assign(process.stderr, { isTTY, columns });
   });
 
-  /** Does a task that takes this many seconds, a quarter of which is done at each look. */
+  /** Runs a task that takes this many seconds and reports 25% progress at each poll. */
   async function work(seconds: number) {
     let part = 0;
     const task = () => new Promise((resolve) => setTimeout(resolve, seconds * 1000));

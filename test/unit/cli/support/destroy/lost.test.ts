@@ -4,7 +4,7 @@ import { Clone, type State } from "../../../support/walk/clone.ts";
 import { EngineModel } from "../../../support/walk/engineModel.ts";
 
 const running = vi.hoisted((): { clone?: Clone } => ({}));
-/** How many containers there were each time that the data of apps was copied. */
+/** The number of containers each time app data was copied. */
 const copies = vi.hoisted((): number[] => []);
 
 vi.mock("../../../../../lib/docker/api.ts", async (original) => ({
@@ -32,7 +32,7 @@ vi.mock("../../../../../cli/support/stack/stack.ts", async (original) => ({
 }));
 
 test.each(["there", "lost"])(
-  "what the engine would delete with an app is copied before, unless it is to be removed (state: %s)",
+  "data that the engine would delete with an app is copied first, unless it is to be removed (state: %s)",
   async (state) => {
     vi.spyOn(console, "log").mockReturnValue();
     const copiedByStop = async (removesAppData: boolean, retainData = false) => {

@@ -57,7 +57,7 @@ const only = (changes: Partial<Inventory>, observation: Partial<ObservedCluster>
     ({ what, declared, found: now }) => `${what}: ${declared}, ${now}`,
   );
 
-test("each thing that is missing or different is a row", () => {
+test("each missing or changed object gets a row", () => {
   const [seed, other] = found.containers;
   expect(only({ containers: [other!] })).toEqual(["container serf-test-seed: running, removed"]);
   expect(only({ containers: [{ ...seed!, id: "x" }, other!] })).toEqual([
@@ -87,7 +87,7 @@ test("each thing that is missing or different is a row", () => {
   expect(only({}, { files: new Map([...files, ["x.json", ""]]) })).toEqual([]);
 });
 
-test("of a host's agent that is a process on another machine, its member says whether it runs", () => {
+test("for a host agent process on another machine, its member status shows whether it runs", () => {
   const [seed] = whole.members!;
   const rowsWith = (status: "alive" | "failed") => {
     const members = [seed!, { ...seed!, name: "serf-test-host", status }];
@@ -121,7 +121,7 @@ test("members and keys that differ are rows, without the keys themselves", () =>
   ]);
 });
 
-test("members that an `up` has made before it failed at the gate are the stack's own", () => {
+test("members created by an `up` that failed its convergence check belong to the stack", () => {
   const [first] = whole.members!;
   const seen = (name: string, status: "alive" | "failed") => ({ ...first!, name, status });
   const rowsOf = (status: "alive" | "failed") => {

@@ -30,7 +30,7 @@ test.each([
   ["programs/converge.ts", "// another one\n", other],
   ["package-lock.json", "{}", other],
   ["Pulumi.prod.yaml", "config:\n  serf:joiners: 5\n", undefined],
-])("a plan does not fit after a change of what it was made from: %s", (file, text, fault) => {
+])("a plan no longer matches after one of its inputs changes: %s", (file, text, fault) => {
   const before = origin();
   writeFileSync(file, text);
   expect(mismatch(before, origin())).toBe(fault);

@@ -20,7 +20,7 @@ test.each([
       `    error: expected resource operations for ${urn} but none were seen`,
     ],
   ],
-])("%s is printed, and no violation", (_, lines) => {
+])("%s is printed, and is not a violation", (_, lines) => {
   expect(printed(lines)).toEqual({ lines, violation: undefined });
 });
 
@@ -43,7 +43,7 @@ test.each([
 test.each([
   "error: replace is not allowed by the plan: no steps were expected for this resource",
   "    error: resource violates plan: properties changed: ++members[{[]}]",
-])("one that names none, after which the `up` has stopped: %s", (line) => {
+])("a violation that names no resource and stopped the `up`: %s", (line) => {
   expect(printed(["Updating (dev):", line]).violation).toMatch(
     /^With the engine as it is now.* so the `up` stopped there$/,
   );

@@ -29,7 +29,7 @@ test.each([
     },
   ],
   ["load --no-json", { options: { json: false } }],
-  // Negative numbers are no options.
+  // Negative numbers are not options.
   ["temperature -5", { positionals: ["temperature", "-5"] }],
   [
     "temperature -.5 --expect -1 --tag -2=x",
@@ -40,7 +40,7 @@ test.each([
   expect(parse(...args.split(" "))).toMatchObject(given);
 });
 
-test("PULUMI_STACK counts as named, gives way to --stack, and is none if it is empty", () => {
+test("PULUMI_STACK names the stack, is overridden by --stack, and is ignored if empty", () => {
   vi.stubEnv("PULUMI_STACK", "edge");
   expect(parse("load")).toMatchObject({ stack: "edge", isNamed: true });
   expect(parse("load", "--stack", "lab")).toMatchObject({ stack: "lab", isNamed: true });
@@ -48,7 +48,7 @@ test("PULUMI_STACK counts as named, gives way to --stack, and is none if it is e
   expect(parse("load")).toMatchObject({ stack: "dev", isNamed: false });
 });
 
-test("a stack's name that is not allowed is refused with its source", () => {
+test("an invalid stack name is rejected with its source", () => {
   expect(() => parse("load", "--stack", "A_b")).toThrow(
     /^The stack's name is "A_b", allowed are lower-case letters/,
   );

@@ -7,13 +7,13 @@ vi.mock("../../../../../cli/support/stack/stack.ts", async (original) => ({
   runPulumi: () => run("sleep", ["9"], { timeout: 1 }),
 }));
 
-test("a Pulumi that says nothing until its time is over is named as the reason", async () => {
+test("a Pulumi that times out without output is reported as the cause", async () => {
   await expect(readSettings("dev", {})).rejects.toThrow(
     "Pulumi cannot read the configuration of stack dev: sleep 9: did not answer in time",
   );
 });
 
-test("an empty text is not set, a secret without a value is, and a switch with a wrong value is on", () => {
+test("an empty string is unset, a secret without a value is set, and a flag with an invalid value is on", () => {
   const settings = new StackSettings({
     "serf:dockerHost": { value: "" },
     "serf:gossipKey": { secret: true },

@@ -12,7 +12,7 @@ beforeEach(() => {
   folder = temporaryFolder();
 });
 
-/** Runs a Pulumi that fails until a command of the shell succeeds, and returns what it says in the end and how often it ran. */
+/** Runs a fake Pulumi that fails until a shell command succeeds. Returns its final output and how often it ran. */
 async function ask(works: string, message = isWritten) {
   const script = `#!/bin/sh
     echo run >> ${folder}/runs
@@ -45,7 +45,7 @@ test("a state is read again without the attributes that a killed Pulumi left emp
   expect(readdirSync(states)).toEqual(["two.json.attrs"]);
 });
 
-test("a state that stays unreadable is an error, and so is all else at once", async () => {
+test("a state that stays unreadable is an error, and any other error fails immediately", async () => {
   const broken = await ask("false");
   expect(broken.said).toContain(isWritten);
   expect(broken.runs).toBe(5);

@@ -18,7 +18,7 @@ const before = process.cwd();
 beforeEach(() => process.chdir(temporaryFolder()));
 afterEach(() => process.chdir(before));
 
-/** Why a state cannot be read, by what Pulumi says. Default: of this clone's own backend. */
+/** Why a state cannot be read, given Pulumi's message. Defaults to this clone's own backend. */
 async function faultOf(text: string, backend = pathToFileURL(resolve(".serf/state")).href) {
   said.text = text;
   const { fault } = await readState("dev", { PULUMI_BACKEND_URL: backend });
@@ -30,7 +30,7 @@ const startingOver = [
   "    removes everything with the stack's labels, and moves the state away",
 ];
 
-test("a state with another passphrase names the ways out, which depend on the backend", async () => {
+test("a passphrase mismatch lists the remedies, which depend on the backend", async () => {
   const sentence =
     "The state of stack dev cannot be read: it is encrypted with a different passphrase from the one in " +
     "PULUMI_CONFIG_PASSPHRASE.";

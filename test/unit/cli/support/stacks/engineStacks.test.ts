@@ -44,7 +44,7 @@ test("stacks have members, of which some run, an owner and a ttl", () => {
     volumes: [
       lease("pr-2", { "serf.owner": "anna", "serf.ttl": "8h" }),
       { name: "serf-pr-2-data", labels: labels("pr-2", { "serf.owner": "nobody" }) },
-      // The data alone is no stack.
+      // Data alone is not a stack.
       { name: "serf-prod-data", labels: labels("prod") },
     ],
   };
@@ -74,7 +74,7 @@ test("stacks whose members are services have their owner and ttl in the Swarm", 
   ]);
 });
 
-test("a stack of which only the lease is left is of unknown age", () => {
+test("a stack with only its ownership record left has an unknown age", () => {
   const volumes = [lease("pr-2", { "serf.ttl": "1m" })];
   const unknown = { created: null, age: null, hasExited: false };
   expect(stacksIn({ ...nothing, volumes }, 1e15)).toMatchObject([
@@ -88,17 +88,20 @@ const end = created + 90 * 60 * 1000;
 test.each([
   ["90m", end - 1, { hasExited: false }],
   ["90m", end, { hasExited: true, age: 5400 }],
-  // A clock was set back.
+  // The system clock was set back.
   ["1m", 0, { hasExited: false, age: 0 }],
   [undefined, 1e15, { hasExited: false }],
   ["", 1e15, { hasExited: false }],
   ["soon", 1e15, { hasExited: false }],
   ["0m", 1e15, { hasExited: false }],
-])("a ttl of %j ends when the stack is that old, by the engine's clock: %i", (ttl, now, found) => {
-  const content = {
-    ...nothing,
-    networks: [network("n", labels("pr-2"), created)],
-    volumes: [lease("pr-2", ttl === undefined ? {} : { "serf.ttl": ttl })],
-  };
-  expect(stacksIn(content, now)).toMatchObject([{ stack: found }]);
-});
+])(
+  "a ttl of %j expires when the stack reaches that age by the engine's clock: %i",
+  (ttl, now, found) => {
+    const content = {
+      ...nothing,
+      networks: [network("n", labels("pr-2"), created)],
+      volumes: [lease("pr-2", ttl === undefined ? {} : { "serf.ttl": ttl })],
+    };
+    expect(stacksIn(content, now)).toMatchObject([{ stack: found }]);
+  },
+);

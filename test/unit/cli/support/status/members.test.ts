@@ -61,13 +61,13 @@ test("each member has its host, its state and the app beside it", () => {
     // Serf has not noticed yet.
     ["serf-dev-web-11", "exited"],
     ["serf-dev-web-2", "missing"],
-    // Nobody expects it.
+    // An unexpected member.
     ["serf-dev-web-3", "alive"],
   ]);
   expect(members[1]!.app).toBeUndefined();
 });
 
-test("what an event says of members holds until the next look", () => {
+test("member states from an event apply until the next poll", () => {
   const status = { ...noStatus, members: membersOf(found, new Map()) };
   const event = (type: string) => ({ time: "", type, names: ["serf-dev-web-1"] });
   const states = ["container-die", "member-failed", "member-update"].map(

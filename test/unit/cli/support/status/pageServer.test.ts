@@ -19,7 +19,7 @@ async function ask(path: string, headers: Record<string, string> = {}, method = 
   return { status: response.statusCode, headers: response.headers, body: await text(response) };
 }
 
-test("the page and its files come from here, and may load nothing from elsewhere", async () => {
+test("the page and its files are served locally, and may not load external resources", async () => {
   const { status, headers, body } = await ask("/");
   expect(status).toBe(200);
   expect(headers["content-security-policy"]).toMatch(/^default-src 'none'; script-src 'self';/);
@@ -31,7 +31,7 @@ test("the page and its files come from here, and may load nothing from elsewhere
 });
 
 test.each(["evil.example", "localhost.evil.example:7380", "127.0.0.1.evil.example", "10.0.0.1"])(
-  "a page of %s gets nothing, although the name leads here",
+  "a page from %s is refused, although the name resolves to this server",
   async (host) => {
     for (const path of ["/", "/state"]) {
       expect(await ask(path, { host })).toMatchObject({
@@ -46,13 +46,13 @@ test("a tunnel may have another port", async () => {
   expect((await ask("/", { host: "localhost:9000" })).status).toBe(200);
 });
 
-test("other sites may not watch, and nobody can change anything", async () => {
+test("other sites cannot subscribe, and the server is read-only", async () => {
   expect((await ask("/state", { "sec-fetch-site": "cross-site" })).status).toBe(403);
   expect((await ask("/state", { "sec-fetch-site": "same-site" })).status).toBe(403);
   expect((await ask("/", {}, "POST")).status).toBe(405);
 });
 
-test("who watches gets the latest state, then each new one", async () => {
+test("a subscriber gets the latest state, then each update", async () => {
   const stateOf = (stack: string) => ({
     ...pageState(stack, "serf-", new Error(`${stack} is not up`), false),
     events: [],
@@ -72,7 +72,7 @@ test("who watches gets the latest state, then each new one", async () => {
   await vi.waitFor(() => expect(page.isWatched).toBe(false));
 });
 
-test("a port that is taken is no obstacle", async () => {
+test("the server starts even if the port is in use", async () => {
   const other = await PageServer.start(Number(new URL(page.url).port));
   expect(other.url).not.toBe(page.url);
   other.stop();

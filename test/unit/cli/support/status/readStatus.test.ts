@@ -32,7 +32,7 @@ vi.mock("../../../../../lib/apps/servers.ts", async (original) => {
   };
 });
 
-test("what the balancers say is put together, and one that says nothing of its servers is named", async () => {
+test("the balancers' reports are merged, and a balancer that reports no servers is named", async () => {
   expect(await look({ resources: [] } as unknown as Stack)).toMatchObject({
     silent: ["two"],
     waiting: [{ member: "web-1", rate: 4 }],

@@ -39,7 +39,7 @@ describe("several engines", () => {
     expect(outputs).toMatchObject([{ network: "serf-test-app", apps: { web: "web:80" } }]);
   });
 
-  test("precede a provider, which the cluster may have inherited, and the program's configuration", async () => {
+  test("take precedence over a provider, which the cluster may have inherited, and over the program's configuration", async () => {
     let own: docker.Provider | undefined;
     const { declared } = await run((Cluster) => {
       const provider = new docker.Provider("other", { host: "tcp://other" });

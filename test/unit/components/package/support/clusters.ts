@@ -7,7 +7,7 @@ import type {
 import { declare, type Declared } from "../../../support/mocks.ts";
 import "../../../support/program.ts";
 
-/** Resolves to what a program has declared, and to what its clusters tell it. */
+/** Resolves to the resources that a program declared and the outputs of its clusters. */
 export async function run(program: (Cluster: typeof SerfCluster) => SerfCluster[]) {
   const declared: Declared[] = [];
   const { returned } = await declare(
@@ -20,7 +20,7 @@ export async function run(program: (Cluster: typeof SerfCluster) => SerfCluster[
         );
         return pulumi.output(Object.fromEntries(own));
       });
-      // A program need not wait, but what a test reads must be there.
+      // A program need not wait, but the values that a test reads must be resolved.
       return await Promise.all(
         outputs.map((all) => new Promise((resolve) => void all.apply(resolve))),
       );
@@ -31,7 +31,7 @@ export async function run(program: (Cluster: typeof SerfCluster) => SerfCluster[
   return { declared, outputs: returned as Record<string, unknown>[] };
 }
 
-/** The same of a program with one cluster. */
+/** The same, for a program with one cluster. */
 export function one(args?: SerfClusterArgs, options?: () => pulumi.ComponentResourceOptions) {
   return run((Cluster) => [new Cluster("app", args, options?.())]);
 }

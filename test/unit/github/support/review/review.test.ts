@@ -41,7 +41,7 @@ test.each([
   "### Stack `../dev`\n\n**No member is touched.**\n",
   "### Stack `dev`\n\nNo member is touched.\n",
   "### Stack `dev` `prod`\n\n**No member is touched.**\n",
-])("%j is no review, and not repeated", (text) => {
+])("%j is not a review, and is not echoed", (text) => {
   expect(() => parseReview(text, "x.md")).toThrow(
     /^x\.md is no review; `npm run preview -- --stack NAME --markdown FILE` writes one\.$/,
   );
@@ -50,7 +50,7 @@ test.each([
 describe("what a fork may have written", () => {
   const start = "### Stack `dev`\n\n**No member is touched.**\n\n";
 
-  test("ends no fold, opens no block and notifies nobody", () => {
+  test("cannot close a details element, open a block or mention anyone", () => {
     const text = `${start}</details> @octocat\n\n~~~\n\n   \`\`\`\n<!-- x`;
     const { lead } = parseReview(text, "x.md");
     expect(lead).not.toMatch(/<[a-z/!]|@\w|`{3}|~{3}/);
@@ -61,7 +61,7 @@ describe("what a fork may have written", () => {
     expect(parseReview(text, "x.md").changes).toBe("`````diff\n````x\n`````\n\n<\u200bimg>");
   });
 
-  test("has no language that GitHub draws or runs", () => {
+  test("has no code block language that GitHub renders or runs", () => {
     const { lead } = parseReview(`${start}\`\`\`mermaid\ngraph TD\n\`\`\``, "x.md");
     expect(lead).toBe("```text\ngraph TD\n```");
   });
@@ -74,7 +74,7 @@ describe("what a fork may have written", () => {
     expect(cautions).toEqual([`${"x".repeat(300)}…`]);
   });
 
-  test("is read in no time, however long it is", () => {
+  test("is parsed quickly, however long it is", () => {
     const text = start + "`~<@[](&#x\n".repeat(500_000);
     expect(parseReview(text, "x.md").lead.length).toBeLessThan(1_000_000);
   }, 5000);

@@ -7,7 +7,7 @@ function urlOf(values: object, engine?: string): string | undefined {
   return balancerAddress({ balancer }, engine)?.url;
 }
 
-test("the balancer's URL leads to its engine", () => {
+test("the balancer's URL points to its engine", () => {
   const all = "0.0.0.0";
   expect(urlOf({ port: 8080 }, "ssh://ops@vm.example")).toBe("http://127.0.0.1:8080");
   expect(urlOf({ address: all }, "ssh://ops@vm.example")).toBe("http://vm.example:8080");

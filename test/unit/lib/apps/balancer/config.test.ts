@@ -45,7 +45,7 @@ test("each app is checked by a request or a connection, also at servers that are
   expect(found["backend api"]).not.toContain("option httpchk");
 });
 
-test("two balancers also take the connections of each port that other containers hold", () => {
+test("two balancers also accept connections for each port that a port proxy holds", () => {
   const apps = [{ group: "web" }, { group: "db", tcp: 5432 }];
   const found = sections({ count: 2, tls }, apps);
   const held = (port: number) => `bind "unix@\${SERF_DATA}/sockets/${port}" accept-proxy`;
@@ -55,7 +55,7 @@ test("two balancers also take the connections of each port that other containers
   expect(JSON.stringify(sections({ tls }, apps))).not.toContain("accept-proxy");
 });
 
-test("the cluster's own instances are in the text, and no program adds others", () => {
+test("the cluster's own instances are in the configuration, and no program adds others", () => {
   const instances = [{ id: "web-1", host: "0123456789ab", address: "10.0.0.9" }];
   const apps = [
     { group: "web", port: 80, instances },
@@ -85,7 +85,7 @@ test("the program gets the networks where servers may be", () => {
   ]);
 });
 
-test("a request is repeated at another instance only if nothing can happen twice by that", () => {
+test("a request is retried on another instance only if the retry cannot duplicate its effect", () => {
   const never =
     "http-request disable-l7-retry if !{ method GET HEAD OPTIONS } || { req.body_size gt 0 } || " +
     "{ req.hdr(transfer-encoding) -m found }";
@@ -113,14 +113,14 @@ test("under maintenance no app gets a request or a connection", () => {
   expect(found["frontend db_tcp"]).toContain("tcp-request connection reject");
 });
 
-test("the path that is taken off takes all slashes with it, so that no redirect names another host", () => {
+test("a stripped path prefix includes all slashes, so that no redirect points to another host", () => {
   const app = { group: "api", path: "/api", stripPath: true } as const;
   expect(sections({}, [app])["backend api"]).toContain(
     "http-request replace-path '^/api/*(.*)$' '/\\1'",
   );
 });
 
-test("a balancer that starts later asks for all addresses", () => {
+test("a balancer that starts later queries all addresses", () => {
   const instances = [{ id: "web-1", host: "0123456789ab", address: "10.0.0.9" }];
   const config = balancerConfig(read({}), [{ group: "web", port: 80, instances }], subnet);
   const later = withoutAddresses(config);
@@ -161,7 +161,7 @@ const hosts = [
   { group: "own", host: "own.example", isInternal: true as const },
 ];
 
-test("nothing keeps an ACME server from asking", () => {
+test("nothing blocks an ACME server's requests", () => {
   const read = (values: object) =>
     sections({ tls: { port: 443, email }, ...values }, hosts)["frontend http_in"]!;
   const asked = "{ path_beg /.well-known/acme-challenge/ }";
@@ -231,7 +231,7 @@ test("each client has its connection, and each of its requests a socket to the a
   expect(values(100_000)).toEqual(["maxconn 500000", "maxconn 100000"]);
 });
 
-test("what a user has typed stays one word", () => {
+test("user input stays a single token", () => {
   const host = `it's "a" $HOME # \\`;
   expect(sections({}, [{ group: "web", host }])["frontend http_in"]).toContain(
     `acl host_web req.hdr(host),host_only -i 'it'"'"'s "a" $HOME # \\'`,

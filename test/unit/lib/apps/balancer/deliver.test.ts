@@ -46,7 +46,7 @@ const deliver = () =>
     generation: "1",
   });
 
-test("a balancer that was told of a configuration gets the former one if that did not answer", async () => {
+test("a balancer is rolled back to the previous configuration if reloading the new one fails", async () => {
   place.refuses = (config) => config === "new";
   await expect(deliver()).rejects.toThrow("no new worker");
   expect(place.files.get(balancerConfigFile)).toBe("old");
@@ -76,7 +76,7 @@ function lines(mark: string): string[] {
   });
 }
 
-test("a fault is that of the line that the user has written, whatever stands around it", () => {
+test("an error is attributed to the line that the user wrote, whatever surrounds it", () => {
   for (let round = 0; round < 300; round++) {
     const own = { "balancer.haproxy": lines("x"), "groups.web.app.haproxy": lines("y") };
     const [all, web] = Object.values(own).map((text) => text.join("\n"));

@@ -21,7 +21,7 @@ test("the order of the apps does not change the published ports", () => {
   expect(balancerPorts(balancer, apps.toReversed())).toEqual(ports);
 });
 
-test("an app keeps its port in the container when others come and go", () => {
+test("an app keeps its container port when other apps are added or removed", () => {
   const insides = (ports: readonly number[], published: readonly [number, number][]) => {
     const apps = ports.map((tcp) => ({ group: `p${tcp}`, tcp }));
     return tcpPorts(keepTcpPorts(apps, new Map(published))).map(({ internal }) => internal);
@@ -31,14 +31,14 @@ test("an app keeps its port in the container when others come and go", () => {
     [5432, 9000],
     [5433, 9001],
   ];
-  // Of the former apps, that at 9000 must not get the connections of the other one.
+  // The previous app at 9000 must not receive the other app's connections.
   expect(insides([5433], former)).toEqual([9001]);
   expect(insides([5400, 5433], former)).toEqual([9002, 9001]);
-  // A port that led to websites is new as one for connections.
+  // A port that served HTTP counts as new when it is used for TCP.
   expect(insides([80], [[80, 8080]])).toEqual([9000]);
 });
 
-test("what an app has by the order of ports is not said, so that it changes nothing", () => {
+test("a port that follows from the order of ports is omitted, so that it causes no change", () => {
   const apps = [{ group: "web" }, { group: "db", tcp: 5432 }, { group: "cache", tcp: 6379 }];
   const published = balancerPorts(read({}), apps).map(
     ({ port, internal }) => [port, internal] as const,
@@ -46,7 +46,7 @@ test("what an app has by the order of ports is not said, so that it changes noth
   expect(keepTcpPorts(apps, new Map(published))).toEqual(apps);
 });
 
-test("ports for IPv6 are published for IPv4 as well, and the statistics only on this host", () => {
+test("IPv6 ports are also published for IPv4, and the statistics only on this host", () => {
   const ports = balancerPorts(read({ stats: 8404, address: "::" }), []);
   expect(ports.map(({ address, port }) => [address, port])).toEqual([
     ["0.0.0.0", 80],

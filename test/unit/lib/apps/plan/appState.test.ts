@@ -25,7 +25,7 @@ function generations(...containers: Inventory["containers"]) {
   return [state.instanceGeneration("web-1"), state.releaseCommandGeneration("web", ["web-1"])];
 }
 
-test("the container of a failed release is created again when somebody has removed it", () => {
+test("the container of a failed release is recreated if it was removed", () => {
   const previous = container("old");
   const failed = container("new", { isRunning: false });
   const migration = container("migration", {

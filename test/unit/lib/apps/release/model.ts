@@ -10,7 +10,7 @@ interface Container extends AppContainer {
   readonly behaviour: Behaviour;
   isRunning: boolean;
   isReleased: boolean;
-  /** Whether a release has found that it answers. */
+  /** Whether a release has seen it pass its health check. */
   hasAnswered: boolean;
   wasStarted: boolean;
 }
@@ -34,26 +34,26 @@ export class Killed extends Error {}
 /** An engine with the containers of apps, Pulumi's part of an `up`, and where the balancer sends requests. */
 export class Model {
   readonly containers = new Map<string, Container>();
-  /** What Pulumi's state has, by the place of the instance. */
+  /** Pulumi's state, by instance slot. */
   readonly recorded = new Map<string, string>();
-  /** To where the balancer sends requests: containers, and places whose container has volumes. */
+  /** The balancer's targets: containers, and slots whose container has volumes. */
   directed: readonly string[] = [];
-  /** To which containers the name of each group leads. */
+  /** The containers that each group's name resolves to. */
   readonly routes = new Map<string, readonly string[]>();
   /** The groups that the last release has recorded with their declared version. */
   recordedGroups: readonly string[] = [];
-  /** How many things a release may still do before it is killed. */
+  /** How many more operations a release may perform before it is killed. */
   left = Infinity;
-  /** How many things it does before it is interrupted, as by Ctrl-C. */
+  /** How many operations a release performs before it is interrupted, as by Ctrl-C. */
   untilInterrupt = Infinity;
   interruption = new AbortController();
-  /** The apps for which what has to be done before their new version fails. */
+  /** The apps whose pre-release step fails. */
   unprepared = new Set<string>();
   readonly violations: unknown[] = [];
   onChange: () => void = () => undefined;
   #made = 0;
 
-  /** The versions that answer for an app. */
+  /** The versions that serve an app. */
   answers(app: string): Set<number> {
     const running = [...this.containers.values()].filter(
       (one) =>
@@ -64,13 +64,13 @@ export class Model {
     return new Set(running.map(({ version }) => version));
   }
 
-  /** Whether a client gets an answer by a group's name, perhaps only from a released container. */
+  /** Whether a client gets a response using a group's name, optionally only from a released container. */
   isReachable(group: string, isReleaseNeeded = false): boolean {
     const routed = (this.routes.get(group) ?? []).map((one) => this.containers.get(one));
     return routed.some((one) => one?.isRunning && (one.isReleased || !isReleaseNeeded));
   }
 
-  /** Makes the containers that differ, as Pulumi does before the release. */
+  /** Creates the containers that differ, as Pulumi does before the release. */
   declare(apps: Apps): DeclaredApp[] {
     const all = Object.entries(apps).map(([name, app]) => ({
       group: name,
@@ -184,7 +184,7 @@ export class Model {
             [...this.containers.values()].some(
               (other) => other.isRunning && other.place === "db-0" && other.behaviour === "good",
             ));
-        // The database answers later than the app asks for it.
+        // The database becomes ready after the app first tries to connect.
         if (isFine) {
           one.hasAnswered = true;
           return undefined;

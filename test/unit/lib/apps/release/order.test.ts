@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { inBatches, release } from "../../../../../lib/apps/release.ts";
 
-test("an old container ends only after the new one gets the requests, and after its own last one", async () => {
+test("an old container stops only after traffic has switched to the new one and its last request has finished", async () => {
   const did: string[] = [];
   const doing =
     (what: string) =>

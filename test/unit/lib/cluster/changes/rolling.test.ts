@@ -150,7 +150,7 @@ function rolling(config: Record<string, string>, recorded: readonly NamedEngine[
   return rolloutSettings(settings, names.hostAgentDir, labelsOf("serf", "test"), agents, recorded);
 }
 
-test("a rolling change counts the members on an engine that has been taken out", () => {
+test("a rolling change counts the members on a removed engine", () => {
   const [a, b, c] = ["a", "b", "c"].map((name) => ({ name, host: `tcp://${name}:2375` }));
   const engines = JSON.stringify([a, b]);
   const config = { maxUnavailable: "1", engines, registry: "registry.example:5000/serf" };
@@ -167,7 +167,7 @@ test("two balancers are replaced one after the other, also if all members may be
   });
 });
 
-test("the host's agent is asked where it runs, if the host joins", () => {
+test("the host's agent is queried where it runs, if the host joins", () => {
   const hostOf = (config: object) => rolling({ maxUnavailable: "1", ...config })?.host;
   expect(hostOf({ hostAgent: "false" })).toBeUndefined();
   expect(hostOf({ hostAgentIn: "container" })).toMatchObject({

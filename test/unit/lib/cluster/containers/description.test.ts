@@ -90,7 +90,7 @@ describe.each([
   });
 });
 
-test("the hash covers what is asked for, not who is asked", () => {
+test("the hash covers what is requested, not the recipient of the request", () => {
   expect(specOf(seed)).toBe(specOf({ ...seed }));
   const others: AgentContainer[] = [
     { ...seed, image: "serf-test:2" },

@@ -18,7 +18,7 @@ const container = (name: string, found: Readonly<Record<string, string>>) => ({
 
 const member = container("serf-test-seed", { ...labels, "serf.role": "seed" });
 const guest = container("guest", {});
-// Made from the stack's image, which has the stack's labels.
+// Created from the stack's image, which has the stack's labels.
 const copy = container("copy", labels);
 
 const list = (wanted: object) => `GET /v1.41/containers/json?${query({ ...wanted })}`;
@@ -41,7 +41,7 @@ test("guests are on the network without belonging to the stack", async () => {
   ]);
 });
 
-test("a removal names who is in its way, and what to do", async () => {
+test("a blocked removal names what blocks it, and what to do", async () => {
   const removed = { networks: ["serf-test"], volumes: ["serf-test-data"] };
   expect(await blockingContainerErrors(removed, labels, "is removed")).toEqual([
     "the container guest is on the network serf-test, which is removed; disconnect it with " +
@@ -51,7 +51,7 @@ test("a removal names who is in its way, and what to do", async () => {
   ]);
 });
 
-test("nobody is in the way of a removal of nothing, and the engine is not asked", async () => {
+test("an empty removal is never blocked, and does not query the engine", async () => {
   expect(
     await blockingContainerErrors({ networks: [], volumes: [] }, labels, "is removed"),
   ).toEqual([]);

@@ -75,7 +75,7 @@ test("a few are simply stopped and removed", async () => {
   expect(fake.asked).toHaveLength(16);
 });
 
-test("an error gets the logs of containers that ended or were restarted, of three at most", async () => {
+test("an error includes the logs of up to three containers that exited or restarted", async () => {
   const queryContainers = (name: string, Running: boolean, RestartCount: number, log = "") => {
     const state = { Name: `/${name}`, State: { Running }, RestartCount };
     return {
@@ -102,7 +102,7 @@ test("an error gets the logs of containers that ended or were restarted, of thre
   );
 });
 
-test("only what an engine could not start for want of its network is started again", async () => {
+test("only containers that failed to start because of a missing network are started again", async () => {
   const [lost, stuck] = [container("lost", "exited"), container("stuck", "exited")];
   const inspected = (text: string) => ({ body: JSON.stringify({ State: { Error: text } }) });
   fake.answers = {

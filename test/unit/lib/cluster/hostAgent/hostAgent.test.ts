@@ -17,7 +17,7 @@ let dir: string;
 
 const labels = { "serf.project": "serf", "serf.stack": "test" };
 
-/** A docker client that writes down its calls, and copies a file with the container's name. */
+/** A docker client that records its calls, and copies a file with the container's name. */
 const client = (calls: string) => `#!/bin/sh
 echo "$*" >> '${calls}'
 case $1 in
@@ -48,7 +48,7 @@ test("the binary is copied out of a temporary container that carries the stack's
   expect(remove).toBe("rm a-container");
 });
 
-test("a binary that is there is kept, and that of a former image is removed", async () => {
+test("an existing binary is kept, and a previous image's binary is removed", async () => {
   await provideBinary("serf-test:1", dir, labels);
   await provideBinary("serf-test:1", dir, labels);
   expect(calls()).toHaveLength(3);

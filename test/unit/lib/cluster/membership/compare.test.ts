@@ -19,7 +19,7 @@ test("a view is correct when exactly the expected members are alive at their add
   expect(compareMembers(expected, [...alive, ...former])).toEqual([]);
 });
 
-test("every fault of a view is reported", () => {
+test("every discrepancy in a view is reported", () => {
   const seen = [
     member("a", "failed"),
     member("b", "alive", "10.9.9.9"),

@@ -70,7 +70,7 @@ test("later, only agents whose configuration has changed reload it", async () =>
   expect(sealedGeneration(volume.files)).toBe("1");
 });
 
-test("agents that run without their files get them, and are told", async () => {
+test("agents that run without their files get them and are reloaded", async () => {
   runs("joiner");
   expect(await update("joiners")).toBe(1);
   expect(volume.reloaded).toEqual(["joiner"]);

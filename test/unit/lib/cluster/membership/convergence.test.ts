@@ -26,12 +26,12 @@ test("a cluster that has not formed is described by what each view is missing", 
   ]);
 });
 
-test("the logs are those of members that do not answer, or that others do not see as expected", () => {
+test("the logs are from members that do not respond, or that others do not see as expected", () => {
   const states = [state("seed", [lost, unexpected]), state("b", [lost]), state("c", [], "silent")];
   expect(failingMembers(states)).toEqual(["b", "c"]);
 });
 
-test("members with other tags than configured are told to reload once, whoever sees them", () => {
+test("members whose tags differ from the configuration are reloaded once, however many views report them", () => {
   expect(membersWithWrongTags([state("seed", [lost, mistagged]), state("b", [mistagged])])).toEqual(
     ["c"],
   );

@@ -138,7 +138,7 @@ describe("evaluateStep", () => {
     expect(judge(looks, members)).toEqual({ faults: { a: fault }, lost: [] });
   });
 
-  test("does not blame the new member for another's fault, nor for what was down before", () => {
+  test("does not blame the new member for another member's failure, or for members that were already down", () => {
     const looks = [look("seed", { c: "failed" }), look("a", { c: "failed" })];
     expect(judge(looks)).toEqual({ faults: {}, lost: ["c"] });
     expect(judge(looks, present(), ["c"])).toEqual(nothing);

@@ -21,7 +21,7 @@ beforeEach(async () => {
 
 const member = (name: string) => ({ Name: name, Addr: Buffer.of(127, 0, 0, 1), Status: "alive" });
 
-test("a view is asked with the agent's token, over one connection", async () => {
+test("a view is queried with the agent's token, over one connection", async () => {
   const names = (await membersSeenBy(view)).map(({ name }) => name);
   await membersSeenBy(view);
   expect(names).toEqual(["a", "b"]);
@@ -30,20 +30,20 @@ test("a view is asked with the agent's token, over one connection", async () => 
   expect(agent.connections).toBe(1);
 });
 
-test("a restarted agent is asked over a new connection", async () => {
+test("a restarted agent is queried over a new connection", async () => {
   await membersSeenBy(view);
   agent.disconnect();
   await vi.waitFor(async () => expect(await membersSeenBy(view)).toHaveLength(2));
   expect(agent.commands.filter((command) => command === "handshake")).toHaveLength(2);
 });
 
-test("two simultaneous questions leave one connection", async () => {
+test("two concurrent queries leave one connection", async () => {
   await Promise.all([membersSeenBy(view), membersSeenBy(view)]);
   await vi.waitFor(() => expect(agent.connections).toBe(1));
   expect(await membersSeenBy(view)).toHaveLength(2);
 });
 
-test("an agent that is slow or missing is an error, and is asked again the next time", async () => {
+test("a slow or missing agent is an error, and is queried again the next time", async () => {
   const answering = agent.on;
   agent.on = { "members-filtered": () => undefined };
   await expect(membersSeenBy(view, 50)).rejects.toThrow(
@@ -70,14 +70,14 @@ describe("a seed that is to exchange its state with all members", () => {
     expect(body["Existing"]).toEqual([...members, ...members]);
   });
 
-  test("a seed that refuses is asked again, one that takes all the time continues by itself", async () => {
+  test("a seed that refuses is retried, and one that times out continues by itself", async () => {
     agent.on = { join: ({ answer }) => answer("no member answers", { Num: 0 }) };
     expect(await synchronize(view, members)).toBe("none");
     agent.on = { join: () => undefined };
     expect(await synchronize(view, members, 100)).toBe("some");
   });
 
-  test("a seed is asked for few members at a time, since it goes on with those when nobody waits any more", async () => {
+  test("a seed joins only a few members per request, since it keeps working on them after the client gives up", async () => {
     agent.on = { join: ({ answer }) => answer("", { Num: 8 }) };
     expect(await synchronize(view, Array(12).fill(members[0]) as string[])).toBe("all");
     const asked = agent.requests.flatMap(
@@ -87,7 +87,7 @@ describe("a seed that is to exchange its state with all members", () => {
     expect(agent.requests.filter(({ body }) => "Existing" in body)).toHaveLength(3);
   });
 
-  test("a seed without other members is not asked", async () => {
+  test("a seed without other members is not queried", async () => {
     expect(await synchronize(view, [])).toBe("all");
     expect(agent.requests).toEqual([]);
   });

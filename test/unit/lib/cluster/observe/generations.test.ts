@@ -51,7 +51,7 @@ const generations = (inventory: Partial<Inventory> = {}, seen: Partial<ObservedC
     inventory: { ...whole, ...inventory },
   });
 
-/** All generations, including those of things that are not recorded. */
+/** All generations, including those of unrecorded objects. */
 const all = (of: Generations) => ({
   seed: of.ofContainer("seed"),
   joiner: of.ofContainer("joiner"),
@@ -117,7 +117,7 @@ describe("a generation", () => {
       { host: { name: "host", generation: "3", faults: [] } },
       { host: "5" },
     ],
-  ])("is the next one only for the thing concerned when %s", (_, inventory, seen, changes) => {
+  ])("is incremented only for the affected object when %s", (_, inventory, seen, changes) => {
     expect(all(generations(inventory, seen))).toEqual({ ...kept, ...changes });
   });
 
@@ -126,7 +126,7 @@ describe("a generation", () => {
     expect(new Generations(readRecordedState([]), found).ofContainer("x")).toBe("1");
   });
 
-  test("of a Swarm's cluster is the next one if its members do not see each other", () => {
+  test("of a Swarm's cluster is incremented if its members do not see each other", () => {
     const formation: SwarmFormationInput = {
       services: [],
       network: "net",
@@ -142,7 +142,7 @@ describe("a generation", () => {
     expect(generations().ofFormation).toBe("1");
   });
 
-  test("is the same next one when the deployment in between did not get that far", () => {
+  test("is not incremented twice when the intervening deployment did not get that far", () => {
     const later: RecordedState = { ...recorded, containers: new Map([["joiner", "4"]]) };
     const look = { inventory: { ...whole, containers: [container("joiner", "3")] } };
     expect(new Generations(later, look).ofContainer("joiner")).toBe("5");

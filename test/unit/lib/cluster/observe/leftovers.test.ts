@@ -40,7 +40,7 @@ const things: DockerObjects = {
   engines: [],
 };
 
-test("a state gets the data of apps that earlier ones have left, unless another one runs", () => {
+test("a state inherits the app data of earlier states, unless another one is running", () => {
   const network = { id: "1", name: "serf-dev", subnets: [] };
   const withNetworkOf = (state: string): DockerObjects => ({
     ...things,

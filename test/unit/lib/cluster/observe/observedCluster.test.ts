@@ -176,7 +176,7 @@ describe("what members share", () => {
     ["one part of the files is older", { files: sealed("2", "1") }],
     ["all files are of another generation", { files: sealed("2", "2") }],
     ["the files cannot be read", { files: undefined }],
-  ])("gets the next one when %s", (_, changes) => {
+  ])("is incremented when %s", (_, changes) => {
     expect(generations(changes).ofCluster(expected, secrets)).toBe("2");
   });
 

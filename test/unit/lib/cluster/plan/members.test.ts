@@ -29,7 +29,7 @@ test("joiners keep recorded addresses, and never get the seed's", () => {
   expect(addresses).toEqual(["10.9.0.4", "10.9.0.5", "10.9.0.3"]);
 });
 
-test("with a limit joiners leave in turn, and those that did keep their turn without it", () => {
+test("with a limit joiners leave in rollout slots, and those that had a slot keep it without the limit", () => {
   const turns = (maxUnavailable: number | undefined, departures: readonly string[] = []) =>
     placeMembers(
       { ...common, maxUnavailable, engines: [], hostAgent: false },

@@ -139,7 +139,7 @@ test("with remapped users, the host's agent cannot be a container", async () => 
   expect(await errors(inContainer)).toBe("");
 });
 
-test("a process on the engine's host has to be ended there before a container takes its place", async () => {
+test("a process on the engine's host must be stopped there before a container replaces it", async () => {
   const container = (role: string) => ({
     id: role,
     name: `serf-unit-errors-${role}`,

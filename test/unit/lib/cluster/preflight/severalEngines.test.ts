@@ -10,7 +10,7 @@ test("all engines are nodes of the first one's Swarm", () => {
   expect(swarmErrors({ engines }, [manager, worker], ["1", "2"])).toEqual([]);
 });
 
-test("the first one is no manager", () => {
+test("the first engine is not a manager", () => {
   expect(swarmErrors({ engines }, [worker, manager], [])).toEqual([
     "the engine a, the first of engines, is no manager of a Swarm; run `docker swarm init` there, and the command " +
       "that it prints on each other host, or name a manager first",

@@ -41,7 +41,7 @@ function replaced(subnet: string, network = "1", volume = "1", state = recorded)
   return replacedObjects({ settings, names, recorded: state }, inventory);
 }
 
-test("another subnet replaces the network, and another generation whatever has it", () => {
+test("a new subnet replaces the network, and a new generation replaces whatever carries it", () => {
   const networks = [names.network];
   expect(replaced("10.9.0.0/24")).toEqual({ networks: [], volumes: [] });
   expect(replaced("10.7.0.0/24")).toEqual({ networks, volumes: [] });
@@ -78,7 +78,7 @@ describe("a subnet", () => {
     expect(errors("127.0.0.9", false)).toEqual([]);
   });
 
-  test("must not overlap a Docker network, whose bridge is not named as well", () => {
+  test("must not overlap a Docker network, whose bridge is not reported separately", () => {
     expect(errors("127.0.0.9", true, others)).toEqual([
       sentence("the Docker network other (127.0.0.0/16)"),
     ]);

@@ -33,7 +33,7 @@ function faultsOf(
 
 const network = "serf-test";
 
-test("the stack's own things, and things with other names, are not in the way", () => {
+test("the stack's own objects, and objects with other names, do not conflict", () => {
   expect(faultsOf({}, {}, [{ name: network, labels }])).toEqual([]);
   const others = { containers: ["serf-test-joiner-4"], volumes: ["data"], images: ["serf-test:1"] };
   expect(faultsOf({}, others, [{ name: "serf", labels: {} }])).toEqual([]);
@@ -52,7 +52,7 @@ test("a container with the host agent's name is refused if the host's agent is a
   expect(faultsOf({ hostAgentIn: "container" }, others)).toHaveLength(1);
 });
 
-test("so are those of the clock and of the ports of two balancers, if there are any", () => {
+test("the names of the scheduler and of two balancers' port proxies also conflict, if the stack has them", () => {
   const containers = ["serf-test-clock", "serf-test-balancer-port-8080"];
   const app = { image: "nginx", port: 80 };
   const job = { image: "nginx", schedule: "0 3 * * *" };
@@ -117,7 +117,7 @@ test("an image is refused, including a group's", () => {
   expect(found[1]).toContain(`remove it with \`docker image rm ${images[1]!}\``);
 });
 
-test("a stack of the same name with another state is in the way if it has a name that is needed", () => {
+test("a stack of the same name with another state conflicts if it uses a required name", () => {
   const other = labelsOf("serf", "test", "other");
   const seed = { id: "1", name: "serf-test-seed", isRunning: true, published: [], labels: other };
   const lease = { "serf.owner": "anna", "serf.backend": "file://host/home/anna/state" };

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { readLastUp } from "../../../../../lib/cluster/state/lastUp.ts";
 import { resources, volumes } from "../../../support/deployed.ts";
 
-test("the last `up` has made the containers, files and members of the state", () => {
+test("the last `up` is read from the state's containers, files and members", () => {
   const lastUp = readLastUp(resources);
   expect(lastUp).toMatchObject({
     host: { name: "serf-test-host", generation: "3", rpcPort: 7373 },
@@ -21,7 +21,7 @@ test("the last `up` has made the containers, files and members of the state", ()
   expect(images).toEqual(["serf-test:1"]);
 });
 
-test("of an empty state no `up` is known", () => {
+test("an empty state has no last `up`", () => {
   expect(readLastUp([])).toEqual({
     containers: [],
     networks: [],

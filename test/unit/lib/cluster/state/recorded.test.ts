@@ -184,7 +184,7 @@ test("what a service uses belongs to the stack, also if the state has lost it", 
   expect(readRecordedState([service]).ids).toEqual(new Set(["w1", "n1", "s1", "c1"]));
 });
 
-test("a state has things as soon as one has been made, and as long as one is to be deleted", () => {
+test("a state has resources once one is created, and as long as one is pending deletion", () => {
   const provider = { urn: "a::default-engine", type: types.provider, id: "own" };
   expect(readRecordedState([provider])).toMatchObject({ hasResources: false, identity: "own" });
   expect(readRecordedState([provider, { urn: "b", type: types.command }]).hasResources).toBe(true);
@@ -248,7 +248,7 @@ test.each([false, true])(
   },
 );
 
-test("a volume that an earlier state has left does not say whose the stack is", () => {
+test("a volume left by an earlier state does not determine the stack's owner", () => {
   const of = (state: string, more: object[] = []) => [
     ...labels("1"),
     { label: "serf.state", value: state },
@@ -273,7 +273,7 @@ test("a volume that an earlier state has left does not say whose the stack is", 
   });
 });
 
-test("every output may be missing, as of an imported resource, and says the same if it is a secret", () => {
+test("any output may be missing, as for an imported resource, and reads the same if it is a secret", () => {
   const tried = new Set<string>();
   for (const stack of recordedStacks) {
     const { resources } = readRecorded(stack).deployment;

@@ -113,7 +113,7 @@ describe("the members that a Swarm's tasks should be", () => {
     ]);
   });
 
-  test("do not include tasks that are on their way, or on their way out", () => {
+  test("do not include tasks that are starting or shutting down", () => {
     const starting = task("t3", { Status: { State: "starting" } });
     const replaced = task("t4", { DesiredState: "shutdown" });
     const { expected } = compareSwarm([web], swarm([...both, starting, replaced]));
@@ -174,7 +174,7 @@ test("a paused node keeps its task and gets none, and is not updated", () => {
 });
 
 test.each(["rollback_started", "rollback_completed", "rollback_paused", "paused"])(
-  "an update that ends with %s is refused, and not waited for",
+  "an update that results in %s is rejected without waiting",
   (State) => {
     const broken = task("t9", {
       DesiredState: "shutdown",
@@ -183,7 +183,7 @@ test.each(["rollback_started", "rollback_completed", "rollback_paused", "paused"
     const update = { State, Message: "update rolled back due to failure" };
     const after = swarm([...both, broken], { update, spec: "old" });
     const { pending, refused } = compareSwarm([web], after);
-    // While Swarm is still at it, its other services are waited for as well.
+    // While Swarm is still updating, its other services are also awaited.
     expect(pending).toHaveLength(State === "rollback_started" ? 1 : 0);
     expect(refused).toEqual([
       {

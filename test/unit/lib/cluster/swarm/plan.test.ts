@@ -45,7 +45,7 @@ test("a group runs on the nodes with its labels, all others run anywhere", () =>
   expect(planned.map(constraintsOf)).toEqual([[], [], [], ["node.labels.disk==ssd"]]);
 });
 
-test("a group that no node may run is refused: Swarm would wait for one without a word", () => {
+test("a group that no node may run is rejected: Swarm would silently wait for one", () => {
   const nodes = [
     { name: "a", labels: { rack: "7" } },
     { name: "b", labels: { disk: "SSD" } },
@@ -81,6 +81,6 @@ test("with a rolling update a task must see another member before the next one i
   const { healthcheck, update } = describeTask(joiner!, rolling);
   expect(healthcheck.tests[1]).toContain("members = ");
   expect(update).toMatchObject({ parallelism: 2, failureAction: "rollback" });
-  // While it is unhealthy nobody can resolve its name, so the seed must not wait for others.
+  // The seed's name does not resolve while it is unhealthy, so it must not wait for other members.
   expect(describeTask(seed!, rolling).healthcheck.tests[1]).toBe("serf info");
 });

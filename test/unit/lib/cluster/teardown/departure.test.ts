@@ -26,7 +26,7 @@ const [one, two] = ["joiner-1", "joiner-2"].map((name) => ({
   published: [],
 }));
 
-test("a member leaves alone when it is its turn, and with all others when the cluster ends", async () => {
+test("a member leaves alone in its rollout slot, and with all others when the cluster is destroyed", async () => {
   vi.mocked(lifecycle.agentContainers).mockResolvedValue([one!, two!]);
   for (const list of [listNetworks, listVolumes, listOwnContainers])
     vi.mocked(list).mockResolvedValue([]);
@@ -35,7 +35,7 @@ test("a member leaves alone when it is its turn, and with all others when the cl
   expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([[[two]], [[one, two]]]);
 });
 
-test("with a volume only the members leave that read it", async () => {
+test("given a volume, only the members that read it leave", async () => {
   vi.mocked(lifecycle.removeContainers).mockClear();
   vi.mocked(lifecycle.agentContainers).mockResolvedValue([one!, two!]);
   vi.mocked(findContainers).mockResolvedValue([one!, { ...two!, id: "a guest" }]);

@@ -11,12 +11,12 @@ const buildWith = (build: string) => fakeClients({ version: "20.10.24", build })
 
 beforeEach(() => {
   folder = temporaryFolder();
-  // Says with which builder and arguments it was called.
+  // Prints the builder and the arguments it was called with.
   buildWith(`echo "$BUILDX_BUILDER $DOCKER_BUILDKIT: $*" > '${folder}/called'`);
   process.env["BUILDX_BUILDER"] = "in-a-container";
 });
 
-test("a build that fails names the setting, and ends with what it has printed", async () => {
+test("the error of a failed build names the setting and ends with the build output", async () => {
   buildWith("echo 'libfoo is missing'; echo 'exit code 4' >&2; exit 1");
   const setting = "groups.web.app.build";
   const build = { image: "serf-test:1", context: "docker", buildArgs: {}, labels: {}, setting };
@@ -53,7 +53,7 @@ test("the user's own handlers join those of the context", async () => {
   expect(existsSync(context)).toBe(false);
 });
 
-test("the words of Docker Compose become the client's options, and `~` is this user's home folder", async () => {
+test("Docker Compose's keys become client options, and `~` is this user's home folder", async () => {
   process.env["HOME"] = folder;
   mkdirSync(join(folder, "web"));
   for (const file of ["web/Dockerfile.prod", "key"]) writeFileSync(join(folder, file), "");

@@ -25,7 +25,7 @@ async function preview(apiVersion: string, image: object, registry: Record<strin
 const inContainerd = { Descriptor: {}, RepoDigests: [`shop@${first}`] };
 
 test.each(["1.52", "1.53"])(
-  "with API %s a local image is not taken for its namesake in a registry",
+  "with API %s a local image is not mistaken for a registry image of the same name",
   async (api) => {
     expect(await preview(api, inContainerd, { "shop:1": second })).toMatchObject({
       id: "id",

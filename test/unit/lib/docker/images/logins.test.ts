@@ -67,9 +67,6 @@ test("a credential helper is asked for the registry", async () => {
   });
 });
 
-test.each(["vault", "gone"])(
-  "the helper %s, which fails, is as good as no login",
-  async (credsStore) => {
-    expect(await sent("postgres", { credsStore })).toBeUndefined();
-  },
-);
+test.each(["vault", "gone"])("the failing helper %s is treated as no login", async (credsStore) => {
+  expect(await sent("postgres", { credsStore })).toBeUndefined();
+});

@@ -14,7 +14,7 @@ test.each([
   expect(digestsOf({ RepoDigests: null }, image)).toEqual([]);
 });
 
-test("an image that no registry has, or another one than its name says, has no digest there", () => {
+test("an image that is in no registry, or in another one than its name says, has no digest there", () => {
   const RepoDigests = ["shop@sha256:1", "localhost:5000/shop@sha256:1", "nginx@sha256:1"];
   const pulled = (...from: string[]) => ({
     RepoDigests,

@@ -22,14 +22,14 @@ const changes = [
 const namesIn = (maxUnavailable?: number) =>
   rolloutSteps(changes, maxUnavailable).map((members) => members.map(({ name }) => name));
 
-test("all at once, but who leaves goes at the end", () => {
+test("all at once, but leaving members go last", () => {
   expect(namesIn()).toEqual([
     ["joiner-4", "seed", "joiner-1", "joiner-2", "host"],
     ["joiner-9", "joiner-10"],
   ]);
 });
 
-test("a few at a time: new ones, joiners, the seed, the host's agent, and who leaves", () => {
+test("a few at a time: new members, joiners, the seed, the host's agent, and leaving members", () => {
   expect(namesIn(1)).toEqual([
     ...[["joiner-4"], ["joiner-1"], ["joiner-2"], ["seed"], ["host"]],
     ...[["joiner-10"], ["joiner-9"]],

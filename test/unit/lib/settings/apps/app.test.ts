@@ -126,7 +126,7 @@ describe("the app of a group", () => {
     ]);
   });
 
-  test("does not print a secret that stands in place of its name", () => {
+  test("does not print a secret that is given instead of its name", () => {
     const secretEnvironment = { DATABASE_URL: "postgres://u:PASSWORD@db/x" };
     const [fault] = faultsOf(configured({ ...web, secretEnvironment }));
     expect(fault).toContain(
@@ -145,7 +145,7 @@ describe("the app of a group", () => {
     ]);
   });
 
-  test("is refused as a text", () => {
+  test("is rejected as a string", () => {
     const groups = JSON.stringify({ web: { count: 1, app: "nginx" } });
     expect(faultsOf({ groups })).toEqual([
       `groups.web.app is "nginx", allowed is a map with image or build, port and others`,
@@ -164,7 +164,7 @@ describe("the app of a group", () => {
   test.each([
     [{ ...web, port: 80 }, "80"],
     [{ container: "api", port: 80 }, "api:80"],
-  ])("tells the members of its group where %o is", (app, tag) => {
+  ])("advertises the address of %o in its group's tags", (app, tag) => {
     const { groups } = parseSettings(configured(app), place);
     expect(appTags(groups[1]!)).toEqual({ app: tag });
   });
@@ -183,7 +183,7 @@ describe("secrets", () => {
   const secrets = JSON.stringify({ token: "s3cret" });
   const isSecret = (key: string) => key === "secrets";
 
-  test("are texts by name", () => {
+  test("are a map of strings", () => {
     expect(parseSettings({ secrets }, { ...place, isSecret }).secrets).toEqual({ token: "s3cret" });
   });
 
@@ -198,7 +198,7 @@ describe("secrets", () => {
     ["s3cret", "secrets is not a map; set each value with"],
     [`{"a b":"s3cret"}`, `secrets has the name "a b", allowed are letters`],
     [`{"token":["s3cret"]}`, "secrets.token is not a string; set it with"],
-  ])("no message has the text of %s", (value, expected) => {
+  ])("no message contains the value of %s", (value, expected) => {
     const faults = faultsOf({ secrets: value }, { isSecret }).join("\n");
     expect(faults).toContain(expected);
     expect(faults).not.toContain("s3cret");
@@ -209,7 +209,7 @@ describe("the order of apps", () => {
   const app = (...after: string[]) => ({ count: 1, app: { ...web, after } });
   const faults = (groups: object) => faultsOf({ groups: JSON.stringify(groups) });
 
-  test("is free as long as none waits for itself", () => {
+  test("is unrestricted as long as no app waits for itself", () => {
     expect(faults({ web: app("api", "db"), api: app("db"), db: app(), job: app("web") })).toEqual(
       [],
     );

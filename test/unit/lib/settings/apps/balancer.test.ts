@@ -28,7 +28,7 @@ const defaults = {
   guestNetworks: [],
 };
 
-test("an empty map is no balancer", () => {
+test("an empty map means no balancer", () => {
   expect(parse({})).toEqual({ balancer: undefined, faults: [] });
 });
 

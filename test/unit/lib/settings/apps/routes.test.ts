@@ -4,7 +4,7 @@ import { parseBalancer } from "../../../../../lib/settings/apps/balancer.ts";
 
 const balancer = parseBalancer({ port: 80, stats: 8404 }, () => undefined)!;
 
-test("a host name goes before a path, and a long path before a short one", () => {
+test("a host name takes precedence over a path, and a long path over a short one", () => {
   const apps = [
     { group: "rest", check: "/" },
     { group: "db", tcp: 5432 },
@@ -17,7 +17,7 @@ test("a host name goes before a path, and a long path before a short one", () =>
   expect(order).toEqual(["both", "host", "long", "short", "rest"]);
 });
 
-test("an exact host name goes before a wildcard, and a long wildcard before a short one", () => {
+test("an exact host name takes precedence over a wildcard, and a long wildcard over a short one", () => {
   const apps = [
     { group: "wide", host: "*.example", path: "/a/long/path" },
     { group: "mixed", host: ["*.shop.example", "a.example", "b.example"] },
@@ -74,7 +74,7 @@ test.each([
       "balancer.stats and groups.b.app.tcp both want port 8404; choose another port for one of them",
     ],
   ],
-])("%j has the faults %j", (apps, faults) => {
+])("%j has the errors %j", (apps, faults) => {
   expect(routeErrors(balancer, apps)).toEqual(faults);
 });
 

@@ -10,7 +10,7 @@ import { faultsOf, place } from "../../../support/settings.ts";
 const read = (name: string) =>
   readFileSync(join(import.meta.dirname, "../../apps/balancer", `${name}.pem`), "utf8");
 
-// Made for this test alone: `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 36500`.
+// Generated only for this test: `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 36500`.
 const pem = read("site");
 const [certificate, key] = pem.split(/(?=-----BEGIN PRIVATE KEY-----)/) as [string, string];
 const tls = { certificate: "site" };
@@ -57,12 +57,12 @@ test("an app that the balancer leaves to other containers is named", () => {
   expect(appNotes(settingsOf())).toEqual([]);
 });
 
-test("a certificate and its key fit in any order", () => {
+test("a certificate and its key are accepted in any order", () => {
   expect(pemError(pem)).toBeUndefined();
   expect(pemError(`${key}${certificate}`)).toBeUndefined();
 });
 
-test("another key does not fit, nor one of them alone, nor what is none of both", () => {
+test("a mismatched key is rejected, as is either part alone, or anything else", () => {
   const { privateKey: otherKey } = generateKeyPairSync("ec", {
     namedCurve: "P-256",
     privateKeyEncoding: { type: "pkcs8", format: "pem" },
@@ -73,15 +73,15 @@ test("another key does not fit, nor one of them alone, nor what is none of both"
   }
 });
 
-test("lines that a form has joined are named as that", () => {
+test("lines that a form has joined are reported as such", () => {
   expect(pemError(pem.replaceAll("\n", "\\n"))).toMatch(/^has \\n as two letters/);
 });
 
-test("a second certificate is refused, and those of authorities are not", () => {
+test("a second certificate is rejected, but CA certificates are not", () => {
   expect(pemError(`${pem}${read("second")}`)).toMatch(
     /^has certificates for .+ and for second\.example, but the balancer serves only the first one/,
   );
-  // The one for the test is its own authority.
+  // The test certificate is self-signed.
   expect(pemError(`${pem}${certificate}`)).toBeUndefined();
 });
 

@@ -52,7 +52,7 @@ const bounds = [
   [0, 6],
 ] as const;
 
-test("a schedule allows exactly the numbers that its parts name, and comes if one of ten years has its day", () => {
+test("a schedule matches exactly the numbers that its fields name, and fires if its day occurs within ten years", () => {
   const next = randomNumbers(1);
   const random = (least: number, most: number) => least + Math.floor(next() * (most - least + 1));
   let refused = 0;
@@ -99,7 +99,7 @@ test("a schedule allows exactly the numbers that its parts name, and comes if on
   expect(refused).toBeGreaterThan(5);
 });
 
-test("any other text is refused by a sentence", () => {
+test("any other string is rejected with a one-line error", () => {
   const next = randomNumbers(2);
   const letters = "0159*/,- aj";
   for (let round = 0; round < 5000; round++) {
@@ -109,7 +109,7 @@ test("any other text is refused by a sentence", () => {
   }
 });
 
-test("time zones have the names of the database", () => {
+test("time zones use the names of the time zone database", () => {
   const names = [
     "Europe/Berlin",
     "Asia/Kolkata",

@@ -38,7 +38,7 @@ test("a preview's changes are listed by resource, with the reasons", () => {
   expect(new Set(rows.map(({ side }) => side))).toEqual(new Set(["configuration"]));
 });
 
-test("of another program's preview a cluster has all steps of a resource that is replaced", () => {
+test("in another program's preview, a cluster includes all steps of a replaced resource", () => {
   const cluster = "urn:pulumi:dev::shop::serf:index:SerfCluster";
   const type = "docker:index/container:Container";
   const labels = [{ label: "serf.stack", value: "dev-app" }];

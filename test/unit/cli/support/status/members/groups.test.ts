@@ -53,7 +53,7 @@ test("groups have their members, and their app as it runs and as the balancer se
   ]);
 });
 
-test("without an answer nobody is alive, and without a balancer nobody counts requests", () => {
+test("without a response no member is alive, and without a balancer no requests are counted", () => {
   const containers = [instance("web-1", "nginx:1")];
   const [, web] = groupsOf({ expected, members: undefined, containers, servers: undefined });
   expect(web).toMatchObject({ alive: 0, app: { running: 1, up: undefined, rate: undefined } });
@@ -79,7 +79,7 @@ test.each([
   expect(isHealthy({ ...noStatus, groups })).toBe(expectedly);
 });
 
-test("the screen says first whether all is healthy, and last what is mended", () => {
+test("the screen shows overall health first, and repairs last", () => {
   expect(formatStatus("dev", noStatus)).toMatch(/^Stack dev is healthy\.\n/);
   expect(formatStatus("dev", noStatus, true)).toContain("Every request gets the maintenance page");
   const waiting = [server("web-2", "down")];

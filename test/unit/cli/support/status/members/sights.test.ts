@@ -25,7 +25,7 @@ vi.mock("../../../../../../lib/cluster/membership/views.ts", async (original) =>
     }),
 }));
 
-test("each member is seen by all others that answer, in milliseconds or by their word for it", async () => {
+test("each member is seen by all responding members, with a round-trip time or the status they report", async () => {
   const views = ["a", "b", "silent"].map((name): View => ({ kind: "container", name }));
   const sights = await measureReachability([member("a"), member("b"), member("c")], views);
   expect(Object.fromEntries(sights)).toEqual({

@@ -62,7 +62,7 @@ class World {
     const [name, command] = this.#pick(Object.entries(this.#commands));
     this.history.push(`${clone === this.#clones[0] ? "a" : "b"} ${name}`);
     running.clone = clone;
-    // A refusal is a sentence for the user; what counts is what it has removed.
+    // A refusal is only a message for the user; what matters is what the command removed.
     try {
       await command(clone);
     } catch (error) {
@@ -89,9 +89,9 @@ class World {
   };
 
   /**
-   * What a state has made is removed only by commands on that state, or, when it is lost, in its backend; and nothing is
-   * that the settings keep. The data of apps is removed only by who says so, and belongs to the stack that runs, or to
-   * the next one.
+   * Objects that a state created are removed only by commands on that state or, if the state is lost, in its backend.
+   * Nothing that the settings retain is removed. App data is removed only on request, and belongs to the running stack
+   * or to the next one.
    */
   #check({ kind, name, maker }: Thing): void {
     const { backend, engine, retainData, protect } = running.clone!;

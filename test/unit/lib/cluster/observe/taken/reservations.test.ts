@@ -25,7 +25,7 @@ function file(pid: number): string {
   return join(folder, `${pid}.json`);
 }
 
-/** What the next one is told. */
+/** The reserved addresses that the next caller sees. */
 async function reserved(): Promise<UsedAddresses> {
   let told = noUsedAddresses;
   await reserve((others) => {
@@ -50,10 +50,10 @@ test("each choice of a process is reserved", async () => {
   expect(ports.size).toBe(4);
 });
 
-test("the reservation of an ended process, or of an earlier one with its number, is removed", async () => {
+test("the reservation of an exited process, or of an earlier process with the same pid, is removed", async () => {
   const born = startTimeOf(process.pid);
   const text = JSON.stringify({ born, subnet: "10.83.9.0/24", ports: [] });
-  // No process can have this number.
+  // No process can have this pid.
   writeFileSync(file(2 ** 30), text);
   writeFileSync(file(process.ppid), text);
   writeFileSync(file(2 ** 30 + 1), '{"born":');
@@ -62,7 +62,7 @@ test("the reservation of an ended process, or of an earlier one with its number,
   expect([Number.parseInt(own), others]).toEqual([process.pid, []]);
 });
 
-test("only one chooses at a time", async () => {
+test("only one process chooses at a time", async () => {
   let choosing = 0;
   let most = 0;
   const choose = async () => {
@@ -83,7 +83,7 @@ test("a choice that fails reserves nothing and frees the lock", async () => {
   expect(await reserved()).toEqual(noUsedAddresses);
 });
 
-test("a folder that cannot be made is no reason to fail", async () => {
+test("does not fail if the folder cannot be created", async () => {
   const blocked = join(folder, "a file");
   writeFileSync(blocked, "");
   expect(await reserve(() => Promise.resolve(choice), join(blocked, "folder"))).toBe(choice);

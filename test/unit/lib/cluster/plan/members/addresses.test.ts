@@ -50,7 +50,7 @@ describe("a random walk over configurations", () => {
     return names.slice(0, subnet.capacity);
   }
 
-  /** What an engine and the state have of the members, as a deployment leaves them. */
+  /** The members on an engine and in the state after a deployment. */
   class Deployed {
     /** Who uses an address. */
     readonly inUse = new Map<string, string>();
@@ -75,7 +75,7 @@ describe("a random walk over configurations", () => {
     }
   }
 
-  test("never gives away an address that is in use, and moves no member that stays", () => {
+  test("never reassigns an address that is in use, and never moves a remaining member", () => {
     for (let seed = 0; seed < 200; seed++) walk(numbers(seed));
   });
 
@@ -93,7 +93,7 @@ describe("a random walk over configurations", () => {
     }
   }
 
-  /** A configuration without the new members that are too many, as the refusal advises. */
+  /** A configuration without the excess new members, as the error advises. */
   function thatFit(names: readonly string[], deployed: Deployed): string[] {
     const existing = new Set(deployed.inUse.values());
     const members = names.map((name) => ({ name }));
@@ -126,7 +126,7 @@ describe("a random walk over configurations", () => {
   });
 });
 
-test("a lack of room is one sentence with what fits", () => {
+test("running out of addresses gives a one-line error that says what fits", () => {
   const running = Array.from({ length: 8 }, (_, index) => `joiner-${index + 1}`);
   const found = assignAddresses(running, subnet, new Map());
   const members = (count: number) =>

@@ -49,7 +49,7 @@ describe("joiners stay", () => {
   const recorded = { "web-1": "a", "web-2": "b", "web-3": "a" };
   const two = engines.slice(0, 2);
 
-  test("when another engine comes", () => {
+  test("when an engine is added", () => {
     expect(placed([group("web", 3)], recorded)).toEqual(recorded);
     expect(placed([group("web", 4)], recorded)["web-4"]).toBe("c");
   });
@@ -83,7 +83,7 @@ describe("joiners stay on an engine", () => {
   });
 });
 
-test("a joiner that comes back is where its data is, of several places the newest", () => {
+test("a returning joiner is placed with its data, using the newest copy if there are several", () => {
   const [a, b] = [engine("a"), engine("b")];
   const volume = (name: string, on: typeof a, created: number) => ({
     name: `serf-dev-${name}`,
@@ -132,7 +132,7 @@ test("an engine keeps its name, but not its address", () => {
   expect(renamedEngineError(engines, [])).toBeUndefined();
 });
 
-test("a group that no engine may run is left out, and no engines place nobody", () => {
+test("a group that no engine may run is skipped, and without engines no member is placed", () => {
   expect(placed([group("db", 1, { disk: "tape" })])).toEqual({});
   expect(placed([group("db", 1)], {}, [])).toEqual({});
 });

@@ -36,7 +36,7 @@ function formerHas(...networks: readonly string[]): void {
   };
 }
 
-test("a stack is not brought up elsewhere while its cluster runs on the former engine", async () => {
+test("a stack is not deployed elsewhere while its cluster runs on the previous engine", async () => {
   formerHas("own");
   const { errors } = await checkPreviousEngine({ engineHost: { host }, ids }, nothingThere);
   expect(errors).toEqual([
@@ -45,7 +45,7 @@ test("a stack is not brought up elsewhere while its cluster runs on the former e
   ]);
 });
 
-test("it is, if nothing of it is left there, or if both addresses lead to the same engine", async () => {
+test("it is deployed if nothing is left there, or if both addresses point to the same engine", async () => {
   formerHas("another");
   const nothing = { errors: [], warnings: [] };
   const engineHost = { host };
@@ -61,7 +61,7 @@ test("it is, if nothing of it is left there, or if both addresses lead to the sa
   ]);
 });
 
-test("a former engine that does not answer is mentioned, since it may be lost", async () => {
+test("an unreachable previous engine is reported, since it may be lost", async () => {
   const engineHost = { host: "unix:///gone.sock" };
   const { errors, warnings } = await checkPreviousEngine({ engineHost, ids }, nothingThere);
   expect(errors).toEqual([]);

@@ -9,11 +9,11 @@ vi.mock(import("../../../../../../lib/docker/inventory.ts"));
 
 const names = ["serf-test:1", "serf-test:2", "own/name:1"];
 
-test("only the image goes while members run, whose image may have another of its names", () => {
+test("only the image is removed while members run, since their image may have another of its names", () => {
   expect(unusedNames("serf-test:1", names, false)).toEqual(["serf-test:1"]);
 });
 
-test("with the last member the images of earlier changes go, but never a name that somebody else gave", () => {
+test("images of earlier changes are removed with the last member, but never a name added by someone else", () => {
   expect(unusedNames("serf-test:1", names, true)).toEqual(["serf-test:1", "serf-test:2"]);
 });
 
@@ -39,7 +39,7 @@ describe("an image", () => {
     expect(engine.asked.map(({ request }) => request)).toEqual([users]);
   });
 
-  test("that another removal takes at the same moment is no fault, and one that stays is", async () => {
+  test("that is removed concurrently is not an error, but one that remains is", async () => {
     const body = JSON.stringify({ message: "unrecognized image ID sha256:1" });
     const none = { body: "[]" };
     engine.answers = {

@@ -8,7 +8,7 @@ function read(host: unknown) {
   return { value: appSettings.host.read(reader, "host"), faults: reader.faults };
 }
 
-test("one name is a text, and several are a list without repetitions", () => {
+test("one name is a string, and several are a list without duplicates", () => {
   expect(read("Shop.example").value).toBe("shop.example");
   expect(read(["a.example"]).value).toBe("a.example");
   expect(read(["a.example", "A.example", "*.b.example"]).value).toEqual([
