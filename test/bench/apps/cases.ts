@@ -69,7 +69,7 @@ async function crash(containers: AppContender["instances"]): Promise<void> {
   const before = await containers();
   const state = "{{.State.Pid}}";
   const pid = (await docker(["inspect", "--format", state, before[0]!])).trim();
-  // Not by the engine, which takes that for the wish to stop, and does not restart the container.
+  // Not through the Docker engine, which would treat that as an intentional stop and not restart the container.
   await run("kill", ["-KILL", pid]);
   await pause(500);
   const areBack = async () => (await containers().catch(() => [])).length >= before.length;

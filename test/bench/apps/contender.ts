@@ -5,16 +5,17 @@ import type { Version } from "./place.ts";
 export interface AppContender {
   readonly name: string;
   /**
-   * Brings that many instances of a version up, or changes what runs into that, and returns when the tool calls it done.
+   * Deploys that many instances of a version, or updates the running ones, and returns when the tool reports
+   * completion.
    *
-   * @throws Error if the tool says that the version does not run.
+   * @throws Error if the tool reports that the version does not run.
    */
   readonly deploy: (count: number, version: Version) => Promise<unknown>;
-  /** The containers of the instances that run. */
+  /** The containers of the running instances. */
   readonly instances: () => Promise<string[]>;
-  /** The container with HAProxy; of several, one. */
+  /** The HAProxy container; any one of them if there are several. */
   readonly balancer: () => Promise<string>;
-  /** Puts another container in its place, as a new image or a change of its memory does, and returns when that is done. */
+  /** Replaces the balancer's container, as a new image or memory limit does, and returns when that is done. */
   readonly renewBalancer: () => Promise<unknown>;
   readonly remove: () => Promise<unknown>;
 }

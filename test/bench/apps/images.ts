@@ -20,9 +20,9 @@ export const handlerImages = {
 };
 
 /**
- * Builds the images that the contenders share, so that no deployment is measured with a build.
+ * Builds the images that the contenders share, so that no measured deployment includes a build.
  *
- * @param runtimeImage the stand-in for the base image of `examples/web`. Default: the one that its Dockerfile names.
+ * @param runtimeImage the fallback for the base image of `examples/web`. Default: the image that its Dockerfile names.
  */
 export async function buildWebImages(
   haproxyImage: string,

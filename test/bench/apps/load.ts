@@ -1,14 +1,14 @@
-/** Requests as many users send them. */
+/** Generates load that resembles many users. */
 import { Agent, request } from "node:http";
 import type { Socket } from "node:net";
 import { pause } from "../../../lib/host/run.ts";
 
-/** What became of the requests. */
+/** The results of the requests. */
 export interface Served {
   readonly requests: number;
   /** How often each kind of failure was seen: a status, or the error's code. */
   readonly failures: Readonly<Record<string, number>>;
-  /** The longest time between two answers on all connections together, in milliseconds. */
+  /** The longest gap between two responses across all connections, in milliseconds. */
   readonly longestGap: number;
 }
 
@@ -20,20 +20,23 @@ export class Load {
   readonly #url: string;
   readonly #idle: number;
   readonly #agent: Agent;
-  /** The connections that have had a request. The agent's own flag is false for one that waited until another gave it up. */
+  /**
+   * The connections that have carried a request. The agent's own flag is false for a request that queued until another
+   * released the connection.
+   */
   readonly #kept = new WeakSet<Socket>();
   readonly #workers: readonly Promise<void>[];
   readonly #failures: Record<string, number> = {};
-  /** How many requests had each answer with the status 200. */
+  /** How many requests got each response with status 200. */
   readonly answers = new Map<string, number>();
-  /** When each of these answers came first, and when the last request that got it was sent, in milliseconds. */
+  /** When each of these responses first arrived, and when the last request that got it was sent, in milliseconds. */
   readonly times = new Map<string, { readonly first: number; readonly lastSent: number }>();
   #requests = 0;
   #isOver = false;
   #last = Date.now();
   #longestGap = 0;
 
-  /** @param idle milliseconds between an answer and the next request on its connection. */
+  /** @param idle milliseconds between a response and the next request on its connection. */
   constructor(url: string, connections = 10, idle = 0) {
     this.#url = url;
     this.#idle = idle;
@@ -41,17 +44,17 @@ export class Load {
     this.#workers = Array.from({ length: connections }, () => this.#work());
   }
 
-  /** The number of requests until now. */
+  /** The number of requests so far. */
   get requests(): number {
     return this.#requests;
   }
 
-  /** Resolves when this many requests have been answered in all. */
+  /** Resolves when this many requests have completed in total. */
   async reach(requests: number): Promise<void> {
     while (this.#requests < requests) await pause(50);
   }
 
-  /** Ends when all requests that were sent have been answered. */
+  /** Stops once all requests that were sent have completed. */
   async end(): Promise<Served> {
     this.#isOver = true;
     await Promise.all(this.#workers);
@@ -106,9 +109,9 @@ export class Load {
       });
       sent.on("timeout", () => sent.destroy(new Error("timeout")));
       sent.on("error", (error: NodeJS.ErrnoException) => {
-        // A server may close a connection that it has kept, and browsers ask again then. HAProxy relies on it where an
-        // instance ends in the middle of a request.
-        // One that closes just as the agent hands it out fails before the event `socket`, with nothing sent.
+        // A server may close a keep-alive connection, and browsers then retry. HAProxy relies on that when an instance
+        // exits in the middle of a request. A connection that closes just as the agent hands it out fails before the
+        // `socket` event, with nothing sent.
         const isClosed =
           (isKept || sent.reusedSocket) && error.code === "ECONNRESET" && !isAnswered;
         resolve(isClosed ? this.#ask() : (error.code ?? error.message));

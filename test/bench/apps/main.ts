@@ -36,7 +36,7 @@ await main(async () => {
   }
   await interruptible(async () => {
     const { env } = await toolchain({ haproxy: true });
-    // That of a killed run.
+    // Left by a killed run.
     await leaveSwarm();
     await onCleanEngine(env, (copy, setting) =>
       measure(values.contender, env, copy, setting).finally(leaveSwarm),

@@ -7,7 +7,7 @@ import { balancerPort } from "./place.ts";
 import type { AppMeasurement } from "./report.ts";
 import { compareThroughput } from "./throughput.ts";
 
-/** How many requests arrive in each case at least. */
+/** The minimum number of requests in each case. */
 const enough = 10_000;
 
 /** Measures all cases with one contender, which runs nothing before and after. */
@@ -40,7 +40,7 @@ async function measureCase(contender: AppContender, { name, work }: Case) {
     (reason: unknown) => (reason as Error).message,
   );
   const seconds = (Date.now() - start) / 1000;
-  // For what comes late, such as a name that the balancer still knows.
+  // Catches delayed effects, such as a name that the balancer still has cached.
   await rest(2000);
   await load.reach(enough);
   return { name, seconds, ...(await load.end()), ...(error !== undefined && { error }) };

@@ -1,6 +1,6 @@
 /** The names, images and ports of what `npm run bench:apps` starts. */
 
-/** The versions of the web server that all contenders run. The last one ends at once. */
+/** The versions of the web server that all contenders run. The last one exits immediately. */
 export const versions = ["first", "second", "broken"] as const;
 
 export type Version = (typeof versions)[number];
@@ -10,7 +10,7 @@ export const webImage = (version: Version) => `serf-benchmark-web:${version}`;
 /** The port of the web server in its container. */
 export const webPort = 8000;
 
-/** The port on loopback at which each contender's balancer answers. */
+/** The loopback port on which each contender's balancer listens. */
 export const balancerPort = 18950;
 
 /** The port on loopback of the HAProxy that the contenders' throughput is compared with. */

@@ -8,9 +8,9 @@ import type { Served } from "./load.ts";
 /** What happened in a case. */
 interface AppOutcome extends Served {
   readonly name: string;
-  /** Until the tool called it done, or the fault was over. */
+  /** Until the tool reported completion, or the failure was over. */
   readonly seconds: number;
-  /** What was not as it should be, apart from requests. */
+  /** Problems other than failed requests. */
   readonly error?: string;
 }
 
@@ -18,9 +18,9 @@ interface AppOutcome extends Served {
 export interface AppMeasurement {
   readonly contender: string;
   readonly outcomes: readonly AppOutcome[];
-  /** Requests per second through its balancer, and through a plain HAProxy to the same instances, in turn. */
+  /** Requests per second through its balancer, and through a plain HAProxy to the same instances, alternating. */
   readonly throughput?: readonly { readonly own: number; readonly plain: number }[];
-  /** Why it could not be measured to the end. */
+  /** Why the measurement could not be completed. */
   readonly error?: string;
 }
 

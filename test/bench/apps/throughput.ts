@@ -12,7 +12,7 @@ const rounds = 3;
 const seconds = 8;
 
 /**
- * Compares a contender's balancer with a HAProxy in front of the same instances that does nothing but forward. In turn,
+ * Compares a contender's balancer with a plain forwarding HAProxy in front of the same instances. The runs alternate,
  * since a machine's speed changes from minute to minute.
  */
 export async function compareThroughput(

@@ -89,7 +89,7 @@ export function composeFile({ prefix, joiners, profile, subnet }: Cluster): unkn
   };
 }
 
-/** The IDs and states of all containers, as a text to compare. */
+/** The IDs and states of all containers, as a string to compare. */
 async function containers(): Promise<string> {
   const path = `/containers/json?${query({ all: "1", filters: { label: [`${benchLabel}=1`] } })}`;
   const list = (await engine({ method: "GET", path })) as { Id: string; State: string }[];

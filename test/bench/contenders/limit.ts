@@ -29,7 +29,7 @@ export function limit(atOnce: number): Contender {
           const before = process.cpuUsage();
           await makeNetwork(cluster);
           await createVolumes(cluster);
-          // Create all before starting the first, which is faster: running agents take processor time.
+          // Create all before starting the first, which is faster: running agents use CPU time.
           await forEachParallel(wanted, atOnce, (agent) => make(agent, cluster));
           await forEachParallel(wanted, atOnce, start);
           const { user, system } = process.cpuUsage(before);

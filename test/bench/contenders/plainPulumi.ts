@@ -18,7 +18,7 @@ runtime:
 main: index.ts
 `;
 
-/** What this project adds to Pulumi is measured against this: a program that declares the same containers alone. */
+/** The baseline for this project's overhead over Pulumi: a program that declares only the same containers. */
 export function plainPulumi({ dir, root, env }: ProjectCopy): Contender {
   const folder = join(dir, "..", "plain");
   const cwd = join(folder, "program");

@@ -32,7 +32,7 @@ export async function measureUp(
   const form = async () => {
     let alive = 0;
     while (Date.now() < deadline) {
-      // Not before the last container has started, since each question costs the engine time.
+      // Not before the last container has started, since each poll costs the engine time.
       if (starts.size >= members) alive = await countAlive(seed);
       if (alive === members) return Date.now();
       await rest(100);
@@ -68,7 +68,7 @@ export async function assertAlive(seed: string, members: number): Promise<void> 
   if (alive !== members) throw new Error(`${seed} sees ${alive} alive, expected ${members}`);
 }
 
-/** None while the agent does not answer. */
+/** None while the agent does not respond. */
 async function countAlive(container: string): Promise<number> {
   try {
     const text = await execute(container, ["serf", "members", "-status=alive", "-format=json"]);
@@ -81,7 +81,7 @@ async function countAlive(container: string): Promise<number> {
 /**
  * Adds the starts of containers with a label from the engine's events, which avoids polling.
  *
- * @returns the request, once the engine has begun to report events; destroy it to end that.
+ * @returns the request, once the engine has begun to report events; destroy it to stop listening.
  */
 async function listenForStarts(label: string, starts: Starts): Promise<ClientRequest> {
   const filters = { type: ["container"], event: ["start"], label: [label] };
@@ -95,11 +95,11 @@ async function listenForStarts(label: string, starts: Starts): Promise<ClientReq
         const { Actor, timeNano } = JSON.parse(line) as { Actor: { ID: string }; timeNano: number };
         if (!starts.has(Actor.ID)) starts.set(Actor.ID, timeNano / 1e6);
       });
-      // Its end is one.
+      // The end of the stream is reported as an error.
       lines.on("error", () => undefined);
       resolve(asked);
     });
-    // After the answer has begun it has no effect.
+    // Has no effect once the response has begun.
     asked.on("error", reject).end();
   });
 }

@@ -42,7 +42,7 @@ export function rotated<T>(items: readonly T[], by: number): T[] {
   return [...items.slice(start), ...items.slice(0, start)];
 }
 
-/** Takes all steps of a contender, from a clean engine to a clean engine. */
+/** Runs all steps of a contender, starting and finishing with a clean engine. */
 async function once(
   { name, prepare }: Contender,
   joiners: number,

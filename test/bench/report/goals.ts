@@ -21,7 +21,7 @@ function relativeTo(contender: ContenderName, metric: Metric, joiners = 100): Go
     );
 }
 
-/** What `up` may take of the time that a plain Pulumi program needs, by the number of joiners. */
+/** The fraction of a plain Pulumi program's time that `up` may take, by the number of joiners. */
 const shares = [
   [3, 1],
   [20, 0.95],
@@ -29,8 +29,8 @@ const shares = [
 ] as const;
 
 /**
- * What Pulumi itself takes longer for is compared with a plain Pulumi program, and `destroy` with Terraform, which declares
- * a resource per container as well.
+ * Operations dominated by Pulumi's own overhead are compared with a plain Pulumi program, and `destroy` with Terraform,
+ * which also declares one resource per container.
  */
 export const goals: readonly Goal[] = [
   ...shares.map(([joiners, atMost]) => ({
@@ -62,7 +62,7 @@ export const goals: readonly Goal[] = [
   },
 ];
 
-/** A goal with what it allows, its figure, and whether it is met. */
+/** A goal with its limit, its figure, and whether it is met. */
 export function judge({ what, atMost, unit, figure }: Goal, results: Results): string[] {
   const format = (value: number) => (unit ? `${formatSeconds(value)} s` : formatRatio(value));
   const value = figure(results);

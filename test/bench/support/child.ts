@@ -13,20 +13,20 @@ interface Work {
   readonly output: string;
 }
 
-/** The shell is only there to report the CPU times of its children, for which it waits when it is told to end. */
+/** The shell only reports the CPU times of its children, and waits for them when it is terminated. */
 const accounting = 'trap : TERM; "$@" 2>&1; code=$?; echo; times; exit $code';
 
 /**
- * Runs a contender's command and waits until it ends, at most {@link commandTimeout}.
+ * Runs a contender's command and waits until it exits, at most {@link commandTimeout}.
  *
- * @throws Error with the end of its output when it fails, takes too long or the run is interrupted.
+ * @throws Error with the tail of its output when it fails, times out or the run is interrupted.
  */
 export async function runChild(
   command: readonly string[],
   { cwd, env }: { readonly cwd?: string; readonly env?: NodeJS.ProcessEnv } = {},
 ): Promise<Work> {
   interrupted.throwIfAborted();
-  // `timeout` tells all processes of the command to end, also when it is told itself, and kills them after 30 s.
+  // `timeout` terminates all processes of the command, also when it is itself terminated, and kills them after 30 s.
   const shell = ["--kill-after=30", String(commandTimeout / 1000), "sh", "-c", accounting, "sh"];
   const options = { cwd, env, maxBuffer: 64 * 2 ** 20 };
   const running = promisify(execFile)("timeout", [...shell, ...command], options);

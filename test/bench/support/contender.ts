@@ -24,9 +24,9 @@ export interface Steps {
 
 /** What only this project has, whose `up` returns when the cluster has formed. */
 interface OwnSteps {
-  /** The seed's container. That of the others has the cluster's prefix. */
+  /** The seed's container. For the other contenders, its name has the cluster's prefix. */
   readonly seed: string;
-  /** The label of all containers, as `key=value`. Those of the others have the bench's. */
+  /** The label of all containers, as `key=value`. The other contenders use the bench's label. */
   readonly label: string;
   /** Changes the declared number of joiners. Not measured; the next `up` applies it. */
   readonly resize: (joiners: number) => Promise<unknown>;

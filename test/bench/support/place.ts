@@ -20,7 +20,7 @@ export interface Cluster {
   readonly joiners: number;
   /** The agents' timing profile. */
   readonly profile: Profile;
-  /** The start of all names, except of this project's. */
+  /** The prefix of all names, except for this project's. */
   readonly prefix: string;
   readonly subnet: SubnetPlan;
 }

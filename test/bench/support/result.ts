@@ -48,7 +48,7 @@ export interface Parallelism {
   readonly seconds: readonly number[];
 }
 
-/** When and on what a run was made. */
+/** When and on what machine a run took place. */
 export interface Setting {
   /** In ISO 8601. */
   readonly date: string;

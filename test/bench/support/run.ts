@@ -1,4 +1,4 @@
-/** What concerns the whole run: it reports its progress, and lets an interrupted one stop its children and clean up. */
+/** Run-wide helpers: progress reports, and stopping children and cleaning up after an interrupt. */
 import { pause } from "../../../lib/host/run.ts";
 
 /** Reports progress on standard error. */

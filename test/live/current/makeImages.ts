@@ -1,4 +1,4 @@
-/** `makeImages.ts BUSYBOX`: makes the fallback images with that busybox, and with the HAProxy that apt's lists have. */
+/** `makeImages.ts BUSYBOX`: builds the fallback images with that busybox, and with the HAProxy from apt's lists. */
 import { makeHaproxyImage, makeSerfBaseImages } from "../../../cli/setup/tools/debianImages.ts";
 
 const [busybox] = process.argv.slice(2);

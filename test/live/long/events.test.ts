@@ -106,7 +106,7 @@ function runWith(input: Buffer, name: string, ...args: string[]): Promise<Result
   return ended;
 }
 
-test("an event reaches all members; monitor shows it, and on SIGINT ends without leftovers", async () => {
+test("an event reaches all members; monitor shows it, and exits cleanly on SIGINT", async () => {
   const monitor = await Monitor.start();
   const token = readFileSync(project.path(".serf", "host", stack, "rpc-token"), "utf8");
   const rpc = await SerfRpc.open(connectToHostAgent(config.rpcPort), { name: host, token });
@@ -169,7 +169,7 @@ test("a query is answered by members with a handler, and --expect counts them", 
   );
 });
 
-test("a query ends when all addressed members have answered", async () => {
+test("a query returns when all addressed members have responded", async () => {
   const args = ["--stack", stack, "load", "--timeout", "30", "--expect", "all", "--json"];
   const byTag = await project.succeed("query", ...args, "--tag", "role=join.*");
   const records = byTag

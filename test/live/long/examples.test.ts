@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { pack, programFor, repositoryIn } from "../support/installedProgram.ts";
 import { projectWith, temporaryFolder } from "../support/stack.ts";
 
-// Examples and the template, as `pulumi new` makes programs of them.
+// Examples and the template, as programs created by `pulumi new`.
 
 const folder = temporaryFolder();
 const programs = [
@@ -13,11 +13,11 @@ const programs = [
   programFor("packaged-template", 600_000),
 ] as const;
 
-test("a site in an image of its own answers, and another version of it is released", async () => {
+test("a site with its own image is served, and a new version is released", async () => {
   const [program] = programs;
   await program.make("site", (await pack(folder)).file);
   const dockerfile = readFileSync(join(program.folder, "site/Dockerfile"), "utf8");
-  // A machine without an image registry has another image in its place.
+  // A machine without an image registry uses a fallback image.
   const base = await program.run("sh", "-c", 'echo "${SERF_RUNTIME_IMAGE:-busybox:1.37}"');
   program.write("site/Dockerfile", dockerfile.replace("busybox:1.37", base.trim()));
   // The user's own site may have the port of the example.
@@ -65,7 +65,7 @@ test("a program from the template has a cluster, with the package from a git rep
   await program.prepare();
   const options = ["--yes", "--force", "--generate-only", "--name=packaged-template"];
   await program.pulumi("new", resolve("template"), ...options);
-  // npm downloads for minutes what the package is built with.
+  // npm takes minutes to download the package's build dependencies.
   await program.npm("install", await repositoryIn(join(folder, "repository")));
   await program.pulumi("stack", "init", "test");
   await program.pulumi("up", "--yes", "--skip-preview");

@@ -13,14 +13,14 @@ const scripts = {
   warns: "echo beware >&2; echo fine",
   fails: "echo half an answer; echo 'no such disk' >&2; echo 'and more' >&2; exit 3",
   floods: "head -c 50000000 /dev/zero | tr '\\0' x; echo and the end; exit 4",
-  // The shell runs its trap only after its current command has ended.
+  // The shell runs its trap only after its current command has finished.
   hangs: "trap 'echo tidied > /tmp/tidied; exit 1' TERM; sleep 1001 & sleep 1002",
   stubborn: "trap '' TERM; (sleep 1003) & yes",
   // The first stays in the handler's session, the second gets its own, and the handler waits for it.
   leaves: "sleep 1004 & echo left",
   escapes:
     "mkfifo /tmp/out; setsid sh -c ': > /tmp/out; exec sleep 1005' & cat /tmp/out; rm /tmp/out; echo escaped",
-  // It is still in the handler's session when that ends, as on a busy host.
+  // It is still in the handler's session when the handler exits, as on a busy host.
   detaches: "{ sleep 0.3; exec setsid sleep 1006; } > /dev/null 2>&1 &",
   windows: "#!/bin/sh\r\necho from Windows\r\n",
 };
@@ -50,12 +50,12 @@ async function complaintOf(handler: string): Promise<string | undefined> {
   return lines.findLast((line) => line.includes(`[ERR] handler ${handler} `));
 }
 
-/** Expects that the agent answers, was not restarted, and no files of a run are left. */
+/** Expects that the agent responds, was not restarted, and left no files from a run. */
 async function expectUnharmed() {
   expect(Object.keys(await answers(a, "load"))).toContain("a");
   expect(await fieldOf(a, "State.Running")).toBe("true");
   expect(await fieldOf(a, "RestartCount")).toBe("0");
-  // A run logs its failure before it cleans up, and nothing waits for the end of an event handler.
+  // A run logs its failure before it cleans up, and nothing waits for an event handler to finish.
   const left = () => inA("find", "/tmp", "-name", "handle.*");
   await expect.poll(left, { timeout: 5_000 }).toBe("");
 }
@@ -78,7 +78,7 @@ describe("load", () => {
 
   const dir = temporaryFolder();
 
-  test("reads both versions of control groups, or else the host's memory", async () => {
+  test("reads both cgroup versions, and falls back to the host's memory", async () => {
     const load = async (files: Record<string, string>) => {
       rmSync(dir, { recursive: true });
       mkdirSync(join(dir, "memory"), { recursive: true });
@@ -182,11 +182,11 @@ describe("the runner", () => {
     });
   });
 
-  test("answers only with the standard output", async () => {
+  test("responds with standard output only", async () => {
     expect(await answers(a, "warns")).toEqual({ a: "fine\n" });
   });
 
-  test("sends no answer when a handler fails, and logs why", async () => {
+  test("sends no response when a handler fails, and logs why", async () => {
     expect(await answers(a, "fails")).toEqual({});
     expect(await complaintOf("fails")).toMatch(
       /^ {4}\d{4}\/\d\d\/\d\d \d\d:\d\d:\d\d \[ERR\] handler fails on query:fails: exit code 3: no such disk$/,
@@ -235,7 +235,7 @@ describe("the runner", () => {
     expect(await answers(a, "leaves")).toEqual({ a: "left\n" });
     expect(await inA("ps")).not.toContain("sleep 1004");
     expect(await answers(a, "escapes")).toEqual({});
-    // What it left behind gets another moment to end, so the query may be over before.
+    // Its leftover processes get a moment to exit, so the query may finish first.
     await expect
       .poll(() => complaintOf("escapes"), { timeout: 10_000 })
       .toContain(
@@ -249,7 +249,7 @@ describe("the runner", () => {
     expect(await inA("ps")).toContain("sleep 1006");
   });
 
-  test("runs a handler whose lines end as on Windows", async () => {
+  test("runs a handler with Windows line endings", async () => {
     expect(await answers(a, "windows")).toEqual({ a: "from Windows\n" });
   });
 });

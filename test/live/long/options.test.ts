@@ -3,7 +3,7 @@ import { docker } from "../../../lib/host/run.ts";
 import { pack, programFor } from "../support/installedProgram.ts";
 import { temporaryFolder } from "../support/stack.ts";
 
-// What Pulumi's options do with a cluster; docs/programs.md has them as a table.
+// How Pulumi's options affect a cluster; docs/programs.md lists them in a table.
 
 const folder = temporaryFolder();
 const program = programFor("options");
@@ -22,7 +22,7 @@ afterEach(async () => {
   expect(await program.remains()).toEqual([]);
 });
 
-/** @param options those of the cluster, as text. */
+/** @param options the cluster's options, as source code. */
 function declare(joiners: number, options = "{}"): void {
   program.declare(`
     import * as pulumi from "@pulumi/pulumi";
@@ -34,12 +34,12 @@ function declare(joiners: number, options = "{}"): void {
   `);
 }
 
-// The Automation API does without a preview as well.
+// The Automation API skips the preview too.
 const up = (...args: string[]) => program.pulumi("up", "--yes", "--skip-preview", ...args);
 const destroy = (...args: string[]) =>
   program.pulumi("destroy", "--yes", "--skip-preview", ...args);
 
-/** The cluster's containers that run, with their IDs. */
+/** The cluster's running containers, with their IDs. */
 async function running(): Promise<Record<string, string>> {
   const format = "{{.Names}} {{.ID}}";
   const found = await docker(["ps", "--filter", `name=${part("")}`, "--format", format]);
@@ -63,7 +63,7 @@ test("protect prevents a destroy, and nothing else", async () => {
   await program.pulumi("preview", "--expect-no-changes");
 });
 
-test("what --exclude names goes on, until an `up` without it", async () => {
+test("a resource named by --exclude keeps running until an `up` without the option", async () => {
   declare(3);
   await up();
   const all = await running();
@@ -106,7 +106,7 @@ test("--replace replaces the member that it names", async () => {
   await program.pulumi("preview", "--expect-no-changes");
 });
 
-test("a cluster has another parent with an alias, which the error names", async () => {
+test("a cluster changes its parent with an alias, which the error suggests", async () => {
   declare(0);
   await up();
   const before = await running();
@@ -122,7 +122,7 @@ test("a cluster has another parent with an alias, which the error names", async 
   expect(await running()).toEqual(before);
 });
 
-test("what would do harm is refused, and a move to another stack changes nothing", async () => {
+test("harmful options are refused, and a move to another stack changes nothing", async () => {
   declare(0);
   await up();
   const parent = 'new pulumi.ComponentResource("x:y:Site", "site", {}, { retainOnDelete: true })';
@@ -140,7 +140,7 @@ test("what would do harm is refused, and a move to another stack changes nothing
   await program.pulumi("preview", "--expect-no-changes");
 });
 
-test("--target without the release of apps fails before the old containers go", async () => {
+test("--target without the apps' release fails before the old containers are removed", async () => {
   const declareApp = (path: string) => {
     program.declare(`
       import { SerfCluster } from "serf-cluster";
@@ -166,7 +166,7 @@ test("--target without the release of apps fails before the old containers go", 
   expect(await serving()).toMatch(/^[^\n]*\/bin[^\n]*\n$/);
 });
 
-test("the provider that is given is the one that is used", async () => {
+test("an explicit provider is used", async () => {
   declare(0, '{ provider: new docker.Provider("there", { host: "unix:///var/run/docker.sock" }) }');
   await up();
   const { deployment } = JSON.parse(await program.pulumi("stack", "export")) as {
@@ -177,13 +177,13 @@ test("the provider that is given is the one that is used", async () => {
   for (const { provider } of own) expect(provider).toContain("::there::");
 });
 
-test("deletedWith leaves a cluster to the end of its machine", async () => {
+test("deletedWith leaves a cluster to be deleted with its machine", async () => {
   declare(1, '{ deletedWith: new local.Command("machine", { delete: "true" }) }');
   await up();
   const before = await running();
   await destroy();
   expect(await running()).toEqual(before);
-  // What the end of a real machine would have taken along.
+  // What deleting a real machine would have removed.
   await docker(["rm", "--force", ...Object.keys(before)]);
   await docker(["network", "rm", "options-test-app"]);
   await docker(["volume", "rm", ...["config", "data", "lease"].map(part)]);

@@ -14,7 +14,7 @@ beforeAll(async () => {
   await program.pulumi("stack", "init", "test");
 });
 
-/** Writes the program; its web servers answer with the name of their host, and one with the address of another container. */
+/** Writes the program. Its web servers respond with their host name, and one with the address of another container. */
 function write(): void {
   program.write("Dockerfile", "ARG BASE\nFROM ${BASE}\n");
   program.declare(`
@@ -81,11 +81,11 @@ test("the balancer of a program finds its apps, and a container that the program
   expect(await program.command("status")).toMatch(/api +1 of 1 +your own +\d/);
 });
 
-test("its monitor prints events until it is ended", async () => {
+test("its monitor prints events until it is terminated", async () => {
   const command = ["node", "node_modules/serf-cluster/dist/cli/installed.js", "monitor"];
   const monitor = program.run("timeout", "8", ...command);
   const sending = setInterval(() => void program.command("event", "deploy", "1.4"), 2000);
-  // `timeout` says by its exit code that it has ended the program.
+  // The exit code of `timeout` shows that it terminated the program.
   await expect(monitor)
     .rejects.toThrow(/deploy/)
     .finally(() => {
@@ -93,7 +93,7 @@ test("its monitor prints events until it is ended", async () => {
     });
 });
 
-test("another clone of the program sees no change, and removes all", async () => {
+test("another clone of the program sees no change, and removes everything", async () => {
   const clone = program.clone();
   await clone.pulumi("stack", "select", "test");
   await clone.pulumi("preview", "--expect-no-changes");

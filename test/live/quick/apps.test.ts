@@ -29,7 +29,7 @@ const project = projectWith({ [stack]: settings(1) });
 const configure = (...changes: Parameters<typeof settings>) =>
   project.configure(stack, settings(...changes));
 
-/** Does the work while requests arrive, at most 200 in a second: more would take the processors from the work. */
+/** Runs the action under load, at most 200 requests per second: more would starve the action of CPU. */
 async function underLoad<T>(work: () => Promise<T>): Promise<T> {
   const { failures, done } = await servedDuring(url, 51, work, 50);
   expect(failures).toEqual({});
@@ -41,7 +41,7 @@ const answer = async () => (await (await fetch(url)).text()).trim();
 const instances = () =>
   containersWith(stack, { role: "app" }, "--all", "--format", '{{.Label "serf.member"}}');
 
-test("an app answers through the balancer, and the members' tags say where it is", async () => {
+test("an app is served through the balancer, and the members' tags say where it is", async () => {
   expect(await answer()).toBe("Hello from web-1");
   const members = await project.succeed("members", "--stack", stack);
   expect(members).toMatch(/serf-e2e-apps-web-1 .*app=8000/);
@@ -52,7 +52,7 @@ test("an app answers through the balancer, and the members' tags say where it is
   }
 });
 
-test("its status, its log and a shell are at hand", async () => {
+test("its status, its log and a shell are available", async () => {
   const status = await project.succeed("status", "--stack", stack);
   expect(status).toContain(`Stack ${stack} is healthy.`);
   expect(status).toMatch(/^web +1 of 1 +serf-e2e-apps:web-\S+ +1 +1 +\d+$/m);
@@ -62,7 +62,7 @@ test("its status, its log and a shell are at hand", async () => {
   expect(log).toMatch(/^web-1 +.*Serf agent running!$/m);
 });
 
-test("a balancer that runs but does not answer is unhealthy", async () => {
+test("a balancer that runs but does not respond is unhealthy", async () => {
   const balancer = `serf-${stack}-balancer-1`;
   const signal = (name: string) =>
     docker(["exec", balancer, "sh", "-c", `kill -${name} $(pidof haproxy)`]);
@@ -74,14 +74,14 @@ test("a balancer that runs but does not answer is unhealthy", async () => {
   await expect.poll(answer, { timeout: 30_000 }).toBe("Hello from web-1");
 });
 
-test("a change of its only instance fails no request", async () => {
+test("replacing its only instance drops no requests", async () => {
   configure(1, { environment: { GREETING: "Good morning" } });
   await underLoad(() => project.succeed("start", "--stack", stack));
   expect(await answer()).toBe("Good morning from web-1");
   expect(await instances()).toEqual([`serf-${stack}-web-1`]);
 });
 
-test("more instances get requests too, and fewer fail none", async () => {
+test("added instances get requests, and scaling down drops none", async () => {
   configure(3);
   await underLoad(() => project.succeed("start", "--stack", stack));
   const answers = new Set(await Promise.all(Array.from({ length: 30 }, answer)));
@@ -93,8 +93,8 @@ test("more instances get requests too, and fewer fail none", async () => {
   expect(await instances()).toEqual([1, 2].map((index) => `serf-${stack}-web-${index}`));
 });
 
-describe("what does not work is not taken over", () => {
-  test("a new version that ends, and apps that do not answer", async () => {
+describe("a broken change is not released", () => {
+  test("a new version that exits, and apps that do not respond", async () => {
     const { groups, ...others } = settings(2, { user: "77777" });
     const silent = (path: string, app: object) => ({
       count: 1,
@@ -118,7 +118,7 @@ describe("what does not work is not taken over", () => {
     );
   });
 
-  test("a balancer's port that another program has", async () => {
+  test("a balancer port that another program is using", async () => {
     const other = createServer().listen(port + 5, "127.0.0.1");
     await once(other, "listening");
     configure(2, {}, port + 5);
@@ -129,7 +129,7 @@ describe("what does not work is not taken over", () => {
     );
   });
 
-  test("and the next `up` mends it", async () => {
+  test("and the next `up` repairs it", async () => {
     configure(2);
     await underLoad(() => project.succeed("start", "--stack", stack));
     expect(await instances()).toEqual([1, 2].map((index) => `serf-${stack}-web-${index}`));
@@ -139,7 +139,7 @@ describe("what does not work is not taken over", () => {
   });
 });
 
-test("the balancer takes its port at all addresses, where it had it at one", async () => {
+test("the balancer moves its port from one address to all addresses", async () => {
   const addresses = Object.values(networkInterfaces()).flatMap((all = []) => all);
   const hasIPv6 = addresses.some(({ address }) => address === "::1");
   configure(2, {}, port, hasIPv6 ? "::" : "0.0.0.0");
@@ -150,7 +150,7 @@ test("the balancer takes its port at all addresses, where it had it at one", asy
   }
 });
 
-test("a stop leaves nothing", async () => {
+test("a stop leaves nothing behind", async () => {
   await project.succeed("stop", "--yes", "--stack", stack);
   expect(await remainsOf(stack)).toEqual([]);
 });

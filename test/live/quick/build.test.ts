@@ -54,7 +54,7 @@ test("an SSH key is offered by an agent", async () => {
   expect(await build(steps, { ssh: [`git=${key}`] })).toBe("agent\n");
 });
 
-test("a heredoc builds, unless the engine neither knows it nor can get a parser", async () => {
+test("a heredoc builds, unless the engine neither supports it nor can fetch a parser", async () => {
   const isPossible = (await apiVersion()) > 41 || (await registryDigest("docker/dockerfile:1"));
   const outcome = await build("COPY --chmod=755 <<END /result\n#!/bin/sh\necho here\nEND").catch(
     String,

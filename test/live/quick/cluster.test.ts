@@ -40,8 +40,8 @@ async function scaleTo(joiners: number): Promise<string> {
 const expectNoChange = () => project.expectNoChange(stack);
 
 /**
- * Expects that every member sees exactly the expected members alive, and that all others have left. Gossip misses an agent
- * now and then: it takes a member that has left for failed, until it compares its list with another's, every 30 seconds.
+ * Expects that every member sees exactly the expected members alive, and that all others have left. Gossip occasionally
+ * misses an agent, which then considers a member that has left as failed until its next state sync, every 30 seconds.
  */
 async function expectCluster(joiners: number): Promise<void> {
   const expected = cluster(joiners);
@@ -89,7 +89,7 @@ test("in the state the joiners and the host's agent depend on the seed's contain
   );
 });
 
-test("the gate reports at its deadline which members are missing in which view", async () => {
+test("the convergence check reports on timeout which members are missing from which view", async () => {
   const alive = (await membersIn(seed)).map(({ name, address, tags }) => ({ name, address, tags }));
   const ghost = { name: "serf-e2e-ghost", address: "172.31.250.99", tags: {} };
   const input: ConvergenceInput = {
@@ -123,7 +123,7 @@ test("the image is small, and its agent is not root", async () => {
   expect((await docker(["exec", seed, "id", "-u"])).trim()).toBe("7946");
 });
 
-test("the handler hosts, turned on while the members run, knows them at once", async () => {
+test("the hosts handler, enabled while the members run, lists them immediately", async () => {
   const before = await containersOf(stack);
   project.configure(stack, { ...config, joiners: 3, handlers: { hosts: true } });
   await project.succeed("start", "--stack", stack);
@@ -152,7 +152,7 @@ test("scaling to 2 makes the last three leave", async () => {
   await expectNoChange();
 });
 
-test("what is killed, removed or stopped behind Pulumi's back is made again, and no other member", async () => {
+test("only members that were killed, removed or stopped outside Pulumi are recreated", async () => {
   const before = await containersOf(stack);
   process.kill(project.hostAgentPid(stack)!, "SIGKILL");
   await docker(["rm", "--force", seed]);

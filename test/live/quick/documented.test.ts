@@ -4,13 +4,13 @@ import { runIn } from "../support/installedProgram.ts";
 import { containersOf, remainsOf } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
 
-// What the documents tell to type, as it stands there. The tests run in order.
+// The commands in the documentation, run verbatim. The tests run in order.
 
 const stack = "e2e-documented";
 const port = 18_095;
 
 const project = projectWith({ [stack]: {} }, { isUp: false });
-/** The variables of a person who confirms everything. */
+/** The environment variables of a user who confirms every prompt. */
 let env: NodeJS.ProcessEnv;
 
 beforeAll(() => {
@@ -21,7 +21,7 @@ beforeAll(() => {
 });
 
 /**
- * Runs the commands in a document's section, from the one that begins with a text to the end of its block.
+ * Runs the commands in a document's section, from the one that begins with a given string to the end of its block.
  *
  * @param names what the document calls the stack, and other names that are different here.
  */
@@ -44,18 +44,18 @@ async function type(
 const shell = (commands: string) =>
   runIn(project.dir, ["sh", "-euc", commands], { env, timeout: 240_000 });
 
-test("the example of the first page answers", async () => {
+test("the example on the front page works", async () => {
   const output = await type("README.md", "npm start -- --stack example", {
     "stack example": `stack ${stack}`,
     "localhost:8080": `127.0.0.1:${port}`,
-    // It would go on until somebody ends it.
+    // It would keep running until interrupted.
     " --serve --open": "",
   });
   expect(output).toMatch(/^Hello from web-[123]$/m);
   expect(output).toContain(`Stack ${stack} is healthy.`);
 });
 
-test("a state comes back from its backup", async () => {
+test("a state is restored from its backup", async () => {
   const names = { "stack dev": `stack ${stack}` };
   const document = "docs/environments.md";
   await type(document, "(umask 077 && tar", names);
@@ -78,7 +78,7 @@ test("a state moves to another backend, and no container is replaced", async () 
   expect(await shell("env -u PULUMI_BACKEND_URL npm run pulumi stack ls")).not.toContain(stack);
 });
 
-test("plain Pulumi goes on with it, and removes all of it", async () => {
+test("plain Pulumi takes over the stack, and removes all of it", async () => {
   const names = { "--create dev": `--create ${stack}` };
   const output = await type("README.md", 'eval "$(npm run', names);
   expect(output).toMatch(/Updating[^]*?Resources:\s+\d+ unchanged/);

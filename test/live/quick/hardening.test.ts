@@ -87,7 +87,7 @@ describe.each(containers)("%s", (container) => {
     expect(await shell(container, "x=$(head -c 100000000 /dev/zero | tr '\\0' x)")).not.toBe(0);
     const many = "for i in $(seq 200); do sleep 3 & done";
     expect(await shell(container, many)).not.toBe(0);
-    // Until those have ended, no other process can be started in the container.
+    // Until those have exited, no other process can be started in the container.
     const haveEnded = "[ $(pidof sleep | wc -w) -lt 5 ]";
     const look = () => shell(container, haveEnded);
     await expect.poll(look, { timeout: 20_000, interval: 500 }).toBe(0);
@@ -99,7 +99,7 @@ test("an agent that has reloaded its configuration is restarted when it crashes"
   const joiner = containers[1]!;
   const { Pid: before } = (await inspect(joiner)).State;
   await reloadAgent(joiner);
-  // Detached, since the container ends with the agent, and the command with it.
+  // Detached, since the container exits with the agent, and takes the command with it.
   await docker(["exec", "--detach", joiner, "sh", "-c", 'kill -9 "$(pidof serf)"']);
   await vi.waitFor(
     async () => {
@@ -110,7 +110,7 @@ test("an agent that has reloaded its configuration is restarted when it crashes"
   );
 });
 
-test("the cluster has lost no member by that", async () => {
+test("the cluster has lost no member as a result", async () => {
   expect(withStatus(await membersIn(seed), "alive").sort()).toEqual([...containers].sort());
   await project.expectNoChange(stack);
 });

@@ -19,7 +19,7 @@ const config = {
 const project = projectWith({ [stack]: config });
 const silent = silentServer();
 
-/** Does something while the docker client's variables name an engine. */
+/** Runs an action while the docker client's variables point to an engine. */
 async function withEngine<T>(host: string, work: () => Promise<T>): Promise<T> {
   process.env["DOCKER_HOST"] = host;
   try {
@@ -50,7 +50,7 @@ test("the state has only properties that @pulumi/docker knows, and not where the
   }
 });
 
-test("a preview without changes shows none, and warns once that the engine does not answer", async () => {
+test("a preview without changes shows none, and warns once that the engine is unreachable", async () => {
   const host = `tcp://127.0.0.1:${silent.port}`;
   const output = await withEngine(host, () => project.succeed("preview", "--stack", stack));
   expect(output).toMatch(/\d+ unchanged/);
@@ -75,7 +75,7 @@ test("Pulumi's own command shows without an engine only what the configuration c
   }
 });
 
-test("--offline does not look at the engine, although that would show more", async () => {
+test("--offline does not inspect the engine, although that would show more", async () => {
   const { [`serf-${stack}-joiner-1`]: joiner } = await containersOf(stack);
   await docker(["stop", joiner!], 30_000);
   expect(await project.succeed("preview", "--stack", stack)).toMatch(/Container joiner-1 replace/);

@@ -22,7 +22,7 @@ const first = projectWith({ [stack]: small }, { isUp: false });
 const second = projectWith({}, { isUp: false });
 
 beforeAll(() => {
-  // Where everybody is root, the owner is who has become it.
+  // Where everybody works as root, the owner is the user who became root.
   first.variables = { SUDO_USER: owner };
 });
 
@@ -35,7 +35,7 @@ async function identity(): Promise<string> {
   return (await docker(["volume", "inspect", "--format", format, data])).trim();
 }
 
-test("a clone whose start has failed removes nothing of the one that came up meanwhile", async () => {
+test("a clone whose start failed removes nothing from the clone that started meanwhile", async () => {
   second.configure(stack, { ...small, joiners: "two" });
   expect(await second.refuse("start", "--stack", stack)).toContain('joiners is "two"');
   await first.succeed("start", "--stack", stack);
@@ -60,7 +60,7 @@ test("a clone whose start has failed removes nothing of the one that came up mea
   expect(await remainsOf(stack)).toEqual(before);
 });
 
-test("another clone can work on the same state, as the refusal says", async () => {
+test("another clone can work on the same state, as the error says", async () => {
   const output = await second.refuse("start", "--stack", stack);
   second.variables = Object.fromEntries(
     [...output.matchAll(/(PULUMI_\w+)=([^\s;]+)/g)].map(
@@ -71,7 +71,7 @@ test("another clone can work on the same state, as the refusal says", async () =
   second.variables = {};
 });
 
-test("a new clone in the place of one that was moved removes nothing, and the moved one goes on", async () => {
+test("a new clone at the path of a moved one removes nothing, and the moved one keeps working", async () => {
   const before = await remainsOf(stack);
   const [place, other] = [first.dir, second.dir];
   first.moveTo(`${place}-moved`);
@@ -92,7 +92,7 @@ test("the same clone with another backend removes nothing either", async () => {
   expect(await containersOf(stack)).toEqual(before);
 });
 
-test("what an interrupted `up` has made but not recorded is removed by the next one, and nothing else", async () => {
+test("the next `up` removes only what an interrupted `up` created but did not record", async () => {
   const before = await containersOf(stack);
   const format = ["--format", "{{json .Config.Labels}}"];
   const labels = await docker(["inspect", `serf-${stack}-seed`, ...format]);
@@ -111,7 +111,7 @@ test("what an interrupted `up` has made but not recorded is removed by the next 
   await docker(["rm", other!]);
 });
 
-test("retainData holds from the moment that it is set", async () => {
+test("retainData applies as soon as it is set", async () => {
   const labels = ["project=serf", `stack=${stack}`, `state=${await identity()}`];
   const flags = labels.map((label) => `--label=serf.${label}`);
   await docker(["volume", "create", ...flags, appData]);

@@ -24,7 +24,7 @@ beforeAll(async () => {
   expect(packed.size).toBeLessThan(largestPackage);
 });
 
-test("a program has two clusters, a site in one of them, and a container of its own beside it", async () => {
+test("a program has two clusters, a site in one of them, and a container of its own", async () => {
   const [program] = programs;
   await program.install(file);
   program.declare(`
@@ -105,7 +105,7 @@ test("a program has two clusters, a site in one of them, and a container of its 
   await program.takeDown();
 });
 
-test("an inline program of the Automation API has one, and hears what is wrong with its arguments", async () => {
+test("an inline Automation API program creates a cluster, and gets validation errors", async () => {
   const [, program] = programs;
   await program.install(file);
   program.write(
@@ -178,7 +178,7 @@ test("a CommonJS program in TypeScript gets its types, whatever its module optio
   }
 });
 
-test("names that Pulumi would give twice are refused, with the command that mends it", async () => {
+test("duplicate Pulumi names are refused, with the command that fixes them", async () => {
   const [, , program] = programs;
   program.declare(`
     const { SerfCluster } = require("serf-cluster");
@@ -192,7 +192,7 @@ test("names that Pulumi would give twice are refused, with the command that mend
   expect(await program.pulumi("preview")).toContain("app-web-1-app create");
 });
 
-test("another package of a workspace may have it, and a destroy without packages says what to run", async () => {
+test("another workspace package may depend on it, and a destroy without packages says what to run", async () => {
   const [, , , program] = programs;
   await program.install(file, "index.js");
   // As pnpm links them: only the package that depends on it finds it.

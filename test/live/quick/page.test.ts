@@ -78,7 +78,7 @@ test("the server sends the state of the cluster, without a secret", async () => 
   expect(secrets).toMatch(/[\w+/=-]{20,}/);
 });
 
-test("the page shows a member that is killed within two seconds, and what mends it", async (context) => {
+test("the page shows a killed member within two seconds, and how to repair it", async (context) => {
   const page = await open(context, url);
   const member = page.getByRole("button", { name: "web-2" });
   const isHealthy = async () => {
@@ -87,7 +87,7 @@ test("the page shows a member that is killed within two seconds, and what mends 
   };
   await isHealthy();
   let waited = Infinity;
-  // The first time, the engine may not have begun to tell of events.
+  // The first time, the engine may not be streaming events yet.
   for (let tries = 3; tries > 0 && waited > 2000; tries--) {
     await docker(["kill", `serf-${stack}-web-2`]);
     const begin = Date.now();
@@ -102,7 +102,7 @@ test("the page shows a member that is killed within two seconds, and what mends 
   expect(waited).toBeLessThan(2000);
 });
 
-test("a hundred members fit, by keyboard, and what they say is never markup", async (context) => {
+test("a hundred members fit, are navigable by keyboard, and their data is never rendered as markup", async (context) => {
   const server = await PageServer.start(0);
   const members = Array.from({ length: 100 }, (_, index) => ({
     name: index === 1 ? "<img src=x>" : `serf-web-${index}`,

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, test } from "vitest";
 import type { Config } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
 
-// Real previews of programs that break policies. They need no engine.
+// Real previews of programs that violate policies. They need no engine.
 
 const stack = "e2e-policies";
 const config = {
@@ -21,11 +21,11 @@ beforeAll(() => {
 });
 
 /**
- * Makes the program declare some resources otherwise.
+ * Makes the program declare some resources differently.
  *
  * @param inputs source text by the resource's name, or by its type and name, as in `Service seed`. `key` is a command
- *   with a secret output, `token` a secret of a Swarm. `task` and `containers` change what a service says of its tasks
- *   and of their containers.
+ *   with a secret output, `token` a Swarm secret. `task` and `containers` change a service's task spec and container
+ *   spec.
  */
 function declare(inputs: Readonly<Record<string, string>>): void {
   const cases = Object.entries(inputs).map(([name, text]) => `"${name}": () => (${text}),`);
@@ -55,24 +55,24 @@ function settle(settings: Readonly<Record<string, unknown>>): void {
   project.write(`policy/config/${stack}.json`, JSON.stringify(settings));
 }
 
-/** The output of a preview that ends with an exit code. */
+/** The output of a preview that exits with the given code. */
 const preview = (code: number, ...options: string[]) =>
   project.exit(code, "preview", "--offline", ...options, "--stack", stack);
 
-/** What a preview says of policies: `policy (resources): message`. */
+/** The policy violations that a preview reports: `policy (resources): message`. */
 const refusedIn = (output: string) =>
   [...output.matchAll(/^CAUTION: (.*)$/gm)].map(([, text]) => text!);
 const advisedIn = (output: string) =>
   [...output.matchAll(/^Advised by policy: (.*)$/gm)].map(([, text]) => text!);
 
 describe("a stack as the program declares it", () => {
-  test("breaks no policy", async () => {
+  test("violates no policy", async () => {
     const output = await preview(0, "--summary");
     expect([...refusedIn(output), ...advisedIn(output)]).toEqual([]);
     expect(output).toMatch(/^4 members join\.$/m);
   });
 
-  test("nor the strictest settings if it is protected, with its agent in a container", async () => {
+  test("passes the strictest settings if it is protected, with its agent in a container", async () => {
     settle({});
     project.configure(stack, { ...config, protect: true, hostAgentIn: "container" });
     const output = await preview(0);
@@ -81,7 +81,7 @@ describe("a stack as the program declares it", () => {
   });
 });
 
-test("each policy refuses what breaks it, and nothing else", async () => {
+test("each policy rejects its violations, and nothing else", async () => {
   settle({ "neighbour-table": "advisory", "member-limit": { maxMembers: 20 } });
   project.configure(stack, { ...config, joiners: 31 });
   const labels = `[{ label: "serf.project", value: "serf" }]`;
@@ -146,7 +146,7 @@ describe("a stack of services", () => {
   const groupsOf = (names: string) => Object.fromEntries(names.split(" ").map((name) => [name, 1]));
   const encoded = (text: string) => Buffer.from(text).toString("base64");
 
-  test("breaks no policy as the program declares it, not even the strictest settings", async () => {
+  test("violates no policy as the program declares it, even with the strictest settings", async () => {
     settle({});
     project.configure(stack, { ...swarm, protect: true, joiners: 3 });
     project.write("index.ts", program);
@@ -155,7 +155,7 @@ describe("a stack of services", () => {
     expect(output).not.toMatch(/\[(mandatory|advisory)\]/);
   });
 
-  test("is refused by each policy that has a meaning for it", async () => {
+  test("is rejected by each policy that applies to it", async () => {
     settle({ "member-limit": { maxMembers: 20 } });
     const names = "root added profile memory folder port shared stack image key";
     project.configure(stack, { ...swarm, groups: { ...groupsOf(names), root: 11 } });
@@ -195,7 +195,7 @@ describe("a stack of services", () => {
     expect(advisedIn(output)).toEqual([]);
   });
 
-  test("has its secrets only where its containers alone can read them", async () => {
+  test("has its secrets where only its containers can read them", async () => {
     settle({});
     const names = "variable marked derived data content config";
     project.configure(stack, { ...swarm, protect: true, groups: groupsOf(names) });
@@ -226,7 +226,7 @@ describe("a stack of services", () => {
   });
 });
 
-describe("where the settings only advise", () => {
+describe("with advisory settings", () => {
   test("the same change is shown, and succeeds", async () => {
     settle({ "not-privileged": "advisory", protected: "disabled" });
     project.configure(stack, config);
@@ -237,7 +237,7 @@ describe("where the settings only advise", () => {
     ]);
   });
 
-  test("Pulumi's own output has it as well, and fails where it is mandatory", async () => {
+  test("Pulumi's own output shows it too, and fails if the policy is mandatory", async () => {
     expect(await preview(0)).toMatch(/\[advisory\] +not-privileged/);
     settle({ protected: "disabled" });
     const refused = project.refuse("preview", "--offline", "--stack", stack);
@@ -251,7 +251,7 @@ test("settings that are not valid are refused with the policy's name", async () 
   expect(output).toMatch(/member-limit.*maxMembers/s);
 });
 
-test("settings that switch off what the policies look at are refused", async () => {
+test("settings that disable what the policies check are refused", async () => {
   settle({ all: "advisory" });
   const output = await preview(1, "--summary");
   expect(output).toContain('Add "inputs": "remediate" to the settings of the policies');

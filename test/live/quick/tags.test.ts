@@ -33,7 +33,7 @@ test.concurrent.each<[string, Record<string, string>]>([
   ["sixteen names", Object.fromEntries(Object.entries(many).slice(0, 14))],
   ["twenty names", many],
 ])(
-  "an agent starts with as many bytes as are let through, with %s, and not with one more",
+  "an agent starts with the maximum allowed bytes, with %s, and not with one more",
   async (_, tags) => {
     const own = { role: "seed", ...tags };
     expect(tagBytes(filled(own))).toBe(maxTagBytes);

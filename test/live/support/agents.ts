@@ -138,7 +138,7 @@ export async function logsOf(container: string): Promise<string> {
   return stdout + stderr;
 }
 
-/** The answers to a query within 5 seconds, by member. */
+/** The responses to a query within 5 seconds, by member. */
 export async function answers(
   container: string,
   query: string,

@@ -18,11 +18,11 @@ export async function ask(
 }
 
 /**
- * Asks for a site by HTTPS, as browsers do that trust a certificate.
+ * Requests a site over HTTPS, like a browser that trusts the given certificate.
  *
- * @param place where it is, whatever its name leads to.
+ * @param place where to connect, whatever the name resolves to.
  * @param ca the trusted certificate, in PEM.
- * @returns what it answers, and the serial number of its own certificate.
+ * @returns the response, and the serial number of the server's certificate.
  */
 export async function askSecurely(
   site: string,
@@ -39,7 +39,7 @@ export async function askSecurely(
 }
 
 async function answerTo(sent: ClientRequest): Promise<IncomingMessage> {
-  // One that comes after the head of the answer is an error of the answer as well.
+  // An error after the response headers is emitted on the response as well.
   sent.on("error", () => undefined);
   sent.setTimeout(20_000, () => sent.destroy(new Error("no answer"))).end();
   const [answer] = (await once(sent, "response")) as [IncomingMessage];

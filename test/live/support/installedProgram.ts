@@ -1,4 +1,4 @@
-/** A program of somebody else, in which this package is installed as npm would install it. */
+/** A user's program, in which this package is installed as npm would install it. */
 import {
   cpSync,
   mkdirSync,
@@ -20,7 +20,7 @@ const usualTimeout = 240_000;
 const [npm, ...npmOptions] = npmCommand();
 
 /**
- * The size in bytes and the path of the file that `npm pack` makes.
+ * The size in bytes and the path of the file that `npm pack` creates.
  *
  * @param source the package's folder.
  */
@@ -33,7 +33,7 @@ export async function pack(folder: string, source = "."): Promise<{ size: number
   return { size, file: join(folder, filename) };
 }
 
-/** Makes a git repository of the project's present files, and returns its URL. */
+/** Creates a git repository from the project's current files, and returns its URL. */
 export async function repositoryIn(folder: string): Promise<string> {
   const git = (...args: string[]) =>
     run("git", [`--git-dir=${folder}/.git`, "--work-tree=.", ...args], { timeout: usualTimeout });
@@ -81,7 +81,7 @@ export class Program {
     this.#timeout = timeout;
   }
 
-  /** The same program in another folder, as a colleague has it who uses the same backend. */
+  /** A colleague's copy of the same program, in another folder and with the same backend. */
   clone(): Program {
     const clone = new Program(this.#name);
     clone.env = this.env;
@@ -124,7 +124,7 @@ export class Program {
     }
   }
 
-  /** Makes it from one of the project's examples, with the package from its file. */
+  /** Creates the program from one of the project's examples, with the package from its tarball. */
   async make(example: string, file: string): Promise<void> {
     await this.install(file);
     const options = ["--yes", "--force", "--generate-only", `--name=${this.#name}`];
@@ -136,7 +136,7 @@ export class Program {
     return await this.run(npm, ...npmOptions, ...args);
   }
 
-  /** Lets it find more commands. */
+  /** Makes more commands available to the program. */
   addToPath(folder: string): void {
     this.env["PATH"] = `${folder}:${this.env["PATH"]!}`;
   }
@@ -169,7 +169,7 @@ export class Program {
     return JSON.parse(await this.pulumi("stack", "output", "--json"));
   }
 
-  /** What the engine has of the program's clusters. */
+  /** The Docker objects of the program's clusters. */
   async remains(): Promise<string[]> {
     const lists = await Promise.all([
       docker(["ps", "--all", "--format", "{{.Names}}"]),

@@ -1,10 +1,10 @@
 import { Load, type Served } from "../../bench/apps/load.ts";
 
 /**
- * Does the work while requests arrive, and goes on until there were enough.
+ * Runs the action under load, and continues until enough requests were sent.
  *
- * @param idle milliseconds between an answer and the next request on its connection.
- * @returns what became of the requests, when each answer came, and what the work has returned.
+ * @param idle milliseconds between a response and the next request on its connection.
+ * @returns the request results, the time of each response, and the action's return value.
  */
 export async function servedDuring<T>(
   url: string,

@@ -72,7 +72,7 @@ export class PlainPulumi {
   }
 }
 
-/** The options of an operation that asks nothing. */
+/** The options for a non-interactive operation. */
 export const atOnce = ["--yes", "--skip-preview"];
 
 /** The pattern for `--target` that matches the container with this resource name. */

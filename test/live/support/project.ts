@@ -23,12 +23,12 @@ import { removeObjects, readObjects } from "../../../lib/cluster/observe/leftove
 
 /** The output and exit code of a command. */
 export interface Result {
-  /** As shells have it, more than 128 if a signal has ended the command. */
+  /** As in shells, greater than 128 if a signal terminated the command. */
   readonly code: number;
   readonly output: string;
 }
 
-/** The configuration of a stack. Its subnet and its ports are chosen where it has none. */
+/** The configuration of a stack. A subnet and ports are chosen if it has none. */
 export type Config = Readonly<Record<string, unknown>>;
 
 /** The name that the recorded stacks have for it. */
@@ -42,7 +42,7 @@ export function configText(config: Config): string {
   return `config:\n${lines.join("")}`;
 }
 
-/** What a clone has that its commands need. */
+/** The parts of a clone that its commands need. */
 const folders = ["cli", "components", "docker", "examples", "lib", "policy", "programs"];
 
 /** A copy of the project with its own state, whose commands are run as a user runs them. */
@@ -62,7 +62,7 @@ export class Project {
     this.copyCode();
   }
 
-  /** Puts the present code into the clone, which has none. */
+  /** Copies the current code into the clone, which has none. */
   copyCode(): void {
     const root = resolve(import.meta.dirname, "../../..");
     for (const name of folders) {
@@ -95,8 +95,8 @@ export class Project {
   /**
    * Writes the build context of an image.
    *
-   * @param steps of its Dockerfile, after those that name the base image.
-   * @param files their texts by name.
+   * @param steps the steps of its Dockerfile, after those that name the base image.
+   * @param files file contents by name.
    */
   writeImage(
     folder: string,
@@ -125,7 +125,7 @@ export class Project {
     return this.start(name, ...args).ended;
   }
 
-  /** As {@link run}, but returns at once. What it returns fails if the command takes too long. */
+  /** Like {@link run}, but returns immediately. The result fails if the command times out. */
   start(name: string, ...args: string[]) {
     const env = Object.fromEntries(
       Object.entries(process.env).filter(([key]) => !key.startsWith("PULUMI_")),
@@ -152,7 +152,7 @@ export class Project {
     return await this.exit(0, name, ...args);
   }
 
-  /** Runs a command that must end with this exit code, and returns its output. */
+  /** Runs a command that must exit with this code, and returns its output. */
   async exit(wanted: number, name: string, ...args: string[]): Promise<string> {
     const { code, output } = await this.run(name, ...args);
     if (code !== wanted) {
@@ -179,7 +179,7 @@ export class Project {
     await this.succeed("pulumi", "preview", "--expect-no-changes", "--stack", stack);
   }
 
-  /** Destroys every stack of this project with its data, also if that is to be kept, and removes the copy. */
+  /** Destroys every stack of this project with its data, even retained data, and removes the copy. */
   async remove(): Promise<void> {
     for (const stack of this.#stacks) {
       await this.run("stop", "--yes", "--stack", stack);
@@ -208,8 +208,8 @@ function codeOf({ code, signal }: ExecFileException): number {
 }
 
 /**
- * Removes what a killed run of a test has left of a stack. Its state is gone with its project, so no command would do it
- * without a question; only tests have stacks of this name.
+ * Removes what a killed test run left of a stack. The state is gone with its project, so no command would do this
+ * without prompting. Only tests use stacks of this name.
  */
 export async function removeRemains(...stacks: readonly string[]): Promise<void> {
   for (const stack of stacks) {
@@ -267,7 +267,7 @@ export async function addressesOf(container: string): Promise<string[]> {
   return (await docker(["inspect", "--format", format, container])).trim().split(" ");
 }
 
-/** A field of a container, by its path in what the engine says of it. */
+/** A field of a container, by its path in the `docker inspect` output. */
 export async function fieldOf(container: string, path: string): Promise<string> {
   return (await docker(["inspect", "--format", `{{.${path}}}`, container])).trim();
 }

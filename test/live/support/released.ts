@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { run } from "../../../lib/host/run.ts";
 import type { Project } from "./project.ts";
 
-/** The versions that users have: what they brought up must go on with every later one. */
+/** The released versions: what they deployed must keep working with every later version. */
 const releasedCommit = "18215cae2e0f774c8db2ebcdb2963a15006b64c5";
 
 /** The first one with apps. */
@@ -23,7 +23,7 @@ const root = resolve(import.meta.dirname, "../../..");
 export async function checkOutReleased(project: Project, commit = releasedCommit): Promise<void> {
   removeCode(project);
   await extract(project, commit, ".");
-  // With other packages in its lock file the clone installs its own.
+  // If its lock file lists different packages, the clone installs its own.
   if (isDeepStrictEqual(packagesOf(root), packagesOf(project.dir))) {
     symlinkSync(join(root, "node_modules"), project.path("node_modules"));
   }
@@ -40,8 +40,8 @@ function packagesOf(clone: string): object {
 }
 
 /**
- * Puts the present code into a clone that had the released version's, as `git pull` does. The image's files stay as they
- * were: a change of them replaces all members, rightly, and would hide what else does.
+ * Copies the current code into a clone of the released version, as `git pull` does. The image's files stay as they
+ * were: changing them correctly replaces all members, which would hide any other cause of replacement.
  */
 export async function update(project: Project, commit = releasedCommit): Promise<void> {
   removeCode(project);

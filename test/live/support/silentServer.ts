@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { afterAll, beforeAll } from "vitest";
 
-/** Accepts connections on loopback during the tests of one file or block, but never answers. */
+/** Accepts connections on loopback during the tests of one file or block, but never responds. */
 export function silentServer(): { readonly port: number } {
   const place = { port: 0 };
   const sockets = new Set<Socket>();

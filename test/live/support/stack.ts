@@ -5,11 +5,12 @@ import { afterAll, beforeAll } from "vitest";
 import { type Config, Project, removeRemains } from "./project.ts";
 
 /**
- * A copy of the project whose stacks exist during the tests of one file or block: before them each is taken down, whatever
- * a killed run left, and after them all are.
+ * A copy of the project whose stacks exist during the tests of one file or block. Each stack is destroyed before the
+ * tests, to remove leftovers of a killed run, and again after them.
  *
  * @param stacks their configurations by name.
- * @param options whether they are brought up before the tests, by default; the milliseconds for each command.
+ * @param options whether they are brought up before the tests (the default); the timeout for each command in
+ *   milliseconds.
  */
 export function projectWith(
   stacks: Readonly<Record<string, Config>>,

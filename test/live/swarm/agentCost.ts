@@ -5,9 +5,9 @@ import { forEachParallel, pause } from "../../../lib/host/run.ts";
 import { ask, closeViews, type View } from "../../../lib/cluster/membership/views.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
 
-/** What an idle agent of a stack costs, as the mean of all. */
+/** The mean resource usage of a stack's idle agents. */
 export interface AgentCost {
-  /** Percent of one processor. */
+  /** Percent of one CPU. */
   readonly processor: number;
   /** Bytes a second that it sends on all its networks, with their headers. */
   readonly sent: number;

@@ -41,7 +41,7 @@ describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
 
   const urls = () => bed.engines.map(({ address }) => `http://${address}:${port}/`);
 
-  /** What each node has answered to ten requests. */
+  /** Each node's responses to ten requests. */
   async function answers(places = urls()): Promise<string[][]> {
     return await Promise.all(
       places.map(async (url) => {
@@ -55,7 +55,7 @@ describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
     );
   }
 
-  /** Does the work while requests arrive at each node, none of which may fail. */
+  /** Runs the action while each node is under load, and expects no failed requests. */
   async function underLoad(work: () => Promise<unknown>): Promise<void> {
     const loads = urls().map((url) => new Load(url));
     try {
@@ -83,7 +83,7 @@ describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
     await onBed.expectNothingDiffers();
   });
 
-  test("goes on alone if a killed `up` has made a service that the state does not have", async () => {
+  test("recovers automatically if a killed `up` created a service that is not in the state", async () => {
     const docker = (...args: string[]) => bed.manager.docker(args);
     const list = ["service", "ls", "--quiet", "--filter", "label=serf.role=app"];
     const own = (await docker(...list)).trim();
@@ -124,7 +124,7 @@ describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
     await onBed.expectNoChange();
   });
 
-  test("the old version goes on if the new one does not start", async () => {
+  test("the old version keeps running if the new one does not start", async () => {
     configure(2, { user: "77777" });
     await underLoad(async () => {
       expect(await project.refuse("start", "--stack", stack)).toContain(
@@ -133,7 +133,7 @@ describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
     });
     expect(await answers()).toEqual(onAll(helloFrom("Hello", 3)));
 
-    // The balancers have the path as well, and would take all instances for down.
+    // The balancers use the path too, and would consider all instances down.
     configure(2, { check: "/missing", startTimeout: 3 });
     await underLoad(async () => {
       expect(await project.refuse("start", "--stack", stack)).toContain(
@@ -176,7 +176,7 @@ describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
     await expect.poll(() => answers(), patience).toEqual(onAll(both));
   });
 
-  test("a container of the user's own gets requests from each node", async () => {
+  test("a user-managed container gets requests from each node", async () => {
     const { env } = await toolchain();
     const image = await bed.publish(env["SERF_RUNTIME_IMAGE"] ?? "busybox", "own");
     configure(2, {}, { own: { count: 1, app: { container: "own", port: 80, path: "/hostname" } } });
@@ -192,7 +192,7 @@ describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
     await bed.engines[1]!.docker(["rm", "--force", "own"]);
   });
 
-  test("without a balancer an app's check is asked as well", async () => {
+  test("an app's health check also runs without a balancer", async () => {
     configure(1, { check: "/missing", startTimeout: 3 }, {}, false);
     expect(await project.refuse("start", "--stack", stack)).toMatch(
       /the previous one was not stopped\. \S+ answers with 404 Not Found\. Fix the setting/,
@@ -201,7 +201,7 @@ describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
     await start();
   });
 
-  test("an app that is taken out leaves nothing", async () => {
+  test("a removed app leaves nothing behind", async () => {
     configure(0);
     await start();
     const services = await bed.manager.docker(["service", "ls", "--format", "{{.Name}}"]);

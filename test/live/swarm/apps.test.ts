@@ -8,13 +8,13 @@ const app = { build: "examples/web", port: 8000, check: "/", stopTimeout: 5 };
 
 const worker = { build: "examples/web", volumes: { data: "/data" } };
 
-/** What all stacks here have. */
+/** Settings common to all stacks here. */
 const common = { convergenceTimeout: 120, joiners: 0 };
 const balancer = { port: 8080 };
 
 const bed = bedOf({ engines: 2, managers: 1 });
 
-/** Twenty answers through a stack's balancer, wherever it runs. */
+/** Twenty responses through a stack's balancer, wherever it runs. */
 async function answers(stack: string): Promise<string[]> {
   const balancer = `serf-${stack}-balancer-1`;
   const ask = "for i in $(seq 20); do wget -qO- http://127.0.0.1:8080/; done";
@@ -31,7 +31,7 @@ async function workers(stack: string): Promise<string[]> {
   return await Promise.all(bed.engines.map(async (one) => (await one.docker(list)).trim()));
 }
 
-/** Waits until both instances answer. */
+/** Waits until both instances respond. */
 async function bothAnswer(stack: string, greeting: string): Promise<void> {
   await expect
     .poll(() => answers(stack), { timeout: 180_000, interval: 1000 })
@@ -44,7 +44,7 @@ describeUnless(obstacleToHosts(), "an app", () => {
     const project = projectWith({}, { timeout: 900_000 });
     const onBed = new BedStack(project, stack);
 
-    test("comes back by itself when the host is rebooted, and when it has lost the power", async () => {
+    test("recovers automatically after a host reboot and after a power failure", async () => {
       const { manager } = bed;
       project.configure(stack, {
         ...common,
@@ -64,7 +64,7 @@ describeUnless(obstacleToHosts(), "an app", () => {
       await onBed.expectNoChange();
     });
 
-    test("keeps its data when a second engine comes", async () => {
+    test("keeps its data when a second engine is added", async () => {
       const groups = { web: { count: 1, app }, archive: { count: 1, app: worker } };
       const one = { dockerHost: bed.manager.dockerHost, hostAgentPort: 17_946 };
       project.configure(stack, { ...common, ...one, groups });
@@ -120,7 +120,7 @@ describeUnless(obstacleToHosts(), "an app", () => {
       });
     }
 
-    test("answers from both", async () => {
+    test("is served from both", async () => {
       expect(await answers(stack)).toEqual(["Hello from web-1", "Hello from web-2"]);
       const member = '{{.Label "serf.member"}}';
       const instances = ["ps", "--filter", "label=serf.role=app", "--format", member];
@@ -156,7 +156,7 @@ describeUnless(obstacleToHosts(), "an app", () => {
       await onBed.expectNoChange();
     });
 
-    test("is not moved by another name for its engine", async () => {
+    test("is not moved when its engine is renamed", async () => {
       configure({ GREETING: "Hi" }, ["a", "z"]);
       expect(await project.refuse("start", "--stack", stack)).toMatch(
         /engines has the name z for tcp:\S+, but what the stack has there is named after b;/,
@@ -164,7 +164,7 @@ describeUnless(obstacleToHosts(), "an app", () => {
       expect(await answers(stack)).toEqual(["Hi from web-1", "Hi from web-2"]);
     });
 
-    test("ends on an engine that is removed before it starts on another", async () => {
+    test("stops on a removed engine before it starts on another", async () => {
       configure({ GREETING: "Hi" }, ["a", "b"], { on: { disk: "large" } });
       await project.succeed("start", "--stack", stack);
       configure({ GREETING: "Hi" }, ["a"], {});
@@ -194,7 +194,7 @@ describeUnless(obstacleToHosts(), "an app", () => {
         .sort();
 
     // Docker does not always start all containers of such a network again: https://github.com/moby/moby/issues/32607.
-    test("comes back by itself when all hosts are rebooted, and when they have lost the power", async () => {
+    test("recovers automatically after a reboot of all hosts and after a power failure", async () => {
       const before = await containers();
       for (let losses = 0; losses <= 4; losses++) {
         if (losses > 0) await Promise.all(bed.engines.map((engine) => engine.host.kill()));

@@ -9,7 +9,7 @@ import { processesIn, processesNaming, tracesOf } from "../support/hosts/traces.
 import { bedFolder, bedNetwork, engineEnvironment } from "./bed/plan.ts";
 import { SwarmBed } from "./bed/swarmBed.ts";
 
-// What a bed leaves on this machine; the other tests show that its engines work. The tests run in order.
+// What a test bed leaves on this machine; the other tests show that its engines work. The tests run in order.
 
 test("its engines are those of SERF_TEST_DOCKERD, if that is set", () => {
   expect(engineEnvironment({ SERF_TEST_DOCKERD: "/a", PATH: "/b" })["PATH"]).toBe("/a:/b");
@@ -26,7 +26,7 @@ describeUnless(obstacleToHosts(), "a bed", () => {
 
   afterAll(() => bed.stop());
 
-  test("stopped, it leaves nothing", async () => {
+  test("leaves nothing behind when it is stopped", async () => {
     const { env } = await toolchain();
     const base = env["SERF_RUNTIME_IMAGE"] ?? pinnedImage("docker", "RUNTIME_IMAGE");
     const image = await bed.publish(base, "base");
@@ -42,7 +42,7 @@ describeUnless(obstacleToHosts(), "a bed", () => {
     await bed.stop();
   });
 
-  test("when its process is killed, its processes end, and the next start removes the rest", async () => {
+  test("when its process is killed, its processes exit, and the next start removes the rest", async () => {
     const module = resolve(import.meta.dirname, "bed/swarmBed.ts");
     const program = `
       const { SwarmBed } = await import(${JSON.stringify(module)});

@@ -47,7 +47,7 @@ export class BedStack {
     expect(output).toMatch(/Resources:\s+\d+ unchanged/);
   }
 
-  /** Expects that neither a preview, a refresh nor a look at the engines finds a change. */
+  /** Expects that neither a preview, a refresh nor an inspection of the engines finds a change. */
   async expectNothingDiffers(): Promise<void> {
     await this.expectNoChange();
     const refreshed = ["preview", "--refresh", "--stack", this.name];
@@ -63,8 +63,8 @@ export class BedStack {
   }
 
   /**
-   * The numbers of live members by role, and the statuses of all others. Members that left are only counted if another
-   * has taken their place: of those that were scaled down, Serf keeps a list for a day.
+   * The numbers of live members by role, and the statuses of all others. Members that left are only counted if they
+   * were replaced: Serf keeps listing scaled-down members for a day.
    */
   async count(): Promise<Record<string, number>> {
     const found: Record<string, number> = {};
@@ -79,14 +79,14 @@ export class BedStack {
     return found;
   }
 
-  /** Expects the cluster to recover from a fault in time, which has just ended or just happened. */
+  /** Expects the cluster to recover in time from a failure that has just ended or just happened. */
   async recovers(fault: HostFaultName, wanted: Record<string, number>): Promise<void> {
     const started = Date.now();
     await this.becomes(wanted, hostFaults[fault].bound);
     record("hosts", fault, (Date.now() - started) / 1000);
   }
 
-  /** Waits until the members are as wanted. */
+  /** Waits until the members are in the desired state. */
   async becomes(wanted: Record<string, number>, seconds: number): Promise<void> {
     await vi.waitFor(async () => expect(await this.count()).toEqual(wanted), {
       timeout: seconds * 1000,
@@ -150,7 +150,7 @@ export class BedStack {
     );
   }
 
-  /** What a node has of the stack, beside images. */
+  /** The stack's Docker objects on a node, other than images. */
   async remainsOn(engine: BedEngine): Promise<string> {
     const label = ["--filter", `label=serf.stack=${this.name}`];
     const all = await Promise.all([

@@ -54,7 +54,7 @@ describeUnless(obstacleToHosts(), "a stack of containers on three engines", () =
     ]);
   }
 
-  /** What an engine has of the stack, with its images. */
+  /** The stack's Docker objects on an engine, including images. */
   async function everythingOn(engine: BedEngine): Promise<string> {
     const images = ["image", "ls", "--digests", "--filter", `label=serf.stack=${stack}`];
     const list = [...images, "--format", "{{.Repository}}:{{.Tag}}@{{.Digest}}"];
@@ -160,14 +160,14 @@ describeUnless(obstacleToHosts(), "a stack of containers on three engines", () =
     expect(await addresses()).toEqual(before);
   });
 
-  test("an engine that is cut off for a minute is healed to one cluster", async () => {
+  test("an engine that is cut off for a minute rejoins the same cluster", async () => {
     await bed.engines[2]!.host.cut();
     await new Promise((resolve) => setTimeout(resolve, 60_000));
     await bed.engines[2]!.host.heal();
     await onBed.recovers("engineCutOff", whole);
   });
 
-  test("an engine that is removed gives its members to the others", async () => {
+  test("the members of a removed engine move to the others", async () => {
     const smaller = { seed: 1, host: 2, joiner: 4, web: 2 };
     configure({ keyRotation: 1 }, 2);
     await onBed.up(smaller);
@@ -177,7 +177,7 @@ describeUnless(obstacleToHosts(), "a stack of containers on three engines", () =
     await onBed.up(whole);
   });
 
-  test("an engine that is lost for good can be dropped", async () => {
+  test("a permanently lost engine can be dropped", async () => {
     await bed.engines[2]!.host.kill();
     configure({ keyRotation: 1 }, 2);
     const output = await project.refuse("start", "--stack", stack);

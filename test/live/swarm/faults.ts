@@ -1,8 +1,8 @@
 import type { Fault } from "../long/failures/faults.ts";
 
-// Each bound is several times what docs/reliability.md has, for a machine that is busy with other tests.
+// Each limit is several times the value in docs/reliability.md, to allow for a machine busy with other tests.
 
-/** The faults of whole hosts, by their keys in the recorded results. */
+/** The failures of whole hosts, by their keys in the recorded results. */
 export const hostFaults = {
   engineBack: {
     what: "containers: an engine is killed with its host, and comes back, with `startAfterPowerLoss`",

@@ -6,7 +6,7 @@ import type { BedEngine } from "./bed/bedEngine.ts";
 /** The path at which Pulumi's provider reads one secret or configuration. */
 const single = /^(\/v[\d.]+)?\/(secrets|configs)\/\w+$/;
 
-/** Passes the requests of clients on to a manager, and fails to read a single secret or configuration while it is told to. */
+/** Proxies client requests to a manager and, on demand, fails reads of a single secret or config. */
 export class FaultyManager {
   isFailing = false;
   readonly #server: Server;
@@ -37,7 +37,7 @@ export class FaultyManager {
       passed.on("error", () => answer.destroy());
       asked.pipe(passed);
     });
-    // Programs in containers, and builds, use the connection for themselves.
+    // Exec sessions and builds take over the connection.
     server.on("upgrade", (asked: IncomingMessage, client: Socket, head: Buffer) => {
       const engine = connect(Number(port), host, () => {
         const pairs = asked.rawHeaders.map((text, at) => text + (at % 2 === 0 ? ": " : "\r\n"));

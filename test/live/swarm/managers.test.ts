@@ -30,14 +30,14 @@ describeUnless(obstacleToHosts(), "a Swarm with three managers", () => {
     await project.succeed("start", "--stack", stack);
   });
 
-  test("without the manager that the stack names, a sentence says what helps", async () => {
+  test("without the manager that the stack names, the error says what to do", async () => {
     await bed.manager.host.kill();
     const output = await project.refuse("start", "--stack", stack);
     expect(output).toMatch(/dockerHost of .* is tcp:.*, but no Docker engine answers there/);
     expect(output).toContain("Start that engine, or choose another.");
   });
 
-  test("another manager goes on with the same stack, and rotates the key", async () => {
+  test("another manager takes over the same stack, and rotates the key", async () => {
     const [, other] = bed.engines as [BedEngine, BedEngine];
     configure(other, { joiners: 6, keyRotation: 1 });
     // The state still names the lost manager.
@@ -48,7 +48,7 @@ describeUnless(obstacleToHosts(), "a Swarm with three managers", () => {
     await onBed.expectNoChange();
   });
 
-  test("without a leader nothing is changed, and the members run on", async () => {
+  test("without a leader nothing is changed, and the members keep running", async () => {
     const [, other, third] = bed.engines as [BedEngine, BedEngine, BedEngine];
     const members = await onBed.idsOn(other);
     await third.host.kill();
@@ -67,7 +67,7 @@ describeUnless(obstacleToHosts(), "a Swarm with three managers", () => {
     await onBed.expectNoChange();
   });
 
-  test("the lost manager comes back to the same cluster", async () => {
+  test("the lost manager rejoins the same cluster", async () => {
     await bed.manager.restart();
     await onBed.recovers("managerBack", { seed: 1, host: 3, joiner: 6 });
     expect(await onBed.keysSeenOn(bed.manager)).toEqual(["[10/10]"]);

@@ -20,7 +20,7 @@ describeUnless(obstacleToHosts(), "a cluster of a program", () => {
   const programs = [programFor("spread", 900_000), programFor("services", 900_000)] as const;
 
   beforeAll(async () => {
-    // There the images are built, and the commands look.
+    // The images are built on this engine, and the commands inspect it.
     vi.stubEnv("DOCKER_HOST", bed.manager.dockerHost);
     await toolchain();
     const { file } = await pack(folder);

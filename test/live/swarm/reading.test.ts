@@ -6,7 +6,7 @@ import { FaultyManager } from "./faultyManager.ts";
 
 const stack = "e2e-reading";
 
-describeUnless(obstacleToHosts(), "a manager that fails to answer", () => {
+describeUnless(obstacleToHosts(), "a manager that fails to respond", () => {
   let manager: FaultyManager;
   // Last, since the stack is removed through it.
   afterAll(() => manager.stop());
@@ -23,11 +23,11 @@ describeUnless(obstacleToHosts(), "a manager that fails to answer", () => {
     project.configure(stack, { ...bed.serviceSettings, dockerHost, joiners });
   }
 
-  test("for a secret that is in use costs no member its task", async () => {
+  test("for a secret that is in use replaces no member's task", async () => {
     const before = await onBed.idsOn(bed.manager);
     expect(before).toHaveLength(3);
     manager.isFailing = true;
-    // Pulumi itself takes the secrets for removed.
+    // Pulumi itself considers the secrets removed.
     const refreshed = ["preview", "--refresh", "--stack", stack];
     expect(await project.succeed("pulumi", ...refreshed)).toMatch(/secrets-keyring +create/);
     configure(2);
@@ -37,7 +37,7 @@ describeUnless(obstacleToHosts(), "a manager that fails to answer", () => {
     expect(await onBed.count()).toEqual({ seed: 1, host: 1, joiner: 2 });
   });
 
-  test("costs none either in the first start after another one was named", async () => {
+  test("also replaces no task in the first start after switching to another manager", async () => {
     const before = await onBed.idsOn(bed.manager);
     const other = await FaultyManager.start(bed.manager);
     manager.stop();

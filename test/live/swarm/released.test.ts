@@ -5,8 +5,8 @@ import { obstacleToHosts } from "../support/hosts/site.ts";
 import { checkOutReleased, update } from "../support/released.ts";
 import { stackOnBed } from "./bedStack.ts";
 
-// A stack that the released version brings up goes on with the present one, in the same clone. quick/released has its previews.
-// The tests run in order.
+// A stack deployed by the released version keeps working with the current version, in the same clone. quick/released
+// has its previews. The tests run in order.
 
 const stacks = ["released-engines", "released-services"] as const;
 
@@ -23,7 +23,7 @@ for (const stack of stacks)
       await update(project);
     });
 
-    /** The registry takes every login. Containers on several engines have always used that of their providers. */
+    /** The registry accepts any login. Containers on several engines have always used their providers' login. */
     async function logIn(password: string): Promise<void> {
       if (stack !== "released-services") return;
       const set = ["config", "set", "--stack", stack];
@@ -63,7 +63,7 @@ for (const stack of stacks)
     });
 
     test.runIf(stack === "released-services")(
-      "replaces its services for another login to the registry once, and then no more",
+      "replaces its services only once for a new registry login",
       async () => {
         await logIn("second");
         await project.succeed("start", "--stack", stack);

@@ -40,13 +40,13 @@ describeUnless(obstacleToHosts(), "many members on three engines", () => {
     record("scale", `${key}.${way}`, value);
   }
 
-  /** Brings a stack to a number of joiners. Default: nobody wants to know how long it took until all were as declared. */
+  /** Scales a stack to a number of joiners. By default, the time to converge is not recorded. */
   async function start(way: Way, joiners: number, key?: ScaleKey): Promise<string> {
     configure(way, joiners);
     const onBed = new BedStack(project, nameOf(way));
     const up = async () => {
       const output = await project.succeed("start", "--stack", nameOf(way));
-      // The last members that were taken out may still be leaving.
+      // The last removed members may still be leaving.
       await onBed.becomes({ seed: 1, host: 3, joiner: joiners }, 30);
       return output;
     };
@@ -58,7 +58,7 @@ describeUnless(obstacleToHosts(), "many members on three engines", () => {
     expect(await timed(way, key, preview)).toMatch(noChange);
   }
 
-  /** Records what the agents cost, and how fast they hear of something. */
+  /** Records the agents' resource usage, and how fast gossip reaches them. */
   async function cost(way: Way, joiners: number): Promise<void> {
     const { processor, sent, memory } = await agentCost(bed.engines, nameOf(way), 40);
     note(way, "processor", processor);
@@ -101,7 +101,7 @@ describeUnless(obstacleToHosts(), "many members on three engines", () => {
     });
   });
 
-  /** Destroys a stack, of which nothing is left on any engine then. */
+  /** Destroys a stack, leaving nothing on any engine. */
   async function stop(way: Way, key?: ScaleKey): Promise<void> {
     const destroy = () => project.succeed("stop", "--stack", nameOf(way), "--yes");
     await (key === undefined ? destroy() : timed(way, key, destroy));

@@ -138,7 +138,7 @@ describeUnless(obstacleToHosts(), "a stack of services on three engines", () => 
     await onBed.expectNoChange();
   });
 
-  test("two clusters show as drift, and the next start makes them one", async () => {
+  test("a split cluster shows as drift, and the next start merges it", async () => {
     const joiners = async () =>
       (await onBed.members())
         .filter(({ status }) => status === "alive")
@@ -146,7 +146,7 @@ describeUnless(obstacleToHosts(), "a stack of services on three engines", () => 
         .map(({ name }) => name)
         .sort();
     const before = await joiners();
-    // The new tasks of these find each other, and nobody who knows the joiners.
+    // Their new tasks find each other, but no member that knows the joiners.
     await onBed.kill(bed.engines, ["seed", "host"]);
     await onBed.becomes({ seed: 1, host: 3 }, 60);
     const drift = await project.run("drift", "--stack", stack, "--json");
@@ -160,7 +160,7 @@ describeUnless(obstacleToHosts(), "a stack of services on three engines", () => 
   test.each([
     ["an image that does not work", "docker/task", "set -eu", "echo does not work >&2\nexit 3"],
     ["a configuration that Serf refuses", "lib/serf/config.ts", "retry_join:", "no_such_key:"],
-  ])("%s is set back, and the next good one is taken", async (_, file, text, bad) => {
+  ])("%s is rolled back, and the next good one is deployed", async (_, file, text, bad) => {
     const before = (await onBed.members()).length;
     const good = project.read(file);
     project.write(file, good.replace(text, bad));
@@ -175,21 +175,21 @@ describeUnless(obstacleToHosts(), "a stack of services on three engines", () => 
     await onBed.up(whole);
   });
 
-  test("a lost node's members run elsewhere, and nobody stays behind in the list", async () => {
+  test("a lost node's members run elsewhere, and no stale member stays in the list", async () => {
     const [, second, third] = bed.engines as [BedEngine, BedEngine, BedEngine];
     const [onSecond, onThird] = [await onBed.idsOn(second), await onBed.idsOn(third)];
     const lost = onSecond.length > onThird.length ? second : third;
-    // Beside the host's agent, which does not move.
+    // Except for the host's agent, which does not move.
     expect(Math.max(onSecond.length, onThird.length)).toBeGreaterThan(1);
     await lost.host.kill();
-    // The host's agent of the lost node fails, and stays in the list: nobody takes its place.
+    // The lost node's host agent fails and stays in the list: nothing replaces it.
     const elsewhere = { seed: 1, host: 2, joiner: 4, web: 2, failed: 1 };
     await onBed.recovers("nodeKilled", elsewhere);
     await lost.restart();
     await onBed.recovers("nodeBack", whole);
   });
 
-  test("a node that is cut off and healed gives one cluster without duplicates", async () => {
+  test("a node that is cut off and reconnected results in one cluster without duplicates", async () => {
     const cut = bed.engines[2]!;
     await cut.host.cut();
     await onBed.becomes({ seed: 1, host: 2, joiner: 4, web: 2, failed: 1 }, 180);

@@ -10,7 +10,8 @@ import { obstacleToHosts } from "../support/hosts/site.ts";
 import { projectWith, temporaryFolder } from "../support/stack.ts";
 import { bedOf } from "./bedStack.ts";
 
-// The site of examples/stacks/Pulumi.shop.yaml, from its first start to its end. The tests run in order. It has images from Debian's packages, as no registry can be reached from everywhere.
+// The site of examples/stacks/Pulumi.shop.yaml, from first start to teardown. The tests run in order. Its images are
+// built from Debian's packages, since no registry is reachable from everywhere.
 
 const stack = "e2e-shop";
 const image = "shop-debian:1";
@@ -91,13 +92,13 @@ function configure(change: (groups: Shop["config"]["serf:groups"]) => void = () 
 
 const start = () => project.succeed("start", "--stack", stack);
 
-/** What the shop answers, asked on the host. */
+/** The shop's response to a request from the host. */
 async function ask(method: "GET" | "POST" = "GET"): Promise<string> {
   const options = ["--fail", "--silent", "--request", method, "--header", "Host: shop.example"];
   return await bed.manager.host.run("curl", [...options, "http://127.0.0.1:8080/"]);
 }
 
-/** Asks without a pause while something is done, and returns how many answers were missing. */
+/** Sends requests continuously during an action, and returns how many failed. */
 async function failuresDuring(work: () => Promise<unknown>): Promise<number> {
   let [isDone, failed, asked] = [false, 0, 0];
   const asking = (async () => {
@@ -128,7 +129,7 @@ describeUnless(obstacle, "a shop", () => {
     await expect.poll(() => ask(), { timeout: 20_000 }).toBe("1 sent\n");
   });
 
-  test("the report is made by the clock", async () => {
+  test("the scheduler runs the report", async () => {
     const runs = async () => {
       const { output } = await project.run("status", "--json", "--stack", stack);
       return (JSON.parse(output) as Status).jobs;
@@ -140,7 +141,7 @@ describeUnless(obstacle, "a shop", () => {
       ]);
   });
 
-  test("a new version takes over without a failed request", async () => {
+  test("a new version is deployed with zero downtime", async () => {
     configure((groups) => Object.assign(groups["web"]!.app, { environment: environment("2") }));
     expect(await failuresDuring(start)).toBe(0);
   });

@@ -50,7 +50,7 @@ export async function deployStack(bed: SwarmBed, deployed: Deployed): Promise<nu
   return (Date.now() - started) / 1000;
 }
 
-/** Removes it, and returns when no node has a container of it any more. */
+/** Removes the stack, and returns when its containers are gone from all nodes. */
 export async function removeStack(bed: SwarmBed): Promise<void> {
   await bed.manager.docker(["stack", "rm", stack], 120_000);
   const filter = ["--filter", `label=com.docker.stack.namespace=${stack}`];

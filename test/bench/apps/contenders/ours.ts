@@ -32,7 +32,7 @@ export function ours({ dir, env }: ProjectCopy): AppContender {
     instances: () => running(ofStack, `${roleLabel}=app`),
     balancer: () => only(ofStack, `${groupLabel}=balancer`, `${roleLabel}=joiner`),
     renewBalancer: () => {
-      // Its memory follows from them.
+      // The balancer's memory limit is derived from maxConnections.
       maxConnections += 100;
       return deploy(3, "first");
     },

@@ -67,11 +67,11 @@ export function swarm(haproxyImage: string): AppContender {
 async function joinSwarm(): Promise<void> {
   if ((await ofSwarm("LocalNodeState")) !== "inactive") return;
   await docker(["swarm", "init", "--advertise-addr=127.0.0.1"], 60_000);
-  // A killed run leaves the Swarm, which the next one knows by this.
+  // A killed run leaves its Swarm behind; the next run recognizes it by this.
   await docker(["node", "update", `--label-add=${label}`, await ofSwarm("NodeID")]);
 }
 
-/** Ends the Swarm that a contender has made, with its services and networks. */
+/** Removes the Swarm that a contender created, with its services and networks. */
 export async function leaveSwarm(): Promise<void> {
   if ((await ofSwarm("LocalNodeState")) !== "active") return;
   const format = `{{index .Spec.Labels "${benchLabel}"}}`;

@@ -27,7 +27,7 @@ function declare(VERSION: string, script = serve(8000, 9000), count = 2): void {
 
 const answer = async () => (await (await fetch(url)).text()).trim();
 
-/** The different answers to many requests. */
+/** The distinct responses to many requests. */
 async function answers(place: string): Promise<string[]> {
   const script = `for i in $(seq 30); do timeout 3 wget -qO- http://${place} || echo down; done`;
   return [...new Set((await site.exec("front", script)).split("\n"))].sort();
@@ -44,7 +44,7 @@ beforeAll(async () => {
   await site.start();
 });
 
-test("the name leads to every port of the app, and the instances have a name of their own", async () => {
+test("the name reaches every port of the app, and the instances have a separate name", async () => {
   expect([await answer(), await site.get("api:9000")]).toEqual(["1", "1"]);
   expect(await site.get("api:9001")).toBe("down");
   const resolved = await site.exec("front", "nslookup -type=a instances.api.");
@@ -54,7 +54,7 @@ test("the name leads to every port of the app, and the instances have a name of 
   await project.succeed("pulumi", "preview", "--refresh", "--expect-no-changes", "--stack", stack);
 });
 
-test("releases fail no request of a client that has resolved the name once", async () => {
+test("releases drop no request from a client that resolved the name only once", async () => {
   const front = await site.running("front");
   for (const version of ["2", "3"]) {
     declare(version, `sleep 2; ${serve(8000, 9000)}`);
@@ -64,7 +64,7 @@ test("releases fail no request of a client that has resolved the name once", asy
   expect(await site.running("front")).toEqual(front);
 });
 
-test("a version that is not ready gets no connection, at any port", async () => {
+test("a version that is not ready gets no connections on any port", async () => {
   declare("bad", serve(9000));
   const release = { isOver: false };
   const refusal = withoutFailedRequests(() => site.refuse()).finally(() => (release.isOver = true));
@@ -72,7 +72,7 @@ test("a version that is not ready gets no connection, at any port", async () => 
   expect(await refusal).toContain("The previous version is still serving.");
 });
 
-test("all instances get connections, and one that fails its check gets none until it passes again", async () => {
+test("all instances get connections, and an unhealthy one gets none until it recovers", async () => {
   declare("4", `VERSION=$(hostname); ${serve(8000, 9000)}`);
   await site.start();
   expect(await answers("api:8000")).toEqual(["api-1", "api-2"]);
@@ -100,7 +100,7 @@ test("a connection that outlasts stopTimeout is reported", async () => {
   expect(await site.start()).toMatch(/stopTimeout: after 2 s .* with 1 open connection/);
 });
 
-test("a stop leaves nothing", async () => {
+test("a stop leaves nothing behind", async () => {
   await project.succeed("stop", "--yes", "--stack", stack);
   expect(await remainsOf(stack)).toEqual([]);
 });

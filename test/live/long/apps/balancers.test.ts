@@ -5,7 +5,7 @@ import { servedDuring } from "../../support/load.ts";
 import { fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// Two balancers, of which one is always there. The tests run in order.
+// Two balancers, at least one of which is always up. The tests run in order.
 
 const stack = "e2e-balancers";
 const [port, tcpPort] = [18_150, 18_151];
@@ -29,7 +29,7 @@ beforeAll(async () => {
 
 afterAll(() => docker(["image", "rm", otherImage]));
 
-test("a second one has the site before its release, and also if that fails", async () => {
+test("a second balancer serves the site before its release, even if the release fails", async () => {
   const ill = { ...web, app: { ...site, check: "/none" } };
   project.configure(stack, { ...settings, balancer: { port, count: 2 }, groups: { web: ill } });
   expect(await project.refuse("start", "--stack", stack)).toContain("/none");
@@ -51,7 +51,7 @@ test.each<[string, object, isReplaced: boolean]>([
     { balancer: { ...more, maxConnections: 400 }, maxUnavailable: 2 },
     true,
   ],
-])("%s fails no request", async (_, changed, isReplaced) => {
+])("%s drops no requests", async (_, changed, isReplaced) => {
   const before = await Promise.all([1, 2].map((index) => fieldOf(balancer(index), "Id")));
   const held = await fieldOf(`${balancer(1).slice(0, -2)}-port-${port}`, "Id");
   project.configure(stack, { ...settings, ...changed });
@@ -61,22 +61,22 @@ test.each<[string, object, isReplaced: boolean]>([
   expect(await fieldOf(`${balancer(1).slice(0, -2)}-port-${port}`, "Id")).toBe(held);
 });
 
-test("a balancer that is killed fails only requests that it had, and comes back", async () => {
+test("a killed balancer drops only its in-flight requests, and restarts", async () => {
   const state = () => fieldOf(balancer(1), "State.Pid");
   const before = await state();
   const { failures } = await underLoad(async () => {
-    // Not by the engine, which takes that for the wish to stop.
+    // Not through the Docker engine, which would treat that as an intentional stop.
     await run("kill", ["-KILL", before]);
     await expect.poll(state, { timeout: 30_000 }).not.toBe("0");
   });
   const { aborted = 0, ECONNRESET = 0, ...others } = failures;
   expect(others).toEqual({});
-  // As many connections there are.
+  // The number of connections.
   expect(aborted + ECONNRESET).toBeLessThanOrEqual(10);
   expect(await state()).not.toBe(before);
 });
 
-test("one that does not come up leaves the other one alone", async () => {
+test("a balancer that fails to start does not affect the other", async () => {
   const { env } = await toolchain();
   // It has no HAProxy.
   const image = env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";

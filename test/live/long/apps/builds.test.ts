@@ -12,13 +12,13 @@ const stack = "e2e-builds";
 const own = "serf-e2e-own-image:latest";
 const ownIds: string[] = [];
 
-// After the stack, which runs them.
+// Runs after the teardown of the stack, which uses the images.
 afterAll(() => docker(["rmi", "--force", ...ownIds]).catch(() => undefined));
 
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new ScriptedStack(project, stack);
 
-test("what cannot work is refused before anything is created", async () => {
+test("invalid settings are refused before anything is created", async () => {
   site.writeImage("modern", "RUN --mount=type=cache,target=/cache true");
   project.write("large.bin", "x".repeat(11 * 2 ** 20));
   const refusals: [app: object, message: string][] = [
@@ -44,7 +44,7 @@ test("what cannot work is refused before anything is created", async () => {
   expect(await remainsOf(stack)).toEqual([]);
 });
 
-test("a build gets a secret, which the state does not show, and whose next value replaces nothing", async () => {
+test("a build gets a secret, which is hidden in the state and replaces nothing when it changes", async () => {
   site.writeImage("private", "RUN --mount=type=secret,id=npm wc -c < /run/secrets/npm > /length");
   site.declare({
     web: scriptedGroup(idle, { build: { context: "./private", secrets: ["npm"] }, minUptime: 1 }),
@@ -57,7 +57,7 @@ test("a build gets a secret, which the state does not show, and whose next value
   expect(await site.exec("web", "cat /length")).toBe("11");
   expect(await site.pulumi.succeed("stack", "export")).not.toContain("sesame");
   await setSecret("another");
-  // Whoever builds nothing needs no BuildKit.
+  // BuildKit is only needed for builds.
   project.variables = { DOCKER_BUILDKIT: "0" };
   await project.expectNoChange(stack);
   project.variables = {};

@@ -9,14 +9,14 @@ import { ask, askSecurely } from "../../support/ask.ts";
 import { addressesOf } from "../../support/project.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 
-// HTTPS with certificates of an ACME server: Pebble, Let's Encrypt's own for tests, which loses one nonce in twenty. The tests
-// run in order.
+// HTTPS with certificates from an ACME server: Pebble, Let's Encrypt's test server, which rejects one nonce in twenty.
+// The tests run in order.
 
 const stack = "e2e-certificates";
 const [port, tlsPort] = [18_140, 18_141];
 const pebble = "e2e-certificates-pebble";
 const balancer = `serf-${stack}-balancer-1`;
-/** Seconds; a third of it is left when a certificate is renewed. */
+/** In seconds. A certificate is renewed when a third of its lifetime is left. */
 const validity = 240;
 const [site, other, away, late, own] = ["shop", "www.shop", "away", "late", "own"].map(
   (name) => `${name}.example`,
@@ -51,7 +51,7 @@ async function set(path: string, value: string, ...options: readonly string[]): 
 
 const start = () => project.succeed("start", "--stack", stack);
 
-/** The serial number of the certificate with which a host answers by HTTPS. */
+/** The serial number of the certificate that a host serves over HTTPS. */
 async function serialOf(host: string, ca = authority): Promise<string> {
   return (await askSecurely(host, { host: "127.0.0.1", port: tlsPort }, ca)).serial;
 }
@@ -66,7 +66,7 @@ async function certificates() {
 
 beforeAll(async () => {
   const [address = ""] = await addressesOf(`serf-${stack}-balancer-port-${port}`);
-  // As if DNS led to the balancers, of which any may get its request; one host is elsewhere.
+  // Simulates DNS pointing to the balancers, any of which may get the request. One host points elsewhere.
   const hosts = {
     [site]: address,
     [other]: address,
@@ -74,7 +74,7 @@ beforeAll(async () => {
     [`www.${away}`]: address,
     [away]: "127.0.0.1",
   };
-  // That of the container that holds it, since no port of the host is 80 here.
+  // The port proxy's HTTP port, since the host's port is not 80 here.
   const place = { name: pebble, network: `serf-${stack}`, httpPort: 8080, folder };
   const started = await startPebble({ ...place, hosts, validity });
   authority = started.authority;
@@ -87,7 +87,7 @@ beforeAll(async () => {
   await set("balancer.tls.directoryRoot", started.directoryRoot);
 });
 
-/** Waits until a host has another certificate than that with this serial number. */
+/** Waits until a host serves a certificate with a different serial number. */
 async function renewed(host: string, before: string, timeout: number): Promise<string> {
   let now = before;
   const look = async () => (now = await serialOf(host).catch(() => before));
@@ -95,23 +95,23 @@ async function renewed(host: string, before: string, timeout: number): Promise<s
   return now;
 }
 
-test("each host gets a certificate, and one that the server does not reach stays with HTTP", async () => {
+test("each host gets a certificate, and a host that the ACME server cannot reach stays on HTTP", async () => {
   await start();
   expect(await statusByHttp(away)).toBe(200);
   await renewed(site, "", 150_000);
   await renewed(other, "", 150_000);
   expect(await serialOf(own, readFileSync(join(folder, `${own}.pem`), "utf8"))).not.toBe("");
-  // Until a host has its own certificate, it answers by HTTPS with that of another one.
+  // Until a host has its own certificate, it serves another host's.
   const statuses = () => Promise.all([site, other, own, away].map(statusByHttp));
   await expect.poll(statuses, { timeout: 60_000 }).toEqual([308, 308, 308, 200]);
 });
 
-test("the balancer knows the public authorities, which have signed Let's Encrypt's own certificate", async () => {
+test("the balancer trusts the public CAs that signed Let's Encrypt's own certificate", async () => {
   const count = ["grep", "-c", "BEGIN CERTIFICATE", "/etc/ssl/certs/ca-certificates.crt"];
   expect(Number(await docker(["exec", balancer, ...count]))).toBeGreaterThan(50);
 });
 
-test("`status` says until when each is valid, and why one is missing", async () => {
+test("`status` shows when each certificate expires, and why one is missing", async () => {
   const output = await project.exit(1, "status", "--stack", stack);
   for (const host of [site, other, own]) {
     expect(output).toMatch(new RegExp(`^ +${host} +valid until \\d{4}-\\d\\d-\\d\\d`, "m"));
@@ -123,7 +123,7 @@ test("`status` says until when each is valid, and why one is missing", async () 
   expect(json.certificates?.map(({ host }) => host)).toEqual([own, away, site, other]);
 });
 
-test("neither maintenance nor the user's own lines keep the server from asking", async () => {
+test("neither maintenance mode nor custom HAProxy lines block the ACME challenge", async () => {
   await set("groups.web.app.host[3]", late);
   await set("balancer.maintenance", "true");
   await start();
@@ -137,7 +137,7 @@ test("neither maintenance nor the user's own lines keep the server from asking",
   await start();
 });
 
-test("a certificate is renewed while a connection is open, past those lines", async () => {
+test("a certificate is renewed while a connection is open, despite the custom lines", async () => {
   const before = await serialOf(site);
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   const sockets = new Set<unknown>();
@@ -160,8 +160,8 @@ test("a certificate is renewed while a connection is open, past those lines", as
   expect(sockets.size).toBe(1);
 });
 
-test("a new balancer has the certificates at once, which only balancers can read", async () => {
-  // Certificates with so short a life are renewed at every opportunity. Both balancers soon have the last one.
+test("a new balancer has the certificates immediately, and only balancers can read them", async () => {
+  // Such short-lived certificates are renewed at every opportunity. Both balancers soon have the latest.
   await docker(["pause", pebble]);
   await pause(5000);
   const before = await serialOf(site);
@@ -179,7 +179,7 @@ test("a new balancer has the certificates at once, which only balancers can read
   expect(await docker(["inspect", "--format", volumes, balancer])).toContain("-certificates");
 });
 
-test("nobody is redirected to HTTPS of a host that has no certificate", async () => {
+test("a host without a certificate does not redirect to HTTPS", async () => {
   const www = `www.${away}`;
   await set("groups.away.app.host", JSON.stringify([away, www]));
   await set("groups.away.app.redirect", "true");
@@ -189,12 +189,12 @@ test("nobody is redirected to HTTPS of a host that has no certificate", async ()
   expect((await askSecurely(www, place, authority)).text).toBe("Hello from away-1");
 });
 
-test("`npm start` repeats failed orders at once", async () => {
+test("`npm start` retries failed orders immediately", async () => {
   const attempts = async () => {
     const { output } = await project.run("logs", "balancer", "--tail", "all", "--stack", stack);
     return output.split(` ${away} gets no certificate`).length;
   };
-  // The balancers themselves wait a minute at least, so they could not try so often.
+  // The balancers wait at least a minute between retries, so these attempts cannot be theirs.
   const before = await attempts();
   const began = Date.now();
   for (let round = 0; round < 4; round++) {
@@ -205,7 +205,7 @@ test("`npm start` repeats failed orders at once", async () => {
   expect((await attempts()) - before).toBeGreaterThan((Date.now() - began) / 60_000);
 });
 
-test("the hosts keep their certificates while another authority has issued none", async () => {
+test("the hosts keep their certificates until a new CA has issued others", async () => {
   await set("balancer.tls.directory", `https://${pebble}:1/dir`);
   await start();
   expect(await serialOf(site)).not.toBe("");

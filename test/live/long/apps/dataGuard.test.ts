@@ -5,7 +5,7 @@ import { containersOf, Project, remainsOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 import { scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 
-// An app never starts without its data, unless its user has said so. The tests run in order.
+// An app never starts without its data unless the user asks for that. The tests run in order.
 
 const stack = "e2e-data-guard";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
@@ -52,7 +52,7 @@ test.each(Object.entries(losing))(
   },
 );
 
-test("so is a renamed group", async () => {
+test("a renamed group is refused too", async () => {
   site.declare({ store: groupOf({ volumes }) });
   expect(await site.refuse()).toContain("groups.store.app would start without its data in /data");
 });
@@ -64,14 +64,14 @@ test("a refresh and a destroy start nothing, and so are not refused", async () =
   }
 });
 
-test("a volume cannot leave the folder in which the image keeps its data, and the error is printed once", async () => {
+test("a volume cannot be moved off the image's data folder, and the error is printed once", async () => {
   declare({ volumes: { db: "/date", x: "/x" } });
   const output = await site.pulumi.fail("up", ...atOnce);
   expect(output.split("Diagnostics:").at(-1)!.split(loss)).toHaveLength(2);
   expect(output).not.toContain("error serializing");
 });
 
-test("a volume that moves to another folder is only there", async () => {
+test("a volume that moves to another folder is mounted only there", async () => {
   declare({ volumes: { db: "/data", x: "/y" } });
   await site.start();
   expect([await rows("/x"), await rows("/y")]).toEqual(["none", "x"]);
@@ -96,7 +96,7 @@ test.each(Object.entries(losing))(
   },
 );
 
-test("with detachedVolumes the app starts empty, and the data is there when the setting comes back", async () => {
+test("with detachedVolumes the app starts empty, and gets its data back when the setting is restored", async () => {
   declare({ ...losing.removed, detachedVolumes: { db: "/data" } });
   await site.start();
   expect(await rows()).toBe("none");

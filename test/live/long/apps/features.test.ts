@@ -9,7 +9,7 @@ import { selfSigned } from "../../support/pebble/pebble.ts";
 import { fieldOf } from "../../support/project.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 
-// What an app can have, and what the balancer passes on to it.
+// App features, and what the balancer forwards to an app.
 
 const stack = "e2e-features";
 const [port, tlsPort, tcpPort] = [18_120, 18_121, 18_123];
@@ -22,10 +22,10 @@ const steps = [
   'ENTRYPOINT ["busybox", "nc", "-ll", "-p", "9000", "-e"]',
 ];
 
-/** The example of https://www.rfc-editor.org/rfc/rfc6455#section-1.3: HAProxy checks that the one has the other. */
+/** The example from https://www.rfc-editor.org/rfc/rfc6455#section-1.3: HAProxy checks that the two values match. */
 const websocket = { key: "dGhlIHNhbXBsZSBub25jZQ==", accept: "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=" };
 
-/** Answers with the head of the request and the secret; who asks for a websocket gets back what he sends. */
+/** Responds with the request headers and the secret. Echoes websocket messages. */
 const answer = `#!/bin/sh
 head=
 while IFS= read -r line && [ "$line" != "$(printf '\\r')" ]; do
@@ -42,7 +42,7 @@ body="$head$(cat /run/secrets/password)"
 printf 'HTTP/1.1 200 OK\\r\\nConnection: close\\r\\nContent-Length: %s\\r\\n\\r\\n%s' "\${#body}" "$body"
 `;
 
-/** Says which version was the first one with the data. */
+/** Reports which version first wrote the data. */
 const keep = `#!/bin/sh
 [ -f /data/first ] || echo "$VERSION" > /data/first
 cat /data/first
@@ -100,7 +100,7 @@ test("an app gets the client's address and its secrets, which the engine does no
   expect(await docker(["inspect", ...all])).not.toContain(password);
 });
 
-test("HTTPS has the user's certificate", async () => {
+test("HTTPS uses the user's certificate", async () => {
   const place = { host: "127.0.0.1", port: tlsPort };
   const { text: head } = await askSecurely(site, place, certificate);
   expect(head).toMatch(/^x-forwarded-proto: https/im);
@@ -124,14 +124,14 @@ test("a websocket passes in both directions", async () => {
   expect(echo).toBe("ping");
 });
 
-test("an app that speaks no HTTP keeps its data in its next version", async () => {
+test("a non-HTTP app keeps its data across versions", async () => {
   const first = () => text(connect(tcpPort, "127.0.0.1"));
   expect(await first()).toBe("1\n");
   await bringUp("2");
   expect(await first()).toBe("1\n");
 });
 
-test("an agent of the user's own that has the tags of a group gets its share of the requests", async () => {
+test("a user-run agent with a group's tags gets its share of the requests", async () => {
   const seed = `serf-${stack}-seed`;
   const image = await fieldOf(seed, "Config.Image");
   const agent = "agent web.json -node=own-1 -tag=app=:8000";
@@ -148,7 +148,7 @@ test("an agent of the user's own that has the tags of a group gets its share of 
   await docker(["stop", guest], 20_000);
 });
 
-test("`status -- --watch` shows at a terminal how an `up` changes the cluster", async () => {
+test("`status -- --watch` shows in a terminal how an `up` changes the cluster", async () => {
   const status = `${process.execPath} cli/setup/run.mjs cli/status.ts --watch --stack ${stack}`;
   const terminal = spawn("script", ["--quiet", "--flush", "--command", status, "/dev/null"], {
     cwd: project.dir,

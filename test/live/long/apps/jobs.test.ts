@@ -8,12 +8,12 @@ import { eventually } from "../../support/hosts/eventually.ts";
 import { fieldOf, remainsOf, containersWith } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// Jobs that run every minute, through releases and what can happen to their containers. The tests run in order.
+// Jobs that run every minute, across releases and container failures. The tests run in order.
 
 const stack = "e2e-jobs";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 
-/** Notes each run in a volume, which outlives the releases. */
+/** Logs each run to a volume, which outlives the releases. */
 const report = `
 minute=$(date +%H:%M)
 echo "begin $VERSION $minute" | tee -a /data/runs
@@ -63,7 +63,7 @@ const clockNow = async () => (await containersWith(stack, { role: "clock" })).jo
 
 const jobs = () => containersWith(stack, { role: "job" }, "--all");
 
-/** What the runs have noted. */
+/** What the runs have logged. */
 async function runs(): Promise<string[]> {
   const volume = `serf-${stack}-minutely-1-data:/data`;
   const image = await fieldOf(`serf-${stack}-seed`, "Config.Image");
@@ -71,7 +71,7 @@ async function runs(): Promise<string[]> {
   return (await docker([...read, "/data/runs"])).trim().split("\n");
 }
 
-/** Waits for something, which a run may take minutes to do. */
+/** Waits for a condition, which can take minutes if it depends on a run. */
 const until = <T>(what: string, look: () => Promise<T | undefined>) =>
   eventually(`The ${what}`, 200_000, () => look().catch(() => undefined), 2000);
 
@@ -115,7 +115,7 @@ test("a job runs once a minute in the whole cluster, and the status shows its la
   expect(await project.succeed("drift", "--stack", stack)).toContain("nothing differs");
 });
 
-test("a release lets a run end, and does not wait for it", async () => {
+test("a release lets a running job finish, and does not wait for it", async () => {
   configure({ version: 2, seconds: 45 });
   await start();
   const first = await begun("begin 2");
@@ -128,7 +128,7 @@ test("a release lets a run end, and does not wait for it", async () => {
   const all = (await runs()).filter((line) => line.startsWith("begin"));
   const minutes = all.map((line) => line.split(" ")[2]);
   expect(new Set(minutes).size).toBe(minutes.length);
-  // What the clock does not need any more is gone, with its image.
+  // What the scheduler no longer needs is removed, along with its image.
   await until("end of the former", async () => ((await jobs()).length === 1 ? true : undefined));
   expect(await project.succeed("preview", "--stack", stack)).toMatch(/No changes|unchanged/);
 });
@@ -146,7 +146,7 @@ test("a run that takes too long is stopped", async () => {
   expect(await project.exit(1, "status", "--stack", stack)).toContain("was stopped by runTimeout");
 });
 
-test("a clock that ends starts again, and a job goes on", async () => {
+test("a scheduler that exits is restarted, and a job keeps running", async () => {
   configure({ version: 5 });
   await start();
   const clock = await clockNow();
@@ -154,7 +154,7 @@ test("a clock that ends starts again, and a job goes on", async () => {
   await begun("begin 5");
 });
 
-test("a run that is missed is named, and can be made up for by hand", async () => {
+test("a missed run is reported, and can be triggered manually", async () => {
   const soon = new Date(Date.now() + 150_000);
   const schedule = `${soon.getUTCMinutes()} ${soon.getUTCHours()} * * *`;
   const environment = { VERSION: 0, SECONDS_TO_RUN: 0 };
@@ -173,7 +173,7 @@ test("a run that is missed is named, and can be made up for by hand", async () =
   expect((await jobNamed("daily")).missed).toBeUndefined();
 });
 
-test("a job whose container is gone is made again", async () => {
+test("a job whose container is gone is recreated", async () => {
   configure({ version: 6 });
   await start();
   await docker(["rm", "--force", ...(await jobs())]);
@@ -182,7 +182,7 @@ test("a job whose container is gone is made again", async () => {
   await begun("begin 6");
 });
 
-test("a job whose program is missing is named with Docker's reason", async () => {
+test("a job whose executable is missing is reported with Docker's error", async () => {
   project.writeImage("empty", []);
   configure(
     { version: 6 },

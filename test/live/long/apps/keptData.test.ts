@@ -3,7 +3,7 @@ import { docker } from "../../../../lib/host/run.ts";
 import { remainsOf, containersWith } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// What an app has written outlives the app, its stack and the state. The tests run in order.
+// An app's data outlives the app, its stack and the state. The tests run in order.
 
 const stack = "e2e-app-data";
 const volume = `serf-${stack}-db-1-data`;
@@ -21,7 +21,7 @@ async function inApp(command: string): Promise<string> {
 
 beforeAll(() => inApp("echo first >/data/rows"));
 
-test("it stays when its app is taken out or gets another name, and the app finds it again", async () => {
+test("data is kept when its app is removed or renamed, and the app finds it again", async () => {
   configure({ db: { count: 0, app } });
   await project.succeed("start", "--stack", stack);
   expect(await project.succeed("stacks")).toContain(note);
@@ -31,7 +31,7 @@ test("it stays when its app is taken out or gets another name, and the app finds
   configure({ db: { count: 1, app } });
   await project.succeed("start", "--stack", stack);
   expect(await inApp("cat /data/rows")).toBe("first\n");
-  // As the list of stacks says.
+  // The list of stacks shows the same.
   await docker(["volume", "rm", `serf-${stack}-store-1-data`]);
   await project.succeed("start", "--stack", stack);
   await project.expectNoChange(stack);
@@ -46,7 +46,7 @@ test("`npm stop` keeps it, and every command says so instead of removing it", as
   expect(await remainsOf(stack)).toEqual([`volume ${volume}`]);
 });
 
-test("the next state of the stack goes on with it, and knows it after a refresh", async () => {
+test("the stack's next state reuses it, and still tracks it after a refresh", async () => {
   await project.succeed("start", "--stack", stack);
   expect(await inApp("cat /data/rows; echo second >>/data/rows")).toBe("first\n");
   // Pulumi then reads the volume's labels, which name the earlier state.

@@ -9,7 +9,7 @@ const [port, statsPort] = [18_126, 18_127];
 const app = { build: "./examples/web", port: 8000 };
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 
-/** @param blog what its app has beside that of the others. */
+/** @param blog the extra settings of the blog's app. */
 async function bringUp(blog: object): Promise<void> {
   project.configure(stack, {
     hostAgent: false,
@@ -38,7 +38,7 @@ async function reaches(group: string, address: string, port: number): Promise<bo
   );
 }
 
-test("the balancer reaches an app on a network of its own, and other apps do not", async () => {
+test("the balancer reaches an app on a separate network, and other apps do not", async () => {
   const askFor = (host: string) => ask(port, "/", "GET", { host });
   expect((await askFor("shop.example")).status).toBe(200);
   expect((await askFor("blog.example")).status).toBe(200);
@@ -64,7 +64,7 @@ test("no app reaches the balancer's statistics", async () => {
   expect(seen).toEqual(["", "", "", ""]);
 });
 
-test("nothing is left to do, and a second network takes nobody's requests", async () => {
+test("no changes are pending, and a second network diverts no requests", async () => {
   expect(await project.succeed("preview", "--stack", stack)).toMatch(/No changes|unchanged/);
   await project.succeed("drift", "--stack", stack);
   await bringUp({ network: "blog" });

@@ -4,7 +4,7 @@ import { docker } from "../../../../lib/host/run.ts";
 import { containersWith } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// What an operator does with apps that run, and with what is gone. The tests run in order.
+// Operator tasks on running apps and on missing containers. The tests run in order.
 
 const stack = "e2e-operation";
 const port = 18_140;
@@ -52,7 +52,7 @@ test("a worker runs as its user and within its limits, and gets no requests", as
   expect(await answers()).toEqual(fromAll);
 });
 
-test("`logs -- --follow` shows at once what fails in a handler, with the member's name", async () => {
+test("`logs -- --follow` shows a handler's errors immediately, with the member's name", async () => {
   const { child, ended } = project.start("logs", "web", "--follow", "--stack", stack);
   let shown = "";
   child.stdout!.on("data", (text: string) => (shown += text));
@@ -63,7 +63,7 @@ test("`logs -- --follow` shows at once what fails in a handler, with the member'
   await ended;
 });
 
-test("drift names an instance that is gone, and the next `up` makes only that one", async () => {
+test("drift reports a missing instance, and the next `up` recreates only that instance", async () => {
   const kept = await instance("web-1");
   await docker(["rm", "--force", await instance("web-2")]);
   const drift = await project.exit(1, "drift", "--json", "--stack", stack);
@@ -78,7 +78,7 @@ test("`refresh` and `up --target` work with an app", async () => {
   await pulumi("refresh", "--yes", "--skip-preview");
   expect(await project.succeed("preview", "--stack", stack)).toMatch(/Resources:\s+\d+ unchanged/);
   await docker(["rm", "--force", await instance("web-2")]);
-  // The container alone would be made, but not started.
+  // On its own, the container would be created but not started.
   const up = ["up", "--yes", "--skip-preview", "--target", "**::web-2-app"];
   const output = await project.refuse("pulumi", ...up, "--stack", stack);
   expect(output).toContain("add `--target-dependents`. The previous containers keep running.");

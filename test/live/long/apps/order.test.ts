@@ -4,14 +4,14 @@ import { docker } from "../../../../lib/host/run.ts";
 import { containersWith } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// What has to happen before an app starts: others answer, a command has ended, the last instance is gone. The database keeps
-// notes of what the others did, in order. The tests run in order.
+// Preconditions for starting an app: its dependencies are ready, a command has finished, the previous instance is gone.
+// The database logs what the others did, in order. The tests run in order.
 
 const stack = "e2e-order";
 const port = 18_500;
 const secret = `it's "$HOME" \`id\`\n\\n %s\n\n`;
 
-/** Takes notes, and has them as a page. */
+/** Logs entries and serves them as a page. */
 const database = `#!/bin/sh
 mkdir -p /data /tmp/www/cgi-bin
 touch /data/notes
@@ -54,7 +54,7 @@ interface Changes {
   readonly web?: object;
 }
 
-/** @param version of the app, and of the worker that needs it. */
+/** @param version the version of the app and of the worker that depends on it. */
 function configure(version: number, { count = 2, variables, web }: Changes = {}): void {
   const environment = { VERSION: `v${version}` };
   const file = parse(project.read(`Pulumi.${stack}.yaml`)) as { config: Record<string, unknown> };
@@ -117,7 +117,7 @@ beforeAll(async () => {
   await project.succeed("pulumi", ...set, "--", secret);
 });
 
-test("the first `up` starts the database, then the command, then the app, and each once", async () => {
+test("the first `up` starts the database, then the command, then the app, once each", async () => {
   configure(1);
   expect(await start()).toMatch(/app\.release: the command has succeeded\.[^]*migrates to v1/);
   expect(await notes()).toEqual(["migrated-v1", "web-v1", "web-v1", "begin-v1"]);
@@ -131,7 +131,7 @@ test("the app has its secret as a variable, which the engine does not show", asy
   expect(await project.succeed("shell", "--stack", stack, "web-1", ...print)).toBe(secret);
 });
 
-test("after a restart of the host each app waits for those that it needs", async () => {
+test("after a host restart each app waits for its dependencies", async () => {
   const all = (await Promise.all(["web", "worker", "db"].map(instances))).flat();
   const noted = (await notes()).length;
   await docker(["kill", ...all]);
@@ -147,7 +147,7 @@ test("after a restart of the host each app waits for those that it needs", async
   expect(await page()).toBe(secret);
 });
 
-test("a new container of the app has all that the app has, and is gone afterwards", async () => {
+test("a one-off container has all of the app's settings, and is removed afterwards", async () => {
   const before = await docker(["ps", "--all", "--quiet"]);
   const run = (...command: string[]) =>
     project.run("shell", "--stack", stack, "--new", "web", ...command);
@@ -161,7 +161,7 @@ test("a new container of the app has all that the app has, and is gone afterward
   await expect.poll(() => docker(["ps", "--all", "--quiet"])).toBe(before);
 });
 
-test("more instances do not run the command again, and neither does its removal", async () => {
+test("neither scaling up nor removing the command runs it again", async () => {
   await docker(["rm", ...(await containersWith(stack, { role: "release" }, "--all"))]);
   await expectNoChange();
   configure(1, { count: 3 });
@@ -185,7 +185,7 @@ test.each([
   expect(await page()).toBe(secret);
 });
 
-test("a worker that must not run twice ends before its successor starts", async () => {
+test("a worker that must not run twice stops before its replacement starts", async () => {
   for (const version of [3, 4]) {
     configure(version);
     await start();
@@ -200,7 +200,7 @@ test("a worker that must not run twice ends before its successor starts", async 
   ]);
 });
 
-test("a command that an interrupted `up` has left running is waited for, and that is said", async () => {
+test("`up` waits for a command that an interrupted `up` left running, and says so", async () => {
   configure(4, { variables: { HANGS_LATER: "1" } });
   await start();
   await docker(["start", ...(await containersWith(stack, { role: "release" }, "--all"))]);
@@ -210,7 +210,7 @@ test("a command that an interrupted `up` has left running is waited for, and tha
   );
 });
 
-test("an image without a shell is refused with a sentence", async () => {
+test("an image without a shell is refused with a clear error", async () => {
   const before = await instances("web");
   configure(4, { web: { build: "./bare", command: ["httpd", "-f", "-p", "8000"], release: [] } });
   expect(await fail()).toContain(
@@ -219,7 +219,7 @@ test("an image without a shell is refused with a sentence", async () => {
   expect(await instances("web")).toEqual(before);
 });
 
-test("an image without a shell starts at once, and an `up` keeps the order", async () => {
+test("an image without a shell starts immediately, and an `up` preserves the order", async () => {
   const bare = { build: "./bare", command: ["httpd", "-f", "-p", "8000"], check: "/busybox" };
   const web = { ...bare, release: [], secretEnvironment: {} };
   configure(4, { web });
@@ -227,7 +227,7 @@ test("an image without a shell starts at once, and an `up` keeps the order", asy
   await expectNoChange();
 });
 
-test("another variable takes the place of the secret one", async () => {
+test("another variable replaces the secret one", async () => {
   configure(4, { variables: { DATABASE_URL: "plain" }, web: { secretEnvironment: {} } });
   await start();
   expect(await page()).toBe("plain");

@@ -5,7 +5,7 @@ import { containersWith } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 
-// What an `up` says about its outcome is true. The tests run in order.
+// An `up` reports its outcome accurately. The tests run in order.
 
 const stack = "e2e-outcome";
 const port = 18_172;
@@ -85,7 +85,7 @@ echo "$VERSION" > /db/format; [ "$VERSION" != 3 ] || exit 2; ${serve(8000)}`;
     expect(await containersWith(stack, { role: "app", group: "db" }, "--all")).toEqual(kept);
   });
 
-  test("is named as down if its previous version cannot start again", async () => {
+  test("is reported as down if its previous version cannot start again", async () => {
     site.declare({ db: db(3), web: web("2") }, balancer);
     const output = await site.refuse();
     expect(output).toMatch(
@@ -149,7 +149,7 @@ describe("`npm run rollback`", () => {
   }
   const rollback = (...options: string[]) => project.run("rollback", "--stack", stack, ...options);
 
-  test("goes back one version after a Ctrl-C while the old instances drain", async () => {
+  test("rolls back one version after a Ctrl-C while the old instances drain", async () => {
     for (const version of ["1", "2"]) {
       declare(version);
       await site.start();

@@ -15,8 +15,7 @@ import { containersWith, remainsOf } from "../../support/project.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { registryConfig, registryProgram } from "../../swarm/bed/registry.ts";
 
-// An app whose image only a registry with a login has, and whose tag names another image from time to time. The tests run in
-// order.
+// An app whose image is only in a private registry, and whose tag moves from time to time. The tests run in order.
 
 const stack = "e2e-registry";
 const registry = "127.0.0.1:18132";
@@ -29,7 +28,7 @@ const password = "open sesame";
 const account = "team:$2b$05$abcdefghijklmnopqrstuupx2xBUC4954936wVIjyyPHmUBFu0wCW";
 
 const folder = temporaryFolder();
-/** Docker clients' settings: of somebody who has logged in, and of somebody who has not. */
+/** Docker client configurations: one logged in, one not. */
 const [member, stranger] = [join(folder, "member"), join(folder, "stranger")];
 let server: ChildProcess;
 
@@ -52,7 +51,7 @@ beforeAll(async () => {
   await push("hello");
 });
 
-// After the stack, which runs them.
+// Runs after the teardown of the stack, which uses the images.
 afterAll(async () => {
   server.kill();
   const ids = (await docker(["images", "--quiet", repository])).split("\n").filter(Boolean);
@@ -105,7 +104,7 @@ async function moveIndex(beginning: string): Promise<void> {
   await putManifest(indexType, moved);
 }
 
-/** Moves the tag in the registry alone to a new image, and returns its ID. */
+/** Moves the tag to a new image in the registry only, and returns the image's ID. */
 async function push(greeting: string): Promise<string> {
   const base = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
   const command = ["busybox", "nc", "-ll", "-p", "80", "-e", "echo", greeting];
@@ -128,7 +127,7 @@ async function release(name: string): Promise<string> {
   return id;
 }
 
-test("without a login `up` names the setting and the way out, and a login is all that it takes", async () => {
+test("without a login `up` names the setting and the fix, and logging in is enough", async () => {
   project.variables = { DOCKER_CONFIG: stranger };
   const output = await project.refuse("start", "--stack", stack);
   expect(output).toContain(
@@ -159,8 +158,8 @@ test("in another program the login of its provider is enough", async () => {
   await program.takeDown();
 });
 
-test("a rollback finds the previous image although its tag has moved on", async () => {
-  // A new stack would take the one that the engine has.
+test("a rollback finds the previous image although its tag has moved", async () => {
+  // A new stack would use the engine's local image.
   await docker(["rmi", "--force", image]);
   await release("one");
   await release("two");
@@ -179,7 +178,7 @@ test("a saved plan deploys the image that was reviewed, wherever its tag has mov
     await pulumi.succeed("up", "--yes", "--plan", "plan.json");
     return await greeting();
   };
-  // As a plan that was saved offline, this one knows of no other image.
+  // Like a plan saved offline, this plan knows of no other image.
   expect(await applyAfter("reviewed")).toBe("two\n");
   // Only the registry has that image, so this preview has to log in.
   expect(await applyAfter("later")).toBe("reviewed\n");
@@ -191,7 +190,7 @@ test("a saved plan deploys the image that was reviewed, wherever its tag has mov
 test("a tag that moves to another index with the same image replaces nothing", async () => {
   const instances = () => containersWith(stack, { role: "app" });
   const before = await instances();
-  // The classic image store sorts an image's digests by the alphabet.
+  // The classic image store sorts an image's digests alphabetically.
   for (const beginning of ["ff", "00"]) {
     await moveIndex(beginning);
     await project.succeed("start", "--stack", stack);
@@ -205,7 +204,7 @@ test("a tag that moves to another index with the same image replaces nothing", a
   await release("two");
 });
 
-test("an image that somebody has removed with its container is pulled again", async () => {
+test("an image that was removed with its container is pulled again", async () => {
   await docker(["rm", "--force", ...(await containersWith(stack, { role: "app" }))]);
   const format = ["images", "--quiet", "--no-trunc", repository];
   const ids = new Set((await docker(format)).split("\n").filter(Boolean));
@@ -214,7 +213,7 @@ test("an image that somebody has removed with its container is pulled again", as
   expect(await greeting()).toBe("two\n");
 });
 
-test("images that were pulled for older versions are removed, but not one that its user has named as well", async () => {
+test("images pulled for older versions are removed, unless the user has also tagged them", async () => {
   const third = await release("three");
   await docker(["tag", image, own]);
   const fourth = await release("four");

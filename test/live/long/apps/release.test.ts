@@ -7,7 +7,7 @@ import { servedDuring } from "../../support/load.ts";
 import { containersWith } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// Several apps change in one `up`, with requests all the time: all of them change, or none does. The tests run in order.
+// Several apps change in one `up` under constant load: either all of them change, or none. The tests run in order.
 
 const stack = "e2e-release";
 const port = 18_140;
@@ -16,7 +16,7 @@ const enough = 10_000;
 
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 
-/** Answers with its version. What it needs, how long it takes and whether it ends are variables. */
+/** Responds with its version. Variables set its dependencies, its delay and whether it exits. */
 const serve = `
 mkdir -p /data /tmp/www/api && echo "$VERSION" >> /data/runs && cat /data/runs
 [ -z "$NEEDS" ] || wget -qO- "http://$NEEDS:8000/" || exit 1
@@ -53,7 +53,7 @@ const start = () => project.succeed("start", "--stack", stack);
 
 const fail = () => project.refuse("start", "--stack", stack);
 
-/** Does the work under load, and expects that no request failed. */
+/** Runs the action under load, and expects no failed requests. */
 async function underLoad<T>(path: string, work: () => Promise<T>): Promise<[T, Load["times"]]> {
   const { failures, times, done } = await servedDuring(`${url}${path}`, enough, work);
   expect(failures).toEqual({});
@@ -63,7 +63,7 @@ async function underLoad<T>(path: string, work: () => Promise<T>): Promise<[T, L
 const running = () =>
   containersWith(stack, { role: "app" }, "--format", '{{.Label "serf.member"}}');
 
-/** What an app has noted of its runs, in the volume that its image has. */
+/** What an app has logged about its runs, in the volume that its image declares. */
 async function runsOf(group: string): Promise<string[]> {
   const [id = ""] = await containersWith(stack, { role: "app", group });
   return (await docker(["exec", id, "cat", "/data/runs"])).trim().split("\n");
@@ -77,21 +77,21 @@ const db = { version: 1, build: "./db", tcp: 18_143, check: undefined };
 
 beforeAll(() => {
   const steps = ["USER 0", "COPY serve /serve", 'ENTRYPOINT ["sh", "/serve"]'];
-  // The engine makes a volume for it, which is no data.
+  // The engine creates a volume for it, which does not count as data.
   project.writeImage("site", [...steps, "VOLUME /tmp"], { serve });
   project.writeImage("db", [...steps, "VOLUME /data"], { serve });
 });
 
 afterAll(() => docker(["image", "rm", "--force", tag, `${tag}-next`]));
 
-test("an app that needs another one comes up with it in the first `up`", async () => {
+test("an app starts together with its dependency in the first `up`", async () => {
   const shop = { version: 1, environment: { NEEDS: "db" } };
   configure({ shop, db: { ...db, environment: { DELAY: 4 } } });
   await start();
   expect(await running()).toEqual([member("db-1"), member("shop-1")]);
 });
 
-/** What clients get who open a connection during the work, and send their request three seconds later. */
+/** The responses to clients that connect during the action and send their request three seconds later. */
 async function lateAnswers(work: () => Promise<unknown>): Promise<Set<string>> {
   const answers: Promise<string>[] = [];
   const opening = setInterval(() => answers.push(lateAnswer()), 100);
@@ -107,7 +107,7 @@ async function lateAnswer(): Promise<string> {
   return (await text(client).catch(() => "")).split("\r\n")[0]!;
 }
 
-test("no request reaches the old version after the new one has answered", async () => {
+test("no request reaches the old version after the new one has responded", async () => {
   configure({ shop: { version: 2, count: 2 }, db });
   const [, times] = await underLoad("", async () => {
     const answers = await lateAnswers(start);
@@ -118,14 +118,14 @@ test("no request reaches the old version after the new one has answered", async 
   expect(times.get("shop 1")!.lastSent).toBeLessThan(times.get("shop 2")!.first);
 });
 
-test("data in a volume of the image goes on", async () => {
+test("data in a volume that the image declares is preserved", async () => {
   configure({ shop: { version: 2, count: 2 }, db: { ...db, version: 2 } });
   await underLoad("", start);
   expect(await runsOf("db")).toEqual(["db 1", "db 1", "db 2"]);
 });
 
-// quick/apps.test.ts has other faults, which end a release in the same way.
-test("everything stays as it is if another app ends", async () => {
+// quick/apps.test.ts covers other failures, which abort a release in the same way.
+test("nothing changes if another app exits", async () => {
   const before = await running();
   const blog = { version: 3, path: "/blog", environment: { EXIT: 7 } };
   configure({ shop: { version: 3, count: 2 }, blog, db: { ...db, version: 3 } });
@@ -133,11 +133,11 @@ test("everything stays as it is if another app ends", async () => {
   expect(output).toMatch(/the instance blog-1 exited with code 7[^]*Its log ends:\s+blog 3/);
   expect([...times.keys()]).toEqual(["shop 2"]);
   expect(await running()).toEqual(before);
-  // What is new would answer by now.
+  // The new version would be responding by now.
   expect([...(await underLoad("", () => Promise.resolve()))[1].keys()]).toEqual(["shop 2"]);
 });
 
-test("a database that does not start gets its last version back", async () => {
+test("a database that fails to start is rolled back to its previous version", async () => {
   const broken = { ...db, version: 4, environment: { EXIT: 1 } };
   configure({ shop: { version: 4, count: 2 }, db: broken });
   const [output, times] = await underLoad("", fail);
@@ -146,7 +146,7 @@ test("a database that does not start gets its last version back", async () => {
   expect((await runsOf("db")).slice(-2)).toEqual(["db 4", "db 2"]);
 });
 
-test("a group gets another name, and a new one takes over a path", async () => {
+test("a group is renamed, and a new group takes over a path", async () => {
   configure({ store: { version: 5, count: 2 }, api: { version: 5, path: "/api" }, db });
   const [, times] = await underLoad("api/", start);
   expect([...times.keys()]).toEqual(["shop 2", "api 5"]);
@@ -154,7 +154,7 @@ test("a group gets another name, and a new one takes over a path", async () => {
   expect(await running()).toEqual(["api-1", "db-1", "store-1", "store-2"].map(member));
 });
 
-test("a tag that names another image is another version", async () => {
+test("a tag that points to a different image counts as a new version", async () => {
   const [container = ""] = await containersWith(stack, { role: "app", member: member("store-1") });
   const entry = 'ENTRYPOINT ["sh", "-c", "VERSION=moved exec sh /serve"]';
   await docker(["commit", container, tag]);

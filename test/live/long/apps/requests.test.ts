@@ -41,12 +41,12 @@ const start = () => project.succeed("start", "--stack", stack);
 
 const underLoad = (work: () => Promise<unknown>) => servedDuring(url, enough, work);
 
-/** The containers of the app, by the end of the member's name. */
+/** The app's containers, by the suffix of the member's name. */
 async function instance(index: number): Promise<string> {
   return (await containersWith(stack, { member: member(`web-${index}`) })).join();
 }
 
-/** Where a container answers without the balancer; empty as long as it has no address. */
+/** A container's direct address, bypassing the balancer; empty until it has an address. */
 async function addressOf(container: string): Promise<string> {
   if (container === "") return "";
   const [address = ""] = await addressesOf(container);
@@ -55,14 +55,14 @@ async function addressOf(container: string): Promise<string> {
 
 const member = (name: string) => `serf-${stack}-${name}`;
 
-/** Ends a container's processes as a crash does: the engine takes a signal through its API for the wish to stop. */
+/** Kills a container's processes like a crash. The engine treats a signal through its API as an intentional stop. */
 async function crash(container: string): Promise<void> {
   await run("kill", ["-KILL", await fieldOf(container, "State.Pid")]);
 }
 
 /**
- * Expects that no request failed, except for answers that had begun when an instance ended or froze: nobody can repeat
- * those. The web server writes the head and the body of an answer one after the other.
+ * Expects no failed requests, except for responses in progress when an instance exited or froze: those cannot be
+ * retried. The web server writes the headers and the body of a response separately.
  */
 function expectOnlyBegun({ failures }: Served): void {
   const { aborted = 0, ...others } = failures;
@@ -91,7 +91,7 @@ describe("a change", () => {
     expect((await underLoad(start)).failures).toEqual({});
   });
 
-  test("a new instance gets requests soon after it answers", async () => {
+  test("a new instance gets requests soon after it is ready", async () => {
     const load = new Load(url, connections);
     configure({ count: 4 });
     const isDone = start();
@@ -106,7 +106,7 @@ describe("a change", () => {
     });
     const asked = when(() => Promise.resolve(load.answers.has("Hello from web-4")));
     const waited = (await asked) - (await answered);
-    // The release looks for itself whether it answers, and then reloads the balancer.
+    // The release runs its own readiness check, and then reloads the balancer.
     expect(waited).toBeLessThan(4000);
     await isDone;
     expect((await load.end()).failures).toEqual({});
@@ -114,14 +114,14 @@ describe("a change", () => {
     await start();
   });
 
-  test("another gossip key", async () => {
+  test("a new gossip key", async () => {
     const rotate = () => project.succeed("rotateKey", "--stack", stack);
     expect((await underLoad(rotate)).failures).toEqual({});
   });
 });
 
-describe("a fault", () => {
-  test("an instance is killed, and comes back by itself", async () => {
+describe("a failure", () => {
+  test("an instance is killed, and recovers automatically", async () => {
     const served = await underLoad(async () => {
       await crash(await instance(1));
       await allUp(3);
@@ -129,7 +129,7 @@ describe("a fault", () => {
     expectOnlyBegun(served);
   });
 
-  test("an instance hangs for 20 s, and comes back by itself", async () => {
+  test("an instance hangs for 20 s, and recovers automatically", async () => {
     const served = await underLoad(async () => {
       const container = await instance(2);
       await docker(["pause", container]);
@@ -151,7 +151,7 @@ describe("a fault", () => {
     expect((await underLoad(start)).failures).toEqual({});
   });
 
-  test("the balancer is restarted, and knows all instances again", async () => {
+  test("the balancer is restarted, and rediscovers all instances", async () => {
     const served = await underLoad(async () => {
       await docker(["restart", member("balancer-1")], 60_000);
       await allUp(3);
@@ -161,7 +161,7 @@ describe("a fault", () => {
 });
 
 describeUnless(obstacleToRestart(), "the engine", () => {
-  test("is restarted, and everything comes back by itself", async () => {
+  test("is restarted, and everything recovers automatically", async () => {
     const engine = new EngineProcess();
     await engine.restart();
     await allUp(3);

@@ -64,7 +64,7 @@ export class ScriptedStack {
     return (await docker(["exec", instance, "sh", "-c", script], 60_000)).trim();
   }
 
-  /** What another container on the cluster's network gets from `HOST:PORT`; `down` if it gets no answer. */
+  /** The response that another container on the cluster's network gets from `HOST:PORT`; `down` if there is none. */
   async get(place: string): Promise<string> {
     const get = [
       "exec",

@@ -5,7 +5,7 @@ import { docker, pause } from "../../../../lib/host/run.ts";
 import { remainsOf } from "../../support/project.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 
-// A site that is built from a folder beside the project goes from version to version, and back. The tests run in order.
+// Releases and rollbacks of a site that is built from a folder next to the project. The tests run in order.
 
 const stack = "e2e-versions";
 const port = 18_170;
@@ -57,7 +57,7 @@ const ask = async (path: string) => {
   return answer.ok ? (await answer.text()).trim() : answer.status;
 };
 
-/** Runs a command while visitors ask, and returns what they got instead of an answer. */
+/** Runs a command under load, and returns the request failures. */
 async function whileAsked(work: Promise<unknown>): Promise<unknown[]> {
   const failures: unknown[] = [];
   const end = new AbortController();
@@ -89,7 +89,7 @@ beforeAll(async () => {
   await start();
 });
 
-test("a build has the stage, the Dockerfile and the arguments that are set, and uses its layers again", async () => {
+test("a build uses the configured stage, Dockerfile and arguments, and reuses its layers", async () => {
   expect(await ask("/")).toBe("hello 1");
   const layer = await ask("/layer");
   write(2);
@@ -104,7 +104,7 @@ test("a browser with the old page gets its assets, and each version its own", as
   expect(await ask("/assets/same")).toBe("own");
 });
 
-test("a colleague's clone, with the folders at another place, changes nothing", async () => {
+test("a colleague's clone, with the folders at a different path, changes nothing", async () => {
   const elsewhere = join(place, "colleague");
   cpSync(folder, join(elsewhere, "web"), { recursive: true });
   cpSync(conf, join(elsewhere, "site.conf"));
@@ -113,7 +113,7 @@ test("a colleague's clone, with the folders at another place, changes nothing", 
   configure(folder);
 });
 
-test("a changed file is released like a version, and the old instance goes on beside the new one until then", async () => {
+test("a changed file is released like a version, and the old instance keeps running until then", async () => {
   expect(await ask("/site.conf")).toBe("first");
   const app = ["ps", "--quiet", "--filter", `volume=${volume}`];
   const [container = ""] = (await docker(app)).split("\n");
@@ -125,7 +125,7 @@ test("a changed file is released like a version, and the old instance goes on be
   expect(await ask("/assets/app-1.js")).toBe("1");
 });
 
-test("`npm run rollback` says what it does, and brings the former version back without a failed request", async () => {
+test("`npm run rollback` says what it does, and restores the previous version with zero downtime", async () => {
   // Not released: a rollback must not build it.
   write(3);
   // The last release has changed only a file, which a rollback would not undo.
@@ -135,7 +135,7 @@ test("`npm run rollback` says what it does, and brings the former version back w
   expect(await back).toMatch(/^APP +NOW +PREVIOUS\nweb +serf-\S+ +serf-\S+$/m);
   expect(await back).toContain("The configuration still names the newer version");
   expect(await ask("/")).toBe("hello 1");
-  // Settings stay, and browsers may have the page of the version that was taken back.
+  // Settings are kept, and browsers may still have the page of the version that was rolled back.
   expect(await ask("/site.conf")).toBe("second");
   expect(await ask("/assets/app-2.js")).toBe("2");
   await project.succeed("rollback", "--stack", stack);
@@ -145,7 +145,7 @@ test("`npm run rollback` says what it does, and brings the former version back w
   await project.expectNoChange(stack);
 });
 
-test("only the images of two former versions are kept, and none without the stack", async () => {
+test("only the images of two previous versions are kept, and none after the stack is removed", async () => {
   for (const version of [4, 5]) {
     write(version);
     await start();

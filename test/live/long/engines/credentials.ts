@@ -40,7 +40,7 @@ export async function makeSshKeys(folder: string, address: string): Promise<void
       "KbdInteractiveAuthentication no",
       "PasswordAuthentication no",
       "PidFile none",
-      // Not the user's own: bash reads .bashrc there for each command, and may wait for a lock that a killed one has left.
+      // Not the user's home: bash reads .bashrc there for each command, and may wait for a lock left by a killed shell.
       `SetEnv HOME=${folder}`,
       "UsePAM yes",
     ),

@@ -61,7 +61,7 @@ describeUnless(obstacleToHosts(), "a stack on another engine", () => {
     return list.split("\n").filter(Boolean).sort();
   }
 
-  /** @param whileUp is done before the stack is destroyed. Default: nothing. */
+  /** @param whileUp runs before the stack is destroyed. Default: nothing. */
   async function comesUpAndGoes(whileUp?: () => Promise<void>): Promise<void> {
     const output = await project.succeed("start", "--stack", stack);
     for (const name of names) expect(output).toMatch(new RegExp(`^${name} .* alive `, "m"));
@@ -100,7 +100,7 @@ describeUnless(obstacleToHosts(), "a stack on another engine", () => {
     });
   });
 
-  test("the SSH server refuses no connection while many members are made", async () => {
+  test("the SSH server refuses no connection while many members are created", async () => {
     stub(engine.ssh.env);
     project.configure(stack, { ...config, joiners: 24, dockerHost: engine.ssh.host });
     await project.succeed("start", "--stack", stack);
@@ -171,7 +171,7 @@ describeUnless(obstacleToHosts(), "a stack on another engine", () => {
     expect(await containersOn(engine.tls)).toEqual([]);
   });
 
-  test("a program's cluster is where its provider is, beside one that is here", async () => {
+  test("a program's cluster runs on its provider's engine, alongside a local cluster", async () => {
     await program.install((await pack(folder)).file);
     await program.pulumi("stack", "init", "test");
     const far = JSON.stringify({ host: engine.tls.host, certPath: engine.tls.certPath });

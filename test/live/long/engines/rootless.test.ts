@@ -35,7 +35,7 @@ async function startRootlessEngine(site: Site): Promise<void> {
   writeFileSync(ranges, "nobody:200000:65536\n");
   for (const file of ["/etc/subuid", "/etc/subgid"])
     await host.run("mount", ["--bind", ranges, file]);
-  // The host gets the device of its own, with the mode that udev gives it on ordinary machines.
+  // The host gets its own device node, with the mode that udev gives it on ordinary machines.
   await host.run("mount", ["-t", "tmpfs", "devices", "/dev/net"]);
   await host.run("mknod", ["--mode=666", "/dev/net/tun", "c", "10", "200"]);
   const path = "/usr/share/docker.io/contrib:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -82,7 +82,7 @@ describeUnless(obstacleToHosts(), "a rootless engine", () => {
     await project.succeed("stop", "--yes", "--stack", stack);
   });
 
-  test("refuses a job if its address does not show its socket", async () => {
+  test("refuses a job if the engine's address does not reveal its socket", async () => {
     const relay = createServer({ allowHalfOpen: true }, (client) => {
       const engine = connect(socket);
       for (const side of [client, engine]) side.on("error", () => undefined);

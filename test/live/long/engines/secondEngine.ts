@@ -10,7 +10,7 @@ import { addressOf } from "../../support/hosts/network.ts";
 import { startService } from "../../support/hosts/service.ts";
 import { Site, siteFolder } from "../../support/hosts/site.ts";
 
-/** A way to the engine. */
+/** A way to connect to the engine. */
 export interface Way {
   /** For `DOCKER_HOST` or `docker --host`. */
   readonly host: string;
@@ -54,7 +54,7 @@ export class SecondEngine {
   }
 
   /**
-   * Starts the engine and its SSH server, and returns when both answer.
+   * Starts the engine and its SSH server, and returns when both are ready.
    *
    * @throws Error with the reason when that is not possible on this machine.
    */

@@ -12,7 +12,7 @@ import { record } from "../../support/recording/record.ts";
 import { projectWith } from "../../support/stack.ts";
 import { type FaultName, type Fault, faults } from "./faults.ts";
 
-/** Why faults cannot be injected here, as a sentence; undefined when no obstacle is known. */
+/** Why failures cannot be injected here, as a sentence; undefined if nothing is known to prevent it. */
 export function obstacleToFaults(): string | undefined {
   if (process.platform !== "linux" || !isLocalEngine(chosenEngine()?.host)) {
     return "The processes of containers can be killed on the engine's own Linux host only.";
@@ -36,10 +36,10 @@ const pollInterval = 100;
  */
 const steadiness = { byItself: 8000, afterUp: 2000 };
 
-/** The most members whose views are checked: each check costs the agents processor time. */
+/** The maximum number of members whose views are checked: each check costs the agents CPU time. */
 const mostSides = 8;
 
-/** Where a cluster is, and other settings of it. */
+/** A cluster's location and other settings. */
 interface ClusterConfig {
   readonly subnet: string;
   readonly gossipPort: number;
@@ -110,7 +110,7 @@ export class Cluster {
   /** The pid on the host of a container's first process. */
   async pidOf(part: string): Promise<number> {
     const pid = Number(await fieldOf(this.named(part), "State.Pid"));
-    // The engine's 0 for a container that is not running would mean this process's own group.
+    // The engine reports 0 for a stopped container, which would mean this process's own group.
     if (pid === 0) throw new Error(`The container of ${part} is not running.`);
     return pid;
   }
@@ -134,9 +134,9 @@ export class Cluster {
   }
 
   /**
-   * Does something, then waits until all members see exactly each other alive, and keep doing so.
+   * Runs an action, then waits until all members see exactly each other alive, and keep doing so.
    *
-   * @param fault has the bound in seconds, from the start of the action.
+   * @param fault holds the time limit in seconds, from the start of the action.
    * @param without members that are expected to be missing.
    * @returns how many seconds it took.
    */
@@ -194,7 +194,7 @@ function report(states: readonly ViewState[]): string {
 }
 
 /**
- * Causes a fault, or ends or repairs it, and expects the cluster to recover in time. Records the time if the run was
+ * Causes, ends or repairs a failure, and expects the cluster to recover in time. Records the time if the run was
  * started with `--record`.
  *
  * @param without members that are expected to be missing.

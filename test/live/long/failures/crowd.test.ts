@@ -55,7 +55,7 @@ describeUnless(obstacleToFaults(), "a crowd", () => {
     }
   });
 
-  test("the neighbour table gets its limits back with the end of the stack", async () => {
+  test("the neighbour table's limits are restored when the stack is destroyed", async () => {
     await cluster.project.succeed("stop", "--stack", cluster.stack);
     expect(limits()).toEqual(defaultLimits);
   });

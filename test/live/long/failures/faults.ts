@@ -1,17 +1,17 @@
-/** A fault to test, and what is expected of the cluster. */
+/** A failure to test, and what is expected of the cluster. */
 export interface Fault {
   /** The description in the documents' table and in the test's name. */
   readonly what: string;
   /** Whether a person has to run `up`. Default: the cluster recovers by itself. */
   readonly takesUp?: true;
   /**
-   * Seconds within which the cluster must recover: after the fault, after the end of a fault that lasts, or after the
-   * start of the `up` that a person runs.
+   * Seconds within which the cluster must recover: after the failure, after the end of a lasting failure, or after the
+   * start of a manual `up`.
    */
   readonly bound: number;
 }
 
-// Each is several times what docs/reliability.md has, for a machine that is busy with other tests.
+// Each limit is several times the value in docs/reliability.md, to allow for a machine busy with other tests.
 
 // Agents that come back find the others within a second or two.
 const byItself = 15;
@@ -22,7 +22,7 @@ const oneReconnect = 45;
 // An `up` waits up to 60 s for the cluster to form.
 const oneUp = 90;
 
-/** The faults, by their keys in the recorded results. */
+/** The failures, by their keys in the recorded results. */
 export const faults = {
   joinerKilled: { what: "a joiner is killed", bound: byItself },
   seedKilled: { what: "the seed is killed", bound: byItself },

@@ -28,7 +28,7 @@ describeUnless(obstacleToFaults(), "up", () => {
   test.each([
     ["the whole process group", -1],
     ["the command alone", 1],
-  ])("an interrupt of %s lets an `up` end in order", async (_, sign) => {
+  ])("an interrupt of %s lets an `up` exit cleanly", async (_, sign) => {
     await project.succeed("stop", "--stack", stack);
     project.hasGroups = true;
     const running = project.start("start", "--stack", stack);

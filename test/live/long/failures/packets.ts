@@ -37,7 +37,7 @@ export class PacketLoss {
     return await PacketLoss.#begin(bridge, rules);
   }
 
-  /** Drops a part of all packets. */
+  /** Drops a fraction of all packets. */
   static async ofPart(bridge: string, part: number): Promise<PacketLoss> {
     const rule = ["--match", "statistic", "--mode", "random", "--probability", String(part)];
     return await PacketLoss.#begin(bridge, [rule]);

@@ -45,7 +45,7 @@ describeUnless(obstacleToFaults(), "resources", () => {
     return await docker(["exec", joiner, "sh", "-c", script]);
   }
 
-  /** Agents write to the snapshot when they hear of a user event. */
+  /** Agents write to the snapshot when they receive a user event. */
   async function sendEvents(): Promise<void> {
     for (const name of ["one", "two", "three"]) {
       await docker(["exec", cluster.named("seed"), "serf", "event", name]);

@@ -38,7 +38,7 @@ beforeAll(async () => {
   }
 });
 
-test("a YAML program has a cluster, and hears what is wrong with its arguments", async () => {
+test("a YAML program creates a cluster, and gets validation errors for invalid arguments", async () => {
   await build("github.com/pulumi/pulumi-yaml/cmd/pulumi-language-yaml");
   const [program] = programs;
   program.write(
@@ -77,7 +77,7 @@ outputs:
   await program.takeDown();
 });
 
-test("the example in Go has one, with the types that Pulumi generates from the schema", async () => {
+test("the Go example creates a cluster, with the types that Pulumi generates from the schema", async () => {
   const [, program] = programs;
   await build("./generate");
   program.write("schema.json", await program.pulumi("package", "get-schema", plugin));
@@ -98,7 +98,7 @@ test("the example in Go has one, with the types that Pulumi generates from the s
   expect(await program.remains()).toEqual([]);
 });
 
-test("a TypeScript program has one, with the SDK that Pulumi generates", async () => {
+test("a TypeScript program creates a cluster, with the SDK that Pulumi generates", async () => {
   await typed.prepare();
   typed.write("Pulumi.yaml", "name: packaged-typed\nruntime: nodejs\n");
   typed.write("package.json", JSON.stringify({ type: "module", main: "index.ts" }));

@@ -5,7 +5,7 @@ import { startTimeOf } from "../../../../lib/host/startTime.mjs";
 import { containersOf, fieldOf, membersIn, withStatus } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// Changes of a cluster beside those in `quick/cluster.test.ts`. The tests run in order.
+// Cluster changes other than those in `quick/cluster.test.ts`. The tests run in order.
 
 const stack = "e2e-changes";
 const config = { subnet: "172.31.239.0/24", gossipPort: 17996, rpcPort: 17423 };
@@ -51,7 +51,7 @@ test("all joiners leave, and as many come back", async () => {
   await expectCluster(joiners);
 });
 
-test("a network removed behind Pulumi's back is made again with its containers", async () => {
+test("a network removed outside Pulumi is recreated with its containers", async () => {
   const containers = Object.values(await containersOf(stack));
   await docker(["rm", "--force", "--volumes", ...containers], 60_000);
   await docker(["network", "rm", `serf-${stack}`]);
@@ -60,7 +60,7 @@ test("a network removed behind Pulumi's back is made again with its containers",
   await project.expectNoChange(stack);
 });
 
-test("an image whose name was removed is built again once, and no container is recreated", async () => {
+test("an untagged image is rebuilt once, and no container is recreated", async () => {
   const before = await containersOf(stack);
   const name = await fieldOf(seed, "Config.Image");
   await docker(["image", "rm", "--force", name]);

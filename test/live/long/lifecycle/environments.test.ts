@@ -90,7 +90,7 @@ test("with retainData the agents' data is kept when the stack is destroyed, and 
   await project.succeed("start", "--stack", stacks.prod);
   expect(await docker(["exec", joiner, "sh", "-c", "cat $SERF_DATA/mark"])).toBe("kept\n");
   await project.expectNoChange(stacks.prod);
-  // It is an earlier state's.
+  // It belongs to an earlier state.
   await setInProd("retainData", "false");
   expect(await project.refuse("start", "--stack", stacks.prod)).toContain(
     `a volume named serf-${stacks.prod}-data that does not belong to this stack`,

@@ -6,7 +6,7 @@ import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { fieldOf, membersIn, remainsOf, withStatus } from "../../support/project.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 
-// The tests run in order, with one stack and with things of others that have the stack's names.
+// The tests run in order, with one stack and with foreign Docker objects that have the stack's names.
 
 const stack = "e2e-foreign";
 const config = { subnet: "172.31.229.0/24", gossipPort: 18191, rpcPort: 18192, joiners: 1 };
@@ -78,7 +78,7 @@ test("a volume that was replaced by somebody else's is not removed with the stac
   expect(await remainsOf(stack)).toEqual([]);
 });
 
-test("a container on the network is named before members are removed, and is left alone otherwise", async () => {
+test("a container on the network is reported before members are removed, and is otherwise left alone", async () => {
   await project.succeed("start", "--stack", stack);
   const image = await fieldOf(`${network}-seed`, "Config.Image");
   const sleep = ["--entrypoint", "sleep", image, "600"];

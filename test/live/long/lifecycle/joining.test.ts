@@ -34,7 +34,7 @@ async function startWith(changes: object): Promise<string> {
 
 const expectNoChange = () => project.expectNoChange(stack);
 
-/** Every member's view, as sorted texts. */
+/** Every member's view, as sorted strings. */
 async function views(describe: (member: Member) => string): Promise<string[][]> {
   const all = await Promise.all([
     ...[seed, joiner, web].map((name) => membersIn(name).catch(() => [])),
@@ -140,7 +140,7 @@ test("with dns a joiner finds the seed at another address", async () => {
   await expectWhole();
 });
 
-test("an automatic gossip port stays what it was, also when the seed restarts", async () => {
+test("an automatic gossip port stays the same, even when the seed restarts", async () => {
   const published = async () => (await docker(["port", seed, "7946/tcp"])).trim();
   const before = await published();
   await startWith({ gossipPort: "auto" });
@@ -180,7 +180,7 @@ test("changed tags replace no container, and are kept after a restart", async ()
   await expectNoChange();
 });
 
-test("a group has another release of Serf, and only its members are replaced", async () => {
+test("a group switches to another Serf release, and only its members are replaced", async () => {
   const { [web]: former, ...others } = await containersOf(stack);
   await startWith({ groups: { web: { count: 1, serfVersion: "0.10.4" } } });
   await expectWhole();

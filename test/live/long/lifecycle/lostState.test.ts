@@ -26,7 +26,7 @@ async function repair(): Promise<void> {
 const stateFile = () =>
   project.path(".serf", "state", ".pulumi", "stacks", "serf", `${stack}.json`);
 
-test("a damaged state is reported with the options, and works again with its backup", async () => {
+test("a damaged state is reported with the recovery options, and works again from its backup", async () => {
   const before = await containersOf(stack);
   truncateSync(stateFile(), 1000);
   for (const command of ["start", "stop", "drift", "preview"]) {
@@ -67,7 +67,7 @@ test("a missing or wrong passphrase is reported, and nothing is lost", async () 
   await repair();
 });
 
-test("with a lost state, start lists what is in the way, and stop asks before it removes that", async () => {
+test("with a lost state, start lists the conflicting objects, and stop asks before removing them", async () => {
   await runDatabase();
   const before = await remainsOf(stack);
   rmSync(project.path(".serf", "state"), { recursive: true });
@@ -75,7 +75,7 @@ test("with a lost state, start lists what is in the way, and stop asks before it
   expect(start).toMatch(/the engine has the stack \S+ of .+, with its state in file:/);
   expect(start).toContain(`npm stop -- --stack ${stack}`);
   const lost = await project.exit(1, "drift", "--json", "--stack", stack);
-  // Whose it is stands on standard error, which comes last here.
+  // The owner is printed on standard error, which comes last here.
   const [rows, whose] = lost.split(/^(?=The engine has )/m) as [string, string];
   expect(whose).toMatch(/^The engine has the stack .* of .*, which is not the current state\.$/m);
   expect((JSON.parse(rows) as { what: string }[]).map(({ what }) => what)).toContain(
@@ -105,10 +105,10 @@ test("with a lost state, start lists what is in the way, and stop asks before it
   expect(await project.succeed("stop", "--stack", stack)).toContain("there is nothing to remove");
 });
 
-/** The volume to which the data of this app goes. */
+/** The volume that stores this app's data. */
 const saved = `${joiner}-rows`;
 
-/** Runs an app as the released version did: where the image keeps data, the volume has no name. */
+/** Runs an app as the released version did: with an anonymous volume for the image's data folder. */
 async function runDatabase(): Promise<void> {
   const format = '{{.Image}} {{index .Config.Labels "serf.state"}}';
   const found = await docker(["inspect", "--format", format, joiner]);

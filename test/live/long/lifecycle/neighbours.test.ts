@@ -84,7 +84,7 @@ test("a table that was made smaller is repaired by the next start, and somebody 
   expect(limits()).toEqual({ ...lowered, gc_thresh3: 5000 });
 });
 
-test("the claim of a lost state is released with what that state has left", async () => {
+test("the claim of a lost state is released along with that state's leftovers", async () => {
   project.configure(stacks.two, { ...two, tuneKernel: true });
   await project.succeed("start", "--stack", stacks.two);
   expect(readFileSync(ledger, "utf8")).toContain(`serf/${stacks.two}/`);

@@ -13,7 +13,7 @@ import { docker, run } from "../../../../lib/host/run.ts";
 import { containersOf, remainsOf } from "../../support/project.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 
-// Places and forms in which users may have the configuration, the state and the clone.
+// Locations and formats in which users may keep the configuration, the state and the clone.
 
 const stack = "e2e-places";
 const other = "e2e-places-renamed";
@@ -61,7 +61,7 @@ test("a saved plan is applied by another run", async () => {
   expect(project.read(file)).toBe(text);
 });
 
-test("an option that npm has taken is reported, and nothing is done", async () => {
+test("an option that npm has consumed is reported, and nothing is done", async () => {
   const before = await containersOf(stack);
   const stop = promisify(execFile)("npm", ["stop", `--stack=${stack}`], { cwd: project.dir });
   const { stderr } = (await stop.catch((error: unknown) => error)) as { stderr: string };
@@ -143,7 +143,7 @@ test("relative paths of state and passphrase start from the folder where the com
   expect(await remainsOf(stack)).toEqual([]);
 });
 
-test("`pulumi destroy` in another clone with the same backend ends the host's agent as well", async () => {
+test("`pulumi destroy` in another clone with the same backend also stops the host's agent", async () => {
   for (const one of [project, clone]) {
     one.variables = { PULUMI_BACKEND_URL: `file://${backend}`, PULUMI_CONFIG_PASSPHRASE: "test" };
     one.configure(stack, config);

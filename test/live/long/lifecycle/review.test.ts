@@ -101,7 +101,7 @@ test("--target changes only the named member", async () => {
   await expectNothingToDo();
 });
 
-// `quick/offline.test.ts` has one that hangs.
+// `quick/offline.test.ts` covers an engine that hangs.
 test.each([
   ["is absent", "unix:///nowhere/docker.sock", /ENOENT/],
   ["refuses", "tcp://127.0.0.1:9", /ECONNREFUSED/],

@@ -12,7 +12,7 @@ import { projectWith } from "../../support/stack.ts";
 
 // The tests run in order, on stacks without files and a stack of another clone.
 
-/** Their names lead to the same place in the pools, so that all of them want the same subnet and ports. */
+/** Their names map to the same slot in the pools, so all of them compete for the same subnet and ports. */
 const stacks = ["e2e-pr-1", "e2e-pr-43", "e2e-pr-52"] as const;
 const [first, second, third] = stacks;
 const foreign = "e2e-pr-other";
@@ -39,7 +39,7 @@ async function subnetOf(stack: string): Promise<string> {
   return (await docker(["network", "inspect", `serf-${stack}`, "--format", format])).trim();
 }
 
-test("three stacks without files come up at the same moment, each with a place of its own", async () => {
+test("three stacks without files start concurrently, each with its own subnet and ports", async () => {
   const results = await Promise.all(stacks.map((stack) => project.run("start", "--stack", stack)));
   for (const { code, output } of results) expect(output, `exit code ${code}`).toContain("alive");
   const subnets = await Promise.all(stacks.map(subnetOf));
@@ -79,7 +79,7 @@ test("all stacks of the engine are listed, with their owner and where their stat
   expect(table).toMatch(new RegExp(`^${first} +5/5 +\\w+ +${currentUser()} +- +here$`, "m"));
 });
 
-test("a stack of the same name in another backend is not taken for this one", async () => {
+test("a stack of the same name in another backend is not mistaken for this one", async () => {
   const rows = JSON.parse((await other.succeed("stacks", "--json")).replace(/^[^[]*/, "")) as Row[];
   const states = rows.map(({ name, state }) => [name, state]);
   expect(states).toEqual(
@@ -90,7 +90,7 @@ test("a stack of the same name in another backend is not taken for this one", as
   );
 });
 
-test("an owner and a ttl replace the lease alone, whoever brings the stack up", async () => {
+test("an owner and a ttl replace only the ownership record, whoever brings the stack up", async () => {
   const before = await containersOf(first);
   project.configure(first, { owner: "anna", ttl: "1m" });
   project.configure(second, { ttl: "1m", protect: true });
@@ -115,7 +115,7 @@ test("an owner and a ttl replace the lease alone, whoever brings the stack up", 
     ]);
 });
 
-test("without a terminal and --yes nothing is taken down, and what would be is shown", async () => {
+test("without a terminal and --yes nothing is destroyed, and what would be is listed", async () => {
   const output = await project.exit(1, "stacks", "--prune");
   expect(output).toMatch(
     new RegExp(`Stack ${first} of anna is \\w+ old, and its ttl is 1m\\. It has\\n {2}- container`),
@@ -125,8 +125,8 @@ test("without a terminal and --yes nothing is taken down, and what would be is s
   expect(withStatus(await membersIn(`serf-${first}-seed`), "alive")).toHaveLength(5);
 });
 
-test("stacks that have outlived their ttl are taken down, but no protected or foreign one", async () => {
-  // The youngest. A fast machine is here within its minute.
+test("stacks past their ttl are destroyed, except protected and foreign ones", async () => {
+  // The newest stack. A fast machine gets here before its minute is up.
   const youngest = async () => (await listed()).find(({ name }) => name === foreign);
   const ended = { hasExited: true };
   await expect.poll(youngest, { timeout: 60_000, interval: 2000 }).toMatchObject(ended);
@@ -150,7 +150,7 @@ test("stacks that have outlived their ttl are taken down, but no protected or fo
   }
 });
 
-test("the stacks that are left are without changes, and are removed completely", async () => {
+test("the remaining stacks have no changes, and are removed completely", async () => {
   for (const stack of [second, third]) {
     await project.expectNoChange(stack);
   }

@@ -36,7 +36,7 @@ async function secrets(): Promise<string[]> {
   return [...(await keyring()), await inSeed("cat", "/etc/serf/config/rpc-token")];
 }
 
-/** The encodings in which a text may contain a secret. */
+/** The encodings in which a string may contain a secret. */
 function encodings(secret: string): Buffer[] {
   const bytes = Buffer.from(secret, "base64");
   const texts = [
@@ -72,7 +72,7 @@ function processes(): Buffer {
     try {
       return readFileSync(file);
     } catch {
-      return Buffer.alloc(0); // It has ended.
+      return Buffer.alloc(0); // The process has exited.
     }
   };
   return Buffer.concat(
@@ -170,7 +170,7 @@ function listening(table: string, port: number): string[] {
 }
 
 describe("without them, a program", () => {
-  test("gets no answer on RPC, which is on loopback only", async () => {
+  test("gets no response over RPC, which listens on loopback only", async () => {
     const rpc = "/usr/local/libexec/serf";
     await expectRefused("docker", ["exec", seed, rpc, "members"]);
     await expectRefused("docker", ["exec", "--env", "SERF_RPC_AUTH=other", seed, rpc, "members"]);
@@ -204,7 +204,7 @@ describe("without them, a program", () => {
   });
 });
 
-/** Collects the events that a member reports while something is done. */
+/** Collects the events that a member reports during an action. */
 async function heardBy(container: string, work: () => Promise<void>) {
   const rpc = await openInContainer(container);
   const heard: { readonly type: string; readonly name?: string }[] = [];
@@ -255,7 +255,7 @@ describe("the key rotates", () => {
     await project.expectNoChange(stack);
   });
 
-  test("only if all members answer: otherwise both keys stay, and the next run continues", async () => {
+  test("only if all members respond: otherwise both keys stay, and the next run continues", async () => {
     const [former] = await keyring();
     // The stack's file may be from before the last rotation.
     project.configure(stack, config);

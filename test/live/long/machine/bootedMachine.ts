@@ -3,8 +3,8 @@ import { eventually } from "../../support/hosts/eventually.ts";
 import type { FreshRoot } from "./freshRoot.ts";
 
 /**
- * A fresh Debian whose systemd runs in a container of this machine's engine, at an address of its own, and that can have an
- * engine itself. Tested with control groups version 1.
+ * A fresh Debian with systemd, running in a container on this machine's engine. It has its own address and can run its
+ * own Docker engine. Tested with cgroup v1.
  */
 export class BootedMachine {
   readonly name: string;

@@ -37,7 +37,7 @@ puts JSON.generate(
 /** What cloud-init does with cloud-init.yaml. */
 export interface CloudInit {
   readonly packages: readonly string[];
-  /** The script that cloud-init makes from the commands. */
+  /** The script that cloud-init generates from the commands. */
   readonly script: string;
 }
 

@@ -16,7 +16,7 @@ export async function whyRootsUnavailable(): Promise<string | undefined> {
   }
 }
 
-/** Mounts, names and processes in a root end with the command that created them. */
+/** Mounts, names and processes in a root last only as long as the command that created them. */
 const isolation = ["--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child"];
 
 const authorities = "usr/local/share/ca-certificates";

@@ -10,7 +10,7 @@ import { makeSshKeys } from "../engines/credentials.ts";
 import { BootedMachine } from "./bootedMachine.ts";
 import { FreshRoot, whyRootsUnavailable } from "./freshRoot.ts";
 
-// What docs/apps.md says of a server of one's own: a machine that has nothing but SSH gets a site with HTTPS.
+// The self-hosted server guide in docs/apps.md: a machine with nothing but SSH gets a site with HTTPS.
 
 const obstacle = await whyRootsUnavailable();
 const stack = "e2e-server";
@@ -51,7 +51,7 @@ describeUnless(obstacle && `It cannot be made: ${obstacle}.`, "an empty server",
     root.remove();
   });
 
-  test("answers by HTTPS after the commands of the documents", async () => {
+  test("serves HTTPS after the documented commands", async () => {
     const server = `root@${machine.address}`;
     const install = "apt-get update && apt-get install --yes docker.io";
     await run("ssh", [server, install], { timeout: 600_000 });

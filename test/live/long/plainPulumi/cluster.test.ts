@@ -33,7 +33,7 @@ test("a new seed replaces no joiner, and does not restart the host's agent", asy
   expect(project.hostAgentPid(stack)).toBe(host);
 });
 
-test("a destroy names a container that is in its way before it removes anything", async () => {
+test("a destroy reports a container that blocks it before removing anything", async () => {
   const guest = `${prefix}-visitor`;
   const image = await fieldOf(seed, "Image");
   const options = ["--detach", "--name", guest, "--network", prefix, "--entrypoint", "sleep"];
@@ -65,7 +65,7 @@ describe("a rolling change", () => {
     );
   });
 
-  test("that replaces the seed last fits its saved plan", async () => {
+  test("that replaces the seed last matches its saved plan", async () => {
     await pulumi.succeed("preview", "--save-plan", "plan.json");
     const output = await pulumi.succeed("up", "--plan", "plan.json", ...atOnce);
     expect(output).toContain(`${seed} came up; 2 of 2`);
@@ -82,7 +82,7 @@ describe("a destroy leaves nothing of a first `up` that was killed", () => {
   const often = { interval: 5, timeout: 120_000 };
   const hostAgents = () => runningAgents(`${prefix}-host`).map(({ pid }) => pid);
 
-  /** @param unrecorded the end of the URN of what the `up` is creating when `reach` returns. */
+  /** @param unrecorded the URN suffix of the resource that the `up` is creating when `reach` returns. */
   async function killAndDestroy(
     unrecorded: string,
     reach: () => Promise<void>,

@@ -27,7 +27,7 @@ async function restore(): Promise<void> {
   await expectGoodVersions();
 }
 
-/** Starts an `up` of a database that never answers, and returns when that has taken the place of the good one. */
+/** Starts an `up` of a database that never becomes ready, and returns when it has replaced the healthy one. */
 async function startBadDatabase() {
   site.declare({ web: "2", db: "bad" }, 120);
   const running = pulumi.start("up", ...atOnce);
@@ -148,7 +148,7 @@ describe("an interrupted release", () => {
     await pulumi.succeed("cancel", "--yes");
   });
 
-  test("shows in `status` if all its processes were killed, and the next `up` ends it", async () => {
+  test("shows in `status` if all its processes were killed, and the next `up` finishes it", async () => {
     const { child, ended } = await startBadDatabase();
     await killTree(child.pid!);
     await ended;
@@ -160,7 +160,7 @@ describe("an interrupted release", () => {
   });
 });
 
-test("an image that a refresh has found missing is built again", async () => {
+test("an image that a refresh found missing is rebuilt", async () => {
   const [first = "", ...others] = await site.running("web");
   const image = (await docker(["inspect", "--format", "{{.Image}}", first])).trim();
   await docker(["rm", "--force", first, ...others]);

@@ -3,8 +3,8 @@ import { PlainPulumi } from "../../support/plainPulumi.ts";
 import { containersWith, type Project } from "../../support/project.ts";
 
 /**
- * Serves its version, unless that begins with `bad`: then it runs and never answers. With a volume it signs the volume, and
- * leaves a file there if another container does so while it still runs.
+ * Serves its version, unless that begins with `bad`: then it runs but never responds. With a volume, it signs the
+ * volume, and leaves a file there if another container does so while it is still running.
  */
 const entry = `
 trap 'exit 0' TERM
@@ -39,7 +39,7 @@ export class Site {
     this.#port = port;
   }
 
-  /** Gives an app another image by a file in its folder. */
+  /** Changes an app's image through a file in its folder. */
   writeImage(group: Group, content: string): void {
     const steps = ["COPY entry content /", 'ENTRYPOINT ["sh", "/entry"]'];
     this.#project.writeImage(group, steps, { entry, content });
@@ -70,7 +70,7 @@ export class Site {
     });
   }
 
-  /** What the apps answer; `down` for one that does not. */
+  /** The apps' responses; `down` for an app that does not respond. */
   async answers(): Promise<Versions> {
     const responses = await Promise.all([1, 2, 3, 4].map(() => fetch(this.url)));
     const web = await Promise.all(

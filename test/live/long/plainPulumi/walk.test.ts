@@ -31,7 +31,7 @@ const scripted = new ScriptedStack(project, stack);
 const { pulumi } = site;
 
 let declared: Versions = { web: "0", db: "0" };
-/** Whether a release was killed with all its processes, and none has ended since. The database may be down then. */
+/** Whether a release was killed with all its processes, and none has finished since. The database may then be down. */
 let isReleaseAbandoned = false;
 
 let worker = "0";
@@ -75,7 +75,7 @@ function changeSomething(step: number): void {
 
 const runningContainers = () => Promise.all(groups.map((group) => site.running(group)));
 
-/** Runs an `up` of the whole stack, which has to succeed exactly if all versions are good. */
+/** Runs an `up` of the whole stack, which must succeed if and only if all versions are good. */
 async function fullUp(up: () => Promise<Result>): Promise<void> {
   const review = await site.review();
   const before = await runningContainers();
@@ -201,7 +201,7 @@ test(
   },
 );
 
-test("an `up` of good versions ends it in order, and a destroy leaves only the data", async () => {
+test("a final `up` of good versions succeeds, and a destroy leaves only the data", async () => {
   declared = { web: "last", db: "last" };
   worker = "last";
   declare();

@@ -6,7 +6,8 @@ import { containersOf, containersWith } from "../../support/project.ts";
 import { checkOutReleased, releasedWithApps, update } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// Two apps and a database that the released version brings up go on with the present one. The tests run in order.
+// Two apps and a database deployed by the released version keep running with the current version. The tests run in
+// order.
 
 const stack = "e2e-released-apps";
 const port = 18_135;
@@ -15,7 +16,7 @@ const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 function configure(greeting: string): void {
   const web = { build: "./examples/web", port: 8000, check: "/", stopTimeout: 5 };
   const environment = { GREETING: greeting };
-  // Its image has a volume below the one of its settings, for which the released version named none.
+  // Its image declares a volume below the configured one, which the released version left anonymous.
   const data = { build: "./db", stopTimeout: 1, volumes: { data: "/data" }, environment };
   project.configure(stack, {
     hostAgent: false,
@@ -39,7 +40,7 @@ async function inDatabase(command: string): Promise<string> {
   return await docker(["exec", id, "sh", "-c", command]);
 }
 
-/** Brings the stack up under load, none of which may fail, and returns what was answered. */
+/** Brings the stack up under load, expects no failed requests, and returns the responses. */
 async function startUnderLoad(): Promise<string[]> {
   const start = () => project.succeed("start", "--stack", stack);
   const { failures, times } = await servedDuring(`http://127.0.0.1:${port}/`, 10_000, start);
@@ -65,7 +66,7 @@ test("an `up` replaces none of their containers", async () => {
   expect(await containersOf(stack)).toEqual(before);
 });
 
-test("a stop keeps the rows as well, which are in a volume without a name", async () => {
+test("a stop also keeps the rows, which are in an anonymous volume", async () => {
   await project.succeed("stop", "--yes", "--stack", stack);
   await project.succeed("start", "--stack", stack);
   expect(await inDatabase("cat /data/rows/table")).toBe("first\n");

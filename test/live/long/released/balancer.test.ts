@@ -7,7 +7,8 @@ import { containersOf, fieldOf } from "../../support/project.ts";
 import { checkOutReleased, releasedWithApps, update } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// A balancer that the released version has brought up is replaced if it finds containers by what members say, or has HTTPS.
+// A balancer deployed by the released version is replaced if it discovers containers from what members report, or uses
+// HTTPS.
 
 const stack = "e2e-released-balancer";
 const [port, tlsPort] = [18_141, 18_142];

@@ -4,8 +4,8 @@ import { containersOf, remainsOf } from "../../support/project.ts";
 import { checkOutReleased, update } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// A stack that the released version brings up goes on with the present one, in the same clone. quick/released has its previews.
-// The tests run in order.
+// A stack deployed by the released version keeps working with the current version, in the same clone. quick/released
+// has its previews. The tests run in order.
 
 describe.each(Object.entries(onOneEngine))("%s", (stack, config) => {
   const project = projectWith({ [stack]: config }, { isUp: false, timeout: 600_000 });
@@ -46,7 +46,7 @@ describe.each(Object.entries(onOneEngine))("%s", (stack, config) => {
     expect(await running()).toEqual(after);
   });
 
-  test("leaves nothing when it is stopped, but data that is to be kept", async () => {
+  test("leaves nothing but retained data when it is stopped", async () => {
     await project.succeed("stop", "--yes", "--stack", stack);
     const kept = "retainData" in config ? [`volume serf-${stack}-data`] : [];
     expect(await remainsOf(stack)).toEqual(kept);

@@ -6,13 +6,13 @@ import { pack, programFor } from "../../support/installedProgram.ts";
 import { releasedWithApps } from "../../support/released.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 
-// The program of somebody who has installed the first package with apps, and then this one.
+// A user's program that upgrades from the first package with apps to the current one.
 
 const port = 18_140;
 const folder = temporaryFolder();
 const program = programFor("released");
 
-/** The package as that commit has it. */
+/** The package at that commit. */
 async function packReleased(): Promise<string> {
   const source = join(folder, "source");
   mkdirSync(source);
@@ -47,7 +47,7 @@ beforeAll(async () => {
   await program.pulumi("up", "--yes", "--skip-preview");
 });
 
-test("goes on with the present package, and no container is replaced", async () => {
+test("keeps running with the current package, and no container is replaced", async () => {
   const before = await containers();
   expect(before).toHaveLength(7);
   rmSync(join(program.folder, "node_modules"), { recursive: true });

@@ -7,7 +7,7 @@ import { checkOutReleased, releasedWithReleases, update } from "../../support/re
 import { projectWith } from "../../support/stack.ts";
 import { groups, Site } from "../plainPulumi/site.ts";
 
-// A site of format 3, whose last release has failed, keeps running with the present code. The tests run in order.
+// A site of format 3, whose last release has failed, keeps running with the current code. The tests run in order.
 
 const stack = "e2e-released-site";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });

@@ -10,7 +10,7 @@ import { type Project, withStatus } from "../../support/project.ts";
 /** Milliseconds between two observations of the engine and of the host agent's view. */
 const interval = 50;
 
-/** The members that were down at the same time, when most were. */
+/** The largest set of members that were down at the same time. */
 export interface Worst {
   /** In the engine's view: their container or process was not running. */
   readonly stopped: readonly string[];

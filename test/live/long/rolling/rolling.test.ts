@@ -68,7 +68,7 @@ async function livesOf(names: readonly string[]): Promise<string[]> {
   return (await docker(["inspect", "--format", format, ...names])).trim().split("\n");
 }
 
-/** Which of some containers have been removed, and how many were being stopped at the same time, when most were. */
+/** Which of the given containers have been removed, and the peak number being stopped at the same time. */
 async function departuresSince(since: Date, names: readonly string[]) {
   const filters = ["event=kill", "event=destroy"].flatMap((filter) => ["--filter", filter]);
   const span = ["--since", since.toISOString(), "--until", new Date().toISOString()];
@@ -203,7 +203,7 @@ test("a change that was killed in the middle of a step continues with the member
   await expectAllAlive();
 });
 
-test("a member that hangs is replaced, although a new joiner has never heard of it", async () => {
+test("a member that hangs is replaced, although a new joiner has never seen it", async () => {
   const before = await containersOf(stack);
   const hung = joiners[1]!;
   await docker(["exec", hung, "sh", "-c", "kill -STOP $(pidof serf)"]);

@@ -16,11 +16,11 @@ const config = {
   subnet: "172.23.40.0/24",
   gossipPort: 23140,
   rpcPort: 23150,
-  // A job's clone is gone when it ends, and a process of it with it.
+  // A job's clone and its processes are gone when the job finishes.
   hostAgent: false,
   convergenceTimeout: 120,
   maxUnavailable: 1,
-  // `ssh` is the test's own, and leads to this machine's engine.
+  // `ssh` is a test double that connects to this machine's engine.
   dockerHost: "ssh://root@engine.example",
 };
 export const configFile = `Pulumi.${stack}.yaml`;
@@ -41,7 +41,7 @@ export const machine = new Machine({
 /** The number of the last run. */
 export let runs = 40;
 
-/** Starts GitHub's API anew, with a pull request if its number is given. */
+/** Restarts the mock GitHub API, with a pull request if its number is given. */
 export async function startApi(number?: number, sha = "", repository?: string): Promise<void> {
   github = await startGitHub();
   const head = { sha, repo: { full_name: repository ?? github.name } };
@@ -116,7 +116,7 @@ export async function operate(...args: string[]): Promise<string> {
   return output;
 }
 
-/** The texts in the secrets of an exported state. */
+/** The strings in the secrets of an exported state. */
 export function secretsIn(exported: string): string[] {
   const found = [...exported.matchAll(/"plaintext": ("(?:[^"\\]|\\.)*")/g)].map(
     ([, text]) => JSON.parse(text!) as string,
@@ -146,7 +146,7 @@ export async function previewOnRunner(trigger: Trigger): Promise<string> {
     expect(github.writes).toEqual([]);
     return readFileSync(machine.artifact(runs, `review-${stack}`, `review-${stack}.md`), "utf8");
   } finally {
-    // The runner ends, and its engine with it.
+    // The runner shuts down, and its engine with it.
     const workspace = machine.workspace({ runId: runs, name: "fork" });
     const args = ["run", "stop", "--", "--yes", "--stack", stack];
     await execute("npm", args, workspace, machine.user(String(runs)));

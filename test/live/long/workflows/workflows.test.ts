@@ -24,10 +24,10 @@ import {
   withJoiners,
 } from "./runs.ts";
 
-// The workflows' own steps, in clones of a repository with this project, with a backend that they share, this
-// machine's engine, and a server in the place of GitHub's API. The tests run in order.
+// The workflows' own steps, in clones of a repository with this project, with a shared backend, this machine's engine,
+// and a mock of GitHub's API. The tests run in order.
 
-test("Dependabot's change is previewed without secrets, as a fork's", async () => {
+test("Dependabot's change is previewed without secrets, like a fork's", async () => {
   await startApi();
   const trigger = pullRequest(2, await origin.propose(withJoiners(2)));
   const review = await previewOnRunner({ ...trigger, actor: "dependabot[bot]" });
@@ -43,7 +43,7 @@ describe("a fork's change", () => {
     await startApi();
     change = await origin.propose({
       ...withJoiners(2),
-      // What a fork would do with a token that may write.
+      // What a fork would do with a write token.
       "github/comment.ts": `import { writeFileSync } from "node:fs"; writeFileSync("${stolen}", "");`,
     });
     expect(await previewOnRunner(pullRequest(3, change, true))).toContain("1 member joins");
@@ -73,14 +73,14 @@ describe("a fork's change", () => {
     expect(existsSync(stolen)).toBe(false);
   });
 
-  test("is not published where it names another pull request", async () => {
+  test("is not published if it names another pull request", async () => {
     await startApi(3, change.base);
     expect(outcome(await publish(change.head))).toEqual({ comment: "failure" });
     expect(github.commentsOf(3)).toEqual([]);
   });
 });
 
-describe("a change of an own branch", () => {
+describe("a change from a branch of the same repository", () => {
   let change: Proposal;
   let reviewedRun: number;
   const push = (before: string, sha: string): Trigger => ({
@@ -168,7 +168,7 @@ describe("a change of an own branch", () => {
     expect(await containersOf(stack)).toEqual(before);
   });
 
-  test("is not rolled out without a review, but by hand", async () => {
+  test("is not rolled out without a review, except manually", async () => {
     await startApi();
     const before = await origin.git("rev-parse", "main");
     const sha = await origin.commit(withJoiners(1));
@@ -193,7 +193,7 @@ describe("drift", () => {
   const job = `drift (${stack})`;
   const only = (results: RunResult) => ({ [job]: results[job]!.result });
 
-  test("is an issue, until it is mended", async () => {
+  test("is an open issue until it is fixed", async () => {
     await startApi();
     expect(only(await runFile("drift.yml", await nightly()))).toEqual({ [job]: "success" });
     expect(github.issues).toEqual([]);
@@ -208,7 +208,7 @@ describe("drift", () => {
     expect(github.issues.map(({ state }) => state)).toEqual(["closed"]);
   });
 
-  test("that cannot be told fails the run", async () => {
+  test("that cannot be determined fails the run", async () => {
     await startApi();
     const results = await runFile("drift.yml", await nightly(), "another key");
     expect(only(results)).toEqual({ [job]: "failure" });
@@ -216,7 +216,7 @@ describe("drift", () => {
   });
 });
 
-test("a job without a key to the engine says where it belongs", async () => {
+test("a job without a key for the engine says where to set it", async () => {
   const { code, output } = await execute(resolve(".ci", "reach-engine"), [], "/", {
     PATH: process.env["PATH"],
   });

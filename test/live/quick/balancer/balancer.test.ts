@@ -16,16 +16,16 @@ const apps = [
 ];
 const bed = new Bed(name, "172.31.246");
 
-/** How many requests a test with traffic sends at least. More are for runs by hand. */
+/** The minimum number of requests in a test with traffic. Higher values are for manual runs. */
 const requests = Number(process.env["SERF_TEST_REQUESTS"] ?? 300);
 
-/** A web server that answers with its name. It is not ready until it has a page /up. */
+/** A web server that responds with its name. It is not ready until it has a page /up. */
 const site = (name: string) => `
   mkdir -p /tmp/www/cgi-bin && cd /tmp/www && echo ${name} > index.html
   printf '#!/bin/sh\\necho; sleep 2; echo ${name}\\n' > cgi-bin/slow && chmod +x cgi-bin/slow
   exec httpd -f -p 8080 -h /tmp/www`;
 
-/** A server that notes the method of each request and hangs up without an answer, except on checks. */
+/** A server that logs the method of each request and hangs up without responding, except to health checks. */
 const mute = `
   cat > /tmp/serve << 'END'
 #!/bin/sh
@@ -47,7 +47,7 @@ async function startSite(member: number, instance: number): Promise<string> {
   return container;
 }
 
-/** The status of a request; 0 where nobody answers. */
+/** The status of a request; 0 if there is no response. */
 const status = () =>
   ask(port).then(
     ({ status }) => status,
@@ -58,9 +58,9 @@ const awaitSites = (...instances: number[]) =>
   bed.run("await", "web", ...instances.map((instance) => bed.address(100 + instance)));
 
 /**
- * Sends requests while `work` is done, and until there were enough, and expects that none fails.
+ * Sends requests while `work` runs and until enough were sent, and expects no failures.
  *
- * @param lost how many answers may end before they are complete. Default: none.
+ * @param lost how many responses may be truncated. Default: none.
  */
 async function underTraffic(work: () => Promise<void>, lost = 0): Promise<Load> {
   const load = new Load(url);
@@ -87,7 +87,7 @@ beforeAll(async () => {
   // A busy machine compiles for minutes.
 }, 600_000);
 
-test("an instance gets requests as soon as its check passes, and not before", async () => {
+test("an instance gets requests as soon as its health check passes, and not before", async () => {
   await bed.startMember("web", 3, 13);
   const container = await bed.startApp("web-3", "site-3", 103, site("site-3"));
   const waiting = bed.run("await", "--timeout", "2s", "web", bed.address(103));
@@ -118,7 +118,7 @@ describe("no request fails", () => {
     });
   });
 
-  test("when an agent is killed, whose app lives on", async () => {
+  test("when an agent is killed and its app keeps running", async () => {
     const { answers } = await underTraffic(async () => {
       await docker(["kill", bed.agentOf("web", 2)]);
       await expect
@@ -140,7 +140,7 @@ describe("no request fails", () => {
     expect(answers.get("site-4")).toBeGreaterThan(0);
   });
 
-  test("when an instance is killed, but those whose answers have begun", async () => {
+  test("when an instance is killed, except for responses in progress", async () => {
     const connections = 10;
     await underTraffic(async () => {
       await docker(["kill", "serf-e2e-balancer-site-4"]);
@@ -154,7 +154,7 @@ describe("no request fails", () => {
   });
 });
 
-test("a drain waits for the requests that an instance has, and sends it no others", async () => {
+test("a drain waits for an instance's in-flight requests, and sends it no new ones", async () => {
   const slow = ask(port, "/cgi-bin/slow");
   await expect
     .poll(async () => (await bed.run("servers")).find(({ sessions }) => sessions > 0))
@@ -169,7 +169,7 @@ test("a drain waits for the requests that an instance has, and sends it no other
   expect([...answers.keys()]).not.toContain(text);
 });
 
-test("a request that may have arrived is repeated only if it is safe to do so", async () => {
+test("a request that may have arrived is retried only if that is safe", async () => {
   const servers = [1, 2].map((index) =>
     bed.startApp(`mute-${index}`, `silent-${index}`, 110 + index, mute),
   );
@@ -187,7 +187,7 @@ test("a request that may have arrived is repeated only if it is safe to do so", 
   expect(await arrivals("DELETE")).toEqual(["DELETE"]);
 });
 
-test("a balancer that starts again has the named hosts before it knows a member", async () => {
+test("a restarted balancer has the named hosts before it discovers a member", async () => {
   const hosts = [1, 2].map((index) => `web-${index}:8080`);
   await bed.configure(settings, [{ group: "web", check: "/up", hosts }]);
   const agents = ["web", "mute"].flatMap((group) =>
@@ -205,7 +205,7 @@ test("a balancer that starts again has the named hosts before it knows a member"
   }
 });
 
-test("what a member says of itself reaches nothing but the cluster's network", async () => {
+test("what a member advertises cannot point outside the cluster's network", async () => {
   const addresses = async () => (await bed.run("servers")).map(({ address }) => address).sort();
   const own = [101, 104, 111, 112].map((host) => bed.address(host));
   await expect.poll(addresses, { timeout: 20_000 }).toEqual(own);
@@ -227,7 +227,7 @@ test("what a member says of itself reaches nothing but the cluster's network", a
   await expect.poll(status, { timeout: 20_000 }).toBe(200);
 });
 
-test("a member cannot give a balancer orders", async () => {
+test("a member cannot send commands to a balancer", async () => {
   await awaitSites(1);
   const query = ["serf", "query", "-no-ack", "balancer", `drain ${bed.address(101)}`];
   expect(await docker(["exec", bed.agentOf("web", 1), ...query], 30_000)).toContain(
@@ -237,11 +237,11 @@ test("a member cannot give a balancer orders", async () => {
   expect(site).toMatchObject({ status: "up" });
 });
 
-test("it starts again when HAProxy ends, and stops in time", async () => {
+test("it restarts when HAProxy exits, and stops in time", async () => {
   const started = () => fieldOf(bed.balancer, "State.StartedAt");
   const before = await started();
   const kill = ["sh", "-c", "kill -KILL $(pidof haproxy)"];
-  // The container may end before the command has.
+  // The container may exit before the command does.
   await docker(["exec", bed.balancer, ...kill]).catch(() => undefined);
   await expect.poll(started, { timeout: 20_000 }).not.toBe(before);
   await awaitSites(1);
@@ -253,7 +253,7 @@ test("it starts again when HAProxy ends, and stops in time", async () => {
   await awaitSites(1);
 });
 
-test("under maintenance every request is told so", async () => {
+test("in maintenance mode every request gets the maintenance response", async () => {
   await bed.configure({ ...settings, maintenance: true }, apps);
   expect(await ask(port)).toMatchObject({
     status: 503,
@@ -263,7 +263,7 @@ test("under maintenance every request is told so", async () => {
   expect(await ask(port)).toMatchObject({ status: 200 });
 });
 
-test("a configuration that HAProxy refuses changes nothing, and the refusal is told", async () => {
+test("a configuration that HAProxy rejects changes nothing, and the error is reported", async () => {
   const tls = { port: port + 1, certificate: "site", redirect: true };
   await expect(bed.configure({ ...settings, tls }, apps)).rejects.toThrow(
     /HAProxy goes on with its former configuration: .*balancer\.pem/s,

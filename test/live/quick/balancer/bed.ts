@@ -31,7 +31,7 @@ export function balancerWith(values: Readonly<Record<string, unknown>>): Balance
   })!;
 }
 
-/** What `balancer servers` prints of each. */
+/** What `balancer servers` prints for each server. */
 export interface Server {
   readonly backend: string;
   readonly member: string;
@@ -59,7 +59,7 @@ export class Bed extends Agents {
     this.balancer = `${name}-balancer`;
   }
 
-  /** As the balancer knows its network. */
+  /** The network in the form that the balancer is given. */
   get #cluster() {
     return { cidr: `${this.subnet}.0/24`, gateway: `${this.subnet}.1` };
   }
@@ -69,8 +69,9 @@ export class Bed extends Agents {
   }
 
   /**
-   * Builds both images. Where the balancer's program is compiled its Go tests run as well. They are not in its own folder,
-   * since any change there makes a new image. The variable SERF_TEST_HAPROXY names another image with HAProxy than setup has.
+   * Builds both images. The balancer's Go tests run in the stage that compiles it. They are not in the balancer's
+   * folder, since any change there produces a new image. The variable SERF_TEST_HAPROXY selects a HAProxy image other
+   * than setup's.
    */
   override async build(): Promise<void> {
     await super.build();

@@ -9,21 +9,21 @@ import { docker } from "../../../../lib/host/run.ts";
 import { ask } from "../../support/ask.ts";
 import { balancerWith, Bed } from "./bed.ts";
 
-// Instances that the cluster runs, which stand in HAProxy's configuration.
+// Instances that the cluster runs, which are listed in HAProxy's configuration.
 
 const port = 18_486;
 const name = "serf-e2e-instances";
 const bed = new Bed(name, "172.31.247");
 const settings = balancerWith({ port });
 
-/** Starts a web server that answers with its name. `host` is the last byte of its address. */
+/** Starts a web server that responds with its name. `host` is the last byte of its address. */
 async function startSite(site: string, host: number): Promise<BalancedInstance> {
   const script = `mkdir /tmp/www && cd /tmp/www && echo ${site} | tee index.html up && exec httpd -f -p 8080`;
   await bed.startApp(site, site, host, script);
   return await bed.instance(site, host);
 }
 
-/** Gives a site another address, as a restart can, and its former one to another app. */
+/** Gives a site a new address, as a restart can, and gives its previous address to another app. */
 async function move(site: string, from: number, to: number, successor: string): Promise<void> {
   const container = `${name}-${site}`;
   await docker(["network", "disconnect", "--force", name, container]);
@@ -34,7 +34,7 @@ async function move(site: string, from: number, to: number, successor: string): 
 const serve = (...instances: BalancedInstance[]) =>
   bed.configure(settings, [{ group: "web", port: 8080, check: "/up", instances }]);
 
-/** What `up` asks an app before HAProxy does, by the same request. */
+/** The health check that `up` runs before HAProxy does, with the same request. */
 const asked = (host: number) =>
   probeApp(bed.address(host), { port: 8080, path: "/up" }, bed.balancer);
 
@@ -54,7 +54,7 @@ test("one reload sends all requests to other instances, and none fails", async (
   const load = new Load(`http://127.0.0.1:${port}/`);
   await load.reach(200);
   await serve(two, three);
-  // Those that were on their way.
+  // The requests that were in flight.
   await load.reach(load.requests + 20);
   const former = load.answers.get("old");
   await load.reach(load.requests + 300);
@@ -63,7 +63,7 @@ test("one reload sends all requests to other instances, and none fails", async (
   expect((await load.end()).failures).toEqual({});
 });
 
-test("nobody waits long for an instance that hangs", async () => {
+test("no request waits long for an instance that hangs", async () => {
   await serve(await startSite("one", 107), await startSite("two", 108));
   const load = new Load(`http://127.0.0.1:${port}/`);
   await load.reach(200);
@@ -76,17 +76,17 @@ test("nobody waits long for an instance that hangs", async () => {
   } finally {
     await docker(["unpause", `${name}-one`]);
   }
-  // Each request has 10 s. An answer that has begun when the instance hangs cannot come from another one.
+  // Each request has 10 s. A response in progress when the instance hangs cannot be retried on another instance.
   const { aborted = 0, ...others } = (await load.end()).failures;
   expect(others).toEqual({});
   expect(aborted).toBeLessThanOrEqual(10);
 });
 
-test("an instance is found at its new address, and who has the old one gets nothing", async () => {
+test("an instance is found at its new address, and the new owner of the old one gets no requests", async () => {
   await serve(await startSite("site", 104));
   await move("site", 104, 105, "other");
   await expect.poll(async () => (await ask(port)).text, { timeout: 10_000 }).toBe("site");
-  // What HAProxy knows by now counts, not the address of the last deployment.
+  // HAProxy's current address counts, not the address from the last deployment.
   await docker(["kill", bed.balancer]);
   await move("site", 105, 106, "another");
   await docker(["start", bed.balancer]);
@@ -109,14 +109,14 @@ test.each([
   ],
   ["with a long page", 111, 'say "200 OK"; head -c 3000000 /dev/zero'],
   ["and keeps the connection", 112, 'say "200 OK"; sleep 60'],
-])("an app may answer its check %s", async (_, host, answer) => {
+])("an app may respond to its health check %s", async (_, host, answer) => {
   const serve = `#!/bin/sh\nsay() { printf "HTTP/1.1 $1\\r\\n\\r\\n"; }\nread -r line\n${answer}\n`;
   const script = `cat > /tmp/serve << 'END'\n${serve}END\nchmod +x /tmp/serve; exec nc -ll -p 8080 -e /tmp/serve`;
   await bed.startApp(`check-${host}`, `check-${host}`, host, script);
   await expect.poll(() => asked(host), { timeout: 20_000 }).toBeUndefined();
 });
 
-test("a check ends with the answer, and not with its time limit of 5 s", async () => {
+test("a health check returns on the response, without waiting for its 5 s timeout", async () => {
   await startSite("quick", 113);
   await expect.poll(() => asked(113), { timeout: 20_000 }).toBeUndefined();
   const times: number[] = [];
@@ -129,7 +129,7 @@ test("a check ends with the answer, and not with its time limit of 5 s", async (
 });
 
 test.each([{ port: 9 }, { port: 9, path: "/" }])(
-  "a refused connection is named: %j",
+  "a refused connection is reported: %j",
   async (check) => {
     expect(await probeApp(bed.address(113), check, bed.balancer)).toBe(
       "does not answer: connection refused",

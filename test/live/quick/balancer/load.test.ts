@@ -31,7 +31,7 @@ const settings = (more: object = {}) => {
   return balancerWith({ port, maxConnections, tls, ...more });
 };
 
-/** A web server with a page that says what it has been told of the client. */
+/** A web server with a page that shows the client information it received. */
 const site = `
   mkdir -p /tmp/www/cgi-bin && cd /tmp/www && echo site | tee index.html up
   printf '#!/bin/sh\\necho; echo $HTTP_X_FORWARDED_FOR $HTTP_X_FORWARDED_PROTO $HTTP_X_FORWARDED_HOST $HTTP_X_REAL_IP $HTTP_FORWARDED\\n' > cgi-bin/origin
@@ -54,7 +54,7 @@ beforeAll(async () => {
   await bed.configure(settings(), apps, pem);
 }, 600_000);
 
-/** Lets a server of this process listen where the balancer reaches it, and returns that place. */
+/** Makes a server in this process listen where the balancer can reach it, and returns the address. */
 async function listen(server: Server): Promise<string> {
   await once(server.listen({ port: 0, host: bed.address(1), backlog: 4096 }), "listening");
   return `${bed.address(1)}:${(server.address() as AddressInfo).port}`;
@@ -69,7 +69,10 @@ function openSessions(count: number): ClientHttp2Session[] {
   );
 }
 
-/** The status of a request; the error's text if there is none. One that HAProxy has not looked at is sent again, as by browsers. */
+/**
+ * The status of a request, or the error message if there is none. A request that HAProxy has not read is retried, as
+ * browsers do.
+ */
 function statusOf(session: ClientHttp2Session, path: string): Promise<number | string> {
   return new Promise((resolve) => {
     const sent = session.request({ ":path": path });
@@ -83,7 +86,7 @@ function statusOf(session: ClientHttp2Session, path: string): Promise<number | s
   });
 }
 
-test("uploads to an app that does not read leave the balancer the memory for others", async () => {
+test("uploads to an app that does not read leave the balancer enough memory for others", async () => {
   await expect.poll(async () => (await ask(port)).text, { timeout: 20_000 }).toBe("site");
   const sessions = openSessions(130);
   for (const session of sessions) {
@@ -93,7 +96,7 @@ test("uploads to an app that does not read leave the balancer the memory for oth
     sent.write(Buffer.alloc(2_000_000));
   }
   try {
-    // Until nothing more is taken.
+    // Until no more data is accepted.
     let taken = -1;
     const isFull = () => {
       const before = taken;
@@ -109,8 +112,8 @@ test("uploads to an app that does not read leave the balancer the memory for oth
   }
 });
 
-test("each of many requests on few connections gets its answer", async () => {
-  // This process is the app: one that starts a program for each request keeps so many waiting.
+test("each of many requests on few connections gets its response", async () => {
+  // This process is the app: a server that spawns a process per request would keep too many waiting.
   const server = createHttpServer((_, response) => {
     setTimeout(() => response.end("slow"), 1000);
   });
@@ -130,7 +133,7 @@ test("each of many requests on few connections gets its answer", async () => {
   }
 });
 
-test("when all connections are taken, the status says so", async () => {
+test("when all connections are in use, the status says so", async () => {
   const open = Array.from({ length: maxConnections + 5 }, () =>
     connectTcp(port, "127.0.0.1").on("error", () => undefined),
   );
@@ -147,7 +150,7 @@ test("when all connections are taken, the status says so", async () => {
   }
 });
 
-test("a trusted proxy says who the client is, and nobody else", async () => {
+test("only a trusted proxy can set the client's address", async () => {
   const headers = {
     "X-Forwarded-For": "203.0.113.9",
     "X-Forwarded-Proto": "https",
@@ -168,7 +171,7 @@ test("a request may have 30 kB of headers", async () => {
   expect(status).toBe(200);
 });
 
-test("a long address survives the redirect to HTTPS", async () => {
+test("a long URL survives the redirect to HTTPS", async () => {
   const tls = { port: securePort, certificate: "site" };
   await bed.configure(settings({ tls }), apps, pem);
   const path = `/search?q=${"x".repeat(5000)}`;
@@ -176,7 +179,7 @@ test("a long address survives the redirect to HTTPS", async () => {
   expect(answer.headers.get("location")).toBe(`https://127.0.0.1:${securePort}${path}`);
 });
 
-test("open websockets of former configurations leave the balancer its memory", async () => {
+test("open websockets from previous configurations do not exhaust the balancer's memory", async () => {
   const most = 2000;
   // This process is the app as well.
   const server = createServer((socket) => {
@@ -188,7 +191,7 @@ test("open websockets of former configurations leave the balancer its memory", a
   const hosts = [await listen(server)];
   const clients: Socket[] = [];
   const open = async () => {
-    // Not by the published port: each connection there takes six files of a process of the engine.
+    // Not through the published port: each connection there uses six file descriptors in an engine process.
     const client = connectTcp(8080, bed.address(2)).on("error", () => undefined);
     clients.push(client);
     client.write("GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: raw\r\n\r\n");

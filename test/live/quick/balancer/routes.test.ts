@@ -15,14 +15,14 @@ import { place } from "../../../unit/support/settings.ts";
 import { ask } from "../../support/ask.ts";
 import { balancerWith, Bed } from "./bed.ts";
 
-// What users can set of the way of a request, and the lines of HAProxy's own language that docs/apps.md shows.
+// The routing settings, and the custom HAProxy lines that docs/apps.md shows.
 
 const port = 18_488;
 const name = "serf-e2e-routes";
 const bed = new Bed(name, "172.31.238");
 const read = (values: object) => balancerWith({ port, ...values });
 
-/** The example of the documents. */
+/** The example from the documentation. */
 const documented = (() => {
   const text = readFileSync("docs/apps.md", "utf8");
   const [, example] = /## HAProxy's own settings[^]*?```yaml\n([^]*?)```/.exec(text)!;
@@ -33,7 +33,7 @@ const documented = (() => {
 })();
 const linesOf = (group: string) => documented["serf:groups"][group]!.app.haproxy;
 
-/** A server that answers with its name, the path, and the headers that say where the request came from. */
+/** A server that responds with its name, the path, and the headers that say where the request came from. */
 const echo = (site: string) => `
   cat > /tmp/serve << 'END'
 #!/bin/sh
@@ -66,7 +66,7 @@ beforeAll(async () => {
   }
 }, 600_000);
 
-test("each request reaches the app with the most exact name, by the path that the app knows", async () => {
+test("each request reaches the app with the most specific match, at the path that the app expects", async () => {
   await serve([
     { group: "shop", host: ["shop.example", "www.shop.example"], redirect: true },
     { group: "tenants", host: ["*.shop.example", "other.example"] },
@@ -93,7 +93,7 @@ test("each request reaches the app with the most exact name, by the path that th
   expect(await redirected("WWW.shop.example:81")).toEqual([308, "http://shop.example:81/x?y=1"]);
 });
 
-test("the documented lines do what the documents say", async () => {
+test("the documented lines behave as documented", async () => {
   const shop = { group: "shop", check: "/", haproxy: linesOf("shop"), instances: sites };
   await serve([shop], { haproxy: documented["serf:balancer"].haproxy, accessLog: true });
   await expect.poll(async () => (await get("/")).status).toBe(401);
@@ -112,12 +112,12 @@ test("the documented lines do what the documents say", async () => {
   const answers = new Set<number>();
   for (let count = 0; count < 100; count++) answers.add(await status());
   expect([...answers]).toEqual([200, 429]);
-  // HAProxy answers before the engine has its lines.
+  // HAProxy responds before the engine has its log lines.
   const denied = /http_in .* 429 .*"GET \/ HTTP\/1.1"/;
   await expect.poll(() => containerLog(bed.balancer), { timeout: 10_000 }).toMatch(denied);
 });
 
-test("an app that speaks HTTP/2 alone gets it, also in a container of the user's own", async () => {
+test("an HTTP/2-only app gets HTTP/2, even in a user-managed container", async () => {
   const config =
     "defaults\n mode http\n timeout client 5s\nfrontend grpc\n bind :8080 proto h2\n http-request return status 200 content-type text/plain string OK";
   await docker([
@@ -146,7 +146,7 @@ test("an app that speaks HTTP/2 alone gets it, also in a container of the user's
   }
 });
 
-describe("a line that HAProxy refuses", () => {
+describe("a line that HAProxy rejects", () => {
   const subnet = { cidr: "172.31.238.0/24", gateway: "172.31.238.1" };
   const faults = (app: string, all?: string) =>
     customLineErrors(
@@ -167,11 +167,11 @@ describe("a line that HAProxy refuses", () => {
     ],
     ["stick on src table none", /^HAProxy refuses groups\.web\.app\.haproxy: .*stick-table 'none'/],
     [".if 1", /^HAProxy refuses groups\.web\.app\.haproxy: .*non-terminated/],
-  ])("%j is named", async (app, fault) => {
+  ])("%j is reported", async (app, fault) => {
     expect(await faults(app)).toEqual([expect.stringMatching(fault)]);
   });
 
-  test("may need others, of all apps", async () => {
+  test("may depend on other lines, from any app", async () => {
     const auth = "http-request auth unless { http_auth(team) }";
     expect(await faults(auth, "userlist team\nuser ada insecure-password x")).toEqual([]);
   });

@@ -16,7 +16,7 @@ export class Offline {
   readonly #env: Promise<NodeJS.ProcessEnv>;
 
   constructor() {
-    // An image's tag follows from this folder: with the released one, only the program can change a member.
+    // An image's tag is derived from this folder: with the released folder, only the program can change a member.
     const folder = this.project.path("docker");
     rmSync(folder, { recursive: true });
     cpSync(join(import.meta.dirname, "docker"), folder, { recursive: true });

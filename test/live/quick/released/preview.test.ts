@@ -3,8 +3,8 @@ import { changedPaths, partsOf } from "../../../../lib/review/preview.ts";
 import { Offline } from "./offline.ts";
 import { recordedStacks } from "./recorded.ts";
 
-// Stacks that the released version brought up, previewed with the present program. README.md says what to do when
-// one of them changes.
+// Stacks deployed by the released version, previewed with the current program. README.md says what to do when one of
+// them changes.
 
 const offline = new Offline();
 
@@ -34,8 +34,8 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * The commands that run once more after an update from the released version. Any other would be a fault: that for the
- * gossip key, for example, would make another one.
+ * The commands that run again after an upgrade from the released version. Any other would be a bug: the gossip key's
+ * command, for example, would generate a new key.
  */
 const again = [
   /^update convergence \(delete\)$/,
@@ -47,7 +47,7 @@ const again = [
   // The configuration of a host's container is written after the seed, from its endpoint.
   /^create hosts?-config(-[ab])? \(\)$/,
   /^update storage(-[ab])? \(environment.*\)$/,
-  // What was a step for each app, and for the balancer, is one release.
+  // The separate steps for each app and for the balancer are now one release.
   /^create release \(\)$/,
   /^delete ([\w-]+-app-(handover|start-\d+)|balancer-config) \(\)$/,
 ];

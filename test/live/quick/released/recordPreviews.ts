@@ -1,7 +1,6 @@
 /**
- * Records the previews from which the unit tests of reviews make theirs, without an engine: README.md says how.
- *
- * The unit tests are on what a review says of a preview. So only what a review reads is kept.
+ * Records, without an engine, the previews on which the unit tests of reviews are based: README.md says how. The unit
+ * tests check what a review says about a preview, so only the fields that a review reads are kept.
  */
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -24,7 +23,7 @@ const web = { build: "./examples/web", port: 8000, check: "/", stopTimeout: 5 };
 
 const rebuilt = { context: web.build, args: { VERSION: "2" } };
 
-/** An app and a database whose images are built anew, and an app with a pulled image and a migration. */
+/** An app and a database whose images are rebuilt, and an app with a pulled image and a migration. */
 const changedApps = {
   web: { count: 2, app: { ...web, build: rebuilt } },
   blog: { count: 1, app: { image: "blog:2", port: 8000, path: "/blog", release: ["migrate"] } },
@@ -57,7 +56,7 @@ const changes = {
   },
 } as const;
 
-/** Of a resource that stays, only these are in a review. */
+/** The only fields that a review uses from an unchanged resource. */
 const members = [containerType, serviceType, hostAgentType];
 
 /** What a review reads of a resource. */

@@ -13,7 +13,7 @@ export interface RecordedStack {
 }
 
 interface Resource extends RecordedResource {
-  /** Whether a provider has made it. */
+  /** Whether a provider created it. */
   readonly custom: boolean;
 }
 
@@ -35,7 +35,7 @@ export function readRecorded(stack: string): RecordedStack {
   }));
 }
 
-/** What a state says of the machine and the moment, or repeats, and a preview does without. */
+/** State fields that are machine-specific, time-specific or redundant, and that a preview does not need. */
 const omitted = [
   "backend",
   "created",
@@ -71,7 +71,7 @@ function withResources(
   return { config, deployment: { ...deployment, resources } };
 }
 
-/** A provider returns most inputs as outputs, without its notes on them. They are written once. */
+/** A provider returns most inputs as outputs, without its metadata. They are stored once. */
 function inputsAsOutputs({ inputs = {} }: Resource): Properties {
   const isNote = (key: string) => key.startsWith("__");
   const text = JSON.stringify(inputs, (key, value: unknown) => (isNote(key) ? undefined : value));

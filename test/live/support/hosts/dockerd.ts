@@ -3,10 +3,10 @@ import type { SimulatedHost } from "./host.ts";
 import { startService } from "./service.ts";
 
 /**
- * Starts a Docker engine on a simulated host, and returns when it answers.
+ * Starts a Docker engine on a simulated host, and returns when it is ready.
  *
- * @param dataRoot the folder for its images and containers. Other files of it have the same name with an ending.
- * @param config what else its configuration file has.
+ * @param dataRoot the folder for its images and containers. Its other files have the same name plus a suffix.
+ * @param config additional settings for its configuration file.
  * @param env its environment. Default: this process's.
  */
 export async function startDockerd(

@@ -1,12 +1,12 @@
 import { pause } from "../../../../lib/host/run.ts";
 
 /**
- * Looks for something until it is there.
+ * Polls until something is found.
  *
- * @param what names it, for the error.
+ * @param what describes it, for the error.
  * @param timeout milliseconds.
- * @param interval milliseconds between two looks.
- * @throws Error when it is not there in time.
+ * @param interval milliseconds between two polls.
+ * @throws Error when it is not found in time.
  */
 export async function eventually<T>(
   what: string,

@@ -20,7 +20,7 @@ export interface HostPlan {
   readonly number: number;
   /** The folder of all hosts of the network. */
   readonly folder: string;
-  /** Is told of its first process. */
+  /** Called with the host's first process. */
   readonly record: (init: Process) => void;
 }
 
@@ -90,7 +90,7 @@ export class SimulatedHost {
     else await inside("mount", "--bind", resolvers, shown);
   }
 
-  /** Runs a program on the host and waits until it ends. */
+  /** Runs a program on the host and waits until it exits. */
   async run(file: string, args: readonly string[], options?: RunOptions): Promise<string> {
     return await run("nsenter", within(this.#running(), file, args), options);
   }
@@ -137,7 +137,7 @@ export class SimulatedHost {
     await switchLink(this.#plan.network, this.#plan.number, "down");
   }
 
-  /** Mends its link. */
+  /** Restores its link. */
   async heal(): Promise<void> {
     await switchLink(this.#plan.network, this.#plan.number, "up");
   }

@@ -12,7 +12,7 @@ export function within(init: number, file: string, args: readonly string[]): str
 /**
  * Creates a host's namespaces. When its first process or this one dies, the kernel kills all processes in them.
  *
- * @param logFile gets what the first process says.
+ * @param logFile receives the first process's output.
  * @returns the pid of the first process.
  */
 export async function makeNamespaces(logFile: string): Promise<number> {

@@ -101,7 +101,7 @@ export async function detach(plan: NetworkPlan, number: number): Promise<void> {
   await removeLink(linkOf(plan, number));
 }
 
-/** Cuts a host's link, or mends it. */
+/** Cuts or restores a host's link. */
 export async function switchLink(
   plan: NetworkPlan,
   number: number,
@@ -110,7 +110,7 @@ export async function switchLink(
   await run("ip", ["link", "set", linkOf(plan, number), state]);
 }
 
-/** Removes the network, as far as it exists. */
+/** Removes whatever exists of the network. */
 export async function removeNetwork(plan: NetworkPlan): Promise<void> {
   for (const { table, chain, rule } of rulesOf(plan)) {
     const isThere = () =>

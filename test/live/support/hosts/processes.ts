@@ -16,13 +16,13 @@ export function isRunning({ pid, born }: Process): boolean {
   return born !== undefined && startTimeOf(pid) === born;
 }
 
-/** Ends processes, and waits for that. */
+/** Kills processes, and waits until they have exited. */
 export async function endAll(
   processes: readonly Process[],
   signal: NodeJS.Signals = "SIGKILL",
 ): Promise<void> {
   for (const { pid } of processes.filter(isRunning)) send(pid, signal);
-  // The first process in a pid namespace ends only after all others there.
+  // The first process in a pid namespace exits only after all others there.
   await eventually("The end of the processes", 60_000, () =>
     processes.some(isRunning) ? undefined : true,
   );
@@ -63,6 +63,6 @@ function send(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // It has ended together with another one.
+    // It has exited along with another process.
   }
 }

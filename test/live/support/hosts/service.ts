@@ -9,14 +9,14 @@ export interface Service {
   readonly log: string;
   /** Default: this process's environment. */
   readonly env?: NodeJS.ProcessEnv;
-  /** Resolves when it works. */
+  /** Resolves when the service is ready. */
   readonly answers: () => Promise<unknown>;
 }
 
 /**
- * Starts a service and waits until it answers.
+ * Starts a service and waits until it is ready.
  *
- * @throws Error with the end of its log when it does not.
+ * @throws Error with the tail of its log if it does not become ready.
  */
 export async function startService(
   host: SimulatedHost,

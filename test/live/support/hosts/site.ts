@@ -13,7 +13,7 @@ interface State {
   readonly inits: readonly Process[];
 }
 
-/** Why no hosts can be simulated here, as a sentence; undefined when no obstacle is known. */
+/** Why hosts cannot be simulated here, as a sentence; undefined if nothing is known to prevent it. */
 export function obstacleToHosts(): string | undefined {
   if (process.platform !== "linux") return "Hosts can be simulated on Linux only.";
   return process.getuid?.() === 0 ? undefined : "Hosts can be simulated by root only.";

@@ -26,7 +26,7 @@ export function processesIn(namespace: string): number[] {
   return processesWith((folder) => readlinkSync(`${folder}/ns/pid`) === namespace);
 }
 
-/** The processes whose arguments contain a text. */
+/** The processes whose arguments contain a string. */
 export function processesNaming(text: string): number[] {
   return processesWith((folder) => readFileSync(`${folder}/cmdline`, "utf8").includes(text));
 }

@@ -9,22 +9,22 @@ import { eventually } from "../hosts/eventually.ts";
 import { addressesOf } from "../project.ts";
 
 interface PebbleOptions {
-  /** Of the container, and on its network. */
+  /** The container's name, which is also its name on the network. */
   readonly name: string;
   readonly network: string;
   /** Its address there. Default: it is found by its name. */
   readonly address?: string;
-  /** The addresses of the hosts that it finds. */
+  /** The addresses of the hosts that it resolves. */
   readonly hosts: Readonly<Record<string, string>>;
-  /** Where it asks them by HTTP. */
+  /** Where it sends HTTP challenges. */
   readonly httpPort: number;
   /** How many seconds its certificates are valid. */
   readonly validity: number;
-  /** Gets its files. */
+  /** Receives its files. */
   readonly folder: string;
 }
 
-/** An ACME server in a container: Pebble, Let's Encrypt's own for tests, which loses one nonce in twenty. */
+/** An ACME server in a container: Pebble, Let's Encrypt's test server, which rejects one nonce in twenty. */
 export interface Pebble {
   /** Its address for `balancer.tls.directory`. */
   readonly directory: string;
@@ -72,7 +72,7 @@ export async function startPebble(options: PebbleOptions): Promise<Pebble> {
   };
 }
 
-/** A certificate that has signed itself, with its key; both are in files of the folder as well. */
+/** A self-signed certificate with its key; both are also written to files in the folder. */
 export async function selfSigned(
   folder: string,
   name: string,

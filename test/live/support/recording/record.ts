@@ -12,7 +12,7 @@ interface Measured {
 /** A table of a document. */
 export interface PublishedTable {
   readonly document: string;
-  /** The command that makes it. */
+  /** The command that generates it. */
   readonly command: string;
   readonly heading: readonly string[];
   readonly rows: readonly (readonly (string | Measured)[])[];
@@ -57,16 +57,16 @@ export function valuesOf(table: string, recorded: string): Results["values"] {
   );
 }
 
-/** The measures of a table that have no value. */
+/** The measurements of a table that have no value. */
 export function missingIn(table: PublishedTable, values: Results["values"]): string[] {
   const measures = table.rows.flat().flatMap((cell) => (isText(cell) ? [] : cell.measure));
   return measures.filter((measure) => !(measure in values));
 }
 
 /**
- * Replaces a table between its marks in the document.
+ * Replaces a table between its markers in the document.
  *
- * @throws Error when the document does not have the marks.
+ * @throws Error when the document does not have the markers.
  */
 export function withTable(document: string, name: string, table: PublishedTable, results: Results) {
   const begin = `<!-- ${name}: made by \`${table.command}\` -->`;

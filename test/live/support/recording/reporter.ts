@@ -1,6 +1,6 @@
 /**
- * A reporter for vitest. It records what the files have measured of which all tests have passed, and writes the tables of the
- * documents. The files run one after the other.
+ * A reporter for vitest. It records the measurements of test files in which all tests passed, and writes the tables in
+ * the documentation. The files run sequentially.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { cpus, release, tmpdir } from "node:os";
@@ -49,7 +49,7 @@ async function write(recorded: string): Promise<void> {
     const missing = missingIn(table, results.values);
     if (Object.keys(results.values).length === 0) continue;
     if (missing.length > 0) {
-      // A table is of one run.
+      // All values in a table come from one run.
       console.log(
         `Not recorded, since this run has not measured all of it: ${name} lacks ${missing.join(", ")}.`,
       );

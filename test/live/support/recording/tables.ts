@@ -3,7 +3,7 @@ import { hostFaults } from "../../swarm/faults.ts";
 import { type ScaleRow, scaleRows } from "../../swarm/scaleRows.ts";
 import type { PublishedTable } from "./record.ts";
 
-/** The tables that `--record` makes, by the names of their marks and of the files with their results. */
+/** The tables that `--record` generates, by the names of their markers and result files. */
 export const tables = {
   failures: {
     document: "docs/reliability.md",

@@ -27,7 +27,7 @@ export class BedEngine {
     this.socketHost = `unix://${plan.socket}`;
   }
 
-  /** Starts a host with an engine, and returns when the engine answers. */
+  /** Starts a host with an engine, and returns when the engine is ready. */
   static async start(site: Site, plan: EnginePlan): Promise<BedEngine> {
     const engine = new BedEngine(plan, await site.host(plan.name, plan.number));
     await engine.#startEngine();
@@ -43,7 +43,7 @@ export class BedEngine {
     return await run("docker", ["--host", this.socketHost, ...args], { timeout });
   }
 
-  /** Starts a killed engine, or reboots its host. Returns when the engine answers. */
+  /** Starts a killed engine, or reboots its host. Returns when the engine is ready. */
   async restart(): Promise<void> {
     if (this.host.isUp) await this.#shutDown();
     await this.host.kill();

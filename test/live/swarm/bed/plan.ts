@@ -53,12 +53,12 @@ export function planEngine(index: number): EnginePlan {
   };
 }
 
-/** An engine's configuration, beside what all engines on simulated hosts have. */
+/** An engine's configuration, in addition to the settings common to all engines on simulated hosts. */
 export function engineConfig({ number, address, socket }: EnginePlan) {
   return {
     // The second one is where containers look for it.
     hosts: [`unix://${socket}`, "unix:///run/docker.sock", `tcp://${address}:2375`],
-    // Unless this is said, an engine refuses to listen without TLS, or waits before it does.
+    // Without this setting, an engine refuses to listen without TLS, or delays doing so.
     tls: false,
     bip: `10.214.${90 + number}.1/24`,
     "default-address-pools": [{ base: `10.214.${(number - 2) * 16}.0/20`, size: 24 }],

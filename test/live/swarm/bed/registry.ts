@@ -5,7 +5,7 @@ import type { Site } from "../../support/hosts/site.ts";
 import { bedFolder, bedNetwork, registryAddress, registryNumber } from "./plan.ts";
 
 const folder = resolve(import.meta.dirname, "registry");
-/** The registry's settings, which variables of the environment complete. */
+/** The registry's settings; environment variables supply the rest. */
 export const registryConfig = join(folder, "config.yaml");
 
 /** CNCF's image registry, Distribution. */
@@ -17,7 +17,7 @@ export const registryProgram = {
   versionOf: "github.com/distribution/distribution/v3",
 };
 
-/** Starts the registry on a host of its own, without TLS, and returns when it answers. */
+/** Starts the registry on its own host, without TLS, and returns when it is ready. */
 export async function startRegistry(site: Site): Promise<void> {
   const program = join(await provideProgram(registryProgram), registryProgram.program);
   const host = await site.host(`${bedNetwork.name}-registry`, registryNumber);

@@ -16,10 +16,9 @@ import { startRegistry } from "./registry.ts";
 
 /**
  * Several Docker engines on this machine that form a Swarm, and an image registry. Each engine is on a simulated host
- * with its own network, so that it can fail and be cut off like a machine. Needs root on Linux.
- *
- * Only one can exist at a time on a machine. When the process that created it dies, its processes end, and the next
- * start removes the rest.
+ * with its own network, so that it can fail and be cut off like a machine. Needs root on Linux. Only one bed can exist
+ * at a time on a machine. When the process that created it dies, its processes exit, and the next start removes the
+ * rest.
  */
 export class SwarmBed {
   engines: readonly BedEngine[] = [];
@@ -27,7 +26,7 @@ export class SwarmBed {
   readonly registry = registryAddress;
   #site: Site | undefined;
 
-  /** A bed that is there already. */
+  /** An existing bed. */
   static async start(size: BedSize): Promise<SwarmBed> {
     const bed = new SwarmBed();
     await bed.open(size);
@@ -132,7 +131,7 @@ async function formSwarm(engines: readonly BedEngine[], managers: number): Promi
       ["swarm", "join", "--token", await token(role), ...as(engine), `${first.address}:2377`],
       90_000,
     );
-  // One manager after the other: each changes how many of them make a majority.
+  // One manager at a time: each changes the quorum size.
   for (const engine of others.slice(0, managers - 1)) await join(engine, "manager");
   await Promise.all(others.slice(managers - 1).map((engine) => join(engine, "worker")));
   await eventually("The Swarm with all nodes ready", 60_000, async () => {

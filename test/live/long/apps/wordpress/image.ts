@@ -1,7 +1,10 @@
 import { docker, run } from "../../../../../lib/host/run.ts";
 import { FreshRoot } from "../../machine/freshRoot.ts";
 
-/** WordPress with php-fpm, nginx and MariaDB from Debian's packages. It stays on the engine, since it takes minutes to make. */
+/**
+ * WordPress with php-fpm, nginx and MariaDB from Debian's packages. The image stays on the engine, since it takes
+ * minutes to build.
+ */
 export const image = "serf-e2e-wordpress:1";
 
 export async function provideImage(): Promise<void> {

@@ -8,7 +8,8 @@ import { projectWith } from "../../../support/stack.ts";
 import { whyRootsUnavailable } from "../../machine/freshRoot.ts";
 import { files, image, provideImage } from "./image.ts";
 
-// Somebody else's app as a team deploys it: WordPress in php-fpm, behind its own nginx, with MariaDB. The tests run in order.
+// A third-party app as a team would deploy it: WordPress in php-fpm, behind its own nginx, with MariaDB. The tests run
+// in order.
 
 const stack = "e2e-wordpress";
 const port = 18_173;
@@ -59,7 +60,7 @@ describeUnless(await whyRootsUnavailable(), "WordPress", () => {
     await project.succeed("pulumi", ...setSecret, "correct-horse");
   }
 
-  /** With a dot in its name, and past the shells of `after` and `secretEnvironment`. */
+  /** Has a dot in its name, and must pass through the shells of `after` and `secretEnvironment`. */
   const version = (name: string) => ({ environment: { "site.version": name } });
 
   async function expectBlog(name: string): Promise<void> {
@@ -81,7 +82,7 @@ describeUnless(await whyRootsUnavailable(), "WordPress", () => {
     await expectBlog("1");
   });
 
-  test("a release of PHP fails no request, although nginx has resolved its name only once", async () => {
+  test("a PHP release drops no requests, although nginx resolved its name only once", async () => {
     const nginx = await containersWith(stack, { role: "app", group: "front" });
     await declare(version("2"));
     expect((await servedDuring(url, 20, start, 2000)).failures).toEqual({});
@@ -107,7 +108,7 @@ describeUnless(await whyRootsUnavailable(), "WordPress", () => {
     await expectBlog("2");
   });
 
-  test("a dump by `npm run shell` has nothing but the dump", async () => {
+  test("a dump through `npm run shell` contains nothing but the dump", async () => {
     cpSync(".npmrc", project.path(".npmrc"));
     const dump = `npm run shell -- --stack ${stack} db-1 -- mariadb-dump blog > dump.sql`;
     const own = Object.entries(process.env).filter(([name]) => !/^(npm|PULUMI)_/i.test(name));
