@@ -35,7 +35,7 @@ export function membersFrom(body: unknown): Member[] {
 }
 
 /** A member's network coordinate, in seconds. The distance between two coordinates estimates the round-trip time. */
-interface Coordinate {
+export interface Coordinate {
   readonly place: number[];
   /** The latency between the member and the network core. */
   readonly height: number;

@@ -1,7 +1,9 @@
 /** A client of Serf's RPC. */
 import type { Duplex } from "node:stream";
+import { RpcConnection, type RpcOptions } from "./connection.ts";
 import type { Member } from "./members.ts";
 import {
+  type Coordinate,
   coordinateFrom,
   eventFrom,
   type KeyCommand,
@@ -11,7 +13,6 @@ import {
   type Query,
   queryRecordFrom,
 } from "./messages.ts";
-import { RpcConnection, type RpcOptions } from "./connection.ts";
 
 /** Seconds; longer than Serf's own default timeout of a query, for any number of members. */
 const longestQuery = 60;
@@ -52,7 +53,7 @@ export class SerfRpc extends RpcConnection {
   }
 
   /** A member's network coordinate; undefined until the agent has learned it. */
-  async coordinate(member: string) {
+  async coordinate(member: string): Promise<Coordinate | undefined> {
     const expected = { body: "unless refused" } as const;
     return coordinateFrom(await this.request("get-coordinate", { Node: member }, expected));
   }

@@ -1,8 +1,9 @@
 /** Inspects a cluster, hiding from the commands whether its members are containers or Swarm services. */
 import { recordedApps } from "../../../lib/apps/recorded.ts";
-import { hostView, type View, containerView } from "../../../lib/cluster/membership/views.ts";
+import { containerView, hostView, type View } from "../../../lib/cluster/membership/views.ts";
 import {
   describeObjects,
+  type FoundState,
   mountedVolumeNames,
   readObjects,
   selectObjects,
@@ -15,7 +16,11 @@ import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { observeSwarm, type SwarmFormationInput } from "../../../lib/cluster/swarm/convergence.ts";
 import type { DeclaredService } from "../../../lib/cluster/swarm/members.ts";
 import { isEngineOnThisHost } from "../../../lib/docker/engineInfo.ts";
-import { runningAgentContainers, type FoundContainer } from "../../../lib/docker/found.ts";
+import {
+  type FoundContainer,
+  type FoundVolume,
+  runningAgentContainers,
+} from "../../../lib/docker/found.ts";
 import { listContainers, readInventories } from "../../../lib/docker/inventory.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import {
@@ -138,7 +143,11 @@ async function listGossipKeys(stack: string, members: number) {
  * @returns a row for each object; the other states that created some of the objects; and the data volumes that outlived
  * their app or the stack, which are not drift.
  */
-export async function unrecorded(target: Stack) {
+export async function unrecorded(target: Stack): Promise<{
+  readonly rows: DriftRow[];
+  readonly others: FoundState[];
+  readonly kept: FoundVolume[];
+}> {
   const { labels: ownerLabels, recorded } = ownerOf(target);
   const isLost = !readRecordedState(target.resources).hasResources;
   const labels = isLost ? labelsOf(currentProject(), target.stack) : ownerLabels;

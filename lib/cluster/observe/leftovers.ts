@@ -135,7 +135,7 @@ export function statesOf(
   });
 }
 
-interface FoundState {
+export interface FoundState {
   /** Undefined for objects that were created before states had identities. */
   readonly identity: string | undefined;
   /** Who first deployed the stack. Like the following fields, undefined if the objects do not record it. */
