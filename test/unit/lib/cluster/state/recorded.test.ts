@@ -1,5 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect, test } from "vitest";
+// First, so that the program's modules get its mocks.
+import { declare, stateOf, types } from "../../../support/mocks.ts";
 import { stackCluster } from "../../../../../components/stack/cluster.ts";
 import { readState } from "../../../../../components/stack/identity.ts";
 import { recordedBalancerImage } from "../../../../../lib/apps/balancer/image.ts";
@@ -9,7 +11,6 @@ import {
   type RecordedState,
 } from "../../../../../lib/cluster/state/recorded.ts";
 import { readRecorded, recordedStacks } from "../../../../live/quick/released/recorded.ts";
-import { declare, stateOf, types } from "../../../support/mocks.ts";
 
 // Before what it replaces.
 
