@@ -17,7 +17,9 @@ import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.
 import type { Agents } from "../../lib/cluster/plan/agents.ts";
 import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
+import { printable } from "../../lib/host/printable.ts";
 import { wantedPorts } from "../../lib/settings/apps/ports.ts";
+import { appNotes, appWarnings } from "../../lib/settings/apps/rules.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImage } from "../stack/baseImages.ts";
 import type { Layer, LayerInput } from "../stack/layer.ts";
@@ -39,6 +41,8 @@ export interface AppsPlan extends StackPlan, AppContext {
 export async function createAppsLayer(input: LayerInput): Promise<Layer<AppsPlan>> {
   // An interrupted release outlives Pulumi, and changes the engine until it has finished or rolled back.
   if (!isReadOnlyRun()) await awaitRunningRelease(input.owner.labels);
+  for (const warning of appWarnings(input.settings)) void pulumi.log.warn(printable(warning));
+  for (const note of appNotes(input.settings)) void pulumi.log.info(note);
   const haproxyFallback = input.settings.balancer && (await chooseHaproxyImage(input));
   return new AppsLayer(input, planBalancer({ ...input, haproxyFallback }));
 }

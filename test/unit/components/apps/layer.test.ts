@@ -1,0 +1,18 @@
+import * as pulumi from "@pulumi/pulumi";
+import { afterEach, expect, test, vi } from "vitest";
+import { deploy } from "../../support/program.ts";
+
+afterEach(() => vi.restoreAllMocks());
+
+test("the program prints the warnings and notes about the settings of apps", async () => {
+  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+  const info = vi.spyOn(pulumi.log, "info").mockResolvedValue(undefined);
+  const groups = JSON.stringify({
+    web: { count: 1, app: { image: "site:1", port: 80, host: "shop.example" } },
+    db: { count: 1, app: { image: "db:1", port: 5432 } },
+  });
+  const balancer = JSON.stringify({ port: 8080, tls: { port: 8443, email: "ops@shop.example" } });
+  await deploy({ config: { groups, balancer } });
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining("asks at port 80 of each host"));
+  expect(info).toHaveBeenCalledWith(expect.stringContaining("groups.db.app has a port, but neither"));
+});
