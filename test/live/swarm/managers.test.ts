@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { describeUnless } from "../support/describeUnless.ts";
 import { obstacleToHosts } from "../support/hosts/site.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
@@ -64,7 +64,8 @@ describeUnless(obstacleToHosts(), "a Swarm with three managers", () => {
     await third.restart();
     const wanted = { seed: 1, host: 2, joiner: 6 };
     await expect.poll(() => onBed.count(), { timeout: 60_000 }).toMatchObject(wanted);
-    await onBed.expectNoChange();
+    // Serf may still list the killed members as alive, while Swarm is replacing their tasks.
+    await vi.waitFor(() => onBed.expectNoChange(), { timeout: 120_000, interval: 2000 });
   });
 
   test("the lost manager rejoins the same cluster", async () => {
