@@ -126,6 +126,7 @@ function typeSpec(type: string, setting: Argument, isSecret: boolean): TypeSpec 
   const [, item] = /^readonly (.*)\[\]$/.exec(type) ?? [];
   if (item !== undefined)
     return { type: "array", items: typeSpec(item, setting, isSecret), plain: true };
+  if (type === "unknown") return { $ref: "pulumi.json#/Any", plain: true };
   if (type.startsWith("Serf")) return { ...reference(type), plain: true };
   if (type.startsWith('"')) return { type: "string", plain: true };
   const unionMembers = type.split(" | ");

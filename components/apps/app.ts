@@ -10,7 +10,7 @@ import { engineOf, type StackEngine, type StackEngines } from "../cluster/engine
 import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
 import { declareAppImage, type DeclaredImage } from "./appImages.ts";
-import { type AppVolume, declareAppVolume } from "./appVolumes.ts";
+import { declareAppVolume, type MountedVolume, type SharedVolumes } from "./appVolumes.ts";
 import type { GroupProxies } from "./groupProxies.ts";
 import { type ContainerContext, imageFactsOf, instanceArgs, releaseArgs } from "./instanceArgs.ts";
 import { declarePreparation } from "./preparation.ts";
@@ -24,6 +24,8 @@ export interface AppArgs {
   readonly engines: StackEngines;
   /** The proxies of all groups; undefined if no group has one. */
   readonly proxies: GroupProxies | undefined;
+  /** The shared volumes of all groups. */
+  readonly sharedVolumes: SharedVolumes;
   /** How many instances a release may replace at once; undefined for all. */
   readonly maxUnavailable: number | undefined;
   /** The container from which health checks are sent. Default: each instance's member. */
@@ -50,9 +52,16 @@ export class App extends pulumi.ComponentResource {
     const image = declareAppImage(name, plan.image, engines, this);
     const proxies = args.proxies?.byGroup.get(group);
     // Only single-engine stacks have shared volumes.
-    const shared = plan.sharedVolumes.map((volume) =>
-      declareAppVolume(volume, this.#optionsOn(engines[0]!)),
-    );
+    const owned = plan.sharedVolumes.map((planned) => {
+      const volume = declareAppVolume(planned, this.#optionsOn(engines[0]!));
+      args.sharedVolumes.set(planned.name, volume.name);
+      return volume;
+    });
+    const borrowed = plan.borrowedVolumes.map(({ path, name }) => ({
+      path,
+      name: args.sharedVolumes.get(name),
+    }));
+    const shared = [...owned, ...borrowed];
     const containers = new Map<PlannedContainer, pulumi.Output<string>>();
     for (const engine of engines) {
       const { named } = engine;
@@ -136,7 +145,7 @@ export class App extends pulumi.ComponentResource {
       },
     );
     if (releaseCommand === undefined || !isHere(releaseCommand)) return declared;
-    const args = releaseArgs(context, releaseCommand);
+    const args = releaseArgs(context, releaseCommand, shared);
     const container = new docker.Container(releaseCommand.resource, args, {
       ...options,
       dependsOn: [...commands],
@@ -172,7 +181,7 @@ export class App extends pulumi.ComponentResource {
 
 interface OnEngine {
   readonly engine: StackEngine;
-  readonly shared: readonly AppVolume[];
+  readonly shared: readonly MountedVolume[];
   readonly image: DeclaredImage;
   readonly proxies: GroupProxies | undefined;
 }

@@ -72,11 +72,11 @@ export class AppService extends pulumi.ComponentResource {
     };
     const task = describeAppTask(args.service, labels, image.ref);
     const owner = { fileUid: "0", fileGid: "0" };
-    const configs = readFiles(app).map(({ content, path, isExecutable }, index) => ({
+    const configs = readFiles(app).map(({ content, path, isExecutable, mode }, index) => ({
       ...declareConfig(`${name}-file-${index + 1}`, content, labels, this),
       ...owner,
       fileName: path,
-      fileMode: isExecutable ? 0o555 : 0o444,
+      fileMode: mode ?? (isExecutable ? 0o555 : 0o444),
     }));
     const secrets = secretsOf(app).map((name) => ({
       ...args.secrets.get(name)!,
@@ -92,12 +92,21 @@ export class AppService extends pulumi.ComponentResource {
       ])
       .apply((read) => hashOf({ read, task }));
     const entry = task.secretEnvironment && secretsEntrypoint(task.secretEnvironment);
+    const commands = entry ?? task.entrypoint;
     const wrappedCommand = async () => {
-      if (isUnitTest()) return [...task.arguments];
+      if (isUnitTest()) return [...app.entrypoint, ...task.arguments];
       const recordedArguments = pulumi.runtime.isDryRun() ? args.recordedArguments : undefined;
       // This process's Docker engine also has the image, under its original name.
       const variables = Object.entries(app.environment).map((variable) => variable.join("="));
-      return [...(await programBehind(image.ref, task.arguments, variables, recordedArguments))];
+      return [
+        ...(await programBehind(
+          image.ref,
+          task.arguments,
+          variables,
+          recordedArguments,
+          app.entrypoint,
+        )),
+      ];
     };
     const warnOfDataLoss = async () => {
       const [folder] = isUnitTest() ? [] : ((await imageVolumePaths(image.ref)) ?? []);
@@ -118,7 +127,7 @@ export class AppService extends pulumi.ComponentResource {
         taskSpec: {
           containerSpec: {
             image: image.reference,
-            ...(entry && { commands: entry }),
+            ...(commands && { commands: [...commands] }),
             args: entry ? image.reference.apply(wrappedCommand) : [...task.arguments],
             env: task.environment,
             ...(task.user !== undefined && { user: task.user }),

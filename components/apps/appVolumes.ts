@@ -3,9 +3,12 @@ import * as pulumi from "@pulumi/pulumi";
 import type { PlannedVolume } from "../../lib/apps/plan/volumes.ts";
 import { labelList } from "../../lib/naming/labels.ts";
 
-export interface AppVolume {
+export interface MountedVolume {
   readonly path: string;
   readonly name: pulumi.Output<string>;
+}
+
+export interface AppVolume extends MountedVolume {
   readonly resource: docker.Volume;
 }
 
@@ -25,3 +28,28 @@ export function declareAppVolume(
   const volume = new docker.Volume(resource, { name, labels: labelList(labels) }, options);
   return { path, name: volume.name, resource: volume };
 }
+
+/**
+ * Passes shared volumes from the groups that declare them to the groups that mount them. Two groups may mount each
+ * other's volumes, so no order of declaration would do.
+ */
+export class SharedVolumes {
+  readonly #deferred = new Map<string, DeferredName>();
+
+  /** The volume's name as an output of its resource, whether or not that is declared yet. */
+  get(name: string): pulumi.Output<string> {
+    return this.#entry(name)[0];
+  }
+
+  set(name: string, output: pulumi.Output<string>): void {
+    this.#entry(name)[1](output);
+  }
+
+  #entry(name: string): DeferredName {
+    const entry = this.#deferred.get(name) ?? pulumi.deferredOutput<string>();
+    this.#deferred.set(name, entry);
+    return entry;
+  }
+}
+
+type DeferredName = [pulumi.Output<string>, resolve: (source: pulumi.Output<string>) => void];

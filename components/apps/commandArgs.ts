@@ -35,8 +35,13 @@ export function commandArgs(
   const { group, app } = context.plan;
   const configuredCommand = command.length > 0 ? [...command] : undefined;
   const hasSecrets = Object.keys(app.secretEnvironment).length > 0;
-  if (others.length === 0 && !hasSecrets)
-    return configuredCommand && { command: configuredCommand };
+  const configuredEntry = app.entrypoint.length > 0 ? [...app.entrypoint] : undefined;
+  if (others.length === 0 && !hasSecrets) {
+    return {
+      ...(configuredEntry && { entrypoints: configuredEntry }),
+      ...(configuredCommand && { command: configuredCommand }),
+    };
+  }
   const hasShell = async (image: string) => {
     const isSame = recorded?.image === image && recorded.labels.get(specLabel) === spec;
     if (isSame) return hasSecrets || isWaitEntrypoint(recorded.entry);
@@ -59,12 +64,12 @@ export function commandArgs(
   const fallbackCommand = pulumi.runtime.isDryRun() ? (recorded?.command ?? command) : undefined;
   const variables = Object.entries(app.environment).map(([name, value]) => `${name}=${value}`);
   return {
-    entrypoints: entry.apply((entry) => (entry.length > 0 ? entry : undefined)),
+    entrypoints: entry.apply((entry) => (entry.length > 0 ? entry : configuredEntry)),
     command: pulumi.all([image, entry]).apply(async ([image, entry]) => {
       if (entry.length === 0) return configuredCommand;
-      if (isUnitTest()) return [...command];
+      if (isUnitTest()) return [...app.entrypoint, ...command];
       const program = await onEngine(named, () =>
-        programBehind(image, command, variables, fallbackCommand),
+        programBehind(image, command, variables, fallbackCommand, app.entrypoint),
       );
       return program.map(orUnknown);
     }),

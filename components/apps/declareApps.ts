@@ -10,6 +10,7 @@ import type { Images } from "../cluster/images.ts";
 import type { DeclaredLayer } from "../stack/outputs.ts";
 import { after } from "../stack/stackPlan.ts";
 import { App } from "./app.ts";
+import { SharedVolumes } from "./appVolumes.ts";
 import { verifyRelease } from "./completion.ts";
 import {
   declareGroupProxies,
@@ -38,6 +39,7 @@ export function declareApps(
   const portProxies = declarePortProxies(plan, images, engines, formed);
 
   const balancer = agents.joiners.find(({ group }) => group === balancerGroup);
+  const sharedVolumes = new SharedVolumes();
   const declare = (groupApp: GroupApp, dependency?: pulumi.Resource) => {
     const { group, app } = groupApp;
     const args = {
@@ -45,6 +47,7 @@ export function declareApps(
       network: networkOf(groupApp, engines),
       engines,
       proxies,
+      sharedVolumes,
       maxUnavailable: settings.maxUnavailable,
       // The balancer is the only member that is attached to app networks.
       checkedFrom: app.network === undefined ? undefined : balancer?.name,

@@ -53,6 +53,8 @@ export function declareGroupProxies(
     group: groupApp.group,
     network: networkOf(groupApp, engines),
     address: addresses.get(container.name),
+    aliases: groupApp.app.aliases,
+    ports: groupApp.app.ports,
   }));
   const args = {
     proxies,

@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { BuiltImagePlan } from "../../lib/apps/plan/images.ts";
 import type { NamedEngine } from "../../lib/docker/scope.ts";
 import { proxyRole } from "../../lib/naming/labels.ts";
+import type { AppPort } from "../../lib/settings/apps/publishedPorts.ts";
 import { declareAppImage } from "./appImages.ts";
 import { proxyOptions, supportArgs, type SupportContainer } from "./supportContainer.ts";
 
@@ -28,6 +29,10 @@ interface PlannedProxy extends SupportContainer {
   readonly network: pulumi.Input<string>;
   /** Undefined if Docker chooses it. */
   readonly address: string | undefined;
+  /** The group's other names. */
+  readonly aliases: readonly string[];
+  /** The host ports that lead to the group. */
+  readonly ports: readonly AppPort[];
 }
 
 /** The group proxies. The release starts each proxy and sends it the list of instances. */
@@ -40,7 +45,7 @@ export class GroupProxies extends pulumi.ComponentResource {
     const engines = [...new Set(args.proxies.map(({ engine }) => engine))];
     const image = declareAppImage(args.imageName, args.image, engines, this);
     const declare = (proxy: PlannedProxy): GroupProxy => {
-      const { group, network, address: ipv4Address, engine } = proxy;
+      const { group, network, address: ipv4Address, aliases, ports, engine } = proxy;
       const container = new docker.Container(
         proxy.resource,
         {
@@ -50,11 +55,11 @@ export class GroupProxies extends pulumi.ComponentResource {
           // For the NAT rules of its own network namespace.
           capabilities: { drops: ["ALL"], adds: ["CAP_NET_ADMIN"] },
           sysctls: { "net.ipv4.ip_forward": "1" },
-          start: false,
-          mustRun: false,
+          // The provider reads published ports only from a running container, and would otherwise see them as removed.
+          ...(ports.length > 0 ? { ports: portArgs(ports) } : { start: false, mustRun: false }),
           networkMode: "bridge",
           networksAdvanced: [
-            { name: network, aliases: [group], ...(ipv4Address && { ipv4Address }) },
+            { name: network, aliases: [group, ...aliases], ...(ipv4Address && { ipv4Address }) },
           ],
         },
         proxyOptions(proxy, this),
@@ -65,4 +70,16 @@ export class GroupProxies extends pulumi.ComponentResource {
     this.byGroup = new Map([...groups].map(([group, proxies]) => [group, proxies.map(declare)]));
     this.registerOutputs();
   }
+}
+
+/** In the order in which the provider reads them back. Another order would be a change. */
+function portArgs(ports: readonly AppPort[]): docker.types.input.ContainerPort[] {
+  return ports
+    .toSorted((a, b) => a.internal - b.internal || a.protocol.localeCompare(b.protocol))
+    .map(({ internal, port: external, address: ip, protocol }) => ({
+      internal,
+      external,
+      ip,
+      protocol,
+    }));
 }

@@ -1,7 +1,9 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
+import { isDeepStrictEqual } from "node:util";
 import { dataFolders } from "../../lib/apps/dataFolders.ts";
 import type { Mount } from "../../lib/apps/dataGuard.ts";
+import { secretsEntrypoint } from "../../lib/apps/entrypoint.ts";
 import { readFiles } from "../../lib/apps/files.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import { isUnchangedLegacy } from "../../lib/apps/recorded.ts";
@@ -12,6 +14,7 @@ import { printable } from "../../lib/host/printable.ts";
 import {
   appLabel,
   appRole,
+  checkCommandLabel,
   engineLabel,
   generationLabel,
   groupLabel,
@@ -27,9 +30,12 @@ import {
 } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { logging } from "../../lib/serf/config.ts";
+import type { App } from "../../lib/settings/apps/app.ts";
+import { noCheck } from "../../lib/settings/apps/commands.ts";
+import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
 import { runError } from "../stack/inputError.ts";
 import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";
-import type { AppVolume } from "./appVolumes.ts";
+import type { MountedVolume } from "./appVolumes.ts";
 import { commandArgs, type ShellCheck } from "./commandArgs.ts";
 
 /** What the containers of an app on one engine have in common. */
@@ -86,7 +92,7 @@ export function instanceArgs(
   context: ContainerContext & ShellCheck,
   instance: PlannedInstance,
   { isLegacy, folders }: ImageFacts,
-  volumes: readonly AppVolume[],
+  volumes: readonly MountedVolume[],
 ): docker.ContainerArgs {
   const { plan, hasProxy } = context;
   const { group, app } = plan;
@@ -110,6 +116,7 @@ export function instanceArgs(
       uploads: mounts.apply((mounts) => uploadsOf(plan, uploadPath(mounts))),
     }),
     ...commandArgs(context, instance, app.command),
+    ...healthCheckArgs(app),
     hostname: instance.hostname,
     volumes: mounts.apply((mounts) =>
       mounts.length > 0
@@ -130,15 +137,24 @@ export function instanceArgs(
 }
 
 /**
- * The container of an app's `release` command, which the release also starts. It has no volumes and no network alias.
+ * The container of an app's `release` command, which the release also starts. It has no network alias, and of the
+ * volumes only the shared ones: the old instances still use theirs.
  */
 export function releaseArgs(
   context: ContainerContext & ShellCheck,
   container: PlannedContainer,
+  shared: readonly MountedVolume[],
 ): docker.ContainerArgs {
   const { plan, network } = context;
+  const uploads = uploadsOf(plan, (file) =>
+    shared.some(({ path }) => isInFolder(file, path)) ? stagedPath(file) : file,
+  );
   return {
     ...commonArgs(context),
+    ...(uploads.length > 0 && { uploads }),
+    ...(shared.length > 0 && {
+      volumes: shared.map(({ path, name }) => ({ containerPath: path, volumeName: name })),
+    }),
     ...commandArgs(context, container, plan.app.release),
     hostname: container.hostname,
     labels: labelList(containerLabelsOf(plan, container, releaseRole)),
@@ -154,10 +170,12 @@ function uploadsOf({ app, secretFiles }: AppPlan, pathOf = (path: string) => pat
   return [
     // Secrets are files, because anyone who can inspect the container can read its environment variables.
     ...[...secretFiles].map(([file, text]) => ({ file, content: pulumi.secret(text) })),
-    ...readFiles(app).map(({ path, content: contentBase64, isExecutable: executable }) => ({
+    ...readFiles(app).map(({ path, content: contentBase64, isExecutable: executable, mode }) => ({
       file: pathOf(path),
       contentBase64,
-      ...(executable && { executable }),
+      ...(mode === undefined
+        ? executable && { executable }
+        : { permissions: `0${mode.toString(8)}` }),
     })),
   ];
 }
@@ -166,6 +184,12 @@ function commonArgs({ plan, image }: ContainerContext) {
   const { app } = plan;
   const { memory, cpus } = app.limits;
   const uploads = uploadsOf(plan);
+  const mounts = hostFoldersOf(app).map(({ path: target, source, isReadOnly: readOnly }) => ({
+    type: "bind",
+    source,
+    target,
+    readOnly,
+  }));
   return {
     image,
     ...(hasAny(app.environment) && {
@@ -174,6 +198,7 @@ function commonArgs({ plan, image }: ContainerContext) {
     ...(app.user !== undefined && { user: app.user }),
     ...(app.init && { init: true }),
     ...(uploads.length > 0 && { uploads }),
+    ...(mounts.length > 0 && { mounts }),
     ...(memory !== undefined && { memory, memorySwap: memory }),
     ...(cpus !== undefined && { cpuPeriod, cpuQuota: cpuQuota({ cpus }) }),
     securityOpts: ["no-new-privileges=true"],
@@ -183,7 +208,17 @@ function commonArgs({ plan, image }: ContainerContext) {
     destroyGraceSeconds: app.stopTimeout,
     // If omitted, the provider reads back the network's name and replaces the container.
     networkMode: "bridge",
+    ...app.containerOptions,
   };
+}
+
+/** Docker stores the check and repeats it, so that `docker ps` shows the result. A release runs it without waiting for Docker. */
+function healthCheckArgs({ checkCommand, secretEnvironment }: App) {
+  if (checkCommand.length === 0) return {};
+  const secrets = hasAny(secretEnvironment) ? secretsEntrypoint(secretEnvironment) : [];
+  const isOff = isDeepStrictEqual(checkCommand, [noCheck]);
+  const tests = isOff ? ["NONE"] : ["CMD", ...secrets, ...checkCommand];
+  return { healthcheck: { tests, interval: "10s", timeout: "10s", retries: 3 } };
 }
 
 async function foldersOf(
@@ -211,7 +246,7 @@ function legacyAliases({ app, group }: AppPlan, instance: PlannedInstance): stri
 }
 
 function instanceLabels(plan: AppPlan, instance: PlannedInstance): Record<string, string> {
-  const { stopFirst, schedule, timeZone, runTimeout } = plan.app;
+  const { stopFirst, checkCommand, schedule, timeZone, runTimeout } = plan.app;
   return {
     ...containerLabelsOf(
       plan,
@@ -220,6 +255,7 @@ function instanceLabels(plan: AppPlan, instance: PlannedInstance): Record<string
       instance.member,
     ),
     ...(stopFirst && { [stopFirstLabel]: "true" }),
+    ...(checkCommand.length > 0 && { [checkCommandLabel]: "true" }),
     ...(schedule !== undefined && { [scheduleLabel]: `${timeZone} ${schedule}` }),
     ...(runTimeout !== undefined && { [timeoutLabel]: String(runTimeout) }),
   };

@@ -6,7 +6,7 @@ import { perEngineName, preparationName } from "../../lib/naming/names.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { isReadOnlyRun } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
-import type { AppVolume } from "./appVolumes.ts";
+import type { AppVolume, MountedVolume } from "./appVolumes.ts";
 import type { ContainerContext, ImageFacts } from "./instanceArgs.ts";
 import type { ShellCheck } from "./commandArgs.ts";
 
@@ -18,7 +18,7 @@ export interface Preparation extends ShellCheck {
 export interface PreparedInstance {
   readonly instance: PlannedInstance;
   readonly facts: ImageFacts;
-  readonly volumes: readonly AppVolume[];
+  readonly volumes: readonly (AppVolume | MountedVolume)[];
 }
 
 /**
@@ -53,7 +53,9 @@ export function declarePreparation(
   const create = input.apply(({ volumes }) =>
     needsShell || volumes.length > 0 ? "appPreparation" : undefined,
   );
-  const volumes = instances.flatMap(({ volumes }) => volumes.map(({ resource }) => resource));
+  const volumes = instances
+    .flatMap(({ volumes }) => volumes)
+    .flatMap((volume) => ("resource" in volume ? volume.resource : []));
   const command = runScript(
     preparationName(perEngineName(named, name)),
     { create, input, environment: named && engineEnvironment(named) },

@@ -220,6 +220,11 @@ export interface SerfAppArgs {
    */
   readonly check?: string;
   /**
+   * A command that runs in the container, and exits with 0 when the app is healthy: a list of strings, one string for
+   * the image's /bin/sh, or none. Default: the image's HEALTHCHECK, unless check is set.
+   */
+  readonly checkCommand?: readonly string[];
+  /**
    * The host name that the balancer routes to the app: a host name, for example shop.example.com, or *.example.com
    * for all below one; or a list of them. Default: any.
    */
@@ -237,24 +242,44 @@ export interface SerfAppArgs {
   readonly haproxy?: string;
   /** The balancer's TCP port for a non-HTTP app: a whole number from 1 to 65535. Default: none; then it speaks HTTP. */
   readonly tcp?: number;
+  /**
+   * Further TCP or UDP ports to publish on the Docker host, by default on 127.0.0.1. They bypass the balancer: a list
+   * of [ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22 or 0.0.0.0:53:53/udp. Default: none.
+   */
+  readonly ports?: readonly string[];
   /** Whether the app is reachable only by other apps, even though it has a health check. Default: false. */
   readonly internal?: boolean;
+  /**
+   * Further names, in addition to the group's, by which other containers reach the app: a list of up to 63 letters,
+   * digits, dots, dashes and underscores. Default: none.
+   */
+  readonly aliases?: readonly string[];
   /** The groups whose apps must be healthy before this app starts: a list of names. Default: none. */
   readonly after?: readonly string[];
   /**
-   * The arguments to the image's entrypoint, which override the image's default command: a list of strings. Default:
-   * none.
+   * The program to run instead of the image's entrypoint and default command: a list of strings, or one string with
+   * balanced quotes. Default: none.
+   */
+  readonly entrypoint?: readonly string[];
+  /**
+   * The arguments to the entrypoint, which override the image's default command: a list of strings, or one string
+   * with balanced quotes. Default: none.
    */
   readonly command?: readonly pulumi.Input<string>[];
   /**
    * A command that runs once per cluster before the new instances start, such as a database migration. It is passed
-   * as arguments to the image's entrypoint: a list of strings. Default: none.
+   * as arguments to the entrypoint: a list of strings, or one string with balanced quotes. Default: none.
    */
   readonly release?: readonly string[];
   /** Seconds to wait for the release command to finish: a whole number from 1 to 86400. Default: 600. */
   readonly releaseTimeout?: number;
   /** Environment variables, in plain text: a map from names to strings. Default: none. */
   readonly environment?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
+  /**
+   * A local file with lines of NAME=value to add to environment, in plain text. Of several files the last one wins:
+   * the path of a file, for example .env.production; or a list of them. Default: none.
+   */
+  readonly envFile?: string | readonly string[];
   /**
    * Environment variables that take their values from entries of the top-level secrets setting: a map from names to
    * names. Default: none.
@@ -263,8 +288,8 @@ export interface SerfAppArgs {
   /** Entries of the top-level secrets setting to provide as files in /run/secrets: a list of names. Default: none. */
   readonly secrets?: readonly string[];
   /**
-   * Local files to copy into the container, at most 10 MB in total: a map from absolute paths to paths such as
-   * ./site.conf. Default: none.
+   * Local files or folders to copy into the container, at most 10 MB in total: a map from absolute paths to paths
+   * such as ./site.conf. Default: none.
    */
   readonly files?: Readonly<Record<string, string>>;
   /**
@@ -273,8 +298,9 @@ export interface SerfAppArgs {
    */
   readonly volumes?: Readonly<Record<string, string>>;
   /**
-   * Volumes shared by all instances. During a release, old and new instances use them at the same time: a map from
-   * names to absolute paths in the container. Default: none.
+   * Volumes shared by all instances and the release command. During a release, old and new instances use them at the
+   * same time. The name GROUP/NAME mounts a shared volume of another group: a map from names to absolute paths in the
+   * container. Default: none.
    */
   readonly sharedVolumes?: Readonly<Record<string, string>>;
   /**
@@ -282,6 +308,11 @@ export interface SerfAppArgs {
    * Docker engine: a map from names to absolute paths in the container. Default: none.
    */
   readonly detachedVolumes?: Readonly<Record<string, string>>;
+  /**
+   * Folders or files of the Docker host to mount into the container: a map from absolute paths in the container to
+   * absolute paths on the host, with :ro at the end for read-only. Default: none.
+   */
+  readonly hostFolders?: Readonly<Record<string, string>>;
   /**
    * A directory of files with content-hashed names. The previous version's files are also served: an absolute path
    * below /. Default: none.
@@ -305,6 +336,13 @@ export interface SerfAppArgs {
   readonly user?: string;
   /** Whether to run a small init process that forwards signals and reaps zombie processes. Default: false. */
   readonly init?: boolean;
+  /**
+   * Further options of the container, with the names and units of the Docker provider's docker.Container: a map with
+   * capabilities, cpuSet, cpuShares, devices, dns, dnsOpts, dnsSearches, gpus, groupAdds, hosts, ipcMode, pidMode,
+   * privileged, readOnly, runtime, securityOpts, shmSize, stopSignal, sysctls, tmpfs, ulimits, workingDir. Default:
+   * none.
+   */
+  readonly containerOptions?: Readonly<Record<string, unknown>>;
   /**
    * Whether to stop an instance before starting its replacement, so that the two never run at the same time. Default:
    * false.

@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
 import { whyEngineIsRemote } from "../../lib/docker/engineInfo.ts";
-import { expandHome, secretFileIn } from "../../lib/docker/images/buildContext.ts";
+import { secretFileIn } from "../../lib/docker/images/buildContext.ts";
+import { expandHome, filesBelow, readText, sizeOf } from "../../lib/host/localFiles.ts";
 import { onEach } from "../../lib/docker/scope.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { buildContext } from "../../lib/serf/image.ts";
@@ -83,17 +83,11 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
     isSecret,
     autonaming: pulumi.runtime.allConfig()["pulumi:autonaming"],
     sizeOf,
+    filesBelow,
+    readText,
     secretFileIn: ownSecretFileIn,
   };
   return { isReachable, facts };
-}
-
-function sizeOf(path: string): number | "folder" | undefined {
-  const file = expandHome(path);
-  if (!existsSync(file)) return undefined;
-  const stats = statSync(file);
-  if (stats.isDirectory()) return "folder";
-  return stats.isFile() ? stats.size : undefined;
 }
 
 async function areEnginesReachable(cluster: Cluster, engines: readonly Engine[]): Promise<boolean> {

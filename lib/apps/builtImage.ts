@@ -1,4 +1,5 @@
-import { expandHome, hashBuild, type ImageSource } from "../docker/images/buildContext.ts";
+import { hashBuild, type ImageSource } from "../docker/images/buildContext.ts";
+import { expandHome } from "../host/localFiles.ts";
 import { imageName, type Names } from "../naming/names.ts";
 import type { FallbackImages } from "../serf/image.ts";
 

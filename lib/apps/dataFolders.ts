@@ -45,8 +45,7 @@ export async function dataFolders(
     .map(([path, name]) => ({ path, name, isDeclared: false }));
   const previous = served && [...served, ...unnamed];
   const isAbandoned = ({ path, name }: Mount) =>
-    detached[entryOf(name, instance.group).key] === path ||
-    declared.some((mount) => mount.name === name);
+    detached[entryOf(name, instance).key] === path || declared.some((mount) => mount.name === name);
   const continued = [...recorded, ...unnamed].filter((mount) => !isAbandoned(mount));
   // Another image may keep its data elsewhere: it must not start without the data that is there.
   const isOfImage = ({ path, name }: Mount) => !folders || name === volumeOf(prefix, path);
@@ -69,12 +68,13 @@ export async function dataFolders(
   return {
     mounts,
     losses,
-    warnings: unlisted.map((mount) => unlistedWarning(mount, instance.group)),
+    warnings: unlisted.map((mount) => unlistedWarning(mount, instance)),
   };
 }
 
-function unlistedWarning({ path, name }: Mount, group: string): string {
-  const { key, isShared } = entryOf(name, group);
+function unlistedWarning({ path, name }: Mount, instance: InstanceData): string {
+  const { group } = instance;
+  const { key, isShared } = entryOf(name, instance);
   return (
     `groups.${group}.app.${isShared ? "sharedVolumes" : "volumes"} does not have ${path} any more, where the image keeps its data. ` +
     `The app still uses the volume ${name}, but could not find it after ${destroyCommand()}; set it again, under the name ${key}.`

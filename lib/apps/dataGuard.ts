@@ -28,11 +28,13 @@ interface StoredVolume {
 export interface InstanceData {
   readonly group: string;
   readonly detached: App["detachedVolumes"];
-  /** The mounts that the settings name now. */
+  /** The mounts that the settings name now. The name of a host folder is its path on the host. */
   readonly declared: readonly Mount[];
   /** The mounts of the instance's last released container; undefined if there is none, as after a destroy. */
   readonly previous: readonly PreviousMount[] | undefined;
   readonly stored: readonly StoredVolume[];
+  /** The names of other groups' shared volumes, by their keys such as `web/uploads`. Default: none. */
+  readonly volumesOfOthers?: ReadonlyMap<string, string>;
   /** The engine that the instance is leaving. Default: it stays. */
   readonly leftEngine?: string | undefined;
 }
@@ -51,7 +53,7 @@ export interface ImageData {
  * @param image default: not known yet.
  */
 export function dataLosses(instance: InstanceData, image?: ImageData): string[] {
-  const { group, detached, declared, leftEngine } = instance;
+  const { detached, declared, leftEngine } = instance;
   const isLost = ({ path, name, isDeclared }: PreviousMount) => {
     if (leftEngine !== undefined) return true;
     if (image?.mounts.some((mount) => mount.path === path && mount.name === name)) return false;
@@ -64,7 +66,7 @@ export function dataLosses(instance: InstanceData, image?: ImageData): string[] 
   const previous = instance.previous ?? mountsAsStored(instance);
   const lost = [...previous.filter(isLost), ...(image ? unusedVolumes(instance, image) : [])];
   const isConfirmed = ({ path, name }: Mount) =>
-    !isAnonymous(name) && detached[entryOf(name, group).key] === path;
+    !isAnonymous(name) && detached[entryOf(name, instance).key] === path;
   return lost
     .filter((mount) => !isTemporary(mount.path) && !isConfirmed(mount))
     .map((mount) => describeLoss(mount, instance));
@@ -84,16 +86,14 @@ function mountsAsStored({ stored, declared }: InstanceData): PreviousMount[] {
 }
 
 /** The volumes with an unknown path that an instance without a container would leave unused while it gets a new one. */
-function unusedVolumes(
-  { group, previous, stored, declared, detached }: InstanceData,
-  image: ImageData,
-) {
+function unusedVolumes(instance: InstanceData, image: ImageData) {
+  const { previous, stored, declared, detached } = instance;
   const mounts = [...declared, ...image.mounts];
   const empty = mounts.find(({ name }) => !stored.some((volume) => volume.name === name));
   if (previous !== undefined || empty === undefined) return [];
   return stored
     .filter(({ name, path }) => path === undefined && !mounts.some((mount) => mount.name === name))
-    .filter(({ name }) => !Object.hasOwn(detached, entryOf(name, group).key))
+    .filter(({ name }) => !Object.hasOwn(detached, entryOf(name, instance).key))
     .map(({ name }): Mount => ({ name, path: empty.path }));
 }
 
@@ -102,15 +102,18 @@ function unusedVolumes(
  */
 export function entryOf(
   volume: string,
-  group: string,
+  { group, volumesOfOthers = new Map() }: Pick<InstanceData, "group" | "volumesOfOthers">,
 ): { readonly key: string; readonly isShared: boolean } {
+  const [borrowedKey] = [...volumesOfOthers].find(([, name]) => name === volume) ?? [];
+  if (borrowedKey !== undefined) return { key: borrowedKey, isShared: true };
   // A key may have a number between dashes too. The volume of a renamed group has another group's name.
   const [, index, key = volume] =
     new RegExp(`-${group}-(\\d+)-(.+)$`).exec(volume) ?? /^.+-(\d+)-(.+)$/.exec(volume) ?? [];
   return { key, isShared: index === "0" };
 }
 
-function describeLoss({ path, name }: Mount, { group, leftEngine }: InstanceData): string {
+function describeLoss({ path, name }: Mount, instance: InstanceData): string {
+  const { group, leftEngine } = instance;
   const loss = `groups.${group}.app would start without its data in ${path}, which is`;
   if (isAnonymous(name)) {
     return (
@@ -118,7 +121,7 @@ function describeLoss({ path, name }: Mount, { group, leftEngine }: InstanceData
       `${path} out of volumes. To start without it, remove the container with \`docker rm --force --volumes\`.`
     );
   }
-  const { key, isShared } = entryOf(name, group);
+  const { key, isShared } = entryOf(name, instance);
   const entry = `{ ${key}: ${path} }`;
   const keep =
     leftEngine === undefined

@@ -88,17 +88,22 @@ export function isWaitEntrypoint(entry: readonly string[]): boolean {
  * @param command the arguments instead of the image's own; empty if there are none.
  * @param variables the container's environment, as `NAME=value`.
  * @param previous the container's previous command. Without it, a failure to inspect the image is an error.
+ * @param entrypoint replaces the image's entrypoint and, as in Docker, its arguments. Default: none.
  */
 export async function programBehind(
   image: string,
   command: readonly string[],
   variables: readonly string[],
   previous?: readonly string[],
+  entrypoint: readonly string[] = [],
 ): Promise<readonly string[]> {
   try {
     const found = await engine({ method: "GET", path: `/images/${image}/json` });
     const { Entrypoint, Cmd, Env } = (found as EngineImage).Config;
-    const program = [...(Entrypoint ?? []), ...(command.length > 0 ? command : (Cmd ?? []))];
+    const program =
+      entrypoint.length > 0
+        ? [...entrypoint, ...command]
+        : [...(Entrypoint ?? []), ...(command.length > 0 ? command : (Cmd ?? []))];
     return [...restoreEnvCommand([...(Env ?? []), ...variables]), ...program];
   } catch (error) {
     if (previous !== undefined && error instanceof EngineError) return previous;

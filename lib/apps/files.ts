@@ -1,8 +1,8 @@
 /** The files that the containers of an app get in addition to their image. */
 import { constants, readFileSync, statSync } from "node:fs";
-import { dirname } from "node:path/posix";
+import { dirname, join } from "node:path/posix";
 import { getArchive, putArchive } from "../docker/archive.ts";
-import { expandHome } from "../docker/images/buildContext.ts";
+import { expandHome, filesBelow, sizeOf } from "../host/localFiles.ts";
 import { findImage } from "../docker/images/pull.ts";
 import { inspect } from "../docker/inventory.ts";
 import { withContainer } from "../docker/requests.ts";
@@ -12,19 +12,33 @@ import type { App } from "../settings/apps/app.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 import type { Version } from "./versions.ts";
 
-/**
- * The project files that are copied into an app's containers. The state stores their content, not their source paths.
- */
-export function readFiles({ files }: App) {
-  return Object.entries(files).map(([path, source]) => {
-    const sourcePath = expandHome(source);
-    return {
-      /** In the container. */
-      path,
-      /** In base64. */
-      content: readFileSync(sourcePath, "base64"),
-      isExecutable: (statSync(sourcePath).mode & constants.S_IXUSR) !== 0,
-    };
+/** A local file that is copied into an app's containers. The state stores its content, not its source path. */
+export interface AppFile {
+  /** In the container. */
+  readonly path: string;
+  /** In base64. */
+  readonly content: string;
+  readonly isExecutable: boolean;
+  /** The permissions of a file in a folder. Default: the entry is a single file, which everybody may read. */
+  readonly mode?: number;
+}
+
+/** Write permissions of group and others depend on the umask of a checkout, which must not cause a release. */
+const keptPermissions = 0o755;
+
+export function readFiles({ files }: App): AppFile[] {
+  const read = (path: string, source: string): AppFile => ({
+    path,
+    content: readFileSync(source, "base64"),
+    isExecutable: (statSync(source).mode & constants.S_IXUSR) !== 0,
+  });
+  return Object.entries(files).flatMap(([path, entry]) => {
+    const source = expandHome(entry);
+    if (sizeOf(source) !== "folder") return read(path, source);
+    return filesBelow(source).map((file) => ({
+      ...read(join(path, file), join(source, file)),
+      mode: statSync(join(source, file)).mode & keptPermissions,
+    }));
   });
 }
 

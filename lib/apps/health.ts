@@ -7,6 +7,7 @@ import { engineTime } from "../docker/engineInfo.ts";
 import { onEngine } from "../docker/scope.ts";
 import { quoted } from "../host/printable.ts";
 import { pause } from "../host/run.ts";
+import { runHealthCommand } from "./healthCommand.ts";
 import {
   type AppCheck,
   probeApp,
@@ -69,16 +70,17 @@ export function isCrashLooping(
  * @throws as soon as the signal aborts.
  */
 export function awaitHealthy(
-  { container, engine, check, askedBy, minUptime, startTimeout }: CheckedInstance,
+  instance: CheckedInstance,
   signal?: AbortSignal,
 ): Promise<HealthFailure | undefined> {
+  const { container, engine, check, minUptime, startTimeout } = instance;
   const uptime = (minUptime ?? (check ? 0 : workerUptime)) * 1000;
   return onEngine(engine, async () => {
     const deadline = Date.now() + startTimeout * 1000;
     const first = await instanceState(container);
     for (let state = first; ; state = await instanceState(container)) {
       signal?.throwIfAborted();
-      const { isRunning, isPaused, isRestarting, exitCode, restarts, address } = state;
+      const { isRunning, isPaused, isRestarting, exitCode, restarts } = state;
       const isLate = Date.now() > deadline;
       if (!isRunning) return { what: `exited with code ${exitCode}`, hasExited: true };
       if (isPaused) return { what: "is paused", hasExited: false };
@@ -86,19 +88,25 @@ export function awaitHealthy(
       if (restarts > first.restarts + 1 || (isRestarting && isLate)) {
         return { what: `keeps exiting, and was restarted ${restarts} times`, hasExited: true };
       }
-      const probeFailure =
-        check && !isRestarting ? await probeApp(address, check, askedBy) : undefined;
-      if (probeFailure !== undefined && isLate) {
-        const where = `at port ${check!.port}${check!.path ?? ""}`;
-        return {
-          what: `${probeFailure} ${where}, and ${startTimeout} s are over`,
-          hasExited: false,
-        };
+      const failure = isRestarting ? undefined : await checkOnce(instance, state);
+      if (failure !== undefined && isLate) {
+        return { what: `${failure}, and ${startTimeout} s are over`, hasExited: false };
       }
-      if (probeFailure === undefined && (await isStable(state, uptime))) return undefined;
+      if (failure === undefined && (await isStable(state, uptime))) return undefined;
       await pause(pollInterval);
     }
   });
+}
+
+/** Returns the first health check that fails, as the rest of a sentence that begins with the instance. */
+async function checkOnce(
+  { container, check, askedBy }: CheckedInstance,
+  { address, healthCommand }: InstanceState,
+): Promise<string | undefined> {
+  const probeFailure = check && (await probeApp(address, check, askedBy));
+  if (probeFailure !== undefined)
+    return `${probeFailure} at port ${check!.port}${check!.path ?? ""}`;
+  return await runHealthCommand(container, healthCommand, check?.path);
 }
 
 /** @param uptime in milliseconds. */

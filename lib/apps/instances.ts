@@ -6,6 +6,7 @@ import { requestThroughTunnel, connectFrom, ConnectionError } from "../docker/tu
 import type { App } from "../settings/apps/app.ts";
 import { mainHost } from "../settings/apps/routes.ts";
 import { anyHost } from "./balancer/backends.ts";
+import { type HealthCommand, healthCommandOf } from "./healthCommand.ts";
 
 /** An instance of an app and its container. */
 export interface InstanceContainer {
@@ -54,6 +55,10 @@ export interface InstanceState {
   readonly volumes: readonly string[];
   /** In seconds. */
   readonly stopTimeout: number;
+  /** Undefined if it has none. */
+  readonly healthCommand: HealthCommand | undefined;
+  /** Whether Docker's last runs of that command have failed. */
+  readonly isReportedUnhealthy: boolean;
 }
 
 /** @param shared the names of volumes that do not count, since several containers may use them at the same time. */
@@ -80,6 +85,8 @@ export async function instanceState(
       return Type !== "volume" || isScratch || shared.includes(Name) ? [] : [Name];
     }),
     stopTimeout: Config.StopTimeout ?? defaultStopTimeout,
+    healthCommand: healthCommandOf(Config),
+    isReportedUnhealthy: State.Health?.Status === "unhealthy",
   };
 }
 

@@ -1,6 +1,7 @@
 /** Finds what would make the apps or the balancer fail halfway, before anything is created. */
+import { statSync } from "node:fs";
 import type { PlacedMember } from "../cluster/plan/members.ts";
-import { portInUseError, tryPublishing } from "../cluster/preflight/ports.ts";
+import { portInUseError, tryPublishing, tryTcp, tryUdp } from "../cluster/preflight/ports.ts";
 import type { DesiredStack } from "../cluster/preflight/singleEngine.ts";
 import { nameConflicts } from "../cluster/preflight/takenNames.ts";
 import { engine } from "../docker/api.ts";
@@ -14,7 +15,9 @@ import { UserError } from "../host/errors.ts";
 import { groupLabel } from "../naming/labels.ts";
 import type { Names } from "../naming/names.ts";
 import { balancedApps, balancerGroup } from "../settings/apps/groups.ts";
+import { hostFoldersOf } from "../settings/apps/mounts.ts";
 import { wantedPorts } from "../settings/apps/ports.ts";
+import { appPorts } from "../settings/apps/publishedPorts.ts";
 import type { Settings } from "../settings/types.ts";
 import { customLineErrors } from "./balancer/deliver.ts";
 import { builtImage } from "./builtImage.ts";
@@ -49,7 +52,7 @@ export async function findConflicts(wanted: DesiredApps, inventory: Inventory): 
   const images = agents.joiners.map(({ container }) => container.image);
   return [
     ...dataErrors,
-    ...((await isEngineOnThisHost()) ? await balancerPortErrors(settings, containers) : []),
+    ...((await isEngineOnThisHost()) ? await hostErrors(settings, containers) : []),
     ...(await haproxyLineErrors(settings, containers, images)),
   ];
 }
@@ -103,6 +106,42 @@ export function volumeConflicts(
   });
   const advice = "it has the data of another stack's app, so give the group another name";
   return nameConflicts("the engine", "volume", wanted, stackVolumes, () => advice);
+}
+
+/** What can be checked only if the engine runs on this host. */
+async function hostErrors(
+  settings: Settings,
+  stackContainers: readonly FoundContainer[],
+): Promise<string[]> {
+  const portErrors = appPorts(settings.groups).map(async ({ setting, address, port, protocol }) => {
+    const attempt = protocol === "udp" ? tryUdp : tryTcp;
+    const code = await tryPublishing(stackContainers, address, port, attempt, protocol);
+    if (code === undefined) return [];
+    const reason = code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`;
+    return `${setting} wants ${protocol.toUpperCase()} port ${port} on ${address}, which ${reason}; choose another`;
+  });
+  const folderErrors = settings.groups.flatMap(({ name, app }) =>
+    (app ? hostFoldersOf(app) : [])
+      .filter(({ source }) => isMissing(source))
+      .map(
+        ({ path, source }) =>
+          `groups.${name}.app.hostFolders has ${path}: ${source}, but the host has no such folder; create it, or name another`,
+      ),
+  );
+  return [
+    ...(await balancerPortErrors(settings, stackContainers)),
+    ...(await Promise.all(portErrors)).flat(),
+    ...folderErrors,
+  ];
+}
+
+/** The engine may be able to read a path that this user cannot. */
+function isMissing(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) === undefined;
+  } catch {
+    return false;
+  }
 }
 
 async function balancerPortErrors(

@@ -9,6 +9,8 @@ export interface ArchivedFile {
   readonly content: Buffer;
   /** Default: world-readable. */
   readonly mode?: number | undefined;
+  /** Only of a file that was read. */
+  readonly modified?: Date;
 }
 
 /** Milliseconds. There may be many files. */
@@ -34,8 +36,8 @@ export async function filesOfArchive(archive: Buffer | undefined): Promise<Archi
   const files: ArchivedFile[] = [];
   for await (const entry of entries) {
     const content = await buffer(entry);
-    const { type, name: path, mode } = entry.header;
-    if (type === "file") files.push({ path, content, mode });
+    const { type, name: path, mode, mtime: modified } = entry.header;
+    if (type === "file") files.push({ path, content, mode, modified });
   }
   return files;
 }

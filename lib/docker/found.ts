@@ -63,6 +63,7 @@ export interface InspectedContainer {
     readonly Error: string;
     readonly ExitCode: number;
     readonly StartedAt: string;
+    readonly Health?: { readonly Status: string };
   };
   /** How often the engine has restarted the container after it exited. */
   readonly RestartCount: number;
@@ -74,6 +75,8 @@ export interface InspectedContainer {
     readonly User: string;
     readonly Labels: FoundLabels | null;
     readonly StopTimeout?: number;
+    /** The timeout is in nanoseconds. */
+    readonly Healthcheck?: { readonly Test?: readonly string[] | null; readonly Timeout?: number };
   };
   readonly HostConfig: Readonly<Record<string, unknown>> & {
     readonly Memory: number;

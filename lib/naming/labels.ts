@@ -51,6 +51,9 @@ export const appLabel = "serf.app";
 export const memberLabel = "serf.member";
 export const stopFirstLabel = "serf.stop-first";
 
+/** On an app's container whose health check is the setting `checkCommand`, and not that of its image. */
+export const checkCommandLabel = "serf.check-command";
+
 /** On a volume that an app's settings name: the folder for which it was created. */
 export const pathLabel = "serf.path";
 

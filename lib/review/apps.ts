@@ -212,9 +212,7 @@ function instancesIn(step: PreviewStep): InstanceChange[] {
   if (action !== "replace")
     return [{ ...change, action, count: action === "delete" ? countBefore : countAfter }];
   // A shared volume lets the old and the new container run side by side.
-  const hasData = volumesIn(step.oldState).some(
-    ([, name]) => !entryOf(name, change.group).isShared,
-  );
+  const hasData = volumesIn(step.oldState).some(([, name]) => !entryOf(name, change).isShared);
   const isRenewed = labels.has(stopFirstLabel) || hasData;
   return [
     {

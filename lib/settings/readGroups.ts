@@ -1,6 +1,7 @@
 /** Reads the setting `groups`, which has settings of both the cluster and the apps. */
 import { isMap } from "../host/json.ts";
 import { memberTags } from "../serf/config.ts";
+import { appSettings } from "./apps/app.ts";
 import { type AppGroup, appTags, readApp } from "./apps/groups.ts";
 import { readNodeLabels } from "./engines.ts";
 import { maxJoiners, defaultGroup } from "./groups.ts";
@@ -20,7 +21,10 @@ export function readGroups(reader: SettingsReader, key: string): AppGroup[] {
     }
     const values = isMap(group) ? group : { count: group };
     const groupReader = new SettingsReader(values, `${key}.${name}.`, reader.report);
-    groupReader.refuseOthers(["count", "tags", "app", "on", ...Object.keys(imageSettings)]);
+    groupReader.refuseOthers(
+      ["count", "tags", "app", "on", ...Object.keys(imageSettings)],
+      (other) => (Object.hasOwn(appSettings, other) ? "move it below `app`" : undefined),
+    );
     return {
       name,
       count: groupReader.readRequired("count", wholeNumber(0, maxJoiners)) ?? 0,

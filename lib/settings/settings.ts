@@ -1,8 +1,10 @@
 import { type EngineHost, isLocalEngine } from "../docker/host.ts";
 import { byUsage } from "../host/advice.ts";
 import { allocate, auto, noUsedAddresses, together, type UsedAddresses } from "./allocate.ts";
+import { withEnvFiles } from "./apps/envFiles.ts";
 import { balancedApps, balancerGroup, maxInstances } from "./apps/groups.ts";
 import { wantedPorts } from "./apps/ports.ts";
+import { appPorts } from "./apps/publishedPorts.ts";
 import type { Engine } from "./engines.ts";
 import { defaultGroup } from "./groups.ts";
 import { parseHandlers } from "./handlers.ts";
@@ -38,7 +40,9 @@ export function parseSettings(
   facts: DeploymentFacts,
 ): Settings {
   const reader = new SettingsReader(values);
-  const configured = readAll(table, reader);
+  const written = readAll(table, reader);
+  const { readText = () => "" } = facts;
+  const configured = { ...written, groups: withEnvFiles(written.groups, readText, reader.report) };
   reader.refuseOthers(Object.keys(table));
   const folder = reader.textOf("handlerFolder");
   const handlers = parseHandlers(configured.handlers, facts.handlerFiles, reader.report, folder);
@@ -115,7 +119,8 @@ function withConfiguredPorts(
 ): UsedAddresses {
   const { gossipPort, rpcPort, hostAgentPort, balancer, groups } = configured;
   const balanced = balancer ? wantedPorts(balancer, balancedApps(groups)) : [];
-  const ports = [gossipPort, rpcPort, hostAgentPort, ...balanced.map(({ port }) => port)];
+  const ofApps = [...balanced, ...appPorts(groups)].map(({ port }) => port);
+  const ports = [gossipPort, rpcPort, hostAgentPort, ...ofApps];
   return together(taken, { subnets: [], ports: new Set(ports.filter((port) => port !== auto)) });
 }
 

@@ -128,6 +128,9 @@ const unsupportedOnSeveralHosts = {
   sharedVolumes:
     "the instances run on several hosts, each with volumes of its own; remove it, and keep these files in a storage that " +
     "all hosts reach",
+  ports:
+    "the instances run on several hosts, and only on one engine a group has a single address to publish; remove it, and " +
+    "use tcp for a TCP port",
   network:
     "only on one engine apps can have networks of their own; remove it, or give the app a stack of its own",
 };
@@ -137,6 +140,9 @@ const serviceRefusal = (reason: string) =>
 
 const unsupportedAsServices = {
   volumes: serviceRefusal("Swarm may start a task on a node that does not have its data"),
+  hostFolders: serviceRefusal("Swarm may start a task on a node that does not have the folder"),
+  containerOptions: serviceRefusal("a service does not take the options of a container"),
+  checkCommand: serviceRefusal("Swarm checks a task by the HEALTHCHECK of its image"),
   assets: serviceRefusal("Swarm starts the tasks before they can get files"),
   minUptime: serviceRefusal("Swarm decides when a task is running"),
   stopFirst: serviceRefusal("the new service of an app is healthy before the old one stops"),
@@ -159,8 +165,10 @@ export function appTopologyErrors(app: App, settings: Settings): string[] {
     .filter((key) => key !== "haproxy" || settings.balancer)
     .filter((key) => !isDeepStrictEqual(app[key], emptyApp[key]))
     .map((key) => {
-      // Commands and HAProxy lines may contain a password.
-      const value = key === "release" || key === "haproxy" ? "set" : quote(app[key]);
+      // Commands and HAProxy lines may contain a password, and ports are no longer in their written form.
+      const value = ["release", "checkCommand", "haproxy", "ports"].includes(key)
+        ? "set"
+        : quote(app[key]);
       return `${key} is ${value}, but ${unsupported[key]!}`;
     });
 }

@@ -64,6 +64,10 @@ export interface DeploymentFacts {
    * A file's size in bytes; `folder` for a folder, undefined if the path does not exist. Default: assumes a small file.
    */
   readonly sizeOf?: (path: string) => number | "folder" | undefined;
+  /** The files and symbolic links in a folder and its subfolders, relative to it. Default: none. */
+  readonly filesBelow?: (folder: string) => readonly string[];
+  /** A file's text; undefined if there is no such file, or it is not text. Default: assumes an empty file. */
+  readonly readText?: (path: string) => string | undefined;
   /** Finds a file with deployment secrets that could be copied into an image. Default: finds none. */
   readonly secretFileIn?: (folder: string, dockerfile?: string) => string | undefined;
   /** Whether Pulumi stores a setting, or a part of it, encrypted. Default: only the gossip key. */

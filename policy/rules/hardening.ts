@@ -1,10 +1,22 @@
 /** Requires least privilege and minimal network exposure for containers. */
 import { isDeepStrictEqual } from "node:util";
-import { schedulerRole, groupLabel, proxyRole, roleLabel } from "../../lib/naming/labels.ts";
+import {
+  schedulerRole,
+  groupLabel,
+  isWorkloadRole,
+  proxyRole,
+  roleLabel,
+} from "../../lib/naming/labels.ts";
 import { containerRule, type Findings, found, labelsIn, listIn, mapIn } from "./rule.ts";
 
 /** The wildcard addresses of a host. The first is the provider's default. */
 const allAddresses: readonly unknown[] = ["0.0.0.0", "::", "", undefined];
+
+/** Source: https://docs.docker.com/engine/containers/run/#runtime-privilege-and-linux-capabilities */
+const defaultCapabilities = [
+  ...["AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD"],
+  ...["NET_BIND_SERVICE", "NET_RAW", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"],
+];
 
 /** A rootless engine's socket has another path on the host, but always the default one in the container. */
 function isEngineSocket(mount: unknown): boolean {
@@ -52,6 +64,27 @@ export const hardening = [
     service: ({ capDrops, capAdds }) => {
       const spec = "taskSpec.containerSpec";
       return capabilityViolations(`${spec}.capDrops`, capDrops, `${spec}.capAdds`, capAdds);
+    },
+  }),
+
+  // The service of an app has no such options.
+  containerRule({
+    name: "app-privileges",
+    description:
+      "No container gets a device of the host, and no app a capability beyond those that Docker grants by default.",
+    container: (inputs) => {
+      const { adds } = mapIn(inputs["capabilities"]);
+      const isApp = isWorkloadRole(String(labelsIn(inputs).get(roleLabel)));
+      const extra = listIn(adds).filter(
+        (name) => !defaultCapabilities.includes(String(name).replace(/^CAP_/i, "").toUpperCase()),
+      );
+      const devices = listIn(inputs["devices"]).map((device) => mapIn(device)["hostPath"]);
+      return [
+        isApp &&
+          extra.length > 0 &&
+          found("capabilities.adds", extra, "those that Docker grants by default"),
+        devices.length > 0 && found("devices", devices, "none"),
+      ];
     },
   }),
 

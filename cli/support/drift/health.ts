@@ -1,13 +1,15 @@
 /** Failures of running apps, balancers and certificates. Both `status` and `drift` report them. */
 import { isCrashLooping } from "../../../lib/apps/health.ts";
+import { runHealthCommand } from "../../../lib/apps/healthCommand.ts";
 import { instanceState } from "../../../lib/apps/instances.ts";
+import { latestRecord, readRecord } from "../../../lib/apps/releaseRecord.ts";
 import {
   balancedServers,
   mergeCertificates,
   hostCertificates,
   isOverdue,
 } from "../../../lib/apps/servers.ts";
-import { appRole, memberLabel, roleLabel } from "../../../lib/naming/labels.ts";
+import { appRole, groupLabel, memberLabel, roleLabel } from "../../../lib/naming/labels.ts";
 import type { FoundContainer } from "../../../lib/docker/found.ts";
 import { engineTime } from "../../../lib/docker/engineInfo.ts";
 import { onEngine } from "../../../lib/docker/scope.ts";
@@ -24,18 +26,42 @@ export interface RestartedInstance {
 export async function restartedInstances(
   containers: readonly FoundContainer[],
 ): Promise<RestartedInstance[]> {
-  const instances = containers.filter(
-    ({ labels, isRunning, state }) =>
-      labels[roleLabel] === appRole &&
-      memberLabel in labels &&
-      (isRunning || state === "restarting"),
-  );
-  const found = await queryContainers(instances, async ({ id, labels }) => {
+  const found = await queryContainers(runningInstances(containers), async ({ id, labels }) => {
     const state = await instanceState(id);
     const isLooping = state.restarts > 0 && isCrashLooping(state, await engineTime());
     return { member: labels[memberLabel]!, restarts: state.restarts, isCrashLooping: isLooping };
   });
   return found.filter(({ restarts }) => restarts > 0);
+}
+
+/** An instance that fails its health command. */
+export interface UnhealthyInstance {
+  readonly member: string;
+  /** The rest of a sentence that begins with the instance. */
+  readonly failure: string;
+}
+
+/** Docker also runs the commands that do not count, and those of images without the app's secrets, so its verdict is confirmed. */
+export async function unhealthyInstances(
+  containers: readonly FoundContainer[],
+): Promise<UnhealthyInstance[]> {
+  const found = await queryContainers(runningInstances(containers), async ({ id, labels }) => {
+    const { isReportedUnhealthy, healthCommand } = await instanceState(id);
+    if (!isReportedUnhealthy) return [];
+    const { checks } = await latestRecord(readRecord(undefined), containers);
+    const failure = await runHealthCommand(id, healthCommand, checks?.[labels[groupLabel]!]?.path);
+    return failure === undefined ? [] : [{ member: labels[memberLabel]!, failure }];
+  });
+  return found.flat();
+}
+
+function runningInstances(containers: readonly FoundContainer[]): FoundContainer[] {
+  return containers.filter(
+    ({ labels, isRunning, state }) =>
+      labels[roleLabel] === appRole &&
+      memberLabel in labels &&
+      (isRunning || state === "restarting"),
+  );
 }
 
 /**
@@ -53,8 +79,9 @@ export async function queryContainers<T>(
 }
 
 export async function healthRows({ containers, balancers }: DriftObservation): Promise<DriftRow[]> {
-  const [restarted, answering, certificates = []] = await Promise.all([
+  const [restarted, unhealthy, answering, certificates = []] = await Promise.all([
     restartedInstances(containers),
+    unhealthyInstances(containers),
     queryContainers(balancers, ({ name }) => balancedServers(name).then(() => name)),
     queryContainers(balancers, ({ name }) => hostCertificates(name)).then(mergeCertificates),
   ]);
@@ -62,6 +89,7 @@ export async function healthRows({ containers, balancers }: DriftObservation): P
     ...restarted
       .filter(({ isCrashLooping }) => isCrashLooping)
       .map(({ member }) => engineRow(`app of ${member}`, "running", "keeps exiting")),
+    ...unhealthy.map(({ member }) => engineRow(`app of ${member}`, "healthy", "unhealthy")),
     ...balancers
       .filter(({ name }) => !answering.includes(name))
       .map(({ name }) => engineRow(`HAProxy in ${name}`, "answering", "not answering")),

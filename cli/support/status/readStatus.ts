@@ -14,7 +14,7 @@ import { ignoreEngineError } from "../../../lib/docker/images/pull.ts";
 import { ownCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { roleLabel, schedulerRole } from "../../../lib/naming/labels.ts";
-import { queryContainers, restartedInstances } from "../drift/health.ts";
+import { queryContainers, restartedInstances, unhealthyInstances } from "../drift/health.ts";
 import {
   type DriftObservation,
   inspectForDrift,
@@ -46,7 +46,7 @@ async function statusOf(observed: DriftObservation, hasServices: boolean): Promi
   const schedulers = containers.filter(
     ({ labels, isRunning }) => labels[roleLabel] === schedulerRole && isRunning,
   );
-  const [answers, connections, certificates, reachability, jobs, restarted, unfinished] =
+  const [answers, connections, certificates, reachability, jobs, restarted, unhealthy, unfinished] =
     await Promise.all([
       queryBalancers(async (name) => ({ name, servers: await balancedServers(name) })),
       queryBalancers(openConnections).then(mergeConnections),
@@ -54,6 +54,7 @@ async function statusOf(observed: DriftObservation, hasServices: boolean): Promi
       measureReachability(members, views),
       jobsOf(schedulers),
       restartedInstances(containers),
+      unhealthyInstances(containers),
       // Releases do not mark Swarm tasks. A container that an `up` removes meanwhile is not an error.
       hasServices ? [] : unfinishedGroups(containers).catch(ignoreEngineError),
     ]);
@@ -64,6 +65,7 @@ async function statusOf(observed: DriftObservation, hasServices: boolean): Promi
     members: membersOf(withServers, reachability),
     ...jobs,
     restarted,
+    unhealthy,
     unfinished,
     silent: balancers
       .map(({ name }) => name)

@@ -3,13 +3,13 @@ import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { type Labels, originLabels } from "../../naming/labels.ts";
 import { preparationName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";
-import type { InstanceData } from "../dataGuard.ts";
+import type { InstanceData, Mount } from "../dataGuard.ts";
 import type { AppDependency } from "../entrypoint.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
 import { type AppImagePlan, imageResource, planAppImage } from "./images.ts";
-import { instanceData, ownMounts, sharedMounts } from "./instanceData.ts";
+import { borrowedMounts, instanceData, ownMounts, sharedMounts } from "./instanceData.ts";
 import {
   instanceSpec,
   appDependencies,
@@ -30,6 +30,8 @@ export interface AppPlan {
   /** The values of the app's secrets, by their files in the container. */
   readonly secretFiles: ReadonlyMap<string, string>;
   readonly sharedVolumes: readonly PlannedVolume[];
+  /** The shared volumes of other groups that the app mounts. */
+  readonly borrowedVolumes: readonly Mount[];
   readonly instances: readonly PlannedInstance[];
   /** The container of the app's `release` command; undefined if it has none. */
   readonly releaseCommand: PlannedContainer | undefined;
@@ -91,6 +93,7 @@ export function planApp(context: AppContext, groupApp: GroupApp): AppPlan {
     volumeLabels: { ...labels, ...originLabels(ownership) },
     secretFiles: secretFiles(context, app),
     sharedVolumes: sharedMounts(context, groupApp).map((mount) => planVolume(context, mount)),
+    borrowedVolumes: borrowedMounts(context, groupApp),
     instances: instances.map((instance) => planInstance(context, groupApp, instance)),
     releaseCommand: app.release.length > 0 ? planReleaseCommand(context, groupApp) : undefined,
     preparationOn,

@@ -2,6 +2,7 @@
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { groupLabel, pathLabel } from "../../naming/labels.ts";
 import { joinerId } from "../../naming/names.ts";
+import { hostFoldersOf, sharedVolumesOf } from "../../settings/apps/mounts.ts";
 import { dataLosses, type InstanceData, type Mount, type PreviousMount } from "../dataGuard.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
@@ -9,6 +10,8 @@ import { withSameSettings } from "./instanceSpec.ts";
 
 /** A volume that the settings of an instance name. */
 export interface DeclaredMount extends Mount {
+  /** Its key in the setting. */
+  readonly key: string;
   /** The name of its resource. */
   readonly resource: string;
 }
@@ -22,16 +25,35 @@ export function sharedMounts(
   { group, app, instances }: GroupApp,
 ): DeclaredMount[] {
   const { names, nameOf, appState } = context;
-  return Object.entries(app.sharedVolumes).map(([key, path]) => {
+  const own = sharedVolumesOf(app).filter(({ owner }) => owner === undefined);
+  return own.map(({ key, path }) => {
     const [sharedName, firstInstanceName] = [
       `${joinerId(group, 0)}-${key}`,
       `${instances[0]!.id}-${key}`,
     ];
     const exists = (volume: string) => appState.volumes.exists(`${names.prefix}-${volume}`);
     return !exists(sharedName) && exists(firstInstanceName) && !Object.hasOwn(app.volumes, key)
-      ? { path, name: `${names.prefix}-${firstInstanceName}`, resource: firstInstanceName }
-      : { path, name: `${names.prefix}-${sharedName}`, resource: nameOf(sharedName) };
+      ? { key, path, name: `${names.prefix}-${firstInstanceName}`, resource: firstInstanceName }
+      : { key, path, name: `${names.prefix}-${sharedName}`, resource: nameOf(sharedName) };
   });
+}
+
+/** The names of the other groups' shared volumes, by the key with which an app mounts them: `web/uploads`. */
+function volumesOfOthers(context: AppContext, { group }: GroupApp): ReadonlyMap<string, string> {
+  const others = context.apps.filter((other) => other.group !== group);
+  return new Map(
+    others.flatMap((other) =>
+      sharedMounts(context, other).map(({ key, name }) => [`${other.group}/${key}`, name] as const),
+    ),
+  );
+}
+
+/** The shared volumes of other groups that an app mounts. */
+export function borrowedMounts(context: AppContext, groupApp: GroupApp): Mount[] {
+  const volumes = volumesOfOthers(context, groupApp);
+  return sharedVolumesOf(groupApp.app)
+    .filter(({ owner }) => owner !== undefined)
+    .map(({ key, path }) => ({ path, name: volumes.get(key)! }));
 }
 
 /** The volumes that the containers of one instance use one after the other. */
@@ -41,7 +63,7 @@ export function ownMounts(
   { id }: PlacedMember,
 ): DeclaredMount[] {
   return Object.entries(app.volumes).map(([key, path]) => {
-    return { path, name: `${names.prefix}-${id}-${key}`, resource: `${id}-${key}` };
+    return { key, path, name: `${names.prefix}-${id}-${key}`, resource: `${id}-${key}` };
   });
 }
 
@@ -52,7 +74,12 @@ export function instanceData(
 ): InstanceData {
   const { names, appState } = context;
   const { group, app } = groupApp;
-  const declared = [...sharedMounts(context, groupApp), ...ownMounts(context, groupApp, instance)];
+  const declared = [
+    ...sharedMounts(context, groupApp),
+    ...borrowedMounts(context, groupApp),
+    ...ownMounts(context, groupApp, instance),
+    ...hostFoldersOf(app).map(({ path, source }) => ({ path, name: source })),
+  ];
   const owners = [instance.id, joinerId(group, 0)].map((id) => `${names.prefix}-${id}-`);
   const stored = appState.volumes.stored
     .filter(({ name }) => owners.some((owner) => name.startsWith(owner)))
@@ -74,6 +101,7 @@ export function instanceData(
     declared,
     previous: released?.mounts.map(withOrigin) ?? (inherited.length > 0 ? inherited : undefined),
     stored,
+    volumesOfOthers: volumesOfOthers(context, groupApp),
     leftEngine: hasMoved ? released.engine : undefined,
   };
 }

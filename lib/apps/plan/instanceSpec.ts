@@ -17,9 +17,16 @@ export function instanceSpec(app: App, id: string, others: readonly AppDependenc
   const { stopFirst, release, secretEnvironment, sharedVolumes } = app;
   const base = { id, command, environment, limits, user, init, secrets, volumes };
   // Settings that were added later count only if they are set, so that the hashes of running stacks do not change.
-  const optional = { release, secretEnvironment, files: readFiles(app), sharedVolumes, others };
+  const { entrypoint, checkCommand, hostFolders, containerOptions } = app;
+  const optional = {
+    ...{ release, secretEnvironment, files: readFiles(app), sharedVolumes, others },
+    ...{ entrypoint, checkCommand, hostFolders, containerOptions },
+  };
   const configured = Object.entries(optional).filter(([, value]) => Object.keys(value).length > 0);
-  return hashOf({ ...base, ...(stopFirst && { stopFirst }), ...Object.fromEntries(configured) });
+  // Instances that predate the group proxies have to make way for one before the group can have these.
+  const needsProxy = app.ports.length > 0 || app.aliases.length > 0;
+  const flags = { ...(stopFirst && { stopFirst }), ...(needsProxy && { needsProxy }) };
+  return hashOf({ ...base, ...flags, ...Object.fromEntries(configured) });
 }
 
 /** The apps that must be ready before an instance starts, as its network names them. */

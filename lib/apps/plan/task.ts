@@ -14,6 +14,7 @@ export function describeAppTask(
 ) {
   const { memory, cpus } = app.limits;
   return {
+    ...(app.entrypoint.length > 0 && { entrypoint: app.entrypoint }),
     arguments: app.command,
     environment: app.environment,
     ...(Object.keys(app.secretEnvironment).length > 0 && {
@@ -22,7 +23,7 @@ export function describeAppTask(
     user: app.user,
     init: app.init,
     hostname: `${group}-{{.Task.Slot}}`,
-    aliases: [group, sharedHost(group)],
+    aliases: [group, sharedHost(group), ...app.aliases],
     labels: { ...labels, [roleLabel]: appRole, [groupLabel]: group, [appLabel]: version },
     // Deleting a service fails in the provider if a container still exists after the grace period, and Swarm removes a
     // container only some seconds after it exits. The app has no requests left by then.

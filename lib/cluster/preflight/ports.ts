@@ -37,13 +37,14 @@ export async function tryPublishing(
   address: string,
   port: number,
   attempt = tryTcp,
+  protocol = "tcp",
 ): Promise<string | undefined> {
   const published = ownContainers.flatMap((container) => container.published);
-  const isOwn = (bindAddress: string) => published.includes(`${bindAddress}:${port}/tcp`);
+  const isOwn = (bindAddress: string) => published.includes(`${bindAddress}:${port}/${protocol}`);
   // While the port is bound on one address, it cannot be bound on the wildcard address.
   const testsEachAddress =
     wildcardAddresses.includes(address) &&
-    published.some((binding) => binding.endsWith(`:${port}/tcp`));
+    published.some((binding) => binding.endsWith(`:${port}/${protocol}`));
   const interfaceAddresses = Object.values(networkInterfaces()).flatMap(
     (interfaces = []) => interfaces,
   );

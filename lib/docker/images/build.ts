@@ -14,7 +14,8 @@ import { isAppImage, namesOf } from "../../naming/names.ts";
 import { query } from "../api.ts";
 import { listContainers, listImages } from "../inventory.ts";
 import { requestIfExists, requestIgnoringGone } from "../requests.ts";
-import { expandHome, type ImageSource, contextFiles } from "./buildContext.ts";
+import { type ImageSource, contextFiles } from "./buildContext.ts";
+import { expandHome } from "../../host/localFiles.ts";
 import { type Builder, chooseBuilder, dockerfileOf, sshSource } from "./builder.ts";
 import { removeKeptTags } from "./keptTags.ts";
 

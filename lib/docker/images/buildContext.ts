@@ -1,20 +1,13 @@
 /** The files that an image is built from. */
 import dockerignore from "@balena/dockerignore";
 import { createHash } from "node:crypto";
-import {
-  existsSync,
-  lstatSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  realpathSync,
-} from "node:fs";
-import { homedir } from "node:os";
+import { existsSync, lstatSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { join, relative, sep } from "node:path";
+import { filesBelow } from "../../host/localFiles.ts";
 import { ownFolder } from "../../host/projectFiles.ts";
 
 export interface ImageSource {
-  /** The folder as the user wrote it; see {@link expandHome}. */
+  /** The folder as the user wrote it; it may begin with `~/`. */
   readonly context: string;
   /** Relative to the context. Default: `Dockerfile`. */
   readonly dockerfile?: string | undefined;
@@ -25,11 +18,6 @@ export interface ImageSource {
   readonly secrets?: readonly string[] | undefined;
   /** SSH agents and keys, each as `ID` or `ID=PATH`. Default: none. */
   readonly ssh?: readonly string[] | undefined;
-}
-
-/** The state stores the path with `~`, so that the path is valid for every user. */
-export function expandHome(path: string): string {
-  return path.startsWith("~/") ? join(homedir(), path.slice(2)) : path;
 }
 
 /** 12 hexadecimal digits, the same for the same inputs on every machine, wherever the folder is. */
@@ -67,26 +55,17 @@ export function hashBuild(
  */
 export function contextFiles(dir: string, dockerfile = "Dockerfile"): string[] {
   const specificIgnoreFile = join(dir, `${dockerfile}.dockerignore`);
-  const lists = [
+  const texts = [
     join(dir, ".dockerignore"),
     ...(existsSync(specificIgnoreFile) ? [specificIgnoreFile] : []),
-  ].map((list) =>
-    dockerignore
-      .default({ ignorecase: false })
-      .add(existsSync(list) ? readFileSync(list, "utf8") : ""),
-  );
-  return filesIn(dir)
-    .filter((file) => file === dockerfile || lists.some((list) => !list.ignores(file)))
-    .sort();
-}
-
-/** Lists files and symlinks recursively. Node.js's own recursion sometimes follows symlinks, even circular ones. */
-function filesIn(dir: string, subfolder = ""): string[] {
-  return readdirSync(join(dir, subfolder), { withFileTypes: true }).flatMap((entry) => {
-    const path = `${subfolder}${entry.name}`;
-    if (entry.isDirectory()) return filesIn(dir, `${path}/`);
-    return entry.isFile() || entry.isSymbolicLink() ? [path] : [];
-  });
+  ].map((list) => (existsSync(list) ? readFileSync(list, "utf8") : ""));
+  const lists = texts.map((text) => dockerignore.default({ ignorecase: false }).add(text));
+  const isIgnored = (path: string) => lists.every((list) => list.ignores(path));
+  // An ignored folder such as node_modules is not read, unless an exception could bring a file in it back.
+  const hasExceptions = texts.some((text) => /^\s*!/m.test(text));
+  const skips = (folder: string) =>
+    !hasExceptions && !dockerfile.startsWith(`${folder}/`) && isIgnored(folder);
+  return filesBelow(dir, skips).filter((file) => file === dockerfile || !isIgnored(file));
 }
 
 /**

@@ -6,7 +6,8 @@ import { join } from "node:path";
 import { UserError } from "../../host/errors.ts";
 import { apiVersion } from "../api.ts";
 import { buildKitClient } from "../client.ts";
-import { expandHome, type ImageSource } from "./buildContext.ts";
+import { type ImageSource } from "./buildContext.ts";
+import { expandHome } from "../../host/localFiles.ts";
 import {
   type BuildKitFeature,
   buildKitFeature,

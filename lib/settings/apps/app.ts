@@ -1,9 +1,11 @@
 /** The setting `app` of a group: the user's container that runs beside each member. */
+import { parseJson } from "../../host/json.ts";
 import { haproxyLines } from "./balancer.ts";
 import {
   flag,
   inputMap,
   integer,
+  json,
   optionalText,
   readGiven,
   type Values,
@@ -14,6 +16,10 @@ import { type Form, matching } from "../values/reader.ts";
 import { buildSetting } from "./build.ts";
 import { limits } from "../parts.ts";
 import { scheduleSettings } from "./schedule.ts";
+import { argumentList, shellCommand } from "./commands.ts";
+import { containerOptionsSetting } from "./containerOptions.ts";
+import { absolutePath, mountSettings } from "./mounts.ts";
+import { portsSetting, replacesProxy } from "./publishedPorts.ts";
 import { newInstances, successors, texts, stringMap } from "../strings.ts";
 
 const hostPattern =
@@ -24,30 +30,43 @@ const hostName: Form<string> = {
   parse: (received) => matching(hostPattern)(received)?.toLowerCase(),
 };
 
+const alias = {
+  allowed: "up to 63 letters, digits, dots, dashes and underscores",
+  parse: matching(/^[a-zA-Z0-9][\w.-]{0,62}$/),
+};
+
 const reloadsBalancer = "the balancer reloads without downtime";
 
 const port = wholeNumber(1, 65535);
 
-const absolutePath = { allowed: "an absolute path below /", parse: matching(/^\/./) };
-
-const volumeName: Form<string> = {
-  allowed: "lower-case letters, digits and dashes, beginning with a letter",
-  parse: matching(/^[a-z][a-z0-9-]{0,30}$/),
+const envFile = {
+  allowed: "the path of a file, for example .env.production",
+  parse: matching(/./),
 };
 
-function volumes(description: string, change: string, names = volumeName) {
-  return stringMap(
-    { description, change, allowed: "a map from names to absolute paths in the container" },
-    names,
-    absolutePath,
-  );
-}
+const envFileSetting = json<readonly string[]>("array", {
+  argument: "string | readonly string[]",
+  description:
+    "A local file with lines of NAME=value to add to environment, in plain text. Of several files the last one wins",
+  allowed: `${envFile.allowed}; or a list of them`,
+  change: newInstances,
+  read: (reader, key) => {
+    const text = reader.textOf(key);
+    if (text === undefined) return [];
+    return Array.isArray(parseJson(text))
+      ? reader.readEach(key, envFile.allowed, envFile.parse)
+      : [text];
+  },
+});
 
 /**
  * The total size limit of an app's `files`, in MB. Pulumi stores their content in the state, and needs about 60 times
  * as much memory.
  */
 export const filesLimit = 10;
+
+/** The provider uploads each file with a request of its own. */
+export const maxFiles = 500;
 
 export const appSettings = {
   image: optionalText({
@@ -79,6 +98,10 @@ export const appSettings = {
     allowed: "a path that begins with /, without spaces",
     parse: matching(/^\/\S*$/),
     change: reloadsBalancer,
+  }),
+  checkCommand: shellCommand({
+    description: "A command that runs in the container, and exits with 0 when the app is healthy",
+    meaning: "the image's HEALTHCHECK, unless check is set",
   }),
   host: {
     type: "string",
@@ -119,26 +142,35 @@ export const appSettings = {
     meaning: "none; then it speaks HTTP",
     change: "the balancer's container is replaced, unless there are two balancers",
   }),
+  ports: portsSetting,
   internal: flag(false, {
     description:
       "Whether the app is reachable only by other apps, even though it has a health check",
     change: reloadsBalancer,
   }),
+  aliases: json<readonly string[]>("array", {
+    argument: "readonly string[]",
+    description:
+      "Further names, in addition to the group's, by which other containers reach the app",
+    allowed: `a list of ${alias.allowed}`,
+    change: replacesProxy,
+    read: (reader, key) => reader.readEach(key, alias.allowed, alias.parse),
+  }),
   after: texts({
     description: "The groups whose apps must be healthy before this app starts",
     allowed: "a list of names",
   }),
-  command: texts({
-    argument: "readonly pulumi.Input<string>[]",
-    description:
-      "The arguments to the image's entrypoint, which override the image's default command",
-    allowed: "a list of strings",
+  entrypoint: argumentList({
+    description: "The program to run instead of the image's entrypoint and default command",
   }),
-  release: texts({
+  command: argumentList({
+    argument: "readonly pulumi.Input<string>[]",
+    description: "The arguments to the entrypoint, which override the image's default command",
+  }),
+  release: argumentList({
     description:
       "A command that runs once per cluster before the new instances start, such as a database migration. It is passed as " +
-      "arguments to the image's entrypoint",
-    allowed: "a list of strings",
+      "arguments to the entrypoint",
   }),
   releaseTimeout: integer([1, 86_400], {
     description: "Seconds to wait for the release command to finish",
@@ -152,6 +184,7 @@ export const appSettings = {
     },
     { allowed: "names without = and spaces", parse: matching(/^[^=\s]+$/) },
   ),
+  envFile: envFileSetting,
   secretEnvironment: stringMap(
     {
       description:
@@ -169,23 +202,13 @@ export const appSettings = {
   }),
   files: stringMap(
     {
-      description: `Local files to copy into the container, at most ${filesLimit} MB in total`,
+      description: `Local files or folders to copy into the container, at most ${filesLimit} MB in total`,
       allowed: "a map from absolute paths to paths such as ./site.conf",
     },
     { ...absolutePath, allowed: "absolute paths below /" },
-    { allowed: "the path of a file", parse: matching(/./s) },
+    { allowed: "the path of a file or folder", parse: matching(/./s) },
   ),
-  volumes: volumes("Per-instance volumes, which persist when the container is removed", successors),
-  sharedVolumes: volumes(
-    "Volumes shared by all instances. During a release, old and new instances use them at the same time",
-    newInstances,
-  ),
-  detachedVolumes: volumes(
-    "Previous entries of volumes or sharedVolumes whose data the app may start without. The volumes remain on the Docker engine",
-    "no effect by itself",
-    // A volume that an image declares is named after its folder.
-    { allowed: "letters, digits and dashes", parse: matching(/^[a-zA-Z0-9-]+$/) },
-  ),
+  ...mountSettings,
   assets: optionalText({
     description:
       "A directory of files with content-hashed names. The previous version's files are also served",
@@ -218,6 +241,7 @@ export const appSettings = {
       "Whether to run a small init process that forwards signals and reaps zombie processes",
     change: newInstances,
   }),
+  containerOptions: containerOptionsSetting,
   stopFirst: flag(false, {
     description:
       "Whether to stop an instance before starting its replacement, so that the two never run at the same time",

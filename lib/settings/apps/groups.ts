@@ -1,8 +1,10 @@
+import { normalize } from "node:path/posix";
 import type { JoinerGroup } from "../groups.ts";
 import { readAll } from "../values/kinds.ts";
 import { SettingsReader } from "../values/reader.ts";
 import { type App, appSettings, hasInstances } from "./app.ts";
 import type { BalancedApp } from "./balancedApps.ts";
+import { insteadOfKey } from "./composeWords.ts";
 import { isWildcard } from "./routes.ts";
 import { scheduleSettings } from "./schedule.ts";
 
@@ -58,7 +60,7 @@ export function balancedApps(groups: readonly AppGroup[]): BalancedApp[] {
 export function readApp(group: SettingsReader): App {
   const appReader = group.within("app", "a map with image or build, port and others");
   const app = readAll(appSettings, appReader);
-  appReader.refuseOthers(Object.keys(appSettings));
+  appReader.refuseOthers(Object.keys(appSettings), (key) => insteadOfKey.get(key));
   // A rejected setting would be reported again as missing.
   const conflicts =
     appReader.faults.length === 0 ? combinationErrors(app, Object.keys(appReader.values)) : [];
@@ -71,6 +73,21 @@ const unmanagedContainerKeys = [
   ...["image", "build", "container", "port", "check", "host", "redirect", "path", "stripPath"],
   ...["haproxy", "tcp", "internal"],
 ];
+
+const nonJobKeys = [
+  "port",
+  "ports",
+  "aliases",
+  "checkCommand",
+  "after",
+  "release",
+  "stopFirst",
+  "minUptime",
+];
+
+function isAtOrBelow(path: string, folder: string): boolean {
+  return normalize(`${path}/`).startsWith(normalize(`${folder}/`));
+}
 
 /** Errors for conflicting settings, without the app's key prefix. `keys` lists the settings that are set. */
 function combinationErrors(app: App, keys: readonly string[]): string[] {
@@ -85,14 +102,22 @@ function combinationErrors(app: App, keys: readonly string[]): string[] {
   const [externalRoute] = describeSet("host", "path", "tcp");
   const [needsPort] = describeSet("container", "check", "host", "path", "tcp", "haproxy");
   const [needsHttp] = describeSet("check", "host", "path");
-  const folders = [app.volumes, app.sharedVolumes].flatMap(Object.values<string>);
+  const hostFolders = Object.keys(app.hostFolders);
+  const folders = [
+    ...[app.volumes, app.sharedVolumes].flatMap(Object.values<string>),
+    ...hostFolders,
+  ];
+  const fileOnHost = Object.keys(app.files).find((file) =>
+    hostFolders.some((folder) => isAtOrBelow(file, folder)),
+  );
+  const uploadKey = ["files", "secrets", "secretEnvironment", "assets"].find((key) =>
+    keys.includes(key),
+  );
   const duplicateFolder = folders.find((folder, index) => folders.indexOf(folder) !== index);
   const duplicateVariable = Object.keys(app.secretEnvironment).find(
     (name) => name in app.environment,
   );
-  const nonJobKey = ["port", "after", "release", "stopFirst", "minUptime"].find((key) =>
-    keys.includes(key),
-  );
+  const nonJobKey = nonJobKeys.find((key) => keys.includes(key));
   const jobOnlyKey = Object.keys(scheduleSettings).find(
     (key) => key !== "schedule" && keys.includes(key),
   );
@@ -106,6 +131,11 @@ function combinationErrors(app: App, keys: readonly string[]): string[] {
       `.${source!}, and ${secondSource}, but an app has one of them; remove the other`,
     duplicateFolder &&
       `.volumes has ${duplicateFolder} twice, but a folder has one volume; choose another folder`,
+    fileOnHost &&
+      `.files has ${fileOnHost}, which lies in one of hostFolders, and would be written to the host; remove one of them`,
+    app.containerOptions.readOnly === true &&
+      uploadKey &&
+      `.containerOptions.readOnly is true, but Docker cannot copy ${uploadKey} into a read-only container; remove one of them`,
     duplicateVariable &&
       `.secretEnvironment has ${duplicateVariable}, and so has environment; remove it from one of them`,
     needsPort && port === undefined && `.${needsPort}, but port is not set; set the app's port`,

@@ -7,11 +7,14 @@ import { isSecretName, setSecret } from "../strings.ts";
 import { appTopologyErrors, balancerTopologyErrors, isMultiHost } from "../topologyRules.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
 import { quote } from "../values/reader.ts";
-import { type App, filesLimit, hasInstances } from "./app.ts";
+import { hasInstances } from "./app.ts";
 import type { BalancedApp } from "./balancedApps.ts";
 import type { BalancerTls } from "./balancer.ts";
+import { filesErrors } from "./fileRules.ts";
 import { type AppGroup, appTag, balancedApps, maxInstances } from "./groups.ts";
 import { wantedPorts } from "./ports.ts";
+import { appPorts } from "./publishedPorts.ts";
+import { sameNameNotes, sharedVolumeErrors } from "./volumeRules.ts";
 import { certifiedHosts, hostsOf, internalApps, isWildcard, routeErrors } from "./routes.ts";
 
 export function appErrors(settings: Settings, facts: DeploymentFacts): string[] {
@@ -21,6 +24,9 @@ export function appErrors(settings: Settings, facts: DeploymentFacts): string[] 
   return [
     ...balancerErrors(settings),
     ...afterErrors(groups),
+    ...sharedVolumeErrors(groups),
+    ...appPortErrors(settings),
+    ...aliasErrors(groups),
     names.length > 0 &&
       !facts.isSecret?.("secrets") &&
       `secrets has ${names.join(", ")} in plain text, where anybody who can read the stack's configuration can see it; ` +
@@ -36,9 +42,10 @@ export function appErrors(settings: Settings, facts: DeploymentFacts): string[] 
 function groupErrors(
   { name, app, tags }: AppGroup,
   settings: Settings,
-  { sizeOf = () => 0, secretFileIn }: DeploymentFacts,
+  facts: DeploymentFacts,
 ): (string | false | undefined)[] {
   if (app === undefined) return [];
+  const { sizeOf = () => 0, secretFileIn } = facts;
   const setting = `groups.${name}.app`;
   const { build, network, port } = app;
   const dockerfile = build && `${build.context}/${build.dockerfile ?? "Dockerfile"}`;
@@ -71,7 +78,7 @@ function groupErrors(
     secretFile &&
       `${setting}.build is ${build.context}, and the image could get ${secretFile} from there, which holds secrets of this ` +
         "deployment; name a folder with nothing but the app, for example ./web",
-    ...filesErrors(app, sizeOf).map((error) => `${setting}.files ${error}`),
+    ...filesErrors(app, facts).map((error) => `${setting}.files ${error}`),
     appTag in tags &&
       port !== undefined &&
       `groups.${name}.tags.${appTag} is ${JSON.stringify(tags[appTag])}, but the group has an app, whose port is in ` +
@@ -81,28 +88,6 @@ function groupErrors(
     ...Object.entries(app.secretEnvironment)
       .filter(([, secret]) => isUnknown(secret))
       .map(([variable]) => notAName(`secretEnvironment.${variable}`)),
-  ];
-}
-
-/** The errors of `files`, without the setting's key. */
-function filesErrors({ files }: App, sizeOf: NonNullable<DeploymentFacts["sizeOf"]>): string[] {
-  const entries = Object.entries(files).map(([path, source]) => ({
-    path,
-    source,
-    size: sizeOf(source),
-  }));
-  const errors = entries.flatMap(({ path, source, size }) => {
-    if (size === undefined)
-      return `has ${path}: ${source}, but there is no such file; name another`;
-    return size === "folder"
-      ? `has ${path}: ${source}, which is a folder; list its files one by one, or copy it into the image`
-      : [];
-  });
-  const megabytes = entries.reduce((sum, { size }) => sum + Number(size), 0) / 2 ** 20;
-  if (errors.length > 0 || megabytes <= filesLimit) return errors;
-  const { source } = entries.toSorted((a, b) => Number(b.size) - Number(a.size))[0]!;
-  return [
-    `has ${Math.ceil(megabytes)} MB, allowed are ${filesLimit} MB together; copy ${source} into the image instead`,
   ];
 }
 
@@ -180,6 +165,39 @@ function portErrors(settings: Settings, apps: readonly BalancedApp[]): string[] 
     );
 }
 
+/** Docker's DNS would answer a name that two groups have with both addresses. */
+function aliasErrors(groups: readonly AppGroup[]): string[] {
+  const owners = new Map(groups.map(({ name }) => [name, name]));
+  return groups.flatMap(({ name: group, app }) =>
+    (app?.aliases ?? []).flatMap((alias) => {
+      const owner = owners.get(alias.toLowerCase());
+      owners.set(alias.toLowerCase(), group);
+      return owner
+        ? `groups.${group}.app.aliases has ${alias}, which is already a name of ${owner}; remove it`
+        : [];
+    }),
+  );
+}
+
+/** Errors for entries of `ports` whose host port something else in the stack has. */
+function appPortErrors({ groups, balancer, gossipPort, rpcPort, hostAgent }: Settings): string[] {
+  const balanced = balancer ? wantedPorts(balancer, balancedApps(groups)) : [];
+  const owners = new Map([
+    [`TCP port ${gossipPort}`, "gossipPort"],
+    [`UDP port ${gossipPort}`, "gossipPort"],
+    ...(hostAgent ? [[`TCP port ${rpcPort}`, "rpcPort"] as const] : []),
+    ...balanced.map(({ port, setting }) => [`TCP port ${port}`, setting] as const),
+  ]);
+  return appPorts(groups).flatMap(({ setting, protocol, port }) => {
+    const wanted = `${protocol.toUpperCase()} port ${port}`;
+    const owner = owners.get(wanted);
+    owners.set(wanted, setting);
+    return owner
+      ? `${owner} and ${setting} both want ${wanted}; choose another port for one of them`
+      : [];
+  });
+}
+
 /** The error if ACME is configured but cannot issue the certificates that the apps need. */
 function acmeError({ certificate, authority }: BalancerTls, apps: readonly BalancedApp[]) {
   const email = `balancer.tls.email is ${authority!.email}`;
@@ -233,13 +251,16 @@ export function appWarnings({ balancer, secrets }: Settings, now = new Date()): 
   ].filter((warning) => typeof warning === "string");
 }
 
-/** Why an app with a port gets no requests from the balancer. */
+/** Valid settings that may not do what the user expects. */
 export function appNotes({ balancer, groups }: Settings): string[] {
-  if (balancer === undefined) return [];
-  return internalApps(balancedApps(groups)).map(
-    ({ group }) =>
-      `groups.${group}.app has a port, but neither check, host nor path, so only other containers reach it.`,
-  );
+  const unrouted = balancer === undefined ? [] : internalApps(balancedApps(groups));
+  return [
+    ...unrouted.map(
+      ({ group }) =>
+        `groups.${group}.app has a port, but neither check, host nor path, so only other containers reach it.`,
+    ),
+    ...sameNameNotes(groups),
+  ];
 }
 
 /** @returns the rest of a sentence that begins with the secret; undefined if HAProxy can serve the certificate. */

@@ -110,11 +110,16 @@ export class SettingsReader {
     });
   }
 
-  /** Reports each key that is not a setting, with the list of settings. */
-  refuseOthers(settings: readonly string[]): void {
+  /**
+   * Reports each key that is not a setting.
+   *
+   * @param adviceFor what to write instead of a key. Default: the list of settings.
+   */
+  refuseOthers(settings: readonly string[], adviceFor?: (key: string) => string | undefined): void {
     for (const key of Object.keys(this.values)) {
       if (settings.includes(key)) continue;
-      this.report(`${this.prefix}${key} is not a setting; the settings are ${settings.join(", ")}`);
+      const advice = adviceFor?.(key) ?? `the settings are ${settings.join(", ")}`;
+      this.report(`${this.prefix}${key} is not a setting; ${advice}`);
     }
   }
 }

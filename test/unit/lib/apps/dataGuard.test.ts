@@ -54,7 +54,7 @@ test.each([
   ["serf-dev-web-0-user-uploads", "user-uploads", true],
   ["serf-dev-db-1-var-lib-postgresql-18-docker", "var-lib-postgresql-18-docker", false],
 ])("the volume %s is the entry %s", (name, key, isShared) => {
-  expect(entryOf(name, name.includes("web") ? "web" : "db")).toEqual({ key, isShared });
+  expect(entryOf(name, { group: name.includes("web") ? "web" : "db" })).toEqual({ key, isShared });
 });
 
 test.each([1, 2, 3, 4, 5])(

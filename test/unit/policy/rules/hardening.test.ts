@@ -15,6 +15,17 @@ test("a hardened service breaks no rule", () => {
 
 const violations: Readonly<Record<string, StackResource>> = {
   "not-privileged: privileged is true, allowed is false.": container({ privileged: true }),
+  'app-privileges: devices is ["/dev/net/tun"], allowed is none.': container({
+    devices: [{ hostPath: "/dev/net/tun" }],
+  }),
+  'app-privileges: capabilities.adds is ["CAP_SYS_ADMIN"], allowed is those that Docker grants by default.':
+    container(
+      {
+        labels: labelled({ "serf.role": "app" }),
+        capabilities: { adds: ["CAP_CHOWN", "CAP_SYS_ADMIN"] },
+      },
+      { urn: "urn:pulumi:dev::serf::serf:cluster:App$docker:index/container:Container::web-1-app" },
+    ),
   "read-only-root: readOnly is false, allowed is true.": container({ readOnly: false }),
   "read-only-root: readOnly is not set, allowed is true.": container({ readOnly: undefined }),
   "read-only-root: readOnly is not known before the change, allowed is true.": container({

@@ -75,7 +75,7 @@ describe("the app of a group", () => {
     [".timeZone is set, but schedule is not; set it, for example", { timeZone: "UTC" }],
     [`.command[0] is [1], allowed is a string`, { command: [[1]] }],
     [".environment.VERSION is 1.1, which is not a string, and", { environment: { VERSION: 1.1 } }],
-    [".ports is not a setting; the settings are image, build, container, port", { ports: 1 }],
+    [".prot is not a setting; the settings are image, build, container, port", { prot: 1 }],
     [".secrets has token, which is not in secrets; set it with `pulumi", { secrets: ["token"] }],
     [
       ".secretEnvironment.TOKEN is not the name of an entry of secrets",
@@ -115,11 +115,9 @@ describe("the app of a group", () => {
     const app = configured({ ...web, files: { "/etc/site.conf": "./site.conf" } });
     expect(faultsOf(app)).toEqual([]);
     expect(faultsOf(app, { sizeOf: () => undefined })).toEqual([
-      "groups.web.app.files has /etc/site.conf: ./site.conf, but there is no such file; name another",
+      "groups.web.app.files has /etc/site.conf: ./site.conf, but there is no such file or folder; name another",
     ]);
-    expect(faultsOf(app, { sizeOf: () => "folder" })).toEqual([
-      "groups.web.app.files has /etc/site.conf: ./site.conf, which is a folder; list its files one by one, or copy it into the image",
-    ]);
+    expect(faultsOf(app, { sizeOf: () => "folder" })).toEqual([]);
     expect(faultsOf(app, { sizeOf: () => 10 * 2 ** 20 })).toEqual([]);
     expect(faultsOf(app, { sizeOf: () => 200 * 2 ** 20 })).toEqual([
       "groups.web.app.files has 200 MB, allowed are 10 MB together; copy ./site.conf into the image instead",

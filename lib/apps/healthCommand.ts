@@ -1,0 +1,56 @@
+/** Health checks by a command: the setting `checkCommand`, or the HEALTHCHECK of an image. */
+import { EngineError } from "../docker/api.ts";
+import { execute } from "../docker/exec.ts";
+import type { InspectedContainer } from "../docker/found.ts";
+import { onOneLine } from "../host/printable.ts";
+import { checkCommandLabel } from "../naming/labels.ts";
+import { secretsEntrypointIn, shell } from "./entrypoint.ts";
+
+export interface HealthCommand {
+  readonly command: readonly string[];
+  /** In milliseconds. */
+  readonly timeout: number;
+  readonly isFromImage: boolean;
+}
+
+/** Docker's default, in milliseconds. */
+const defaultTimeout = 30_000;
+
+/** How many characters of a failed command's output are shown. */
+const shownLength = 300;
+
+/** Undefined if the container has no health check. */
+export function healthCommandOf(config: InspectedContainer["Config"]): HealthCommand | undefined {
+  const [kind, ...words] = config.Healthcheck?.Test ?? [];
+  if (kind !== "CMD" && kind !== "CMD-SHELL") return undefined;
+  const isFromImage = config.Labels?.[checkCommandLabel] === undefined;
+  // An image's check may need the variables of `secretEnvironment`. A `checkCommand` already sets them.
+  const secrets = isFromImage ? secretsEntrypointIn(config.Entrypoint) : [];
+  return {
+    command: [...secrets, ...(kind === "CMD" ? words : [shell, "-c", ...words])],
+    timeout: Math.ceil((config.Healthcheck?.Timeout ?? 0) / 1e6) || defaultTimeout,
+    isFromImage,
+  };
+}
+
+/**
+ * Runs an instance's health command now. Docker would first run it after its interval, by default 30 s.
+ *
+ * @param path the app's setting `check`, which takes the place of the image's command.
+ * @returns undefined if the command succeeds or does not apply, otherwise the rest of a sentence about the instance.
+ */
+export async function runHealthCommand(
+  container: string,
+  health: HealthCommand | undefined,
+  path: string | undefined,
+): Promise<string | undefined> {
+  if (health === undefined || (health.isFromImage && path !== undefined)) return undefined;
+  try {
+    await execute(container, health.command, health.timeout);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw error;
+    const name = health.isFromImage ? "the HEALTHCHECK of its image" : "its checkCommand";
+    return `fails ${name} (${onOneLine(error.reason.slice(-shownLength))})`;
+  }
+}

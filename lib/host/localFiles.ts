@@ -1,0 +1,42 @@
+/** Reads files on this machine that settings name. */
+import { readdirSync, statSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
+import { yamlText } from "./projectFiles.ts";
+
+/** The state stores the path with `~`, so that the path is valid for every user. */
+export function expandHome(path: string): string {
+  return path.startsWith("~/") ? join(homedir(), path.slice(2)) : path;
+}
+
+/** A file's size in bytes; `folder` for a folder; undefined if there is neither. Follows symbolic links. */
+export function sizeOf(path: string): number | "folder" | undefined {
+  try {
+    const stats = statSync(expandHome(path));
+    if (stats.isDirectory()) return "folder";
+    return stats.isFile() ? stats.size : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** A file's text; undefined if there is no such file, or it is in an unknown encoding. */
+export function readText(path: string): string | undefined {
+  return typeof sizeOf(path) === "number" ? yamlText(expandHome(path)) : undefined;
+}
+
+/**
+ * The files and symbolic links in a folder and its subfolders, relative to it and sorted. Node.js's own recursion
+ * sometimes follows links, even circular ones.
+ *
+ * @param skips whether to leave out a subfolder. Default: none is left out.
+ */
+export function filesBelow(folder: string, skips?: (subfolder: string) => boolean): string[] {
+  const list = (subfolder: string): string[] =>
+    readdirSync(join(expandHome(folder), subfolder), { withFileTypes: true }).flatMap((entry) => {
+      const path = `${subfolder}${entry.name}`;
+      if (entry.isDirectory()) return skips?.(path) ? [] : list(`${path}/`);
+      return entry.isFile() || entry.isSymbolicLink() ? [path] : [];
+    });
+  return list("").sort();
+}

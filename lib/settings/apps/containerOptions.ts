@@ -1,0 +1,102 @@
+/** The setting `containerOptions` of an app: inputs of `docker.Container` that have no setting of their own. */
+import type { ContainerArgs } from "@pulumi/docker";
+import { isMap } from "../../host/json.ts";
+import { newInstances } from "../strings.ts";
+import { json } from "../values/kinds.ts";
+
+/** The provider reports a wrong type only when it creates the container, so the types are checked here. */
+interface OptionType {
+  readonly allowed: string;
+  readonly accepts: (value: unknown) => boolean;
+}
+
+const text: OptionType = { allowed: "a string", accepts: (value) => typeof value === "string" };
+const integer: OptionType = { allowed: "a whole number", accepts: Number.isSafeInteger };
+const flag: OptionType = {
+  allowed: "true or false",
+  accepts: (value) => typeof value === "boolean",
+};
+const textMap: OptionType = {
+  allowed: "a map from names to strings",
+  accepts: (value) => isMap(value) && Object.values(value).every(text.accepts),
+};
+
+function listOf(item: OptionType): OptionType {
+  return {
+    allowed: `a list, in which each item is ${item.allowed}`,
+    accepts: (value) => Array.isArray(value) && value.every(item.accepts),
+  };
+}
+
+type Fields = Readonly<Record<string, OptionType>>;
+
+function mapWith(required: Fields, optional: Fields = {}): OptionType {
+  const fields = new Map(Object.entries({ ...required, ...optional }));
+  const described = [...fields].map(([name, { allowed }]) => `${name} (${allowed})`);
+  return {
+    allowed: `a map with ${described.join(", ")}`,
+    accepts: (value) =>
+      isMap(value) &&
+      Object.keys(required).every((name) => name in value) &&
+      Object.entries(value).every(([name, field]) => fields.get(name)?.accepts(field)),
+  };
+}
+
+const texts = listOf(text);
+
+/** The other inputs either have a setting, or are needed for releases. */
+const optionTypes = {
+  capabilities: mapWith({}, { adds: texts, drops: texts }),
+  cpuSet: text,
+  cpuShares: integer,
+  devices: listOf(mapWith({ hostPath: text }, { containerPath: text, permissions: text })),
+  dns: texts,
+  dnsOpts: texts,
+  dnsSearches: texts,
+  gpus: text,
+  groupAdds: texts,
+  hosts: listOf(mapWith({ host: text, ip: text })),
+  ipcMode: text,
+  pidMode: text,
+  privileged: flag,
+  readOnly: flag,
+  runtime: text,
+  securityOpts: texts,
+  shmSize: integer,
+  stopSignal: text,
+  sysctls: textMap,
+  tmpfs: textMap,
+  ulimits: listOf(mapWith({ name: text, soft: integer, hard: integer })),
+  workingDir: text,
+} satisfies Partial<Record<keyof ContainerArgs, OptionType>>;
+
+export type ContainerOptions = Pick<ContainerArgs, keyof typeof optionTypes>;
+
+const optionNames = Object.keys(optionTypes);
+
+export const containerOptionsSetting = json<ContainerOptions>("object", {
+  argument: "Readonly<Record<string, unknown>>",
+  description:
+    "Further options of the container, with the names and units of the Docker provider's docker.Container",
+  allowed: `a map with ${optionNames.join(", ")}`,
+  change: newInstances,
+  read: (reader, key) => {
+    const options = reader.within(key);
+    options.refuseOthers(optionNames);
+    const valid = Object.entries(optionTypes).flatMap(([name, { allowed, accepts }]) => {
+      const value = options.values[name];
+      if (value === undefined) return [];
+      if (accepts(value)) return [[name, name === "capabilities" ? withPrefix(value) : value]];
+      options.refuse(name, value, allowed);
+      return [];
+    });
+    return Object.fromEntries(valid) as ContainerOptions;
+  },
+});
+
+/** Newer engines report `NET_ADMIN` as `CAP_NET_ADMIN`, which the provider would take for a change. */
+function withPrefix(capabilities: unknown): Record<string, string[]> {
+  const lists = Object.entries(capabilities as Readonly<Record<string, readonly string[]>>);
+  const normalize = (name: string) => name.toUpperCase().replace(/^(?!CAP_|ALL$)/, "CAP_");
+  return Object.fromEntries(lists.map(([key, names]) => [key, names.map(normalize)]));
+}

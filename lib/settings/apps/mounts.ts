@@ -1,0 +1,95 @@
+/** The settings that mount something into an app's containers: volumes, and folders of the Docker host. */
+import { newInstances, stringMap, successors } from "../strings.ts";
+import { type Form, matching } from "../values/reader.ts";
+
+export const absolutePath = { allowed: "an absolute path below /", parse: matching(/^\/./) };
+
+const namePattern = "[a-z][a-z0-9_-]{0,30}";
+
+const volumeName: Form<string> = {
+  allowed: "up to 31 lower-case letters, digits, dashes and underscores, beginning with a letter",
+  parse: matching(new RegExp(`^${namePattern}$`)),
+};
+
+const sharedVolumeName: Form<string> = {
+  allowed: `${volumeName.allowed}; or GROUP/NAME for another group's`,
+  parse: matching(new RegExp(`^([a-z][a-z0-9-]*/)?${namePattern}$`)),
+};
+
+function volumes(description: string, change: string, names: Form<string>) {
+  return stringMap(
+    { description, change, allowed: "a map from names to absolute paths in the container" },
+    names,
+    absolutePath,
+  );
+}
+
+export const mountSettings = {
+  volumes: volumes(
+    "Per-instance volumes, which persist when the container is removed",
+    successors,
+    volumeName,
+  ),
+  sharedVolumes: volumes(
+    "Volumes shared by all instances and the release command. During a release, old and new instances use them at the " +
+      "same time. The name GROUP/NAME mounts a shared volume of another group",
+    newInstances,
+    sharedVolumeName,
+  ),
+  detachedVolumes: volumes(
+    "Previous entries of volumes or sharedVolumes whose data the app may start without. The volumes remain on the Docker engine",
+    "no effect by itself",
+    // A volume that an image declares is named after its folder.
+    { allowed: "letters, digits, dashes, underscores and /", parse: matching(/^[\w/-]+$/) },
+  ),
+  hostFolders: stringMap(
+    {
+      description: "Folders or files of the Docker host to mount into the container",
+      allowed:
+        "a map from absolute paths in the container to absolute paths on the host, with :ro at the end for read-only",
+    },
+    { ...absolutePath, allowed: "absolute paths below /" },
+    {
+      allowed: "an absolute path on the Docker host, with :ro at the end for read-only",
+      parse: matching(/^\/[^:]*(:ro)?$/),
+    },
+  ),
+};
+
+/** An entry of `sharedVolumes`. */
+export interface SharedVolume {
+  /** As in the setting: `uploads` or `web/uploads`. */
+  readonly key: string;
+  /** The group that the volume belongs to; undefined if that is the app's own. */
+  readonly owner: string | undefined;
+  /** The key in the owner's setting. */
+  readonly name: string;
+  readonly path: string;
+}
+
+export function sharedVolumesOf(app: {
+  readonly sharedVolumes: Readonly<Record<string, string>>;
+}): SharedVolume[] {
+  return Object.entries(app.sharedVolumes).map(([key, path]) => {
+    const [name, owner] = key.split("/").reverse();
+    return { key, owner, name: name!, path };
+  });
+}
+
+/** An entry of `hostFolders`. */
+export interface HostFolder {
+  /** In the container. */
+  readonly path: string;
+  /** On the Docker host. */
+  readonly source: string;
+  readonly isReadOnly: boolean;
+}
+
+export function hostFoldersOf(app: {
+  readonly hostFolders: Readonly<Record<string, string>>;
+}): HostFolder[] {
+  return Object.entries(app.hostFolders).map(([path, value]) => {
+    const [source, mode] = value.split(":");
+    return { path, source: source!, isReadOnly: mode === "ro" };
+  });
+}

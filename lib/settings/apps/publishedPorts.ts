@@ -1,0 +1,55 @@
+/** The setting `ports` of an app: host ports that lead to the app without the balancer. */
+import { isIPv4 } from "node:net";
+import { json } from "../values/kinds.ts";
+
+export interface AppPort {
+  readonly protocol: "tcp" | "udp";
+  /** The host's address. */
+  readonly address: string;
+  /** The host's port. */
+  readonly port: number;
+  /** The app's port. */
+  readonly internal: number;
+}
+
+const form = "[ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22 or 0.0.0.0:53:53/udp";
+
+export const replacesProxy =
+  "the group's proxy is replaced, and the app is unreachable by its name for some seconds";
+
+export const portsSetting = json<readonly AppPort[]>("array", {
+  argument: "readonly string[]",
+  description:
+    "Further TCP or UDP ports to publish on the Docker host, by default on 127.0.0.1. They bypass the balancer",
+  allowed: `a list of ${form}`,
+  change: replacesProxy,
+  read: (reader, key) => reader.readEach(key, form, parsePort),
+});
+
+export function parsePort(text: string): AppPort | undefined {
+  const [, address = "127.0.0.1", port, internal, protocol = "tcp"] =
+    /^(?:([\d.]+):)?(\d+):(\d+)(?:\/(tcp|udp))?$/.exec(text) ?? [];
+  const isPort = (digits: string | undefined) => Number(digits) >= 1 && Number(digits) <= 65_535;
+  if (!isIPv4(address) || !isPort(port) || !isPort(internal)) return undefined;
+  return {
+    protocol: protocol as AppPort["protocol"],
+    address,
+    port: Number(port),
+    internal: Number(internal),
+  };
+}
+
+/** The published ports of all groups, each with its setting. */
+export function appPorts(
+  groups: readonly {
+    readonly name: string;
+    readonly app?: { readonly ports: readonly AppPort[] };
+  }[],
+): (AppPort & { readonly setting: string })[] {
+  return groups.flatMap(({ name, app }) =>
+    (app?.ports ?? []).map((port, index) => ({
+      ...port,
+      setting: `groups.${name}.app.ports[${index}]`,
+    })),
+  );
+}
