@@ -1,24 +1,64 @@
 #!/usr/bin/env node
-/** `npx serf-cluster COMMAND`: runs a command in the folder of a program in which this package is installed. */
-import { main } from "./setup/main.ts";
+/** `npx serf-cluster COMMAND`: runs a command in a project in which this package is installed. */
 import { UserError } from "../lib/host/errors.ts";
+import { foreground } from "../lib/host/foreground.mjs";
 import { projectFolder } from "../lib/host/projectFiles.ts";
+import { hasProxy, proxyEnvironment } from "../lib/host/proxies.mjs";
+import { isInOtherProgram } from "../lib/host/usage.ts";
+import { main } from "./setup/main.ts";
 
-const commands = ["members", "status", "drift", "logs", "shell", "event", "query", "monitor"];
+/** These also work on the clusters of another program. */
+const clusterCommands = [
+  "members",
+  "status",
+  "drift",
+  "logs",
+  "shell",
+  "event",
+  "query",
+  "monitor",
+];
+
+/** These need a project that `init` has written. */
+const stackCommands = [
+  ...["import", "start", "preview", "rollback", "stop", "backup", "restore"],
+  ...["stacks", "rotate-key", "pulumi", "setup"],
+];
 
 await main(async () => {
   const [name = "", ...args] = process.argv.slice(2);
+  const commands = ["init", ...stackCommands, ...clusterCommands];
   if (!commands.includes(name)) {
     const problem = name === "" ? "No command was named" : `${name} is not a command`;
     throw new UserError(
       `${problem}. Allowed are ${commands.join(", ")}; \`npx serf-cluster members --help\` lists the options of one.`,
     );
   }
+  if (hasProxy(process.env) && process.env["NODE_USE_ENV_PROXY"] === undefined) {
+    // Node.js reads its proxy settings only when it starts.
+    const env = { ...process.env, ...proxyEnvironment(process.env) };
+    return await foreground(process.execPath, process.argv.slice(1), { env });
+  }
   // Files that the command line names are relative to the user's folder.
   process.env["INIT_CWD"] = process.cwd();
-  process.chdir(projectFolder(process.cwd()) ?? ".");
+  if (name !== "init") process.chdir(projectFolder(process.cwd()) ?? ".");
+  if (stackCommands.includes(name) && isInOtherProgram()) {
+    throw new UserError(
+      `${name} needs a project that \`npx serf-cluster init\` has written, and this folder is not in one. A program of your ` +
+        "own is deployed with `pulumi` itself.",
+    );
+  }
+  if (name === "init" || !isInOtherProgram()) refuseOldNode();
   // Make the arguments look as if the command had been run directly.
   process.argv = [process.execPath, name, ...args];
-  await import(`./${name}.js`);
+  await import(`./${name === "rotate-key" ? "rotateKey" : name}.js`);
   return Number(process.exitCode ?? 0);
 });
+
+function refuseOldNode(): void {
+  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
+  if (major > 22 || (major === 22 && minor >= 18)) return;
+  throw new UserError(
+    `This is Node.js ${process.version}, and 22.18 or newer is needed: https://nodejs.org/en/download`,
+  );
+}

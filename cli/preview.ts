@@ -1,5 +1,6 @@
 /** `npm run preview`: shows what `up` would change. */
 import { writeFile } from "node:fs/promises";
+import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { offlineVariable } from "../lib/cluster/preflight/offline.ts";
 import { failedReview, markdownReview, textReview } from "../lib/review/markdown.ts";
@@ -15,13 +16,15 @@ import { pulumi } from "./support/stack/stack.ts";
 
 const commandLine = {
   command: "npm run preview",
-  purpose:
-    "Shows what `npm start` would change. When no engine answers, it compares with the state only.",
+  purpose: `Shows what ${ownCommand("start")} would change. When no engine answers, it compares with the state only.`,
   options: {
     offline: { help: "does not contact the engine" },
     summary: { help: "prints what happens to which member or service, and in which order" },
     markdown: { value: "FILE", help: "writes a review for a pull request to a file" },
-    "save-plan": { value: "FILE", help: "saves a plan that `npm start -- --plan FILE` applies" },
+    "save-plan": {
+      value: "FILE",
+      help: `saves a plan that ${ownCommand("start", "--plan FILE")} applies`,
+    },
   },
   state: "usable",
 } as const;
@@ -80,7 +83,7 @@ async function preparePlan(target: CommandStack, planPath: string | undefined) {
     const { stack } = target;
     throw new UserError(
       `Stack ${stack} is not in the backend, so a plan for it cannot be saved; create it first: ` +
-        `\`npm run pulumi -- stack init ${stack}\`.`,
+        `${ownCommand("pulumi", `stack init ${stack}`)}.`,
     );
   }
   const origin = originOf(target);

@@ -1,5 +1,6 @@
 /** `npm stop`: destroys what `npm start` created. */
 import { rm } from "node:fs/promises";
+import { ownCommand } from "../lib/host/advice.ts";
 import { stackLabel, stateLabel } from "../lib/naming/labels.ts";
 import { namesOf, project } from "../lib/naming/names.ts";
 import { UserError } from "../lib/host/errors.ts";
@@ -18,7 +19,7 @@ import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 
 const commandLine = {
   command: "npm stop",
-  purpose: "Destroys what `npm start` created.",
+  purpose: `Destroys what ${ownCommand("start")} created.`,
   options: {
     volumes: {
       help: "also removes the volumes of apps, with their data, unless retainData is true",
@@ -46,10 +47,7 @@ await command(commandLine, async ({ options, isNamed, ...commandStackVariable })
   // Before the toolchain, which would start an engine on this machine.
   const hasMoved = isUp && (await refuseOtherEngine(commandStackVariable, yes));
   const isConfirmed =
-    !isUp ||
-    isNamed ||
-    yes ||
-    (await confirmDefaultStack(commandStackVariable, "Destroy", "npm stop"));
+    !isUp || isNamed || yes || (await confirmDefaultStack(commandStackVariable, "Destroy", "stop"));
   if (!isConfirmed) return 1;
   const target = await commandStackVariable.withTools();
   // Check again: the toolchain may have started a Docker engine that could not be inspected before.

@@ -1,7 +1,7 @@
 // Compiles the package's public modules into `dist`. npm runs this script before packing, and after cloning the
 // repository for an install from git.
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 const compiler = join("node_modules", "typescript-native", "bin", "tsc");
@@ -16,6 +16,9 @@ if (existsSync(compiler)) {
   compile("--emitDeclarationOnly");
   // Comments are a sixth of the package. The types keep theirs, which are the documentation of the arguments.
   compile("--noCheck", "--declaration", "false", "--removeComments");
+  for (const file of ["PulumiPolicy.yaml", "package.json", "config/default.json"]) {
+    cpSync(join("policy", file), join("dist", "policy", file));
+  }
   // The types go into a CommonJS folder: a CommonJS program with `module: node16` cannot import ES modules.
   mkdirSync(join("dist", "types"));
   writeFileSync(join("dist", "types", "package.json"), '{ "type": "commonjs" }\n');

@@ -1,4 +1,5 @@
 import { UserError } from "../../lib/host/errors.ts";
+import { isInstalled } from "../../lib/host/packageFolder.ts";
 import { run } from "../../lib/host/run.ts";
 import { npmCommand } from "./npm.mjs";
 
@@ -19,6 +20,8 @@ export async function rejectOptionsConsumedByNpm(
   env: NodeJS.ProcessEnv = process.env,
   isSetting: (name: string, value: string) => Promise<boolean> = isNpmSetting,
 ): Promise<void> {
+  // npx passes all arguments on.
+  if (isInstalled) return;
   const setOptions = Object.keys(names).filter(
     (name) => env[variableOf(name)] !== undefined && !harmlessOptions.has(name),
   );

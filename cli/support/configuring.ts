@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
+import { scriptLine } from "../../lib/host/advice.ts";
 import { configFile, configFiles, yamlText } from "../../lib/host/projectFiles.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../lib/settings/stackFile.ts";
@@ -62,7 +63,7 @@ export function secretArgumentWarnings(args: readonly string[]): string[] {
   return secretsAmong(args).map(
     (key) =>
       `The value of ${key} was an argument, so npm has printed it and written it into its log. Choose another one, and ` +
-      `pass it by standard input: \`openssl rand -base64 32 | npm run pulumi -- config set${stackFlag} --secret ${key}\`.`,
+      `pass it by standard input: \`openssl rand -base64 32 | ${scriptLine("pulumi", `config set${stackFlag} --secret ${key}`)}\`.`,
   );
 }
 

@@ -21,6 +21,7 @@ import { chosenEngine } from "../../lib/docker/context.ts";
 import { removeKeptTags } from "../../lib/docker/images/keptTags.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
 import { type NamedEngine, onEach } from "../../lib/docker/scope.ts";
+import { ownCommand, scriptLine } from "../../lib/host/advice.ts";
 import { backendName, isStateLost } from "../../lib/host/backend.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { print } from "../../lib/host/printable.ts";
@@ -97,7 +98,7 @@ export async function destroy(
     const names = spared.filter(({ labels }) => labels[stateLabel] === state.identity);
     print(
       `Not removed, since they belong to ${whose(stack, state)}: ${names.map(({ name }) => name).join(", ")}. ` +
-        `\`npm stop -- --stack ${stack} --yes --volumes --state ${state.identity ?? unidentified}\` deletes them.`,
+        `${ownCommand("stop", `--stack ${stack} --yes --volumes --state ${state.identity ?? unidentified}`)} deletes them.`,
     );
   }
   return 0;
@@ -132,7 +133,7 @@ async function checkVolumes(target: Stack, owner: Owner): Promise<void> {
       `The engine has ${conflicting.map((name) => `a volume named ${name}`).join(" and ")} that does not belong to stack ` +
         `${stack}. Nothing was removed, since Pulumi would remove that volume as well. Remove it yourself, ` +
         `\`docker volume rm ${conflicting.join(" ")}\`, or keep the data, ` +
-        `\`npm run pulumi -- config set --stack ${stack} retainData true\`; then run this command again.`,
+        `${ownCommand("pulumi", `config set --stack ${stack} retainData true`)}; then run this command again.`,
     );
   }
   // The state does not know that these are kept: it was brought up by a version that removed the volumes of apps, or
@@ -227,7 +228,7 @@ export async function removeLost(
     );
   }
   const unconfirmed = states.filter((state) => !mayRemove(state, env, namedStates));
-  const command = `npm stop -- --stack ${stack} --yes${removesAppData ? " --volumes" : ""}`;
+  const command = scriptLine("stop", `--stack ${stack} --yes${removesAppData ? " --volumes" : ""}`);
   const nonInteractiveError = `Nothing was removed. \`${command}\` removes all of it.`;
   const isConfirmed = await (unconfirmed.length === 0
     ? askAtTerminal(summary, "Remove all of it?", nonInteractiveError, { isSure: yes })

@@ -1,4 +1,5 @@
 /** The preflight checks of `npm stop`. */
+import { ownCommand } from "../../lib/host/advice.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import { blockingContainerErrors } from "../../lib/cluster/containers/guests.ts";
 import type { DockerObjects } from "../../lib/cluster/observe/leftovers.ts";
@@ -45,8 +46,8 @@ export function refuseProtected({ stack, settings, resources }: Stack): void {
   const isRecorded = resources.some(({ protect = false }) => protect);
   if (!isRecorded && !(isSet && readRecordedState(resources).hasResources)) return;
   const steps = [
-    ...(isSet ? [`\`npm run pulumi -- config set --stack ${stack} protect false\``] : []),
-    `\`npm start -- --stack ${stack}\``,
+    ...(isSet ? [`${ownCommand("pulumi", `config set --stack ${stack} protect false`)}`] : []),
+    `${ownCommand("start", `--stack ${stack}`)}`,
   ];
   throw new UserError(
     `Stack ${stack} is protected, and nothing was removed. To remove it, run ${steps.join(", ")}, and then this ` +
@@ -71,7 +72,7 @@ export async function refuseOtherEngine(target: Stack, isSure: boolean): Promise
   if (engineHost.host !== currentHost) {
     throw new UserError(
       `Stack ${stack} is on the engine ${engineHost.host}, but this command uses ${currentHost}, and nothing was removed. ` +
-        "Name the stack's engine as for the `npm start` that brought it up, by DOCKER_HOST, a docker context or the " +
+        `Name the stack's engine as for the ${ownCommand("start")} that brought it up, by DOCKER_HOST, a docker context or the ` +
         "setting dockerHost, and run this command again.",
     );
   }

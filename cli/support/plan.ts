@@ -7,8 +7,10 @@ import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
 import { hashBuild } from "../../lib/docker/images/buildContext.ts";
+import { ownCommand } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { parseJson } from "../../lib/host/json.ts";
+import { isInstalled, ownPath } from "../../lib/host/packageFolder.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
 import { planVariable } from "../../lib/host/pulumiCommand.ts";
 import { proposedChange } from "../../lib/review/preview.ts";
@@ -57,7 +59,7 @@ export async function checkPlan(file: string, current: PlanOrigin): Promise<void
   const text = await readFile(file, "utf8").catch((error: unknown) => {
     throw new UserError(
       `--plan is "${file}", which cannot be read: ${(error as Error).message}; ` +
-        `to save a plan, type \`npm run preview -- --stack ${current.stack} --save-plan ${file}\`.`,
+        `to save a plan, type ${ownCommand("preview", `--stack ${current.stack} --save-plan ${file}`)}.`,
     );
   });
   const plan = parseJson(text) as { readonly [originKey]?: PlanOrigin } | null | undefined;
@@ -71,7 +73,7 @@ export async function checkPlan(file: string, current: PlanOrigin): Promise<void
 
 /** How to save a new plan, as the end of a sentence. */
 function previewAgainHint(stack: string, file: string): string {
-  return `preview again: \`npm run preview -- --stack ${stack} --save-plan ${file}\`.`;
+  return `preview again: ${ownCommand("preview", `--stack ${stack} --save-plan ${file}`)}.`;
 }
 
 // The origin of a saved plan. Pulumi compares the operations and inputs of an `up` with the plan, but not the initial
@@ -85,9 +87,13 @@ interface PlanOrigin {
   readonly state: string;
 }
 
-/** What the Pulumi program consists of. */
-const folders = ["components", "docker", "lib", "programs"];
-const files = ["index.ts", "package-lock.json", "Pulumi.yaml"];
+/** What the Pulumi program consists of. The version of an installed package stands for its code. */
+const folders = isInstalled ? [] : ["components", "docker", "lib", "programs"];
+const files = [
+  isInstalled ? ownPath("package.json") : "index.ts",
+  "package-lock.json",
+  "Pulumi.yaml",
+];
 
 export function originOf({ stack, resources }: Stack): PlanOrigin {
   const contents = [...files, configFile(stack)].map((file) =>
@@ -103,7 +109,7 @@ function hash(value: unknown): string {
 
 /** Why a plan cannot be applied now, as the first half of a sentence; undefined when it can. */
 export function mismatch(planned: PlanOrigin | undefined, current: PlanOrigin): string | undefined {
-  if (planned === undefined) return "is not a plan that `npm run preview` has saved";
+  if (planned === undefined) return `is not a plan that ${ownCommand("preview")} has saved`;
   if (planned.stack !== current.stack) return `is for stack ${planned.stack}`;
   if (planned.program !== current.program) return "was saved with another program or configuration";
   if (planned.state === current.state) return undefined;

@@ -3,8 +3,9 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, dirname } from "node:path";
 import { UserError } from "../../lib/host/errors.ts";
-import { isInstalled } from "../../lib/host/packageFolder.ts";
+import { isInstalled, ownPath } from "../../lib/host/packageFolder.ts";
 import { CommandError } from "../../lib/host/run.ts";
+import { isInOtherProgram } from "../../lib/host/usage.ts";
 import { violationsIn } from "../../lib/review/preview.ts";
 import { resolveUserPath } from "./stack/arguments.ts";
 import { withoutSalts } from "./stack/salt.ts";
@@ -47,15 +48,18 @@ function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/** The options that run the policies with the stack's policy configuration, or else the default configuration. */
+/** The options that run the policies with the stack's policy configuration, or else the default one. The project's own files come first. */
 export function policyFlags(stack: string): string[] {
-  const files = [stack, "default"].map((name) => `policy/config/${name}.json`);
+  const pack = isInstalled ? ownPath("dist/policy") : "policy";
+  const files = ["policy", pack].flatMap((folder) =>
+    [stack, "default"].map((name) => `${folder}/config/${name}.json`),
+  );
   const settings = files.find((file) => existsSync(file));
-  const flags = ["--policy-pack", "policy"];
+  const flags = ["--policy-pack", pack];
   return settings === undefined ? flags : [...flags, "--policy-pack-config", settings];
 }
 
-/** Runs `pulumi preview --json`. As an installed package, previews the program's selected stack. */
+/** Runs `pulumi preview --json`. In another program, previews the program's selected stack. */
 export function previewJson(
   { stack, env }: Pick<Stack, "stack" | "env">,
   ...options: readonly string[]
@@ -63,6 +67,6 @@ export function previewJson(
   const args = ["preview", "--json", ...options];
   // The preview inspects a Docker engine and a cluster, which may be slow.
   const limit = { timeout: 600_000 };
-  if (isInstalled) return runPulumi(args, env, limit);
+  if (isInOtherProgram()) return runPulumi(args, env, limit);
   return withoutSalts(() => runPulumi([...args, "--stack", stack], env, limit));
 }

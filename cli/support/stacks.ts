@@ -1,5 +1,7 @@
 /** Lists the stacks on a Docker engine, and destroys those whose TTL has expired. */
 import { existsSync } from "node:fs";
+import { ownCommand } from "../../lib/host/advice.ts";
+import { isInstalled, ownPath } from "../../lib/host/packageFolder.ts";
 import { agentFiles, readRunningAgent } from "../../lib/serf/process.ts";
 import {
   labelsOf,
@@ -189,7 +191,7 @@ export function planPruning(stacks: readonly ListedStack[]) {
     faults: from("unreadable").map(
       (stack) =>
         `${describeExpiry(stack)}. Its state cannot be read, so it is left alone; ` +
-        `\`npm stop -- --stack ${stack.name}\` says why.`,
+        `${ownCommand("stop", `--stack ${stack.name}`)} says why.`,
     ),
   };
 }
@@ -222,14 +224,15 @@ export async function prune(
   const isConfirmed = await askAtTerminal(
     lines.join("\n"),
     expired.length === 1 ? "Take it down?" : `Take all ${expired.length} down?`,
-    `Nothing was removed. \`npm run stacks -- --prune ${options.join(" ")}\` takes them down.`,
+    `Nothing was removed. ${ownCommand("stacks", `--prune ${options.join(" ")}`)} takes them down.`,
     { isSure },
   );
   if (!isConfirmed) return 1;
+  const stop = isInstalled ? [ownPath("dist/cli/installed.js"), "stop"] : ["cli/stop.ts"];
   const { failed, left } = await takeDown(
     expired.map(({ name }) => name),
     // Use a separate process, as the user would: each stack may use a different Docker engine.
-    (name) => foreground(process.execPath, ["cli/stop.ts", "--stack", name, ...options]),
+    (name) => foreground(process.execPath, [...stop, "--stack", name, ...options]),
   );
   if (left.length > 0) print(`Interrupted; these are left alone: ${left.join(", ")}.`);
   if (failed.length > 0) {

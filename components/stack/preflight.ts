@@ -19,7 +19,7 @@ import { clientError } from "../../lib/docker/client.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
 import { answerTime } from "../../lib/docker/inventory.ts";
 import { type NamedEngine, onEach, onEngine } from "../../lib/docker/scope.ts";
-import { byUsage } from "../../lib/host/advice.ts";
+import { byUsage, scriptLine } from "../../lib/host/advice.ts";
 import { printable } from "../../lib/host/printable.ts";
 import { dockerProviderType } from "../../lib/naming/resourceTypes.ts";
 import type { ImageBuilder } from "../../lib/serf/image.ts";
@@ -108,7 +108,7 @@ async function engineRemovalErrors(
     return [
       `engines has no ${name} any more, but ${host} does not answer, so what the stack has there cannot be removed ` +
         `(${(error as Error).message}); start that engine, or, if it is lost permanently, drop it from the state with ` +
-        `\`${byUsage("npm run pulumi --", "pulumi")} state delete --stack ${pulumi.getStack()} --yes --target-dependents ${provider}\`, and its node from ` +
+        `\`${byUsage(scriptLine("pulumi", "state"), "pulumi state")} delete --stack ${pulumi.getStack()} --yes --target-dependents ${provider}\`, and its node from ` +
         "the Swarm with `docker node rm --force`",
     ];
   }

@@ -1,15 +1,16 @@
 /**
- * The parts of messages that tell the reader what to type. The standalone program has a stack configuration and npm scripts. In a
- * program that has installed this package, a cluster has arguments instead.
+ * The parts of messages that tell the reader what to type. The standalone program has a stack configuration, and either
+ * npm scripts or `npx serf-cluster`. In another program, a cluster has arguments instead.
  */
 import { isInstalled } from "./packageFolder.ts";
+import { isInOtherProgram } from "./usage.ts";
 
 /** Names the stack of the running npm script, also for the processes that it starts. */
 export const commandStackVariable = "SERF_COMMAND_STACK";
 
 /** Chooses the wording for the standalone program, or for a program with `SerfCluster`. */
 export function byUsage(standalone: string, inProgram: string): string {
-  return isInstalled ? inProgram : standalone;
+  return isInOtherProgram() ? inProgram : standalone;
 }
 
 /** The deployment's name in a message, at the start of a sentence. */
@@ -19,10 +20,10 @@ export function stackTitle(name: string): string {
 
 /** A `pulumi config` command. After an npm script, Pulumi itself may not be on the `PATH`, and has no stack selected. */
 export function configCommand(verb: "set" | "rm", args: string): string {
-  const stack = isInstalled ? undefined : process.env[commandStackVariable];
+  const stack = isInOtherProgram() ? undefined : process.env[commandStackVariable];
   return stack === undefined
     ? `pulumi config ${verb} ${args}`
-    : `npm run pulumi -- config ${verb} --stack ${stack} ${args}`;
+    : scriptLine("pulumi", `config ${verb} --stack ${stack} ${args}`);
 }
 
 /** The command or argument that sets a value, in backticks. */
@@ -47,19 +48,23 @@ function pathOption(key: string): string {
   return key.includes(".") ? "--path " : "";
 }
 
-/** One of the commands available both as an npm script and through `npx`, with its arguments, in backticks. */
-export function ownCommand(line: string): string {
-  return `\`${byUsage("npm run", "npx serf-cluster")} ${line}\``;
+/** What the user types to run one of this project's commands: an npm script in a clone, otherwise through `npx`. */
+export function scriptLine(name: string, args?: string): string {
+  if (isInstalled) return ["npx serf-cluster", name, args].filter(Boolean).join(" ");
+  const script = ["start", "stop"].includes(name) ? `npm ${name}` : `npm run ${name}`;
+  return args === undefined ? script : `${script} -- ${args}`;
+}
+
+/** As {@link scriptLine}, in backticks. */
+export function ownCommand(name: string, args?: string): string {
+  return `\`${scriptLine(name, args)}\``;
 }
 
 /** @param stack omit it if the stack is clear from the context. */
 export function upCommand(stack?: string): string {
-  return byUsage(
-    `\`npm start${stack === undefined ? "" : ` -- --stack ${stack}`}\``,
-    "`pulumi up`",
-  );
+  return byUsage(ownCommand("start", stack && `--stack ${stack}`), "`pulumi up`");
 }
 
 export function destroyCommand(): string {
-  return byUsage("`npm stop`", "`pulumi destroy`");
+  return byUsage(ownCommand("stop"), "`pulumi destroy`");
 }

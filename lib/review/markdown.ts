@@ -1,4 +1,5 @@
 /** A review of a preview in Markdown, for a pull request or a terminal. */
+import { ownCommand } from "../host/advice.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
 import { codeBlock, inertLine } from "../host/inert.ts";
 import { onOneLine } from "../host/printable.ts";
@@ -74,7 +75,7 @@ export function failedReview(preview: Preview | undefined, output: string, stack
     `### Stack \`${stack}\``,
     "**The preview failed, so nothing is known of what an `up` would change.**",
     codeBlock(reason, "text"),
-    `Fix that, then run \`npm run preview -- --stack ${stack}\` to see the change.\n`,
+    `Fix that, then run ${ownCommand("preview", `--stack ${stack}`)} to see the change.\n`,
   ].join("\n\n");
 }
 

@@ -85,7 +85,7 @@ function isBuilt(
     if (!dependencies.includes(urn)) return false;
     if (type !== commandType) return type === registryImageType;
     // In the preview of a new stack the image labels are unknown, which makes the helper script's whole stdin unknown.
-    if (stdin === unknownValue) return String(create).endsWith("programs/imageBuild.ts");
+    if (stdin === unknownValue) return /[/ ]imageBuild(\.ts)?$/.test(String(create));
     const { image, context } = jsonIn(stdin);
     return image === inputs["name"] && typeof context === "string";
   });

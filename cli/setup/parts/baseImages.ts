@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { clientError } from "../../../lib/docker/client.ts";
 import { fallbackImages, imageNames } from "../../../lib/docker/images/fallbackImages.ts";
 import { UserError } from "../../../lib/host/errors.ts";
+import { packageFolder } from "../../../lib/host/packageFolder.ts";
 import { docker } from "../../../lib/host/run.ts";
 import { makeHaproxyImage, makeSerfBaseImages } from "../tools/debianImages.ts";
 import { during, say } from "../tools/progress.ts";
@@ -96,7 +97,7 @@ function imageProvider(
 
 /** The image that a Dockerfile pins for one of its arguments. */
 export function pinnedImage(context: string, argument: string): string {
-  const file = join(import.meta.dirname, "..", "..", "..", context, "Dockerfile");
+  const file = join(packageFolder, context, "Dockerfile");
   return new RegExp(`^ARG ${argument}=(\\S+)$`, "m").exec(readFileSync(file, "utf8"))![1]!;
 }
 

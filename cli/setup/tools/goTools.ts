@@ -8,13 +8,14 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { UserError } from "../../../lib/host/errors.ts";
+import { packageFolder } from "../../../lib/host/packageFolder.ts";
 import { installExecutables } from "./cache.ts";
 import type { Go } from "./goToolchain.ts";
 import { makeLeanModules } from "./leanModules.ts";
 import { during } from "./progress.ts";
 import { versions } from "./versions.ts";
 
-const sources = join(import.meta.dirname, "..", "go");
+const sources = join(packageFolder, "cli", "setup", "go");
 
 /** A hash of the sources and versions. Compiler flags are not included: they do not change what the tools do. */
 export function toolSourcesHash(): string {

@@ -4,7 +4,6 @@
  * here.
  */
 import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { copyFile, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
 import { UserError } from "../../../lib/host/errors.ts";
@@ -75,9 +74,11 @@ const modules: Readonly<Record<string, Readonly<Record<string, Changes | undefin
   },
 };
 
-/** A hash of the changes, which are all in this file. */
+/** A hash of the changes. It is the same in a clone and in the compiled package, so that both use one build. */
 export function leanModulesHash(): string {
-  const text = readFileSync(import.meta.filename);
+  const text = JSON.stringify(modules, (_, value: unknown) =>
+    value instanceof RegExp ? String(value) : (value ?? null),
+  );
   return createHash("sha256").update(text).digest("hex").slice(0, 12);
 }
 

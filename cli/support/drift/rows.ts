@@ -1,5 +1,6 @@
 /** The rows of `npm run drift`: compares a stack's state with what is found, and with its configuration. */
 import { basename } from "node:path";
+import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { configFile, groupConfig, keyringPath, tokenPath } from "../../../lib/serf/config.ts";
 import { keyringFile, sealedGeneration } from "../../../lib/serf/keyring.ts";
 import { jobRole, roleLabel } from "../../../lib/naming/labels.ts";
@@ -14,7 +15,6 @@ import {
   type DeclaredService,
 } from "../../../lib/cluster/swarm/members.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { CommandError } from "../../../lib/host/run.ts";
 import { offlineVariable } from "../../../lib/cluster/preflight/offline.ts";
 import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
@@ -213,7 +213,7 @@ export async function plannedChanges({ stack, env }: Stack, refreshFlags: readon
   );
   const { steps = [] } = JSON.parse(output) as Preview;
   return changesIn(
-    isInstalled ? ownSteps(steps, stack) : steps,
+    isInOtherProgram() ? ownSteps(steps, stack) : steps,
     isRefreshed ? "different on the engine, or in the state" : "as the last `up` left it",
   );
 }

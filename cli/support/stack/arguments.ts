@@ -2,11 +2,12 @@
 import { resolve } from "node:path";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
-import { commandStackVariable } from "../../../lib/host/advice.ts";
+import { commandStackVariable, scriptLine } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { print } from "../../../lib/host/printable.ts";
 import { formatTable } from "../../../lib/host/table.ts";
+import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { allowedStackNames, isStackName, project } from "../../../lib/naming/names.ts";
 import { main } from "../../setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "../../setup/npmOptions.ts";
@@ -65,7 +66,7 @@ export interface Arguments<Own = Options> {
 }
 
 const commonOptions: Options = {
-  ...(isInstalled
+  ...(isInOtherProgram()
     ? { cluster: { value: "NAME", help: "the cluster, for example app; default: the only one" } }
     : { stack: { value: "NAME", help: "the stack; default: PULUMI_STACK, or else dev" } }),
   help: { help: "prints this help" },
@@ -93,16 +94,15 @@ export function command<const Own extends Options>(
   return main(async () => {
     const options = optionsOf(line);
     const takeValues = options.map(({ name, value }) => [name, value !== undefined] as const);
-    if (!isInstalled)
-      await rejectOptionsConsumedByNpm(line.command, Object.fromEntries(takeValues));
+    await rejectOptionsConsumedByNpm(line.command, Object.fromEntries(takeValues));
     const parsed = parseCommandLine(line, process.argv.slice(2));
     if (parsed === "help") {
       print(help(line));
       return 0;
     }
     try {
-      const target = isInstalled
-        ? await loadInstalledCluster(
+      const target = isInOtherProgram()
+        ? await loadProgramCluster(
             await findCluster(parsed.isNamed ? parsed.stack : undefined),
             line,
           )
@@ -116,21 +116,21 @@ export function command<const Own extends Options>(
   }, line.failure);
 }
 
-/** An installed package has no stack settings, so only commands that read the state learn of multiple engines. */
-async function loadInstalledCluster(stack: string, line: CommandLine): Promise<CommandStack> {
+/** Another program has no stack settings, so only commands that read the state learn of multiple engines. */
+async function loadProgramCluster(stack: string, line: CommandLine): Promise<CommandStack> {
   const state = line.state === undefined ? noState : await readProgramState(stack);
   const engines = readRecordedState(state.resources).engineHosts;
   const settings = new StackSettings({
     [`${project}:engines`]: { value: JSON.stringify(engines) },
   });
   const target = { ...state, stack, env: process.env, settings };
-  const readAgain = () => loadInstalledCluster(stack, line);
+  const readAgain = () => loadProgramCluster(stack, line);
   return { ...target, withTools: () => Promise.resolve(target), readAgain };
 }
 
 async function loadProjectStack(stack: string, line: CommandLine): Promise<CommandStack> {
   process.env[commandStackVariable] = stack;
-  // Imported lazily, because an installed package does not include the setup.
+  // Imported lazily, because the commands of another program do not need the setup.
   const setup = await import("../../setup/toolchain.ts");
   const isLocal = line.bringsUp && !namesEngine(stack);
   const { env } = await (isLocal ? setup.pulumiToolsFirst() : setup.pulumiTools());
@@ -165,7 +165,7 @@ export function parseCommandLine<const Own extends Options>(
 
 /** The stack's name from the option, or else from `PULUMI_STACK`, as in Pulumi. */
 function stackOf(stackOption: string | undefined): Pick<Arguments, "stack" | "isNamed"> {
-  if (isInstalled) return { stack: stackOption ?? "", isNamed: stackOption !== undefined };
+  if (isInOtherProgram()) return { stack: stackOption ?? "", isNamed: stackOption !== undefined };
   const named = stackOption ?? (process.env["PULUMI_STACK"] || undefined);
   const stack = named ?? "dev";
   if (!isStackName(stack)) {
@@ -220,9 +220,7 @@ export function help(line: CommandLine): string {
     `  ${formatFlag(option)}`,
     option.help + (option.multiple ? "; may be repeated" : ""),
   ]);
-  const command = isInstalled
-    ? line.command.replace("npm run", "npx serf-cluster")
-    : `${line.command} --`;
+  const command = isInstalled ? scriptLine(line.command.split(" ").at(-1)!) : `${line.command} --`;
   const usage = [command, ...(line.positionals ?? []), "[OPTIONS]"].join(" ");
   return `Usage: ${usage}\n\n${line.purpose}\n\n${formatTable(options)}`;
 }

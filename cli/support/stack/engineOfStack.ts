@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
 import { project, namesOf } from "../../../lib/naming/names.ts";
 import { statesOf, whose } from "../../../lib/cluster/observe/leftovers.ts";
@@ -15,7 +16,6 @@ import { listContainers, listVolumes } from "../../../lib/docker/inventory.ts";
 import { onEngine } from "../../../lib/docker/scope.ts";
 import { backendName, isSameBackend } from "../../../lib/host/backend.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { tell } from "../../../lib/host/printable.ts";
 import { firstAnswer } from "../../../lib/host/run.ts";
 import { configFile, yamlText } from "../../../lib/host/projectFiles.ts";
@@ -79,7 +79,7 @@ export async function requireEngine(): Promise<void> {
 
 /** Warns on standard error if the displayed cluster belongs to somebody else's stack of the same name. */
 export async function warnIfForeignCluster({ stack, env }: Stack): Promise<void> {
-  if (isInstalled) return;
+  if (isInOtherProgram()) return;
   const { lease: ownershipRecord } = namesOf(project, stack);
   const [state] = statesOf((await listVolumes()).filter(({ name }) => name === ownershipRecord));
   if (state?.backend === undefined || isSameBackend(state.backend, backendName(env))) return;
@@ -87,10 +87,15 @@ export async function warnIfForeignCluster({ stack, env }: Stack): Promise<void>
 }
 
 /**
- * Ensures that events and queries, which trigger handlers, do not reach somebody else's stack of the same name. A
- * cluster created before states had identities is assumed to be the user's.
+ * Ensures that a command with effects does not reach somebody else's stack of the same name. A cluster created before
+ * states had identities is assumed to be the user's.
+ *
+ * @param outcome the beginning of the error message.
  */
-export async function requireOwnCluster(target: Stack): Promise<void> {
+export async function requireOwnCluster(
+  target: Stack,
+  outcome = "Nothing was sent",
+): Promise<void> {
   const { stack, fault: stateError } = target;
   // Without the state, the cluster's owner cannot be determined.
   if (stateError !== undefined) return;
@@ -101,7 +106,7 @@ export async function requireOwnCluster(target: Stack): Promise<void> {
   );
   if (foreign === undefined) return;
   throw new UserError(
-    `Nothing was sent: the cluster here is ${whose(stack, foreign)}, which is not the current state. Name your own ` +
+    `${outcome}: the cluster here is ${whose(stack, foreign)}, which is not the current state. Name your own ` +
       "stack with `--stack NAME`, or run this where that state is.",
   );
 }

@@ -1,4 +1,5 @@
 import { createInterface } from "node:readline/promises";
+import { ownCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { print } from "../../../lib/host/printable.ts";
 import { type Stack, stacksThatAreUp } from "./state.ts";
@@ -7,7 +8,7 @@ import { type Stack, stacksThatAreUp } from "./state.ts";
  * Asks the user to confirm the default stack when no stack was named and other stacks are up too.
  *
  * @param question for example `Destroy`; the stack's name follows.
- * @param command the command to suggest, without the stack.
+ * @param command the name of the command to suggest.
  * @param unchanged the message printed when the user declines.
  */
 export async function confirmDefaultStack(
@@ -21,7 +22,7 @@ export async function confirmDefaultStack(
   return await askAtTerminal(
     `You did not name a stack. Besides ${stack}, ${others.join(", ")} ${others.length === 1 ? "is" : "are"} up.`,
     `${question} ${stack}?`,
-    `${unchanged} Name the stack: \`${command} -- --stack ${stack}\`.`,
+    `${unchanged} Name the stack: ${ownCommand(command, `--stack ${stack}`)}.`,
     { unchanged },
   );
 }

@@ -5,8 +5,8 @@
  * clone's salt would lock out all others. Only a file with encrypted values needs it: for the state, Pulumi uses
  * the salt in the state (`PULUMI_FALLBACK_TO_STATE_SECRETS_MANAGER`).
  */
-import { existsSync, readFileSync } from "node:fs";
-import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { mkdir, readdir, realpath, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, type ScalarTag, type Tags } from "yaml";
@@ -85,11 +85,13 @@ async function restore(before: ConfigFiles): Promise<void> {
   }
 }
 
-/** Writes a file atomically, since another program may be reading it. */
+/** Writes a file atomically, since another program may be reading it. A symbolic link stays a link. */
 export async function replaceFile(file: string, text: string): Promise<void> {
-  const temporaryFile = `${file}.${process.pid}`;
-  await writeFile(temporaryFile, text);
-  await rename(temporaryFile, file);
+  const target = await realpath(file).catch(() => file);
+  const mode = statSync(target, { throwIfNoEntry: false })?.mode;
+  const temporaryFile = `${target}.${process.pid}`;
+  await writeFile(temporaryFile, text, { mode });
+  await rename(temporaryFile, target);
 }
 
 /** A file's text without a salt that it does not need; undefined if Pulumi created the file only for the salt. */

@@ -2,10 +2,10 @@
 import { isAppVolume } from "../../../lib/cluster/observe/leftovers.ts";
 import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
 import { readRecordedState, recordedOwner } from "../../../lib/cluster/state/recorded.ts";
-import { stackTitle, upCommand } from "../../../lib/host/advice.ts";
+import { ownCommand, scriptLine, stackTitle, upCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { isInstalled } from "../../../lib/host/packageFolder.ts";
 import { projectName } from "../../../lib/host/projectFiles.ts";
+import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { type Owner, projectLabel, stackLabel } from "../../../lib/naming/labels.ts";
 import { namePart, namesOf, project, volumesOn } from "../../../lib/naming/names.ts";
 import { type RecordedResource, volumeType } from "../../../lib/naming/resourceTypes.ts";
@@ -16,7 +16,7 @@ import { hasEmbeddedBackend, newestBackup, stateFile } from "./stateFiles.ts";
 
 /** The project whose clusters the commands work on, as the label `serf.project` has it. */
 export function currentProject(): string {
-  return isInstalled ? namePart(projectName()) : project;
+  return isInOtherProgram() ? namePart(projectName()) : project;
 }
 
 /** A stack's state in the backend. */
@@ -97,12 +97,12 @@ async function explainStateError(
     ...(advice === undefined ? [] : [`  - ${advice}`]),
     ...(isEmbedded
       ? [
-          `  - to start over: npm stop -- --stack ${stack} --yes`,
+          `  - to start over: ${scriptLine("stop", `--stack ${stack} --yes`)}`,
           "    removes everything with the stack's labels, and moves the state away",
         ]
       : [
-          `  - if that is lost permanently: npm run pulumi -- stack rm --force --preserve-config --stack ${stack}`,
-          `    forgets the state; after that npm stop -- --stack ${stack} removes what the stack has`,
+          `  - if that is lost permanently: ${scriptLine("pulumi", `stack rm --force --preserve-config --stack ${stack}`)}`,
+          `    forgets the state; after that ${scriptLine("stop", `--stack ${stack}`)} removes what the stack has`,
         ]),
   ].join("\n");
 }
@@ -152,8 +152,8 @@ export function refuseUnusable({ stack, resources, fault: stateError }: Stack): 
   if (previousName === stack) return;
   throw new UserError(
     `Stack ${stack} was called ${previousName} when it was brought up, and its resources still have that name. ` +
-      `Rename it back: \`npm run pulumi -- stack rename ${previousName} --stack ${stack}\`. Or recreate it: ` +
-      `\`npm stop -- --stack ${stack}\`, then \`npm start -- --stack ${stack}\`.`,
+      `Rename it back: ${ownCommand("pulumi", `stack rename ${previousName} --stack ${stack}`)}. Or recreate it: ` +
+      `${ownCommand("stop", `--stack ${stack}`)}, then ${ownCommand("start", `--stack ${stack}`)}.`,
   );
 }
 

@@ -59,7 +59,7 @@ export function jobNotes(job: JobStatus): string[] {
   const notes: string[] = [];
   if (missed !== undefined) {
     notes.push(
-      `${group} did not run at ${minuteOf(missed)}; ${ownCommand(`shell -- ${scheduler} run ${group}`)} runs it now.`,
+      `${group} did not run at ${minuteOf(missed)}; ${ownCommand("shell", `${scheduler} run ${group}`)} runs it now.`,
     );
   }
   const failure = lastFailureOf(job);
@@ -67,7 +67,7 @@ export function jobNotes(job: JobStatus): string[] {
     const outcome = failure.timedOut
       ? "was stopped by runTimeout"
       : `ended with exit code ${failure.exitCode}`;
-    notes.push(`The last run of ${group} ${outcome}; ${ownCommand(`logs -- ${group}`)} shows why.`);
+    notes.push(`The last run of ${group} ${outcome}; ${ownCommand("logs", `${group}`)} shows why.`);
   }
   return notes;
 }

@@ -6,7 +6,7 @@ import {
 } from "../../../lib/apps/servers.ts";
 import { ownCommand, stackTitle, upCommand } from "../../../lib/host/advice.ts";
 import { formatTable } from "../../../lib/host/table.ts";
-import type { RestartedInstance } from "../drift/health.ts";
+import type { RestartedInstance, UnhealthyInstance } from "../drift/health.ts";
 import type { DriftRow } from "../drift/rows.ts";
 import { jobNotes, jobRows, type JobStatus } from "./jobs.ts";
 import { groupRows, type GroupStatus, type MemberStatus } from "./members.ts";
@@ -21,6 +21,8 @@ export interface Status {
   readonly schedulerErrors?: readonly string[];
   /** The instances that Docker has restarted. Default: none. */
   readonly restarted?: readonly RestartedInstance[];
+  /** The instances that fail their health command. Default: none. */
+  readonly unhealthy?: readonly UnhealthyInstance[];
   /** The groups whose release is in progress or was killed. Default: none. */
   readonly unfinished?: readonly string[] | undefined;
   /** The balancers that run, but in which HAProxy does not answer. Default: none. */
@@ -73,7 +75,7 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   for (const balancer of status.silent ?? []) {
     addNote(
       `${balancer} runs, but HAProxy does not answer in it, and so clients get no answer either; ` +
-        `${ownCommand("logs -- balancer")} shows why.`,
+        `${ownCommand("logs", "balancer")} shows why.`,
     );
   }
   if (connections && connections.open >= connections.most) {
@@ -96,8 +98,11 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   for (const { member, restarts, isCrashLooping } of status.restarted ?? []) {
     if (!isCrashLooping) continue;
     addNote(
-      `The app of ${member} has just exited, and is at restart number ${restarts}; ${ownCommand(`logs -- ${member}`)} shows why.`,
+      `The app of ${member} has just exited, and is at restart number ${restarts}; ${ownCommand("logs", `${member}`)} shows why.`,
     );
+  }
+  for (const { member, failure } of status.unhealthy ?? []) {
+    addNote(`The app of ${member} is unhealthy: it ${failure}.`);
   }
   for (const text of [...(status.schedulerErrors ?? []), ...jobs.flatMap(jobNotes)]) addNote(text);
   if (waiting.length > 0) {

@@ -1,6 +1,6 @@
 /** Decides which members are alive, for convergence, rolling changes, drift and the tests. */
 import { isDeepStrictEqual } from "node:util";
-import { byUsage } from "../../host/advice.ts";
+import { byUsage, ownCommand } from "../../host/advice.ts";
 import { onOneLine, tell } from "../../host/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { gossipEndpoint, withoutGuests } from "../../serf/config.ts";
@@ -151,6 +151,6 @@ export function adviceOnUnexpected(differences: readonly Difference[]): string {
   );
   return (
     `\n${[...descriptions].join(", ")}: not part of this stack, and not a container on its network. Stop that agent on its ` +
-    `host, and run \`up\` again. It knows the gossip key, so then ${byUsage("run `npm run rotate-key`", "change `keyRotation`")} to replace the key.`
+    `host, and run \`up\` again. It knows the gossip key, so then ${byUsage(`run ${ownCommand("rotate-key")}`, "change `keyRotation`")} to replace the key.`
   );
 }

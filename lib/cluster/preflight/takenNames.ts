@@ -1,5 +1,5 @@
 import type { FoundNetwork, Inventory, SameNameObjects } from "../../docker/found.ts";
-import { assignment, byUsage, destroyCommand } from "../../host/advice.ts";
+import { assignment, byUsage, destroyCommand, ownCommand } from "../../host/advice.ts";
 import { wayToShare } from "../../host/backend.ts";
 import { type Labels, type Owner, owns, stackLabel, stateLabel } from "../../naming/labels.ts";
 import { joinerNames } from "../../settings/groups.ts";
@@ -90,8 +90,8 @@ export function otherStateErrors(
         state.backend === undefined ? "" : `to work on that one, ${wayToShare(state.backend)}; or `;
       const found = `the engine has ${whose(stack, state)}, which is not the current state`;
       return byUsage(
-        `${found}; ${sharingAdvice}give yours another name, \`npm start -- --stack NAME\`, or, if that state is lost, remove what it ` +
-          `has here with \`npm stop -- --stack ${stack}\``,
+        `${found}; ${sharingAdvice}give yours another name, ${ownCommand("start", "--stack NAME")}, or, if that state is lost, remove what it ` +
+          `has here with ${ownCommand("stop", `--stack ${stack}`)}`,
         `${found}: perhaps it is a stack or a cluster whose name differs from yours only in signs such as _ and -; ${sharingAdvice}give ` +
           "yours another name, or, if that state is lost, remove what it has here by hand",
       );

@@ -5,7 +5,8 @@ import { docker } from "../../../lib/host/run.ts";
 import { pack, programFor } from "../support/installedProgram.ts";
 import { temporaryFolder } from "../support/stack.ts";
 
-const largestPackage = 410_000;
+/** In bytes. A third of it is the list of Go modules from which setup can build Pulumi. */
+const largestPackage = 800_000;
 const port = 18_088;
 
 const folder = temporaryFolder();

@@ -1,5 +1,8 @@
+import { readFileSync, readlinkSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
-import { unsalted } from "../../../../../cli/support/stack/salt.ts";
+import { replaceFile, unsalted } from "../../../../../cli/support/stack/salt.ts";
+import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 const salt = "encryptionsalt: v1:abc:v1:def:ghi==\n";
 
@@ -60,4 +63,15 @@ test("files without a salt, and files that cannot be parsed, are not changed", (
   expect(unsalted(undefined, "config: {}\n")).toBe("config: {}\n");
   const broken = `config: {\n${salt}`;
   expect(unsalted("config: {}\n", broken)).toBe(broken);
+});
+
+test("a file that is a symbolic link stays one, and its target keeps its permissions", async () => {
+  const folder = temporaryFolder();
+  const [link, target] = [join(folder, "Pulumi.dev.yaml"), join(folder, "shared.yaml")];
+  writeFileSync(target, "old", { mode: 0o600 });
+  symlinkSync("shared.yaml", link);
+  await replaceFile(link, "new");
+  expect(readlinkSync(link)).toBe("shared.yaml");
+  expect(readFileSync(target, "utf8")).toBe("new");
+  expect(statSync(target).mode & 0o777).toBe(0o600);
 });

@@ -1,0 +1,53 @@
+/** `npx serf-cluster init`: makes the current folder a Pulumi project that deploys with this package. */
+import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { createRequire } from "node:module";
+import { resolve } from "node:path";
+import { ownCommand } from "../lib/host/advice.ts";
+import { UserError } from "../lib/host/errors.ts";
+import { print } from "../lib/host/printable.ts";
+import { main } from "./setup/main.ts";
+import { addIgnoreRules, projectFiles } from "./support/newProject.ts";
+
+const usage = `Usage: npx serf-cluster init
+
+Writes a Pulumi project and the file of its stack dev into the current folder.`;
+
+await main(async () => {
+  const [argument] = process.argv.slice(2);
+  if (argument === "--help") {
+    print(usage);
+    return 0;
+  }
+  if (argument !== undefined) {
+    throw new UserError(`Unexpected argument "${argument}". Allowed is --help.`);
+  }
+  const files = projectFiles();
+  const existing = Object.keys(files).find((file) => existsSync(file));
+  if (existing !== undefined) {
+    throw new UserError(
+      `${existing} exists already, so nothing was written; run this in a folder without a Pulumi project.`,
+    );
+  }
+  requireLocalPackage();
+  for (const [file, text] of Object.entries(files)) await writeFile(file, text, { flag: "wx" });
+  print(`Wrote ${Object.keys(files).join(", ")}. Commit these files.`);
+  for (const [file, rules] of await addIgnoreRules())
+    print(`Added to ${file}: ${rules.join(", ")}.`);
+  print(
+    `\nDescribe your site in Pulumi.dev.yaml, or convert a Compose file with ${ownCommand("import", "compose.yaml")}. ` +
+      `Then run ${ownCommand("start")}.`,
+  );
+  return 0;
+});
+
+/** npx also runs a package that it has only downloaded, where Pulumi would not find it. */
+function requireLocalPackage(): void {
+  try {
+    createRequire(resolve("index.js")).resolve("serf-cluster/stack");
+  } catch {
+    throw new UserError(
+      "serf-cluster is not installed in this folder, so nothing was written; install it with `npm install` first.",
+    );
+  }
+}

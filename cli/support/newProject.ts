@@ -1,0 +1,67 @@
+/** The files of a project in a site's own repository. */
+import { existsSync, readdirSync } from "node:fs";
+import { appendFile, readFile } from "node:fs/promises";
+import { readText } from "../../lib/host/localFiles.ts";
+import { ownFolder } from "../../lib/host/projectFiles.ts";
+import { entryFile } from "../../lib/host/usage.ts";
+import { project } from "../../lib/naming/names.ts";
+
+/** The contents by file name. The settings are not declared, so that the files stay valid when the package is updated. */
+export function projectFiles(): Readonly<Record<string, string>> {
+  return {
+    "Pulumi.yaml": `name: ${project}
+description: A site on a Serf cluster of Docker containers
+runtime:
+  name: nodejs
+  options:
+    typescript: false
+    nodeargs: --import=serf-cluster/preload
+main: ${entryFile}
+`,
+    [entryFile]: `// The Pulumi program. Its settings are in Pulumi.STACK.yaml.
+export * from "serf-cluster/stack";
+`,
+    "Pulumi.dev.yaml": starterStack(),
+  };
+}
+
+/** A stack that runs the repository's Dockerfile, or else nginx. */
+export function starterStack(): string {
+  const dockerfile = readText("Dockerfile");
+  const exposed = [...(dockerfile ?? "").matchAll(/^\s*EXPOSE\s+(\d+)/gim)].at(-1)?.[1];
+  return `config:
+  serf:groups:
+    web:
+      count: 1
+      app:
+        ${dockerfile === undefined ? "image: nginx:1.29" : "build: ."}
+        port: ${exposed ?? 80} # the port on which the app listens
+        check: / # answers when the app can take requests
+  serf:balancer:
+    port: 8080
+`;
+}
+
+/** What changes with a deployment or a commit. In a build context it would cause a new image each time. */
+const notInImages = [ownFolder, "Pulumi.*", "node_modules", ".git"];
+
+/** Keeps the state out of git and out of images. Returns the added rules by file. */
+export async function addIgnoreRules(): Promise<Map<string, string[]>> {
+  // BuildKit prefers a Dockerfile's own ignore file.
+  const perDockerfile = readdirSync(".").filter((name) => /.\.dockerignore$/.test(name));
+  const wanted = [
+    [".gitignore", [ownFolder, "node_modules"]] as const,
+    ...[".dockerignore", ...perDockerfile].map((file) => [file, notInImages] as const),
+  ];
+  const added = new Map<string, string[]>();
+  for (const [file, rules] of wanted) {
+    const text = existsSync(file) ? await readFile(file, "utf8") : "";
+    const present = text.split("\n").map((line) => line.trim().replace(/^\/|\/$/g, ""));
+    const missing = rules.filter((rule) => !present.includes(rule));
+    if (missing.length === 0) continue;
+    const separator = text === "" || text.endsWith("\n") ? "" : "\n";
+    await appendFile(file, `${separator}${missing.join("\n")}\n`);
+    added.set(file, missing);
+  }
+  return added;
+}
