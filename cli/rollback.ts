@@ -1,117 +1,150 @@
-/** `npm run rollback`: restores the previous images of the apps. */
-import { recordedApps } from "../lib/apps/recorded.ts";
-import { awaitRunningRelease } from "../lib/apps/releaseLock.ts";
-import { latestRecord } from "../lib/apps/releaseRecord.ts";
+/** `npm run rollback`: restores previous images of the apps. */
 import {
-  previousVersion,
-  reconfiguredGroups,
+  changedImages,
+  groupsWithData,
+  imagesOfJobs,
+  previousImages,
   rollbackVariable,
-  type Version,
-} from "../lib/apps/versions.ts";
-import { readRecordedState } from "../lib/cluster/state/recorded.ts";
-import type { FoundContainer } from "../lib/docker/found.ts";
-import { findImage } from "../lib/docker/images/pull.ts";
-import { listOwnContainers } from "../lib/docker/inventory.ts";
-import { onEach, onEngine } from "../lib/docker/scope.ts";
+} from "../lib/apps/rollback.ts";
+import { reconfiguredGroups, type Version } from "../lib/apps/versions.ts";
+import { upCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
+import { configFile } from "../lib/host/projectFiles.ts";
 import { formatTable } from "../lib/host/table.ts";
-import { groupLabel } from "../lib/naming/labels.ts";
+import {
+  imageChangeRows,
+  type History,
+  readHistory,
+  refuseMissingImages,
+  versionRows,
+} from "./support/rollback/history.ts";
+import { preparePins } from "./support/rollback/pins.ts";
 import { command } from "./support/stack/arguments.ts";
 import { confirmDefaultStack } from "./support/stack/question.ts";
 import { recover } from "./support/stack/recovery.ts";
-import { ownerOf } from "./support/stack/state.ts";
+import type { Stack } from "./support/stack/state.ts";
 import { bringUp } from "./support/up.ts";
 
 const commandLine = {
   command: "npm run rollback",
   purpose:
-    "Gives the apps the images that they had before the last release which changed one. All else is as configured now. " +
-    "Another rollback takes it back.",
-  options: { older: { help: "goes back although the last release has changed only settings" } },
+    "Gives the named apps their previous images; by default all apps that have no volumes of their own. Jobs with the same " +
+    "image or build go along. All other settings stay as configured. A second rollback undoes the first.",
+  positionals: ["[APP...]"],
+  options: {
+    list: { help: "lists the kept versions, and changes nothing" },
+    to: {
+      value: "VERSION",
+      help: "the number of a kept version; default: the last one with another image",
+    },
+    write: {
+      help: "also writes the images into the stack's file, so that the next start keeps them",
+    },
+    older: { help: "goes back although the last release has changed only settings" },
+  },
   state: "usable",
   bringsUp: true,
 } as const;
 
-await command(commandLine, async ({ isNamed, options, ...commandStackVariable }) => {
-  const { stack } = commandStackVariable;
-  const { hasServices, resources } = readRecordedState(commandStackVariable.resources);
-  const { releaseRecord } = recordedApps(resources);
-  if (hasServices) {
-    throw new UserError(
-      `Stack ${stack} has swarm: services, where each app is released by itself, so there is no previous version of all. Set ` +
-        "the previous image, or restore the folder, and run `npm start`.",
-    );
+await command(commandLine, async ({ isNamed, positionals: named, options, ...invocation }) => {
+  const { stack } = invocation;
+  const { target, history } = await readHistory(invocation);
+  if (options.list) {
+    print(formatTable(versionRows(history.versions)));
+    return 0;
   }
-  const target = await commandStackVariable.withTools();
-  const { labels } = ownerOf(target);
-  await awaitRunningRelease(labels);
-  const containers = (
-    await onEach(target.settings.engines, () => listOwnContainers(labels))
-  ).flat();
-  const { versions } = await latestRecord(releaseRecord, containers);
-  const previous = previousVersion(versions);
-  if (previous === undefined) {
-    throw new UserError(
-      `Stack ${stack} has no previous version: no release has changed an image of its apps yet.`,
-    );
-  }
-  const current = versions[0]!;
-  const reconfigured = reconfiguredGroups(current, containers);
-  if (reconfigured.length > 0 && !options.older) {
+  const current = history.versions[0]!;
+  const { restored, spared } = chooseImages(target, history, named, options.to);
+  const reconfigured = reconfiguredGroups(current, history.containers).filter(
+    (group) => named.length === 0 || named.includes(group),
+  );
+  if (reconfigured.length > 0 && !options.older && options.to === undefined) {
     throw new UserError(
       `The settings of ${reconfigured.join(", ")} have changed since the last release that changed an image, and a rollback ` +
-        "restores only images. Restore the settings, and run `npm start`. To go back to the older images with the present " +
+        `restores only images. Restore the settings, and run ${upCommand()}. To go back to the older images with the present ` +
         "settings, add --older.",
     );
   }
-  await refuseMissingImages(current, previous, containers);
-  print(`Stack ${stack} rolls back to the previous version of its apps:\n`);
-  print(formatTable([["APP", "NOW", "PREVIOUS"], ...imageChangeRows(current, previous)]));
-  print("\nAll other settings stay as they are configured now.\n");
+  await refuseMissingImages(restored, history);
+  const jobs = imagesOfJobs(target.settings.groups, restored);
+  const pins = options.write ? await preparePins(target, { ...restored, ...jobs }) : undefined;
+
+  print(`Stack ${stack} rolls back to a previous version of its apps:\n`);
+  print(formatTable([["APP", "NOW", "PREVIOUS"], ...imageChangeRows(current, restored)]));
+  print("");
+  for (const [job, { name }] of Object.entries(jobs)) print(`The job ${job} also gets ${name}.`);
+  if (spared.length > 0) print(sparedNote(spared));
+  print("All other settings stay as they are configured now.\n");
   const isConfirmed =
     isNamed ||
-    (await confirmDefaultStack(
-      commandStackVariable,
-      "Change",
-      "npm run rollback",
-      "Nothing was changed.",
-    ));
+    (await confirmDefaultStack(invocation, "Change", "rollback", "Nothing was changed."));
   if (!isConfirmed) return 1;
+
   await recover(target);
-  const code = await bringUp({ ...target, env: { ...target.env, [rollbackVariable]: "yes" } });
-  if (code !== 0) return code;
+  // The other apps keep the images that they run, even if the configuration already names newer ones.
+  const images = Object.entries({ ...current, ...restored, ...jobs }).filter(
+    ([group]) => !pins?.groups.includes(group),
+  );
+  const env = { ...target.env, [rollbackVariable]: JSON.stringify(Object.fromEntries(images)) };
+  await pins?.write();
+  const code = await bringUp({ ...target, env });
+  if (code !== 0) {
+    await pins?.undo();
+    return code;
+  }
   print(
-    "\nThe configuration still names the newer version, and the next `npm start` brings it back. To stay with this one, set " +
-      "the previous image, or restore the folder from which it was built.",
+    pins
+      ? `\n${configFile(stack)} now names these images; commit it. Its comments have the former settings.`
+      : `\nThe configuration still names the newer version, and the next ${upCommand()} brings it back. To stay with this one, ` +
+          "set the previous image, or restore the folder from which it was built. A rollback with --write does that for you.",
   );
   return 0;
 });
 
-/** An image that was built on the Docker engine cannot be pulled again from a registry. */
-async function refuseMissingImages(
-  current: Version,
-  previous: Version,
-  containers: readonly FoundContainer[],
-): Promise<void> {
-  for (const [group, { name, reference }] of Object.entries(previous)) {
-    const isRestored = (current[group]?.reference ?? reference) !== reference;
-    if (!isRestored || !reference.startsWith("sha256:")) continue;
-    const instance = containers.find(({ labels }) => labels[groupLabel] === group);
-    if ((await onEngine(instance?.engine, () => findImage(reference))) !== undefined) continue;
-    throw new UserError(
-      `The previous image of ${group}, ${name}, has been removed from the engine, for example by \`docker image prune\`. Restore ` +
-        "the folder from which it was built, and run `npm start`.",
-    );
+/** The images to restore, and the apps with data that would otherwise have been rolled back as well. */
+function chooseImages(
+  { stack, settings }: Stack,
+  { versions, containers }: History,
+  named: readonly string[],
+  to: string | undefined,
+): { readonly restored: Version; readonly spared: readonly string[] } {
+  const current = versions[0]!;
+  const all = Object.keys(current);
+  const unknown = named.find((group) => !all.includes(group));
+  if (unknown !== undefined) {
+    throw new UserError(`APP is "${unknown}", allowed are the released apps: ${all.join(", ")}.`);
   }
+  const aim = to === undefined ? undefined : keptVersion(versions, to);
+  const imagesOf = (groups: readonly string[]) =>
+    aim === undefined ? previousImages(versions, groups) : changedImages(current, aim, groups);
+  const withData = named.length > 0 ? [] : groupsWithData(settings.groups, containers);
+  const restored = imagesOf(
+    named.length > 0 ? named : all.filter((group) => !withData.includes(group)),
+  );
+  const spared = Object.keys(imagesOf(all)).filter((group) => withData.includes(group));
+  if (Object.keys(restored).length > 0) return { restored, spared };
+  if (spared.length > 0) throw new UserError(`Nothing was changed. ${sparedNote(spared)}`);
+  const apps = named.length > 0 ? named.join(", ") : "its apps";
+  throw new UserError(
+    to === undefined
+      ? `Stack ${stack} has no previous version: no release that is kept has changed an image of ${apps}.`
+      : `In version ${to} of stack ${stack}, ${apps} had the same images as now; --list shows them.`,
+  );
 }
 
-/** One row per app whose image changes, with the image names, or the references if a tag has moved. */
-function imageChangeRows(current: Version, previous: Version): string[][] {
-  return Object.entries(previous).flatMap(([group, to]) => {
-    const from = current[group];
-    if (from === undefined || from.reference === to.reference) return [];
-    const hasTagMoved = from.name === to.name;
-    return [[group, ...[from, to].map(({ name, reference }) => (hasTagMoved ? reference : name))]];
-  });
+function keptVersion(versions: readonly Version[], number: string): Version {
+  const version = /^[1-9]\d*$/.test(number) ? versions[Number(number)] : undefined;
+  if (version !== undefined) return version;
+  const allowed = versions.slice(1).map((_, index) => index + 1);
+  throw new UserError(
+    `--to is "${number}", allowed are the kept versions: ${allowed.join(", ") || "there is none"}.`,
+  );
+}
+
+function sparedNote(groups: readonly string[]): string {
+  return (
+    `An app with volumes keeps its image, since the previous version may not read its data: ${groups.join(", ")}. ` +
+    "Name such an app to roll it back."
+  );
 }

@@ -10,9 +10,8 @@ import { findDataLosses } from "../../lib/apps/plan/instanceData.ts";
 import type { DesiredApps } from "../../lib/apps/preflight.ts";
 import { recordedApps, type RecordedApps } from "../../lib/apps/recorded.ts";
 import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
-import { latestRecord, type ReleaseRecord } from "../../lib/apps/releaseRecord.ts";
+import { requestedRollback } from "../../lib/apps/rollback.ts";
 import type { ResolvedTag } from "../../lib/apps/tags.ts";
-import { previousVersion, rollbackVariable } from "../../lib/apps/versions.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import type { Agents } from "../../lib/cluster/plan/agents.ts";
 import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
@@ -63,8 +62,7 @@ class AppsLayer implements Layer<AppsPlan> {
   readonly #input: LayerInput;
   readonly #balancer: BalancerPlan | undefined;
   readonly #recordedApps: RecordedApps;
-  // Without a Docker engine, these two keep their values from the state.
-  #releaseRecord: ReleaseRecord;
+  // Without a Docker engine, the tags keep their values from the state.
   #tags: ReadonlyMap<string, ResolvedTag> = new Map();
 
   constructor(input: LayerInput, balancer: BalancerPlan | undefined) {
@@ -73,7 +71,6 @@ class AppsLayer implements Layer<AppsPlan> {
     this.#input = input;
     this.#balancer = balancer;
     this.#recordedApps = recordedApps(input.recorded.resources);
-    this.#releaseRecord = this.#recordedApps.releaseRecord;
   }
 
   findCapabilityErrors(agents: Agents): Promise<string[]> {
@@ -84,8 +81,7 @@ class AppsLayer implements Layer<AppsPlan> {
     return findConflicts(this.#wanted(agents), inventory);
   }
 
-  async reconcile(agents: Agents, { containers }: Inventory, mayChange: boolean): Promise<void> {
-    if (isRollback()) this.#releaseRecord = await latestRecord(this.#releaseRecord, containers);
+  async reconcile(agents: Agents, mayChange: boolean): Promise<void> {
     this.#tags = await refreshTags(this.#imageContext(), agents, mayChange);
   }
 
@@ -123,12 +119,8 @@ class AppsLayer implements Layer<AppsPlan> {
       nameOf,
       fallbacks,
       recordedApps: this.#recordedApps,
-      rollback: isRollback() ? previousVersion(this.#releaseRecord.versions) : undefined,
+      rollback: requestedRollback(),
       logins: cluster.logins ?? [],
     };
   }
-}
-
-function isRollback(): boolean {
-  return Boolean(process.env[rollbackVariable]);
 }

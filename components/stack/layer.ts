@@ -26,7 +26,7 @@ export interface Layer<Plan> {
   /** Lists what this docker client or this kind of engine cannot do for the layer. */
   findCapabilityErrors(agents: Agents): Promise<string[]>;
   /** The layer's part of `reconcile`. Unless `mayChange` is true, it only reads and reports. */
-  reconcile(agents: Agents, inventory: Inventory, mayChange: boolean): Promise<void>;
+  reconcile(agents: Agents, mayChange: boolean): Promise<void>;
   /** Lists what conflicts with the layer on the engines. */
   findConflicts(agents: Agents, inventory: Inventory): Promise<string[]>;
   /** @param observed undefined if the engines were not inspected. */

@@ -35,7 +35,7 @@ export async function reconcile(
   });
   const inventory = found.engines.length > 0 ? await restartStranded(cleaned, mayChange) : cleaned;
   if (cluster.mayHaveProcess) await stopUnrecordedAgent(wanted, mayChange);
-  await layer.reconcile(wanted.agents, inventory, mayChange);
+  await layer.reconcile(wanted.agents, mayChange);
   return inventory;
 }
 

@@ -89,20 +89,6 @@ export type Version = Readonly<Record<string, AppImage>>;
 /** How many previous versions keep their images. */
 const keptVersions = 2;
 
-/** Set for an `up` that rolls back to the previous version. */
-export const rollbackVariable = "SERF_ROLLBACK";
-
-/** The images that a rollback restores; undefined if no app has had another image. A new app keeps its image. */
-export function previousVersion([current = {}, ...earlier]: readonly Version[]):
-  Version | undefined {
-  const previous = earlier.find((version) =>
-    Object.entries(current).some(
-      ([group, { reference }]) => (version[group]?.reference ?? reference) !== reference,
-    ),
-  );
-  return previous && { ...current, ...previous };
-}
-
 /** The groups that run with other settings than when the site got this version. */
 export function reconfiguredGroups(
   version: Version,

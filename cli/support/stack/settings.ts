@@ -6,8 +6,11 @@ import { project } from "../../../lib/naming/names.ts";
 import type { NamedEngine } from "../../../lib/docker/scope.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { ownFolder, configFile } from "../../../lib/host/projectFiles.ts";
+import type { AppGroup } from "../../../lib/settings/apps/groups.ts";
+import { readGroups } from "../../../lib/settings/readGroups.ts";
 import { configuredEngines, SettingsError } from "../../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../../lib/settings/stackFile.ts";
+import { SettingsReader } from "../../../lib/settings/values/reader.ts";
 import { hasSalt, replaceFile } from "./salt.ts";
 import { failedWith, isNoStack, reasonIn, runPulumi } from "./stack.ts";
 
@@ -41,6 +44,11 @@ export class StackSettings {
   /** The engines of a stack that has several; empty if there is one. Those that are invalid are left out. */
   get engines(): readonly NamedEngine[] {
     return configuredEngines({ engines: this.value("engines") ?? "" });
+  }
+
+  /** The configured groups. An invalid setting has its default; the Pulumi program reports it. */
+  get groups(): readonly AppGroup[] {
+    return readGroups(new SettingsReader({ groups: this.value("groups") }), "groups");
   }
 
   /** Whether a switch is on. An invalid value counts as on, the safe side; the Pulumi program reports it. */

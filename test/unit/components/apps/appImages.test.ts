@@ -8,7 +8,7 @@ async function rollBack(group: string, others: object = {}) {
     [group]: { name: `site:${tag}`, reference: `site@sha256:${tag}`, isPulled: true },
   }));
   const record = JSON.stringify({ checks: {}, versions: [second, first] });
-  vi.stubEnv("SERF_ROLLBACK", "yes");
+  vi.stubEnv("SERF_ROLLBACK", JSON.stringify(first));
   const groups = JSON.stringify({ [group]: { count: 1, app: { image: "site:2" } }, ...others });
   const state = stateOf([[types.command, "release", { stdout: record }]]);
   const { declared } = await deploy({ config: { groups }, state });
@@ -36,7 +36,7 @@ test("an app whose image is that of the previous version stays declared as it is
     db,
     web: { name: `site:${tag}`, reference: `site@sha256:${tag}`, isPulled: true },
   }));
-  vi.stubEnv("SERF_ROLLBACK", "yes");
+  vi.stubEnv("SERF_ROLLBACK", JSON.stringify(versions[1]));
   const groups = JSON.stringify({
     web: { count: 1, app: { image: "site:2" } },
     db: { count: 1, app: { image: "db:18" } },

@@ -1,12 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { newerRecord, readRecord } from "../../../../lib/apps/releaseRecord.ts";
+import { previousImages } from "../../../../lib/apps/rollback.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
-import {
-  removedEngines,
-  previousVersion,
-  lastVersions,
-  reconfiguredGroups,
-} from "../../../../lib/apps/versions.ts";
+import { removedEngines, lastVersions, reconfiguredGroups } from "../../../../lib/apps/versions.ts";
 
 const image = (reference: string, isPulled = false) => ({
   name: "web:latest",
@@ -30,7 +26,7 @@ describe("the versions of a site", () => {
   test("are swapped in a rollback, so that the site can roll forward again", () => {
     const back = lastVersions(one, [two, one]);
     expect(back).toEqual([one, two]);
-    expect(previousVersion(back)).toEqual(two);
+    expect(previousImages(back, ["web"])).toEqual(two);
   });
 
   test("remember that the cluster pulled an image that the engine already had at the rollback", () => {
@@ -41,13 +37,14 @@ describe("the versions of a site", () => {
 
 test("a rollback skips apps that did not exist before", () => {
   const now = { web: image("2"), api: image("5") };
-  expect(previousVersion([now, one])).toEqual({ web: image("1"), api: image("5") });
-  expect(previousVersion([now])).toBeUndefined();
-  expect(previousVersion([])).toBeUndefined();
+  const groups = ["web", "api"];
+  expect(previousImages([now, one], groups)).toEqual(one);
+  expect(previousImages([now], groups)).toEqual({});
+  expect(previousImages([], groups)).toEqual({});
   // The release that added or removed an app did not change any image.
   const added = lastVersions(now, [{ web: image("2") }, one]);
   expect(added).toEqual([now, one]);
-  expect(previousVersion(lastVersions({ web: image("2") }, added))).toEqual(one);
+  expect(previousImages(lastVersions({ web: image("2") }, added), groups)).toEqual(one);
 });
 
 test("a release can read the output of a release that recorded no versions", () => {

@@ -1,0 +1,90 @@
+/** The versions of a stack's apps that a rollback can restore. */
+import { recordedApps } from "../../../lib/apps/recorded.ts";
+import { awaitRunningRelease } from "../../../lib/apps/releaseLock.ts";
+import { latestRecord } from "../../../lib/apps/releaseRecord.ts";
+import type { AppImage, Version } from "../../../lib/apps/versions.ts";
+import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
+import type { FoundContainer } from "../../../lib/docker/found.ts";
+import { findImage } from "../../../lib/docker/images/pull.ts";
+import { listOwnContainers } from "../../../lib/docker/inventory.ts";
+import { onEach, onEngine } from "../../../lib/docker/scope.ts";
+import { upCommand } from "../../../lib/host/advice.ts";
+import { UserError } from "../../../lib/host/errors.ts";
+import { groupLabel } from "../../../lib/naming/labels.ts";
+import type { CommandStack } from "../stack/arguments.ts";
+import { ownerOf, type Stack } from "../stack/state.ts";
+
+export interface History {
+  /** The newest first; there is at least one. */
+  readonly versions: readonly Version[];
+  /** All containers of the stack. */
+  readonly containers: readonly FoundContainer[];
+}
+
+/** Also returns the stack with its tools, which are needed to reach the engine. */
+export async function readHistory(
+  invocation: CommandStack,
+): Promise<{ readonly target: Stack; readonly history: History }> {
+  const { stack } = invocation;
+  const { hasServices, resources } = readRecordedState(invocation.resources);
+  if (hasServices) {
+    throw new UserError(
+      `Stack ${stack} has swarm: services, where each app is released by itself, so there is no previous version of all. Set ` +
+        `the previous image, or restore the folder, and run ${upCommand()}.`,
+    );
+  }
+  const target = await invocation.withTools();
+  const { labels } = ownerOf(target);
+  await awaitRunningRelease(labels);
+  const containers = (
+    await onEach(target.settings.engines, () => listOwnContainers(labels))
+  ).flat();
+  const { versions } = await latestRecord(recordedApps(resources).releaseRecord, containers);
+  if (versions.length === 0) {
+    throw new UserError(
+      `Stack ${stack} has no previous version: no release has changed an image of its apps yet.`,
+    );
+  }
+  return { target, history: { versions, containers } };
+}
+
+/** An image that was built on the Docker engine cannot be pulled again from a registry. */
+export async function refuseMissingImages(
+  restored: Version,
+  { containers }: History,
+): Promise<void> {
+  for (const [group, { name, reference }] of Object.entries(restored)) {
+    if (!reference.startsWith("sha256:")) continue;
+    const instance = containers.find(({ labels }) => labels[groupLabel] === group);
+    if ((await onEngine(instance?.engine, () => findImage(reference))) !== undefined) continue;
+    throw new UserError(
+      `The previous image of ${group}, ${name}, has been removed from the engine, for example by \`docker image prune\`. Restore ` +
+        `the folder from which it was built, and run ${upCommand()}.`,
+    );
+  }
+}
+
+/** A table with a row for each app of each version. */
+export function versionRows(versions: readonly Version[]): string[][] {
+  const rows = versions.flatMap((version, index) =>
+    Object.entries(version).map(([group, image]) => {
+      const others = versions.flatMap((other) => other[group] ?? []);
+      return [index === 0 ? "now" : String(index), group, displayName(image, others)];
+    }),
+  );
+  return [["VERSION", "APP", "IMAGE"], ...rows];
+}
+
+/** One row per restored app, with its current and its restored image. */
+export function imageChangeRows(current: Version, restored: Version): string[][] {
+  return Object.entries(restored).map(([group, to]) => {
+    const images = [current[group]!, to];
+    return [group, ...images.map((image) => displayName(image, images))];
+  });
+}
+
+/** An image's name, or its reference if the tag has moved between the images. */
+function displayName({ name, reference }: AppImage, others: readonly AppImage[]): string {
+  const hasTagMoved = others.some((other) => other.name === name && other.reference !== reference);
+  return hasTagMoved ? reference : name;
+}

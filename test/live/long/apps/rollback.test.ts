@@ -1,0 +1,69 @@
+import { beforeAll, expect, test } from "vitest";
+import { containersWith, fieldOf } from "../../support/project.ts";
+import { projectWith } from "../../support/stack.ts";
+import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
+
+// Rollbacks of single apps in a site with a database and a job. The tests run in order.
+
+const stack = "e2e-rollback";
+const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
+const site = new ScriptedStack(project, stack);
+const rollBack = (...args: string[]) => project.succeed("rollback", ...args, "--stack", stack);
+const refuse = (...args: string[]) => project.refuse("rollback", ...args, "--stack", stack);
+
+const apps = ["web", "api", "db"];
+
+async function release(version: number): Promise<void> {
+  for (const app of apps) site.writeImage(app, `ENV VERSION=${app}${version}`);
+  await site.start();
+}
+
+/** The versions of the apps, and that of the job's next run. */
+async function versions(): Promise<string> {
+  const [job] = await containersWith(stack, { role: "job" }, "--latest");
+  const running = await Promise.all(apps.map((app) => site.exec(app, "echo $VERSION")));
+  return [...running, /VERSION=(\w+)/.exec(await fieldOf(job!, "Config.Env"))![1]].join(" ");
+}
+
+beforeAll(async () => {
+  const group = (folder: string, app: object = { minUptime: 0 }) =>
+    scriptedGroup(idle, { build: `./${folder}`, ...app });
+  site.declare({
+    web: group("web"),
+    api: group("api"),
+    db: group("db", { minUptime: 0, volumes: { data: "/data" } }),
+    report: group("web", { schedule: "@yearly" }),
+  });
+  await release(1);
+  await release(2);
+});
+
+test("the kept versions are listed, and unknown apps and versions are refused", async () => {
+  expect(await rollBack("--list")).toMatch(
+    /^VERSION +APP +IMAGE\n(now +\w+ +serf-\S+\n){3}(1 +\w+ +serf-\S+\n){3}/m,
+  );
+  expect(await refuse("shop")).toContain(
+    'APP is "shop", allowed are the released apps: web, api, db.',
+  );
+  expect(await refuse("--to", "2")).toContain('--to is "2", allowed are the kept versions: 1.');
+});
+
+test("a rollback of all apps takes the job along, and leaves the database alone", async () => {
+  const db = await site.running("db");
+  expect(await rollBack()).toContain("An app with volumes keeps its image");
+  expect(await versions()).toBe("web1 api1 db2 web1");
+  expect(await site.running("db")).toEqual(db);
+});
+
+test("a database goes back if it is named, and the others stay as they run", async () => {
+  await rollBack("db", "--to", "2");
+  expect(await versions()).toMatch(/^web1 api1 db1 /);
+});
+
+test("with --write the next start does not bring the newer version back", async () => {
+  await site.start();
+  await rollBack("web", "--write");
+  expect(await versions()).toBe("web1 api2 db2 web1");
+  expect(project.read(`Pulumi.${stack}.yaml`)).toContain('rolled back from build: "./web"');
+  await project.expectNoChange(stack);
+});
