@@ -1,0 +1,64 @@
+/** `npm run restore`: fills the volumes of an app from a backup. */
+import { verifyArchive } from "../lib/apps/backup/archive.ts";
+import { restoreBackup } from "../lib/apps/backup/restore.ts";
+import { withReleaseLock } from "../lib/apps/releaseLock.ts";
+import { onEngine } from "../lib/docker/scope.ts";
+import { upCommand } from "../lib/host/advice.ts";
+import { backendName, currentUser } from "../lib/host/backend.ts";
+import { UserError } from "../lib/host/errors.ts";
+import { sizeOf } from "../lib/host/localFiles.ts";
+import { print } from "../lib/host/printable.ts";
+import { labelsOf, originLabels } from "../lib/naming/labels.ts";
+import { namesOf, project } from "../lib/naming/names.ts";
+import { interruptible } from "./support/interruptible.ts";
+import { command, resolveUserPath } from "./support/stack/arguments.ts";
+import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
+import { ownerOf } from "./support/stack/state.ts";
+
+const commandLine = {
+  command: "npm run restore",
+  purpose:
+    "Fills the volumes of an app from a backup, before the app starts. A volume that has data is never overwritten.",
+  positionals: ["APP", "FILE"],
+  state: "usable",
+} as const;
+
+await command(commandLine, async ({ positionals: [group = "", typed = ""], ...invocation }) => {
+  const { stack, settings } = invocation;
+  const file = resolveUserPath(typed);
+  if (typeof sizeOf(file) !== "number") {
+    throw new UserError(`FILE is "${typed}", but there is no such file; name a backup.`);
+  }
+  const manifest = await verifyArchive(file);
+  if (manifest.group !== group) {
+    throw new UserError(
+      `APP is "${group}", but ${typed} is a backup of ${manifest.group}; name that app, or another file.`,
+    );
+  }
+  if (settings.value("swarm") === "services") {
+    throw new UserError(
+      `Stack ${stack} has swarm: services, where apps have no volumes, so nothing was restored.`,
+    );
+  }
+  const engine = settings.engines.find(({ name }) => name === manifest.engine);
+  if (engine === undefined && settings.engines.length > 0) {
+    throw new UserError(
+      `${typed} was not taken on one of the engines of stack ${stack}, so it is not known where to restore it; restore it ` +
+        "into a stack with the engines that it came from, or with a single engine.",
+    );
+  }
+  const target = await invocation.withTools();
+  await requireOwnCluster(target, "Nothing was restored");
+  const owner = settings.value("owner") ?? currentUser();
+  const origin = originLabels({ owner, backend: backendName(target.env), ttl: undefined });
+  // Without a state's identity, like the volumes that an earlier state has left: the next `up` adopts them.
+  const labels = { ...labelsOf(project, stack), ...origin };
+  const { prefix } = namesOf(project, stack);
+  const restored = await withReleaseLock(ownerOf(target).labels, () =>
+    onEngine(engine, () =>
+      interruptible((signal) => restoreBackup(file, manifest, { prefix, labels }, signal)),
+    ),
+  );
+  print(`Restored ${restored.join(", ")}. ${upCommand(stack)} starts ${group} with this data.`);
+  return 0;
+});

@@ -1,0 +1,19 @@
+import { UserError } from "../../lib/host/errors.ts";
+
+const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+
+/** Turns Ctrl-C and similar signals into an abort signal, so that `work` can clean up before the process exits. */
+export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const interruption = new AbortController();
+  const abort = () => interruption.abort();
+  for (const signal of signals) process.on(signal, abort);
+  try {
+    return await work(interruption.signal);
+  } catch (error) {
+    throw (error as Error).name === "AbortError"
+      ? new UserError("Interrupted; nothing was written.")
+      : error;
+  } finally {
+    for (const signal of signals) process.off(signal, abort);
+  }
+}

@@ -1,0 +1,93 @@
+/** Writes the volumes of an app to a file, as they are at one moment. */
+import { createWriteStream } from "node:fs";
+import { link, rm } from "node:fs/promises";
+import { pipeline } from "node:stream/promises";
+import { createGzip } from "node:zlib";
+import { engine } from "../../docker/api.ts";
+import { putFiles } from "../../docker/archive.ts";
+import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
+import { inspect } from "../../docker/inventory.ts";
+import { jobRole, pathLabel, roleLabel, schedulerRole } from "../../naming/labels.ts";
+import { type Manifest, manifestFile, rootFolder, verifyArchive } from "./archive.ts";
+import { copy, withVolumes } from "./transfer.ts";
+
+export interface BackupSource {
+  readonly group: string;
+  /** The stack's prefix of names. */
+  readonly prefix: string;
+  /** All on the current engine. */
+  readonly volumes: readonly FoundVolume[];
+  /** The stack's containers on that engine. */
+  readonly containers: readonly FoundContainer[];
+}
+
+/** The file exists only once the backup is complete and verified, and is never overwritten. */
+export async function writeBackup(
+  source: BackupSource,
+  file: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { group, prefix, volumes } = source;
+  const shortName = (name: string) => name.slice(prefix.length + 1);
+  const manifest: Manifest = {
+    format: 1,
+    group,
+    engine: volumes[0]!.engine?.name,
+    volumes: volumes.map(({ name, labels }) => ({
+      name: shortName(name),
+      path: labels[pathLabel],
+    })),
+  };
+  const partial = `${file}.${process.pid}.partial`;
+  try {
+    await withVolumes(
+      new Map(volumes.map(({ name }) => [shortName(name), name])),
+      async (container) => {
+        await putFiles(container, "/", [
+          { path: manifestFile, content: Buffer.from(JSON.stringify(manifest)) },
+        ]);
+        await whilePaused(writersOf(source), () =>
+          copy([`${container}:/${rootFolder}`, "-"], ({ stdout }) => {
+            const output = createWriteStream(partial, { mode: 0o600, flush: true });
+            // The fastest level, since the app is paused meanwhile.
+            return pipeline(stdout, createGzip({ level: 1 }), output, { signal });
+          }),
+        );
+      },
+    );
+    await verifyArchive(partial);
+    await link(partial, file);
+  } finally {
+    await rm(partial, { force: true });
+  }
+}
+
+/** The running containers that have one of the volumes, and the scheduler if it could start a job that has one. */
+export function writersOf({ volumes, containers }: BackupSource): FoundContainer[] {
+  const users = containers.filter((container) =>
+    volumes.some(({ name }) => Object.values(container.volumes ?? {}).includes(name)),
+  );
+  const hasJob = users.some(({ labels }) => labels[roleLabel] === jobRole);
+  const schedulers = containers.filter(
+    ({ labels }) => hasJob && labels[roleLabel] === schedulerRole,
+  );
+  return [...schedulers, ...users].filter(({ state }) => state === "running");
+}
+
+async function whilePaused(
+  containers: readonly FoundContainer[],
+  work: () => Promise<void>,
+): Promise<void> {
+  try {
+    for (const { id } of containers)
+      await engine({ method: "POST", path: `/containers/${id}/pause` });
+    await work();
+  } finally {
+    await Promise.all(containers.map(({ id }) => unpause(id)));
+  }
+}
+
+async function unpause(container: string): Promise<void> {
+  if ((await inspect(container)).State.Status !== "paused") return;
+  await engine({ method: "POST", path: `/containers/${container}/unpause` });
+}
