@@ -1,4 +1,5 @@
 import { delimiter, dirname } from "node:path";
+import { shellQuote } from "../../lib/host/shellQuote.ts";
 
 /**
  * The lines that give a POSIX shell the tools, backend and passphrase of the npm scripts, for plain `pulumi`.
@@ -21,8 +22,4 @@ export function shellExports(env: NodeJS.ProcessEnv, originalEnv: NodeJS.Process
     `export PATH=${shellQuote(folders + delimiter)}"$PATH"`,
     ...changed.map(([name, value]) => `export ${name}=${shellQuote(value!)}`),
   ].join("\n");
-}
-
-function shellQuote(text: string): string {
-  return `'${text.replaceAll("'", `'\\''`)}'`;
 }

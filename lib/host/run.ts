@@ -24,18 +24,27 @@ export interface RunOptions {
 }
 
 /** Runs a program until it exits, and returns its standard output. Fails with a {@link CommandError}. */
-export function run(
+export async function run(
+  file: string,
+  args: readonly string[],
+  options?: RunOptions,
+): Promise<string> {
+  return (await runWithErrorOutput(file, args, options)).stdout;
+}
+
+/** As {@link run}, for a program whose warnings matter. */
+export function runWithErrorOutput(
   file: string,
   args: readonly string[],
   { timeout = 10_000, env = process.env, input }: RunOptions = {},
-): Promise<string> {
+): Promise<{ readonly stdout: string; readonly stderr: string }> {
   return new Promise((resolve, reject) => {
     const child = execFile(
       file,
       [...args],
       { timeout, env, killSignal: "SIGKILL", maxBuffer: 64 * 2 ** 20 },
       (error, stdout, stderr) => {
-        if (error === null) resolve(stdout);
+        if (error === null) resolve({ stdout, stderr });
         else reject(new CommandError([file, ...args].join(" "), stdout, stderr, error));
       },
     );

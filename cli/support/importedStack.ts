@@ -1,0 +1,99 @@
+/** Writes and validates the file of an imported stack. */
+import { mkdir, rm, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { Document, isScalar, parse, visit } from "yaml";
+import type { ImportedStack } from "../../lib/apps/compose/convert.ts";
+import { filesBelow, sizeOf } from "../../lib/host/localFiles.ts";
+import { configFile, ownFolder, readYaml } from "../../lib/host/projectFiles.ts";
+import { project } from "../../lib/naming/names.ts";
+import { buildContext } from "../../lib/serf/image.ts";
+import { findHandlers } from "../../lib/settings/handlers.ts";
+import { parseSettings, SettingsError } from "../../lib/settings/settings.ts";
+import { replaceFile, withoutSalts } from "./stack/salt.ts";
+import { createStack, runPulumi } from "./stack/stack.ts";
+import type { Stack } from "./stack/state.ts";
+
+/** The part of a stack's file that Pulumi writes: the encrypted secrets, and how they are encrypted. */
+interface EncryptedPart {
+  readonly config?: object;
+}
+
+export async function writeStackFile(
+  target: Stack,
+  { settings, secrets }: ImportedStack,
+): Promise<void> {
+  const encrypted = secrets.size === 0 ? {} : await encrypt(target, secrets);
+  const file = configFile(target.stack);
+  await mkdir(dirname(file), { recursive: true });
+  await replaceFile(file, stackFileText(settings, encrypted));
+}
+
+export function stackFileText(
+  settings: ImportedStack["settings"],
+  encrypted: EncryptedPart,
+): string {
+  const entries = Object.entries(settings).map(
+    ([key, value]) => [`${project}:${key}`, value] as const,
+  );
+  const content = { ...encrypted, config: { ...Object.fromEntries(entries), ...encrypted.config } };
+  // Pulumi reads YAML 1.1, in which words such as `yes` and `on` have to be quoted.
+  const document = new Document(content, { version: "1.1", aliasDuplicateObjects: false });
+  visit(document, {
+    Seq: (_, list) => {
+      list.flow = list.items.every(isScalar);
+    },
+    // Go's parser takes more spellings for numbers than the specification.
+    Scalar: (_, scalar) => {
+      if (typeof scalar.value === "string" && /^[-+.]?\d/.test(scalar.value))
+        scalar.type = "QUOTE_DOUBLE";
+    },
+  });
+  return document.toString({ directives: false, lineWidth: 0, flowCollectionPadding: false });
+}
+
+/** Lets Pulumi encrypt the secrets into a file of their own, so that the stack's file is written whole or not at all. */
+async function encrypt(
+  { stack, env, exists }: Stack,
+  secrets: ReadonlyMap<string, string>,
+): Promise<EncryptedPart> {
+  if (!exists) await createStack(stack, env);
+  const file = join(ownFolder, `import.${process.pid}.yaml`);
+  await writeFile(file, "");
+  try {
+    for (const [name, input] of secrets) {
+      const set = ["config", "set", "--secret", "--raw", "--path", `secrets["${name}"]`];
+      await withoutSalts(() =>
+        runPulumi([...set, "--config-file", file, "--stack", stack], env, { input }),
+      );
+    }
+    return parse(readYaml(file)) as EncryptedPart;
+  } finally {
+    await rm(file, { force: true });
+  }
+}
+
+/** The errors that a preview would report about the settings. */
+export function findErrors(stack: string, { settings, secrets }: ImportedStack): readonly string[] {
+  const all = { ...settings, secrets: Object.fromEntries(secrets) };
+  const values = Object.entries(all).map(([key, value]) => [key, JSON.stringify(value)] as const);
+  const handlerFiles = findHandlers(
+    join(buildContext, "handlers"),
+    undefined,
+    () => undefined,
+  ).files;
+  const facts = {
+    stack,
+    platform: process.platform,
+    handlerFiles,
+    sizeOf,
+    filesBelow,
+    isSecret: (key: string) => key === "secrets",
+  };
+  try {
+    parseSettings(Object.fromEntries(values), facts);
+    return [];
+  } catch (error) {
+    if (error instanceof SettingsError) return error.faults;
+    throw error;
+  }
+}

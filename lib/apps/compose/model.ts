@@ -1,0 +1,112 @@
+/** A Compose project as `docker compose config --format json` prints it: normalized, with absolute paths. */
+
+export interface ComposeProject {
+  readonly name: string;
+  readonly services?: Readonly<Record<string, ComposeService>>;
+  readonly volumes?: Readonly<Record<string, ComposeVolume | null>>;
+  readonly secrets?: Readonly<Record<string, ComposeSource>>;
+  readonly configs?: Readonly<Record<string, ComposeSource>>;
+}
+
+export interface ComposeVolume {
+  /** Its name on the engine. */
+  readonly name?: string;
+  readonly external?: boolean;
+  readonly driver?: string;
+  readonly driver_opts?: object;
+}
+
+/** Where the content of a secret or a config comes from. */
+export interface ComposeSource {
+  readonly file?: string;
+  readonly environment?: string;
+}
+
+/** The keys that the import reads. A service may have any others. */
+export interface ComposeService {
+  readonly [key: string]: unknown;
+  readonly image?: string;
+  readonly build?: ComposeBuild;
+  readonly entrypoint?: readonly string[] | null;
+  readonly command?: readonly string[] | null;
+  /** Null for a variable without a value. */
+  readonly environment?: Readonly<Record<string, string | null>>;
+  readonly depends_on?: Readonly<Record<string, { readonly condition?: string }>>;
+  readonly ports?: readonly ComposePort[];
+  readonly expose?: readonly string[];
+  readonly volumes?: readonly ComposeMount[];
+  readonly secrets?: readonly ComposeReference[];
+  readonly configs?: readonly ComposeReference[];
+  readonly healthcheck?: ComposeHealthCheck;
+  readonly deploy?: {
+    readonly [key: string]: unknown;
+    readonly replicas?: number;
+    readonly resources?: {
+      readonly limits?: { readonly memory?: string; readonly cpus?: number | string };
+      readonly reservations?: object;
+    };
+  };
+  readonly networks?: Readonly<
+    Record<string, { readonly aliases?: readonly string[]; readonly ipv4_address?: string } | null>
+  >;
+  readonly scale?: number;
+  /** In bytes. */
+  readonly mem_limit?: string | number;
+  readonly cpus?: number | string;
+  readonly stop_grace_period?: string;
+  readonly user?: string;
+  readonly init?: boolean;
+  readonly restart?: string;
+  readonly container_name?: string;
+  readonly hostname?: string;
+}
+
+export interface ComposeBuild {
+  readonly context: string;
+  readonly dockerfile?: string;
+  readonly target?: string;
+  readonly args?: Readonly<Record<string, string | null>>;
+  readonly secrets?: readonly ComposeReference[];
+  readonly ssh?: readonly string[];
+}
+
+export interface ComposePort {
+  readonly target: number;
+  /** A port or a range. Default: the engine chooses. */
+  readonly published?: string;
+  readonly protocol?: string;
+  readonly host_ip?: string;
+}
+
+export interface ComposeMount {
+  readonly type: string;
+  /** Default: an anonymous volume. */
+  readonly source?: string;
+  readonly target: string;
+  readonly read_only?: boolean;
+  readonly volume?: { readonly subpath?: string };
+}
+
+export interface ComposeReference {
+  readonly source: string;
+  readonly target?: string;
+}
+
+export interface ComposeHealthCheck {
+  readonly test?: readonly string[];
+  readonly disable?: boolean;
+  readonly interval?: string;
+  readonly start_period?: string;
+  readonly retries?: number;
+}
+
+/** Converts a duration in Go's format, such as `1m30s`, to whole seconds. */
+export function seconds(duration = ""): number {
+  const units: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1, ms: 0.001 };
+  const parts = [...duration.matchAll(/([\d.]+)(ms|h|m|s)/g)];
+  return Math.ceil(parts.reduce((sum, [, count, unit]) => sum + Number(count) * units[unit!]!, 0));
+}
+
+export function mebibytes(bytes: string | number): number {
+  return Math.ceil(Number(bytes) / 2 ** 20);
+}
