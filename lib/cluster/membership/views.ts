@@ -132,7 +132,9 @@ export async function synchronize(
   let joined = 0;
   for (let start = 0; start < rounds.length && Date.now() < deadline; start += joinBatchSize) {
     const batch = rounds.slice(start, start + joinBatchSize);
-    joined += await ask(seed, (agent) => agent.join(batch, deadline - Date.now())).catch(() => 0);
+    // Connecting may have used up the time.
+    const join = (agent: SerfRpc) => agent.join(batch, Math.max(deadline - Date.now(), 1));
+    joined += await ask(seed, join).catch(() => 0);
   }
   if (joined === rounds.length) return "all";
   return joined > 0 || Date.now() >= deadline ? "some" : "none";

@@ -29,6 +29,9 @@ interface KnownCluster {
 /** Milliseconds until an agent must answer. */
 const answerTimeout = 3000;
 
+/** The same if no agent has answered in that time. An overloaded host must not get all of its members recreated. */
+const overloadedTimeout = 30_000;
+
 /** How many agents are asked before the cluster counts as not answering. */
 const maxAgentsQueried = 3;
 
@@ -42,9 +45,9 @@ export async function observeCluster(
 ): Promise<ObservedCluster> {
   const { containers } = inventory;
   const agents = runningAgentContainers(containers);
-  const [drifted, firstView] = await Promise.all([
+  const [drifted, { view: firstView, timeout }] = await Promise.all([
     findDriftedContainers(agents, expectedFor),
-    firstResponse(agents, readAgentView),
+    readFirstView(agents),
   ]);
   // An agent without a network still sees all members alive: it cannot send probes, so none of them fails.
   const isCutOff = ({ name }: { readonly name: string }) =>
@@ -60,7 +63,7 @@ export async function observeCluster(
   const lost = agents.filter((agent) => !isAlive(agent));
   const keys = new Map<string, readonly string[] | undefined>();
   await forEachParallel(lost, maxConcurrentRequests, async (agent) => {
-    const agentView = await readAgentView(agent).catch(() => undefined);
+    const agentView = await readAgentView(agent, timeout).catch(() => undefined);
     keys.set(agent.name, agentView?.keys);
   });
   for (const { name } of agents.filter(isAlive)) keys.set(name, view!.keys);
@@ -125,12 +128,24 @@ interface AgentView {
   readonly files: ReadonlyMap<string, string>;
 }
 
+/** The view of any agent, and how many milliseconds the other agents get to answer. */
+async function readFirstView(agents: readonly FoundContainer[]) {
+  const view = await firstResponse(agents, readAgentView);
+  if (view !== undefined) return { view, timeout: answerTimeout };
+  const slowViews = agents
+    .slice(0, maxAgentsQueried)
+    .map((agent) => readAgentView(agent, overloadedTimeout));
+  const slowView = await Promise.any(slowViews).catch(() => undefined);
+  return { view: slowView, timeout: slowView ? overloadedTimeout : answerTimeout };
+}
+
 /** An agent's view, keys and configuration files. */
-async function readAgentView({ name, engine }: FoundContainer): Promise<AgentView> {
+async function readAgentView(
+  { name, engine }: FoundContainer,
+  timeout = answerTimeout,
+): Promise<AgentView> {
   const paths = [configFolder, ownKeyringPath];
-  const { rpc, files } = await onEngine(engine, () =>
-    openWithFiles(name, paths, { timeout: answerTimeout }),
-  );
+  const { rpc, files } = await onEngine(engine, () => openWithFiles(name, paths, { timeout }));
   try {
     const keyring = files.get(ownKeyringPath);
     if (keyring === undefined) throw new Error(`${name} has no ${ownKeyringPath}`);
