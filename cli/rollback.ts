@@ -1,6 +1,7 @@
 /** `npm run rollback`: restores previous images of the apps. */
 import {
   changedImages,
+  currentImagesOfJobs,
   groupsWithData,
   imagesOfJobs,
   previousImages,
@@ -83,7 +84,8 @@ await command(commandLine, async ({ isNamed, positionals: named, options, ...inv
 
   await recover(target);
   // The other apps keep the images that they run, even if the configuration already names newer ones.
-  const images = Object.entries({ ...current, ...restored, ...jobs }).filter(
+  const running = { ...current, ...currentImagesOfJobs(current, history.containers) };
+  const images = Object.entries({ ...running, ...restored, ...jobs }).filter(
     ([group]) => !pins?.groups.includes(group),
   );
   const env = { ...target.env, [rollbackVariable]: JSON.stringify(Object.fromEntries(images)) };

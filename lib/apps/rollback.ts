@@ -1,7 +1,7 @@
 /** Decides which images a rollback restores. The command decides, and passes the result to the Pulumi program. */
 import { isDeepStrictEqual } from "node:util";
 import type { FoundContainer } from "../docker/found.ts";
-import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
+import { appLabel, appRole, groupLabel, jobRole, roleLabel } from "../naming/labels.ts";
 import type { App } from "../settings/apps/app.ts";
 import type { AppGroup } from "../settings/apps/groups.ts";
 import { isTemporary } from "./instances.ts";
@@ -66,5 +66,21 @@ export function imagesOfJobs(groups: readonly AppGroup[], restored: Version): Ve
     );
     return twin === undefined ? [] : [[job.name, restored[twin.name]!] as const];
   });
+  return Object.fromEntries(entries);
+}
+
+/** The images that jobs share with running apps, as after an earlier rollback. The jobs keep them, as the apps do. */
+export function currentImagesOfJobs(
+  current: Version,
+  containers: readonly Pick<FoundContainer, "labels">[],
+): Version {
+  const jobs = containers.filter(({ labels }) => labels[roleLabel] === jobRole);
+  const entries = [...Map.groupBy(jobs, ({ labels }) => labels[groupLabel]!)].flatMap(
+    // Docker lists the newest container first.
+    ([group, [newest]]) => {
+      const image = Object.values(current).find(({ name }) => name === newest!.labels[appLabel]);
+      return image === undefined ? [] : [[group, image] as const];
+    },
+  );
   return Object.fromEntries(entries);
 }

@@ -57,7 +57,7 @@ test("a rollback of all apps takes the job along, and leaves the database alone"
 
 test("a database goes back if it is named, and the others stay as they run", async () => {
   await rollBack("db", "--to", "2");
-  expect(await versions()).toMatch(/^web1 api1 db1 /);
+  expect(await versions()).toBe("web1 api1 db1 web1");
 });
 
 test("with --write the next start does not bring the newer version back", async () => {
