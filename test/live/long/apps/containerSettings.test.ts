@@ -1,5 +1,4 @@
 import { createSocket } from "node:dgram";
-import { once } from "node:events";
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -18,14 +17,11 @@ describe("an app with all container settings", () => {
   const [tcpPort, udpPort] = [18_181, 18_182];
   const hostFolder = temporaryFolder();
 
-  // Debian's busybox has no UDP server, so the app answers with its DNS server.
-  const script = `echo 'app.example 192.0.2.7' > /dnsd.conf; dnsd -c /dnsd.conf -p 5353 -s & ${serve(8000)}`;
-
   function declare(version: string): void {
     project.write("app.env", `VERSION=${version}\n`);
     const app = {
       entrypoint: "sh -c",
-      command: [script],
+      command: [serve(8000)],
       envFile: "app.env",
       aliases: ["web_front"],
       files: { "/etc/app": "./conf" },
@@ -48,18 +44,14 @@ describe("an app with all container settings", () => {
 
   const overTcp = async () => (await (await fetch(`http://127.0.0.1:${tcpPort}`)).text()).trim();
 
-  /** The address with which the app answers a DNS query for app.example. */
-  async function overUdp(): Promise<string> {
-    const query = Buffer.from(
-      "\0\x01\x01\0\0\x01\0\0\0\0\0\0\x03app\x07example\0\0\x01\0\x01",
-      "latin1",
-    );
+  /** Debian's busybox has no UDP server, but the app's kernel counts the datagrams for a closed port. */
+  async function expectUdpToArrive(): Promise<void> {
+    const received = async () =>
+      Number(await site.exec("web", "grep '^Udp: [0-9]' /proc/net/snmp | cut -d ' ' -f 3"));
+    const before = await received();
     const socket = createSocket("udp4");
-    socket.send(query, udpPort, "127.0.0.1");
-    const answer = once(socket, "message", { signal: AbortSignal.timeout(5000) }).finally(() =>
-      socket.close(),
-    );
-    return ((await answer) as [Buffer])[0].subarray(-4).join(".");
+    socket.send("hello", udpPort, "127.0.0.1", () => socket.close());
+    await expect.poll(received, { timeout: 10_000 }).toBe(before + 1);
   }
 
   test("is refused before anything is created if its port is in use", async () => {
@@ -81,7 +73,7 @@ describe("an app with all container settings", () => {
     await site.start();
     expect(await overTcp()).toBe("1");
     expect(await site.get("web_front:8000")).toBe("1");
-    expect(await overUdp()).toBe("192.0.2.7");
+    await expectUdpToArrive();
     expect(
       await site.exec("web", "stat -c %a /etc/app/key /etc/app/bin/tool; /etc/app/bin/tool"),
     ).toBe("600\n755\ntool");
@@ -112,7 +104,7 @@ describe("an app with all container settings", () => {
     declare("2");
     await site.start();
     expect(await overTcp()).toBe("2");
-    expect(await overUdp()).toBe("192.0.2.7");
+    await expectUdpToArrive();
   });
 });
 

@@ -3,7 +3,7 @@ import { docker, run } from "../../../../lib/host/run.ts";
 import { FreshRoot } from "../machine/freshRoot.ts";
 
 /** Debian's packages of all three. The image stays on the engine, since it takes minutes to build. */
-export const image = "serf-e2e-repository:1";
+export const image = "serf-e2e-debian-site:1";
 
 export async function provideImage(): Promise<void> {
   if ((await docker(["image", "ls", "--quiet", image])) !== "") return;
