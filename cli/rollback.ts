@@ -112,7 +112,7 @@ function chooseImages(
   to: string | undefined,
 ): { readonly restored: Version; readonly spared: readonly string[] } {
   const current = versions[0]!;
-  const all = Object.keys(current);
+  const all = Object.keys(current).sort();
   const unknown = named.find((group) => !all.includes(group));
   if (unknown !== undefined) {
     throw new UserError(`APP is "${unknown}", allowed are the released apps: ${all.join(", ")}.`);

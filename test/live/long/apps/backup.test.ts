@@ -11,6 +11,8 @@ import { scriptedGroup, ScriptedStack } from "./scripted.ts";
 
 const stack = "e2e-backup";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
+// File names are relative to the folder in which npm was started.
+project.variables = { INIT_CWD: project.dir };
 const site = new ScriptedStack(project, stack);
 const run = (name: string, ...args: string[]) => project.succeed(name, ...args, "--stack", stack);
 const refuse = (name: string, ...args: string[]) => project.refuse(name, ...args, "--stack", stack);

@@ -43,7 +43,7 @@ test("the kept versions are listed, and unknown apps and versions are refused", 
     /^VERSION +APP +IMAGE\n(now +\w+ +serf-\S+\n){3}(1 +\w+ +serf-\S+\n){3}/m,
   );
   expect(await refuse("shop")).toContain(
-    'APP is "shop", allowed are the released apps: web, api, db.',
+    'APP is "shop", allowed are the released apps: api, db, web.',
   );
   expect(await refuse("--to", "2")).toContain('--to is "2", allowed are the kept versions: 1.');
 });
