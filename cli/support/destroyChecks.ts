@@ -46,8 +46,8 @@ export function refuseProtected({ stack, settings, resources }: Stack): void {
   const isRecorded = resources.some(({ protect = false }) => protect);
   if (!isRecorded && !(isSet && readRecordedState(resources).hasResources)) return;
   const steps = [
-    ...(isSet ? [`${ownCommand("pulumi", `config set --stack ${stack} protect false`)}`] : []),
-    `${ownCommand("start", `--stack ${stack}`)}`,
+    ...(isSet ? [ownCommand("pulumi", `config set --stack ${stack} protect false`)] : []),
+    ownCommand("start", `--stack ${stack}`),
   ];
   throw new UserError(
     `Stack ${stack} is protected, and nothing was removed. To remove it, run ${steps.join(", ")}, and then this ` +

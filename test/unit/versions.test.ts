@@ -53,7 +53,7 @@ describe("plugins", () => {
   test("have the versions of the SDKs that the program imports", () => {
     const sdks = Object.entries(dependencies).flatMap(([name, version]) => {
       const [, plugin] = /^@pulumi\/(.*)$/.exec(name) ?? [];
-      const isPlugin = plugin !== undefined && plugin !== "pulumi";
+      const isPlugin = plugin !== undefined && !["pulumi", "policy"].includes(plugin);
       return isPlugin ? [[plugin, version] as const] : [];
     });
     expect(versions.plugins).toEqual(Object.fromEntries(sdks));

@@ -67,7 +67,7 @@ export function jobNotes(job: JobStatus): string[] {
     const outcome = failure.timedOut
       ? "was stopped by runTimeout"
       : `ended with exit code ${failure.exitCode}`;
-    notes.push(`The last run of ${group} ${outcome}; ${ownCommand("logs", `${group}`)} shows why.`);
+    notes.push(`The last run of ${group} ${outcome}; ${ownCommand("logs", group)} shows why.`);
   }
   return notes;
 }

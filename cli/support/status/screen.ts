@@ -98,7 +98,7 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   for (const { member, restarts, isCrashLooping } of status.restarted ?? []) {
     if (!isCrashLooping) continue;
     addNote(
-      `The app of ${member} has just exited, and is at restart number ${restarts}; ${ownCommand("logs", `${member}`)} shows why.`,
+      `The app of ${member} has just exited, and is at restart number ${restarts}; ${ownCommand("logs", member)} shows why.`,
     );
   }
   for (const { member, failure } of status.unhealthy ?? []) {

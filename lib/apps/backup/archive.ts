@@ -21,7 +21,7 @@ export interface Manifest {
   readonly volumes: readonly ArchivedVolume[];
 }
 
-export interface ArchivedVolume {
+interface ArchivedVolume {
   /** Without the stack's prefix, so that another stack can restore it: `db-1-data`. */
   readonly name: string;
   /** The folder for which the settings declared it. Default: only the image declares it. */
@@ -73,7 +73,7 @@ function isExpected(path: string, manifest: Manifest | undefined): boolean {
 }
 
 /** @throws Error unless the text is a manifest whose volumes all belong to its group. */
-export function parseManifest(json: string): Manifest {
+function parseManifest(json: string): Manifest {
   const parsed = parseJson(json);
   const { format, group, engine, volumes } = isMap(parsed) ? parsed : {};
   const isOptionalText = (value: unknown) => value === undefined || typeof value === "string";

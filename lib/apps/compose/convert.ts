@@ -2,7 +2,6 @@
 import { isAbsolute, relative } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { isMap } from "../../host/json.ts";
-import { composeOptions } from "../../settings/apps/composeWords.ts";
 import { balancerGroup } from "../../settings/apps/groups.ts";
 import { defaultGroup } from "../../settings/groups.ts";
 import {
@@ -129,7 +128,7 @@ function convertService(
   const { files } = withoutEmpty(mounts);
   const { secrets, secretEnvironment } = withoutEmpty(variables);
   if (compose["read_only"] === true && (files ?? secrets ?? secretEnvironment) !== undefined) {
-    delete containerOptions[composeOptions.read_only];
+    delete containerOptions["readOnly"];
     service.note(
       "read_only",
       "is left out: Docker cannot copy files and secrets into a read-only container.",

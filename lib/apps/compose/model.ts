@@ -8,7 +8,7 @@ export interface ComposeProject {
   readonly configs?: Readonly<Record<string, ComposeSource>>;
 }
 
-export interface ComposeVolume {
+interface ComposeVolume {
   /** Its name on the engine. */
   readonly name?: string;
   readonly external?: boolean;
@@ -17,7 +17,7 @@ export interface ComposeVolume {
 }
 
 /** Where the content of a secret or a config comes from. */
-export interface ComposeSource {
+interface ComposeSource {
   readonly file?: string;
   readonly environment?: string;
 }
@@ -61,7 +61,7 @@ export interface ComposeService {
   readonly hostname?: string;
 }
 
-export interface ComposeBuild {
+interface ComposeBuild {
   readonly context: string;
   readonly dockerfile?: string;
   readonly target?: string;

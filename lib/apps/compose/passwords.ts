@@ -19,7 +19,7 @@ const inMysqlOption = /\b(?:mysql|mariadb)\S*\s(?:.*\s)?-p["']?([^\s"'$][^\s"']*
 /** A shorter password may be a word that other values contain by chance. */
 const distinctLength = 8;
 
-export function isSecretVariable(name: string, value: string): boolean {
+function isSecretVariable(name: string, value: string): boolean {
   const isHarmless = /^(|true|false|yes|no|[01]|\/run\/secrets\/.*)$/i.test(value);
   return secretName.test(name) && !descriptiveName.test(name) && !isHarmless;
 }

@@ -43,14 +43,10 @@ export function noteUnconverted({ group, compose, note }: Service): void {
   for (const key of privilegeKeys.filter((key) => key in compose)) {
     note(key, "is in containerOptions. A preview shows whether a policy refuses it.");
   }
-  const {
-    replicas: _,
-    resources: { limits = {}, ...resources } = {},
-    ...deploy
-  } = compose.deploy ?? {};
+  const { resources: { limits = {}, ...resources } = {}, ...deploy } = compose.deploy ?? {};
   const otherLimits = Object.keys(limits).filter((key) => key !== "memory" && key !== "cpus");
   const otherKeys = Object.entries({ ...deploy, ...resources })
-    .filter(([, value]) => JSON.stringify(value) !== "{}")
+    .filter(([key, value]) => key !== "replicas" && JSON.stringify(value) !== "{}")
     .map(([key]) => key);
   for (const key of [...otherKeys, ...otherLimits])
     note("deploy", `${key} is left out: it has no equivalent.`);

@@ -19,8 +19,15 @@ export function instanceSpec(app: App, id: string, others: readonly AppDependenc
   // Settings that were added later count only if they are set, so that the hashes of running stacks do not change.
   const { entrypoint, checkCommand, hostFolders, containerOptions } = app;
   const optional = {
-    ...{ release, secretEnvironment, files: readFiles(app), sharedVolumes, others },
-    ...{ entrypoint, checkCommand, hostFolders, containerOptions },
+    release,
+    secretEnvironment,
+    files: readFiles(app),
+    sharedVolumes,
+    others,
+    entrypoint,
+    checkCommand,
+    hostFolders,
+    containerOptions,
   };
   const configured = Object.entries(optional).filter(([, value]) => Object.keys(value).length > 0);
   // Instances that predate the group proxies have to make way for one before the group can have these.

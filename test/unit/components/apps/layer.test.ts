@@ -14,5 +14,7 @@ test("the program prints the warnings and notes about the settings of apps", asy
   const balancer = JSON.stringify({ port: 8080, tls: { port: 8443, email: "ops@shop.example" } });
   await deploy({ config: { groups, balancer } });
   expect(warn).toHaveBeenCalledWith(expect.stringContaining("asks at port 80 of each host"));
-  expect(info).toHaveBeenCalledWith(expect.stringContaining("groups.db.app has a port, but neither"));
+  expect(info).toHaveBeenCalledWith(
+    expect.stringContaining("groups.db.app has a port, but neither"),
+  );
 });

@@ -73,6 +73,6 @@ test.each([
     ]) {
       expect(change).toHaveBeenCalledTimes(changes);
     }
-    expect(layer.reconcile).toHaveBeenCalledExactlyOnceWith(undefined, after, !isReadOnly);
+    expect(layer.reconcile).toHaveBeenCalledExactlyOnceWith(undefined, !isReadOnly);
   },
 );

@@ -267,7 +267,7 @@ describe("passwords", () => {
     const text = () =>
       Array.from(
         { length: Math.floor(random() * 5) },
-        () => [..."ab \"'\\$;*`"][Math.floor(random() * 10)]!,
+        () => "ab \"'\\$;*`"[Math.floor(random() * 10)]!,
       ).join("");
     const secret = "p $a'\"s";
     const words = Array.from(

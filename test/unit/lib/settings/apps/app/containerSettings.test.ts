@@ -49,7 +49,7 @@ describe("a command as one string", () => {
 
   test("gives back any quoted arguments", () => {
     const random = randomNumbers(62);
-    const pick = () => [..."ab \"'\\$;|&<>\n*é"][Math.floor(random() * 15)]!;
+    const pick = () => "ab \"'\\$;|&<>\n*é"[Math.floor(random() * 15)]!;
     for (let round = 0; round < 500; round++) {
       const words = Array.from({ length: 3 }, () =>
         Array.from({ length: Math.floor(random() * 6) }, pick).join(""),
