@@ -32,7 +32,7 @@ test("invalid settings are refused before anything is created", async () => {
     ],
     [{ build: { context: "./plain", ssh: ["a b"] } }, "build.ssh[0] is"],
     [{ files: { "/large": "./large.bin" } }, "app.files has 11 MB, allowed are 10 MB"],
-    [{ files: { "/folder": "./plain" } }, "which is a folder"],
+    [{ files: { "/folder": "./missing" } }, "there is no such file or folder"],
     [{ schedule: "@daily", timeZone: "JST" }, "app.timeZone is"],
   ];
   project.variables = { DOCKER_BUILDKIT: "0" };
