@@ -52,7 +52,9 @@ function imageBuilder(
 ): ImageBuilder {
   if (recorded !== undefined && (recorded === "client" || !isReachable)) return recorded;
   const isNamed = (named ?? chosenEngine()) !== undefined || hasProxy(process.env);
-  return isNamed ? "client" : "provider";
+  // Without BuildKit the provider drops the image's labels, and the next `up` would take the image for someone else's.
+  const dropsLabels = recorded === undefined && process.env["DOCKER_BUILDKIT"] === "0";
+  return isNamed || dropsLabels ? "client" : "provider";
 }
 
 /**

@@ -89,3 +89,12 @@ test("an image that the user has built is not pulled, and can be rolled back to"
   expect(await remainsOf(stack)).toEqual([]);
   expect(await docker(["images", "--quiet", own])).not.toBe("");
 });
+
+test("a stack that is first built without BuildKit still owns its image", async () => {
+  project.variables = { DOCKER_BUILDKIT: "0" };
+  site.declare({});
+  await site.start();
+  await project.expectNoChange(stack);
+  await project.succeed("stop", "--yes", "--stack", stack);
+  expect(await remainsOf(stack)).toEqual([]);
+});
