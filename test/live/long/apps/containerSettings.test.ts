@@ -148,7 +148,7 @@ describe("a health command", () => {
 });
 
 describe("a shared volume", () => {
-  const borrowed = { sharedVolumes: { "web/user_files": "/work" } };
+  const borrowed = { sharedVolumes: { "web/user_files": "/shared" } };
   const declare = (release: string, workerVolumes: object = borrowed.sharedVolumes) =>
     site.declare({
       // Before its owner, and with a volume that the owner mounts in turn.
@@ -163,7 +163,7 @@ describe("a shared volume", () => {
         volumes: { own: "/own" },
         sharedVolumes: { user_files: "/srv", "worker/cache": "/cache" },
       }),
-      report: scriptedGroup("cat /work/schema > /work/report", {
+      report: scriptedGroup("cat /shared/schema > /shared/report", {
         schedule: "@yearly",
         ...borrowed,
       }),
@@ -174,7 +174,7 @@ describe("a shared volume", () => {
     await site.start();
     await project.succeed("shell", "--stack", stack, "clock", "run", "report");
     await expect
-      .poll(() => site.exec("worker", "cat /work/report").catch(String), { timeout: 30_000 })
+      .poll(() => site.exec("worker", "cat /shared/report").catch(String), { timeout: 30_000 })
       .toBe("VERSION=2");
     await site.exec("worker", "echo cached > /cache/entry");
     expect(await site.exec("web", "cat /srv/report /cache/entry")).toBe("VERSION=2\ncached");
@@ -183,7 +183,7 @@ describe("a shared volume", () => {
 
   test("is not taken from a group that uses it without confirmation", async () => {
     declare("cp /srv/conf /srv/schema", {});
-    expect(await site.refuse()).toContain("`detachedVolumes: { web/user_files: /work }`");
+    expect(await site.refuse()).toContain("`detachedVolumes: { web/user_files: /shared }`");
   });
 
   test("a migration that writes where only the instances have a volume fails, every time", async () => {

@@ -1,25 +1,14 @@
 /** A site's repository as its team has it: a Compose file with nginx, php-fpm and PostgreSQL. */
-import { docker, run } from "../../../../lib/host/run.ts";
-import { FreshRoot } from "../machine/freshRoot.ts";
+import { provideDebianImage } from "../apps/debianImage.ts";
 
-/** Debian's packages of all three. The image stays on the engine, since it takes minutes to build. */
+/** Debian's packages of all three. */
 export const image = "serf-e2e-debian-site:1";
 
-export async function provideImage(): Promise<void> {
-  if ((await docker(["image", "ls", "--quiet", image])) !== "") return;
-  const root = await FreshRoot.make();
-  try {
-    // The packages must not start their servers on this machine.
-    await root.sh(
-      "printf '#!/bin/sh\\nexit 101\\n' > /usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d",
-    );
+export function provideImage(): Promise<void> {
+  return provideDebianImage(image, async (root) => {
     await root.install("nginx-light", "php-fpm", "php-pgsql", "postgresql");
-    await root.sh("rm -rf /var/cache/apt/* /var/lib/apt/lists/* /var/lib/postgresql/*");
-    const pack = 'tar -C "$1" -c . | docker import - "$2"';
-    await run("sh", ["-c", pack, "sh", root.dir, image], { timeout: 280_000 });
-  } finally {
-    root.remove();
-  }
+    await root.sh("rm -rf /var/lib/postgresql/*");
+  });
 }
 
 export const port = 18_183;

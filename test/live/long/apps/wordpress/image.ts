@@ -1,28 +1,14 @@
-import { docker, run } from "../../../../../lib/host/run.ts";
-import { FreshRoot } from "../../machine/freshRoot.ts";
+import { provideDebianImage } from "../debianImage.ts";
 
-/**
- * WordPress with php-fpm, nginx and MariaDB from Debian's packages. The image stays on the engine, since it takes
- * minutes to build.
- */
+/** WordPress with php-fpm, nginx and MariaDB from Debian's packages. */
 export const image = "serf-e2e-wordpress:1";
 
-export async function provideImage(): Promise<void> {
-  if ((await docker(["image", "ls", "--quiet", image])) !== "") return;
-  const root = await FreshRoot.make();
-  try {
-    // The packages must not start their servers on this machine.
-    await root.sh(
-      "printf '#!/bin/sh\\nexit 101\\n' > /usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d",
-    );
+export function provideImage(): Promise<void> {
+  return provideDebianImage(image, async (root) => {
     await root.install("nginx-light", "php-fpm", "php-mysql", "mariadb-server");
     await root.install("wordpress", "wordpress-theme-twentytwentythree");
-    await root.sh("rm -rf /var/cache/apt/* /var/lib/apt/lists/* /var/lib/mysql/*");
-    const pack = 'tar -C "$1" -c . | docker import - "$2"';
-    await run("sh", ["-c", pack, "sh", root.dir, image], { timeout: 280_000 });
-  } finally {
-    root.remove();
-  }
+    await root.sh("rm -rf /var/lib/mysql/*");
+  });
 }
 
 /** The files that the apps get, by their names in the project. */
