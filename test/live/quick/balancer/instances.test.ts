@@ -54,13 +54,12 @@ test("one reload sends all requests to other instances, and none fails", async (
   const load = new Load(`http://127.0.0.1:${port}/`);
   await load.reach(200);
   await serve(two, three);
-  // The requests that were in flight.
-  await load.reach(load.requests + 20);
-  const former = load.answers.get("old");
+  // Requests count by when they were sent: one that is in flight may be answered arbitrarily late.
+  const reloaded = performance.now();
   await load.reach(load.requests + 300);
-  expect(load.answers.get("old")).toBe(former);
-  expect([...load.answers.keys()].sort()).toEqual(["new-1", "new-2", "old"]);
   expect((await load.end()).failures).toEqual({});
+  expect([...load.answers.keys()].sort()).toEqual(["new-1", "new-2", "old"]);
+  expect(load.times.get("old")!.lastSent).toBeLessThan(reloaded);
 });
 
 test("no request waits long for an instance that hangs", async () => {
