@@ -1,47 +1,12 @@
-import { execFileSync } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
-import { dirname, resolve } from "node:path";
-import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { resolve } from "node:path";
+import { beforeEach, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { stackFileText } from "../../../../../cli/support/importedStack.ts";
-import { convertProject } from "../../../../../lib/apps/compose/convert.ts";
-import type { ComposeProject, ComposeService } from "../../../../../lib/apps/compose/model.ts";
-import { shellWord } from "../../../../../lib/apps/compose/variables.ts";
 import { errorsIn } from "../../../../../lib/settings/stackFile.ts";
-import { randomNumbers } from "../../../../support/random.ts";
-import { faultsOf } from "../../../support/settings.ts";
-import { temporaryFolder } from "../../../support/temporaryFolder.ts";
+import { convert, enterEmptyFolder, image, write } from "./converted.ts";
 
-beforeEach(() => {
-  const previous = process.cwd();
-  process.chdir(temporaryFolder());
-  onTestFinished(() => process.chdir(previous));
-});
+beforeEach(enterEmptyFolder);
 
-function write(path: string, text = ""): string {
-  mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, text);
-  return resolve(path);
-}
-
-/** Converts services, and expects that the result is a valid configuration. */
-function convert(services: Record<string, ComposeService>, more: Partial<ComposeProject> = {}) {
-  const { settings, secrets, notes } = convertProject({ name: "shop", services, ...more });
-  const values = Object.entries({ ...settings, secrets: Object.fromEntries(secrets) }).map(
-    ([key, value]) => [key, JSON.stringify(value)] as const,
-  );
-  expect(
-    faultsOf(Object.fromEntries(values), { isSecret: (key: string) => key === "secrets" }),
-  ).toEqual([]);
-  const groups = Object.entries(
-    settings["groups"] as Record<string, { app: Record<string, unknown> }>,
-  );
-  const apps = Object.fromEntries(groups.map(([name, { app }]) => [name, app]));
-  const listed = notes.map(({ service, key, text }) => `${service}, ${key}: ${text}`).join("\n");
-  return { settings, secrets, apps, listed };
-}
-
-const image = "site:1";
 const published = (port: string, target: number, protocol = "tcp") => ({
   published: port,
   target,
@@ -204,82 +169,6 @@ test.each([
   ["environment", { UNSET: null }],
 ])("%s: %j is listed", (key, value) => {
   expect(convert({ web: { image, [key]: value } }).listed).toContain(`web, ${key}: `);
-});
-
-describe("passwords", () => {
-  test("become secrets, and those with one value share a secret", () => {
-    const file = write("token.txt", "from a file\n");
-    const { apps, secrets } = convert(
-      {
-        db: {
-          image,
-          environment: { POSTGRES_PASSWORD: "db", POSTGRES_USER: "db", KEYCLOAK_ADMIN: "ada" },
-        },
-        web: {
-          image,
-          environment: { DB_PASS: "db", TOKEN_FILE: "/run/secrets/token" },
-          secrets: [{ source: "token" }],
-        },
-      },
-      { secrets: { token: { file } } },
-    );
-    expect(Object.fromEntries(secrets)).toEqual({
-      postgres_password: "db",
-      token: "from a file\n",
-    });
-    expect(apps).toEqual({
-      db: {
-        image,
-        environment: { POSTGRES_USER: "db", KEYCLOAK_ADMIN: "ada" },
-        secretEnvironment: { POSTGRES_PASSWORD: "postgres_password" },
-      },
-      web: {
-        image,
-        environment: { TOKEN_FILE: "/run/secrets/token" },
-        secretEnvironment: { DB_PASS: "postgres_password" },
-        secrets: ["token"],
-      },
-    });
-  });
-
-  const password = "Zq7horse";
-  test.each<ComposeService>([
-    { environment: { SECRET_KEY_BASE: password } },
-    { environment: { DATABASE_URL: `postgres://u:${password}@db/x` } },
-    { environment: { CONNECTION: `Server=db;Password=${password};` } },
-    { environment: { "spring.datasource.password": password } },
-    { environment: { APP_KEY: password, OTHER: `x${password}x` } },
-    { command: ["redis-server", "--requirepass", password] },
-    { entrypoint: ["serve", "--password"], command: [password] },
-    { healthcheck: { test: ["CMD-SHELL", `mysqladmin ping -uroot -p${password}`] } },
-    {
-      healthcheck: { test: ["CMD", "cli", "-a", password] },
-      environment: { REDIS_PASSWORD: password },
-    },
-    { build: { context: "/web", args: { NPM_TOKEN: password } } },
-  ])("do not remain in the settings or the notes: %j", (service) => {
-    const { settings, listed } = convert({ web: { image, ...service } });
-    expect(JSON.stringify(settings) + listed).not.toContain(password);
-  });
-
-  test("reach a command unchanged through the shell", () => {
-    const random = randomNumbers(62);
-    const text = () =>
-      Array.from(
-        { length: Math.floor(random() * 5) },
-        () => "ab \"'\\$;*`"[Math.floor(random() * 10)]!,
-      ).join("");
-    const secret = "p $a'\"s";
-    const words = Array.from(
-      { length: 200 },
-      () => `${text()}${random() < 0.7 ? secret : ""}${text()}`,
-    );
-    const script = `printf '%s\\n' ${words.map((word) => shellWord(word, [secret], () => "P")).join(" ")}`;
-    expect(script).not.toContain(secret);
-    expect(execFileSync("/bin/sh", ["-c", script], { env: { P: secret }, encoding: "utf8" })).toBe(
-      `${words.join("\n")}\n`,
-    );
-  });
 });
 
 test("strings that YAML would take for something else are quoted in the stack's file", () => {

@@ -1,0 +1,114 @@
+import { describe, expect, test } from "vitest";
+import type { ReadyStep, Trigger } from "../../../workflows/runner.ts";
+import { concerned, failed, ofStacks, outOfTime, pullRequest, run, stacks } from "./dryRun.ts";
+
+const push: Trigger = {
+  name: "push",
+  sha: "d".repeat(40),
+  ref: "refs/heads/main",
+  event: { before: "a".repeat(40) },
+};
+
+const reviewed = {
+  reviewedRun: {
+    isDone: true,
+    outputs: { found: '{"pullRequest":5,"headCommit":"abc","run":41}' },
+  },
+};
+
+describe("deploy.yml", () => {
+  const all = { ...concerned("dev", "staging", "prod"), ...reviewed };
+  const applied = (done: readonly { readonly step: ReadyStep }[]) =>
+    done.flatMap(({ step }) => (step.run?.startsWith("npm start") ? [step.env["STACK"]] : []));
+
+  test("rolls out stack by stack, by the plan of the reviewed run", async () => {
+    const { jobs, done } = await run("deploy.yml", push, { steps: all });
+    expect(jobs).toEqual(["reviewed", "dev / apply", "staging / apply", "prod / apply"]);
+    expect(applied(done)).toEqual(stacks);
+    const runs = done.flatMap(({ step }) => step.with["run-id"] ?? []);
+    expect(runs).toEqual(["41", "41", "41"]);
+    const checked = done.filter(({ step }) => step.run?.includes("reviewedPlan"));
+    expect(checked.map(({ step: { env } }) => [env["PULL_REQUEST"], env["COMMIT"]])).toEqual(
+      stacks.map(() => ["5", "abc"]),
+    );
+  });
+
+  test("gives only prod's jobs access to what belongs to prod", async () => {
+    const own = {
+      secrets: { PULUMI_CONFIG_PASSPHRASE: "prod's own" },
+      variables: { PULUMI_BACKEND_URL: "s3://prod" },
+    };
+    const environments = { ...ofStacks, prod: own, "preview-prod": own, "drift-prod": own };
+    const previewed = { steps: concerned(...stacks), environments };
+    const previews = await run("preview.yml", pullRequest(false), previewed);
+    const rollOut = await run("deploy.yml", push, { steps: all, environments });
+    const given = [...previews.done, ...rollOut.done]
+      .filter(({ step }) => "PULUMI_CONFIG_PASSPHRASE" in step.env)
+      .map(({ step: { env } }) => [env["STACK"], env["PULUMI_BACKEND_URL"]]);
+    const expected = stacks.map((stack) => [stack, stack === "prod" ? "s3://prod" : "s3://state"]);
+    expect(given).toEqual([...expected, ...expected]);
+    expect(
+      JSON.stringify(previews.done.filter(({ job }) => !job.name.includes("prod"))),
+    ).not.toContain("prod's own");
+  });
+
+  test("skips stacks that the change does not affect", async () => {
+    const steps = { ...concerned("prod"), ...reviewed };
+    const { done } = await run("deploy.yml", push, { steps });
+    expect(applied(done)).toEqual(["prod"]);
+  });
+
+  test("stops at the first stack that fails", async () => {
+    const steps = { ...all, "npm start": failed };
+    const { jobs, done } = await run("deploy.yml", push, { steps });
+    expect(jobs).toEqual(["reviewed", "dev / apply: failure"]);
+    expect(applied(done)).toEqual(["dev"]);
+  });
+
+  test.each(stacks)("stops at %s when it times out there", async (last) => {
+    const steps = { [`"STACK":"${last}"`]: outOfTime, ...all };
+    const { jobs, done } = await run("deploy.yml", push, { steps });
+    expect(jobs.at(-1)).toBe(`${last} / apply: cancelled`);
+    expect(applied(done)).toEqual(stacks.slice(0, stacks.indexOf(last)));
+  });
+
+  test("changes nothing without a reviewed plan", async () => {
+    const steps = { ...all, reviewedRun: failed };
+    const { jobs, done } = await run("deploy.yml", push, { steps });
+    expect(jobs).toEqual(["reviewed: failure"]);
+    expect(applied(done)).toEqual([]);
+  });
+
+  test("does nothing if no backend is set up, or no stack is affected", async () => {
+    expect((await run("deploy.yml", push, { variables: {} })).jobs).toEqual([]);
+    const { jobs } = await run("deploy.yml", push, { steps: concerned() });
+    expect(jobs).toEqual(["reviewed"]);
+  });
+
+  const byHand = (ref: string): Trigger => ({
+    name: "workflow_dispatch",
+    sha: "d".repeat(40),
+    ref,
+    event: {},
+    inputs: { stack: "staging" },
+  });
+
+  test("a manual run creates a plan for one stack and applies it", async () => {
+    const { jobs, done } = await run("deploy.yml", byHand("refs/heads/main"));
+    expect(jobs).toEqual(["by-hand / plan", "by-hand / apply"]);
+    expect(done.flatMap(({ step }) => step.with["run-id"] ?? [])).toEqual(["7"]);
+  });
+
+  test("a manual run deploys no other branch", async () => {
+    expect((await run("deploy.yml", byHand("refs/heads/mine"))).jobs).toEqual([]);
+  });
+
+  test.each([
+    ["fails", failed, "failure"],
+    ["runs out of time", outOfTime, "cancelled"],
+  ])("a manual run applies nothing when the plan %s", async (_, result, plan) => {
+    const steps = { "npm run preview": result };
+    const { jobs } = await run("deploy.yml", byHand("refs/heads/main"), { steps });
+    expect(jobs).toEqual([`by-hand / plan: ${plan}`]);
+  });
+});

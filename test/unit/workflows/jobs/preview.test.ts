@@ -1,0 +1,99 @@
+import { describe, expect, test } from "vitest";
+import type { Trigger } from "../../../workflows/runner.ts";
+import {
+  concerned,
+  dependabot,
+  failed,
+  outOfTime,
+  pullRequest,
+  repository,
+  run,
+  shared,
+} from "./dryRun.ts";
+
+describe("preview.yml", () => {
+  test("previews each affected stack for a branch of this repository, and comments", async () => {
+    const steps = concerned("dev", "prod");
+    const { jobs, done } = await run("preview.yml", pullRequest(false), { steps });
+    expect(jobs).toEqual(["stacks", "deployed (dev)", "deployed (prod)", "comment"]);
+    const preview = done.find(({ step }) => step.run?.startsWith("npm run preview"))!;
+    const expected = { STACK: "dev", PULUMI_CONFIG_PASSPHRASE: "hush", ...shared };
+    expect(preview.step.env).toMatchObject(expected);
+  });
+
+  test.each([
+    ["a fork's change", pullRequest(true)],
+    ["Dependabot's change", { ...pullRequest(false), actor: dependabot }],
+  ])("gives %s neither secrets nor write permission", async (_, trigger) => {
+    const steps = concerned("dev", "prod");
+    const { jobs, done } = await run("preview.yml", trigger, { steps });
+    expect(jobs).toEqual(["stacks", "fork"]);
+    expect(JSON.stringify(done)).not.toContain("hush");
+    expect(new Set(done.map(({ job }) => JSON.stringify(job.rights)))).toEqual(
+      new Set(['{"contents":"read"}']),
+    );
+  });
+
+  test("comments when a preview has failed", async () => {
+    const steps = { ...concerned("dev"), "npm run preview": failed };
+    const { jobs } = await run("preview.yml", pullRequest(false), { steps });
+    expect(jobs).toEqual(["stacks", "deployed (dev): failure", "comment"]);
+  });
+
+  test("does not comment without the review of a preview that timed out", async () => {
+    const steps = { ...concerned("dev", "prod"), "npm run preview": outOfTime };
+    const { jobs } = await run("preview.yml", pullRequest(false), { steps });
+    expect(jobs).toEqual(["stacks", "deployed (dev): cancelled", "deployed (prod): cancelled"]);
+  });
+
+  test("previews a branch of this repository on the runner if no backend is set up", async () => {
+    const given = { steps: concerned("dev"), variables: {} };
+    const { jobs } = await run("preview.yml", pullRequest(false), given);
+    expect(jobs).toEqual(["stacks", "fork", "comment"]);
+  });
+
+  test("previews nothing if no stack is affected, and updates the comment", async () => {
+    const { jobs } = await run("preview.yml", pullRequest(false), { steps: concerned() });
+    expect(jobs).toEqual(["stacks", "comment"]);
+  });
+});
+
+describe("preview-comment.yml", () => {
+  const trigger = (head: string, event = "pull_request", login = "anna"): Trigger => ({
+    name: "workflow_run",
+    sha: "a".repeat(40),
+    ref: "refs/heads/main",
+    event: {
+      repository: { default_branch: "main" },
+      workflow_run: {
+        id: 7,
+        event,
+        conclusion: "success",
+        head_sha: "b".repeat(40),
+        head_repository: { full_name: head },
+        actor: { login },
+      },
+    },
+  });
+
+  test.each([
+    ["a fork's change", "eve/cluster", "pull_request", "eve", ["comment"]],
+    ["Dependabot's change", repository, "pull_request", dependabot, ["comment"]],
+    ["an own branch's", repository, "pull_request", "anna", []],
+    ["anything else of a fork", "eve/cluster", "push", "eve", []],
+  ])("is for %s", async (_, head, event, login, expected) => {
+    const { jobs, done } = await run("preview-comment.yml", trigger(head, event, login));
+    expect(jobs).toEqual(expected);
+    const refs = done.flatMap(({ step }) => step.with["ref"] ?? []);
+    expect(refs.filter((ref) => ref !== "main")).toEqual([]);
+  });
+
+  test("posts nothing if the run left no review", async () => {
+    const { done } = await run("preview-comment.yml", trigger("eve/cluster"));
+    expect(done.some(({ step }) => step.run?.includes("comment.ts"))).toBe(true);
+    const none = { "download-artifact": failed };
+    const other = await run("preview-comment.yml", trigger("eve/cluster"), { steps: none });
+    expect(other.jobs).toEqual(["comment"]);
+    expect(other.done.some(({ step }) => step.run?.includes("comment.ts"))).toBe(false);
+  });
+});
