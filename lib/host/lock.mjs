@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { link, mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { link, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { startTimeOf } from "./startTime.mjs";
 
@@ -60,21 +60,16 @@ async function readOwner(path) {
 }
 
 /**
- * Two processes may find the lock stale, and one may have reacquired it before the other removes it. So the file is
- * renamed to a unique name and checked again.
+ * Several processes may find the lock stale, and one may have acquired it before another removes it. So they take turns
+ * under a second lock, and check the owner again.
  *
  * @param {string} path
  * @param {LockOwner} deadOwner
  */
 async function removeStaleLock(path, deadOwner) {
-  const movedFile = `${path}.${randomUUID()}`;
-  try {
-    await rename(path, movedFile);
-  } catch {
-    return;
-  }
-  const currentOwner = await readOwner(movedFile);
-  if (currentOwner?.pid === deadOwner.pid && currentOwner.born === deadOwner.born)
-    await rm(movedFile, { force: true });
-  else await rename(movedFile, path);
+  const remove = async () => {
+    const owner = await readOwner(path);
+    if (owner?.pid === deadOwner.pid && owner.born === deadOwner.born) await rm(path);
+  };
+  await withLock(`${path}.takeover`, remove, { isQuiet: true });
 }

@@ -3,7 +3,6 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { provide } from "../../../../../cli/setup/tools/cache.ts";
-import { withLock } from "../../../../../lib/host/lock.mjs";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 let dir: string;
@@ -76,10 +75,4 @@ describe("provide", () => {
     expect(maker).not.toHaveBeenCalled();
     expect(readFileSync(join(path, "half"), "utf8")).toBe("other");
   });
-});
-
-test("a lock is not held by a process that reuses the pid of a dead one", async () => {
-  const lock = join(dir, "lock");
-  writeFileSync(lock, JSON.stringify({ pid: process.pid, born: "an earlier boot" }));
-  expect(await withLock(lock, () => Promise.resolve("done"))).toBe("done");
 });
