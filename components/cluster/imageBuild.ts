@@ -17,15 +17,25 @@ export function declareImageBuild(
   opts: pulumi.CustomResourceOptions,
   baseImages: readonly pulumi.Resource[] = [],
 ): docker.RemoteImage {
-  const { source, generation, builder, isCached } = build;
-  const { image, context, buildArgs } = source;
+  const { source, generation, builder, isBuilt } = build;
+  const { image, context, buildArgs, isCachedByTag = false } = source;
+  const isCached = isBuilt && isCachedByTag;
   const labels = { ...build.labels, [generationLabel]: generation };
   // The provider removes images by name, which would also remove the replacement of a lost image. So a command removes
   // the image. The image depends on that command, which is therefore destroyed last, when no container uses the image.
   const dependsOn = [declareImageRemoval(name, image, build.labels, opts), ...baseImages];
   if (builder === "provider") {
-    const args = { name: image, keepLocally: true, build: { context, buildArgs, label: labels } };
-    const ignoreChanges = isCached ? ["build.context"] : [];
+    // The provider reads `label` with BuildKit, and `labels` with DOCKER_BUILDKIT=0. An image without labels would not
+    // be recognized as this stack's. Older states have only `label`, which is no reason to rebuild their images.
+    const args = {
+      name: image,
+      keepLocally: true,
+      build: { context, buildArgs, label: labels, labels },
+    };
+    const ignoreChanges = [
+      ...(isBuilt ? ["build.labels"] : []),
+      ...(isCached ? ["build.context"] : []),
+    ];
     return new docker.RemoteImage(name, args, { ...opts, dependsOn, ignoreChanges });
   }
   // The provider's own build uses BuildKit on the engine of its process's `DOCKER_HOST`, without TLS. It ignores the

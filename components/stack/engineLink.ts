@@ -52,9 +52,7 @@ function imageBuilder(
 ): ImageBuilder {
   if (recorded !== undefined && (recorded === "client" || !isReachable)) return recorded;
   const isNamed = (named ?? chosenEngine()) !== undefined || hasProxy(process.env);
-  // Without BuildKit the provider drops the image's labels, and the next `up` would take the image for someone else's.
-  const dropsLabels = recorded === undefined && process.env["DOCKER_BUILDKIT"] === "0";
-  return isNamed || dropsLabels ? "client" : "provider";
+  return isNamed ? "client" : "provider";
 }
 
 /**

@@ -22,8 +22,8 @@ export interface PlannedBuild {
   /** A new generation triggers a rebuild. */
   readonly generation: string;
   readonly builder: ImageBuilder;
-  /** Whether the image needs no build, whatever else has changed. */
-  readonly isCached: boolean;
+  /** Whether the state already has this generation of the image. */
+  readonly isBuilt: boolean;
 }
 
 export interface BuildContext {
@@ -37,7 +37,7 @@ export function planBuild(
   { labels, generations, builder }: BuildContext,
   source: BuildSource,
 ): PlannedBuild {
-  const { image, needsClient = false, isCachedByTag = false, handlerFolder } = source;
+  const { image, needsClient = false, handlerFolder } = source;
   const generation = generations.ofImage(image);
   return {
     source,
@@ -45,6 +45,6 @@ export function planBuild(
     generation,
     // Only the client can add the user's event handlers to the build context.
     builder: needsClient || handlerFolder !== undefined ? "client" : builder,
-    isCached: isCachedByTag && generations.recorded.images.get(image) === generation,
+    isBuilt: generations.recorded.images.get(image) === generation,
   };
 }

@@ -1,3 +1,4 @@
+import { appendFileSync } from "node:fs";
 import { afterAll, expect, test } from "vitest";
 import { docker } from "../../../../lib/host/run.ts";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
@@ -90,10 +91,15 @@ test("an image that the user has built is not pulled, and can be rolled back to"
   expect(await docker(["images", "--quiet", own])).not.toBe("");
 });
 
-test("a stack that is first built without BuildKit still owns its image", async () => {
-  project.variables = { DOCKER_BUILDKIT: "0" };
+test("a stack owns the images that it builds or rebuilds without BuildKit", async () => {
   site.declare({});
   await site.start();
+  project.variables = { DOCKER_BUILDKIT: "0" };
+  await project.expectNoChange(stack);
+  const dockerfile = project.path("docker/Dockerfile");
+  appendFileSync(dockerfile, "ENV REBUILT=yes\n");
+  await site.start();
+  expect(await docker(["exec", `serf-${stack}-seed`, "sh", "-c", "echo $REBUILT"])).toBe("yes\n");
   await project.expectNoChange(stack);
   await project.succeed("stop", "--yes", "--stack", stack);
   expect(await remainsOf(stack)).toEqual([]);
