@@ -13,7 +13,7 @@ const plan = {
   labels,
   fallbacks: { builderImage: undefined, runtimeImage: "own/base:1" },
   builder: "provider",
-  generations: { ofImage: (name: string) => `of ${name}` },
+  generations: { ofImage: (name: string) => `of ${name}`, recorded: { images: new Map() } },
 } as unknown as StackPlan;
 
 /** Declares the image, and returns its name. */
@@ -46,6 +46,7 @@ test.each([false, true])("the tag is a hash of the context, in a preview: %s", a
   expect(image.inputs["build"]).toMatchObject({
     context: "docker",
     label: { ...labels, "serf.generation": `of ${String(returned)}` },
+    labels: { ...labels, "serf.generation": `of ${String(returned)}` },
     buildArgs: {
       SERF_VERSION: "0.11.0",
       SERF_SUM: expect.stringMatching(/^h1:/) as string,
