@@ -22,7 +22,7 @@ import {
   networkArgs,
 } from "./components/cluster/wiring.ts";
 import { memberOutput, type StackOutputs } from "./components/stack/outputs.ts";
-import { after } from "./components/stack/stackPlan.ts";
+import { optionsAfter } from "./components/stack/stackPlan.ts";
 import { stackProgram } from "./components/stack/stackProgram.ts";
 import { declareServices } from "./components/swarm/declareServices.ts";
 
@@ -45,7 +45,7 @@ export default stackProgram(createAppsLayer, (plan, appsPlan) => {
   const network = new ClusterNetwork(
     nameOf("network"),
     networkArgs(plan),
-    after(plan, ownership, cleanup),
+    optionsAfter(plan, ownership, cleanup),
   );
   const engines = declareEngines(plan, images, secrets, network);
 

@@ -2,7 +2,7 @@
 import { keptVolumeNotes, whose } from "../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 import { stackTitle } from "../lib/host/advice.ts";
-import { print, tell } from "../lib/host/printable.ts";
+import { print, printNote } from "../lib/host/printable.ts";
 import { formatTable, wrapCells } from "../lib/host/table.ts";
 import { healthRows } from "./support/drift/health.ts";
 import { inspectForDrift, unrecorded } from "./support/drift/inspect.ts";
@@ -32,17 +32,17 @@ await command(commandLine, async ({ options: { json }, ...target }) => {
   return rows.length === 0 ? 0 : 1;
 });
 
-async function findDrift(commandStackVariable: CommandStack) {
-  const { stack, resources } = commandStackVariable;
+async function findDrift(selected: CommandStack) {
+  const { stack, resources } = selected;
   // Check first: installing the base images would start a Docker engine, which this command must not do.
   await requireEngine();
-  const target = await commandStackVariable.withTools();
+  const target = await selected.withTools();
   const { rows, others, kept } = await unrecorded(target);
   // On standard error, since another program may read the differences.
   for (const state of others) {
-    tell(`The engine has ${whose(stack, state)}, which is not the current state.`);
+    printNote(`The engine has ${whose(stack, state)}, which is not the current state.`);
   }
-  for (const note of keptVolumeNotes(kept)) tell(note);
+  for (const note of keptVolumeNotes(kept)) printNote(note);
   if (!readRecordedState(resources).hasResources) {
     if (rows.length > 0) return rows;
     throw notUpError(stack);

@@ -2,7 +2,7 @@
 import { clusterEvents, eventJson, eventLine } from "./support/events.ts";
 import { command } from "./support/stack/arguments.ts";
 import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
-import { print, tell } from "../lib/host/printable.ts";
+import { print, printNote } from "../lib/host/printable.ts";
 
 await command(
   {
@@ -19,7 +19,7 @@ await command(
     await warnIfForeignCluster(target);
     const format = json ? eventJson : eventLine;
     try {
-      for await (const event of clusterEvents(target.stack, stop.signal, tell)) {
+      for await (const event of clusterEvents(target.stack, stop.signal, printNote)) {
         print(format(event, new Date()));
       }
     } catch (error) {

@@ -57,7 +57,7 @@ async function preview(
     return code;
   }
   const target = { ...invocation, env: variables };
-  const { isWhole, output, said: stderr, violations } = await previewWithPolicies(target, ...flags);
+  const { isWhole, output, stderr, violations } = await previewWithPolicies(target, ...flags);
   const parsed = parsePreview(output);
   if (parsed === undefined || !(isWhole || failedOnlyByPolicy(parsed, violations))) {
     throw new UserError(reasonOf(parsed, stderr || output));

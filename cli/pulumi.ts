@@ -11,7 +11,7 @@ import {
   refuseMisplaced,
 } from "./support/configuring.ts";
 import { pulumi, withInput } from "./support/stack/stack.ts";
-import { tell } from "../lib/host/printable.ts";
+import { printNote } from "../lib/host/printable.ts";
 
 /** Pulumi's options that change what a command does, and whether each takes a value. */
 const significantOptions = {
@@ -36,7 +36,7 @@ await main(async () => {
   const { env } = await pulumiWithImages();
   const args = process.argv.slice(2);
   await refuseMisplaced(args, env);
-  for (const warning of secretArgumentWarnings(args)) tell(`warning: ${warning}`);
+  for (const warning of secretArgumentWarnings(args)) printNote(`warning: ${warning}`);
   await createToConfigure(args, env);
   if (!process.stdin.isTTY && takesValueFromInput(args)) {
     const value = await buffer(process.stdin);

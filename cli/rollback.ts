@@ -97,7 +97,7 @@ await command(commandLine, async ({ isNamed, positionals: named, options, ...inv
   }
   print(
     pins
-      ? `\n${configFile(stack)} now names these images; commit it. Its comments have the former settings.`
+      ? `\n${configFile(stack)} now names these images; commit it. Its comments have the previous settings.`
       : `\nThe configuration still names the newer version, and the next ${upCommand()} brings it back. To stay with this one, ` +
           "set the previous image, or restore the folder from which it was built. A rollback with --write does that for you.",
   );

@@ -4,7 +4,7 @@ import { keptVolumeNotes } from "../lib/cluster/observe/leftovers.ts";
 import { command } from "./support/stack/arguments.ts";
 import { requireEngine } from "./support/stack/engineOfStack.ts";
 import { prune, readStacks, tableOf } from "./support/stacks.ts";
-import { print, tell } from "../lib/host/printable.ts";
+import { print, printNote } from "../lib/host/printable.ts";
 
 const commandLine = {
   command: "npm run stacks",
@@ -30,6 +30,6 @@ await command(commandLine, async ({ options, env }) => {
   if (isPruning) return await prune(stacks, env, yes, volumes);
   print(json ? JSON.stringify(stacks, null, 2) : tableOf(stacks));
   // With --json, notes go to standard error, because another program parses the output.
-  for (const note of keptVolumeNotes(kept)) (json ? tell : print)(note);
+  for (const note of keptVolumeNotes(kept)) (json ? printNote : print)(note);
   return 0;
 });

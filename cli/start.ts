@@ -18,15 +18,15 @@ const commandLine = {
   bringsUp: true,
 } as const;
 
-await command(commandLine, async ({ options, ...commandStackVariable }) => {
-  const { stack, exists } = commandStackVariable;
+await command(commandLine, async ({ options, ...selected }) => {
+  const { stack, exists } = selected;
   const plan = options.plan === undefined ? undefined : resolveUserPath(options.plan);
   if (!exists && !existsSync(configFile(stack))) {
     // The name may have been mistyped.
     print(`There is no ${configFile(stack)}: ${stack} is a new stack with the defaults.`);
   }
-  if (plan !== undefined) await checkPlan(plan, originOf(commandStackVariable));
-  const target = await commandStackVariable.withTools();
+  if (plan !== undefined) await checkPlan(plan, originOf(selected));
+  const target = await selected.withTools();
   if (exists) await recover(target);
   else await createStack(stack, target.env);
   const code = await bringUp(target, plan);

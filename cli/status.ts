@@ -3,14 +3,14 @@ import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { currentEnvironment, onEach } from "../lib/docker/scope.ts";
 import { UserError } from "../lib/host/errors.ts";
-import { print, printable, tell } from "../lib/host/printable.ts";
+import { print, printable, printNote } from "../lib/host/printable.ts";
 import { pause } from "../lib/host/run.ts";
 import { labelFilters, labelsOf } from "../lib/naming/labels.ts";
 import { namesOf } from "../lib/naming/names.ts";
 import { clusterEvents } from "./support/events.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { currentProject } from "./support/stack/state.ts";
-import { after, type PageEvent, PageServer, pageState } from "./support/status/pageServer.ts";
+import { applyEvent, type PageEvent, PageServer, pageState } from "./support/status/pageServer.ts";
 import { look } from "./support/status/readStatus.ts";
 import { isHealthy, formatStatus, type Status } from "./support/status/screen.ts";
 
@@ -70,7 +70,7 @@ function openBrowser(url: string): void {
   const openers: Partial<Record<NodeJS.Platform, string>> = { darwin: "open", win32: "explorer" };
   const opener = openers[process.platform] ?? "xdg-open";
   spawn(opener, [url], { stdio: "ignore", detached: true })
-    .once("error", () => tell(`No browser was opened: there is no ${opener} here.`))
+    .once("error", () => printNote(`No browser was opened: there is no ${opener} here.`))
     .unref();
 }
 
@@ -108,7 +108,7 @@ async function keepPageUpdated(
     const event = { time: new Date().toISOString(), type, names };
     events.unshift(event);
     events.splice(maxEvents);
-    state = { ...state, status: after(event, state.status) };
+    state = { ...state, status: applyEvent(event, state.status) };
     page.publish({ ...state, events });
     wakeUp.resolve(undefined);
   };

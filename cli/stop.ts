@@ -38,20 +38,20 @@ const commandLine = {
   state: "any",
 } as const;
 
-await command(commandLine, async ({ options, isNamed, ...commandStackVariable }) => {
+await command(commandLine, async ({ options, isNamed, ...selected }) => {
   const { yes = false, state: states, volumes: removesAppData } = options;
-  const { stack, exists, fault: stateError } = commandStackVariable;
-  refuseProtected(commandStackVariable);
-  const owner = ownerOf(commandStackVariable);
-  const { hasResources: isUp } = readRecordedState(commandStackVariable.resources);
+  const { stack, exists, stateError } = selected;
+  refuseProtected(selected);
+  const owner = ownerOf(selected);
+  const { hasResources: isUp } = readRecordedState(selected.resources);
   // Before the toolchain, which would start an engine on this machine.
-  const hasMoved = isUp && (await refuseOtherEngine(commandStackVariable, yes));
+  const hasMoved = isUp && (await refuseOtherEngine(selected, yes));
   const isConfirmed =
-    !isUp || isNamed || yes || (await confirmDefaultStack(commandStackVariable, "Destroy", "stop"));
+    !isUp || isNamed || yes || (await confirmDefaultStack(selected, "Destroy", "stop"));
   if (!isConfirmed) return 1;
-  const target = await commandStackVariable.withTools();
+  const target = await selected.withTools();
   // Check again: the toolchain may have started a Docker engine that could not be inspected before.
-  if (isUp) await refuseOtherEngine(commandStackVariable, yes);
+  if (isUp) await refuseOtherEngine(selected, yes);
   if (stateError !== undefined && !hasEmbeddedBackend(target.env)) throw new UserError(stateError);
   await recover(target);
   const removed = [owner.labels];

@@ -3,7 +3,7 @@ import { UserError } from "../lib/host/errors.ts";
 import { type CommandError, run } from "../lib/host/run.ts";
 import { program, text } from "./support/program.ts";
 import { affectedStacks, deployedStacks } from "./support/stacks.ts";
-import { print, tell } from "../lib/host/printable.ts";
+import { print, printNote } from "../lib/host/printable.ts";
 
 const commandLine = {
   usage: "node github/concernedStacks.ts --base REF [--head REF], or --all [--head REF]",
@@ -31,7 +31,7 @@ await program(commandLine, async ({ values: { base, head = "HEAD", all = false }
   });
   const { stacks, removed } = affectedStacks(files, changed);
   for (const stack of removed) {
-    tell(
+    printNote(
       `Pulumi.${stack}.yaml is removed, so stack ${stack} is neither reviewed nor deployed any more. If it is up, ` +
         `\`npm stop -- --stack ${stack}\` takes it down; run it before the file is gone.`,
     );

@@ -1,6 +1,6 @@
 /** Prints which pull request a commit came from, and which run of a workflow has reviewed it, as JSON. */
 import { UserError } from "../lib/host/errors.ts";
-import { print, tell } from "../lib/host/printable.ts";
+import { print, printNote } from "../lib/host/printable.ts";
 import { connect, dependabot, refusal } from "./support/api.ts";
 import { checked, needed, program } from "./support/program.ts";
 
@@ -16,7 +16,7 @@ await program(commandLine, async ({ values: { commit: commitOption, workflow } }
   }
   const result = await findRun(commit, workflow);
   if (typeof result === "string") {
-    tell(result);
+    printNote(result);
     process.exitCode = 2;
   } else {
     print(JSON.stringify(result));

@@ -3,13 +3,15 @@ import type { ReleaseInput } from "../lib/apps/releaseInput.ts";
 import { withReleaseLock } from "../lib/apps/releaseLock.ts";
 import { readRecord } from "../lib/apps/releaseRecord.ts";
 import { runRelease } from "../lib/apps/runRelease.ts";
-import { tell } from "../lib/host/printable.ts";
+import { printNote } from "../lib/host/printable.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 import { interruption } from "../lib/host/worker.ts";
 
 const signal = interruption();
 signal.addEventListener("abort", () => {
-  tell("Interrupted. Unless traffic has switched, the release rolls back, also if Pulumi exits.");
+  printNote(
+    "Interrupted. Unless traffic has switched, the release rolls back, also if Pulumi exits.",
+  );
 });
 
 const recorded = readRecord(process.env["PULUMI_COMMAND_STDOUT"]);

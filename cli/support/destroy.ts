@@ -198,7 +198,7 @@ export async function removeLost(
   target: Stack,
   { removesAppData, yes, states: namedStates }: Consent,
 ): Promise<readonly Labels[] | undefined> {
-  const { stack, settings, env, fault: stateError } = target;
+  const { stack, settings, env, stateError } = target;
   const labels = labelsOf(project, stack);
   const all = await readObjects(labels, settings.engines);
   const isKept = keptVolumes(target, removesAppData);

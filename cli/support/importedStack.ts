@@ -93,7 +93,7 @@ export function findErrors(stack: string, { settings, secrets }: ImportedStack):
     parseSettings(Object.fromEntries(values), facts);
     return [];
   } catch (error) {
-    if (error instanceof SettingsError) return error.faults;
+    if (error instanceof SettingsError) return error.errors;
     throw error;
   }
 }

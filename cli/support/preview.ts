@@ -24,10 +24,10 @@ export async function previewWithPolicies({ stack, env }: Stack, ...options: rea
     const target = { stack, env: { ...env, PULUMI_DEBUG_COMMANDS: "true" } };
     const flags = ["--show-sames", ...policyFlags(stack), "--event-log", log, ...options];
     const result = await previewJson(target, ...flags).then(
-      (output) => ({ isWhole: true, output, said: "" }),
+      (output) => ({ isWhole: true, output, stderr: "" }),
       (error: unknown) => {
         if (!(error instanceof CommandError)) throw error;
-        return { isWhole: false, output: error.stdout, said: error.stderr };
+        return { isWhole: false, output: error.stdout, stderr: error.stderr };
       },
     );
     return { ...result, violations: violationsIn(await readFile(log, "utf8").catch(() => "")) };

@@ -80,17 +80,18 @@ const readConcurrency = 4;
 
 /** Returns the stacks, and the app data volumes that no container uses. */
 export async function readStacks(env: NodeJS.ProcessEnv) {
-  const [containers, networks, volumes, unused, swarmLeases, info, up] = await Promise.all([
-    listContainers({}),
-    listNetworks(),
-    listVolumes(),
-    listVolumes(true),
-    listSwarmOwnershipRecords(),
-    engine({ method: "GET", path: "/info" }),
-    stacksThatAreUp(env),
-  ]);
+  const [containers, networks, volumes, unused, swarmOwnershipRecords, info, up] =
+    await Promise.all([
+      listContainers({}),
+      listNetworks(),
+      listVolumes(),
+      listVolumes(true),
+      listSwarmOwnershipRecords(),
+      engine({ method: "GET", path: "/info" }),
+      stacksThatAreUp(env),
+    ]);
   const now = Date.parse((info as { readonly SystemTime: string }).SystemTime);
-  const found = stacksIn({ containers, networks, volumes, swarmLeases }, now);
+  const found = stacksIn({ containers, networks, volumes, swarmOwnershipRecords }, now);
   const stacks: ListedStack[] = [];
   await forEachParallel([...found.entries()], readConcurrency, async ([index, { stack, ids }]) => {
     const isUp = up.includes(stack.name);
@@ -110,7 +111,7 @@ async function locateState(
   ids: ReadonlySet<string>,
   env: NodeJS.ProcessEnv,
 ): Promise<ListedStack["state"]> {
-  const { resources, fault: stateError } = await readState(name, env);
+  const { resources, stateError } = await readState(name, env);
   if (stateError !== undefined) return "unreadable";
   return readRecordedState(resources).ids.isDisjointFrom(ids) ? "elsewhere" : "here";
 }
@@ -125,7 +126,7 @@ function withHostAgent(stack: EngineStack): EngineStack {
 
 export interface EngineContent extends Pick<DockerObjects, "containers" | "networks" | "volumes"> {
   /** The labels of the ownership records in the engine's Swarm. */
-  readonly swarmLeases: readonly FoundLabels[];
+  readonly swarmOwnershipRecords: readonly FoundLabels[];
 }
 
 /**
@@ -137,11 +138,11 @@ export function stacksIn(
   content: EngineContent,
   now: number,
 ): { readonly stack: EngineStack; readonly ids: Set<string> }[] {
-  const { containers, networks, volumes, swarmLeases } = content;
+  const { containers, networks, volumes, swarmOwnershipRecords } = content;
   const members = agentsAmong(containers);
   const ownershipRecords = [
     ...volumes.filter((object) => object.name === namesOf(project, stackOf(object) ?? "").lease),
-    ...swarmLeases.map((labels) => ({ labels })),
+    ...swarmOwnershipRecords.map((labels) => ({ labels })),
   ];
   const names = new Set(
     [...members, ...networks, ...ownershipRecords].flatMap((object) => stackOf(object) ?? []),
@@ -188,7 +189,7 @@ export function planPruning(stacks: readonly ListedStack[]) {
     skipped: from("elsewhere").map(
       (stack) => `${describeExpiry(stack)}. Its state is in another backend, so it is left alone.`,
     ),
-    faults: from("unreadable").map(
+    errors: from("unreadable").map(
       (stack) =>
         `${describeExpiry(stack)}. Its state cannot be read, so it is left alone; ` +
         `${ownCommand("stop", `--stack ${stack.name}`)} says why.`,
@@ -209,7 +210,7 @@ export async function prune(
   isSure: boolean,
   removesAppData: boolean,
 ): Promise<number> {
-  const { expired, skipped, faults: errors } = planPruning(stacks);
+  const { expired, skipped, errors } = planPruning(stacks);
   for (const sentence of [...skipped, ...errors]) print(sentence);
   if (expired.length === 0) {
     if (skipped.length + errors.length === 0) print("No stack has outlived its ttl.");

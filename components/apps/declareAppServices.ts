@@ -4,7 +4,7 @@ import { planAppServices } from "../../lib/apps/plan/services.ts";
 import { taskFile } from "../../lib/cluster/swarm/description.ts";
 import { secretsOf } from "../../lib/settings/apps/app.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
-import { after } from "../stack/stackPlan.ts";
+import { optionsAfter } from "../stack/stackPlan.ts";
 import type { SwarmBase, SwarmLayer } from "../swarm/declareServices.ts";
 import type { SwarmSecret } from "../swarm/files.ts";
 import { serviceAuth } from "../swarm/registryLogin.ts";
@@ -42,7 +42,11 @@ export function declareAppServices(
     const before = app.after.map((other) => apps.get(other)?.healthy);
     apps.set(
       group,
-      new AppService(nameOf(`${group}-app`), args, after(plan, network.ready, login, ...before)),
+      new AppService(
+        nameOf(`${group}-app`),
+        args,
+        optionsAfter(plan, network.ready, login, ...before),
+      ),
     );
   }
   const services = [...apps.values()];
@@ -72,5 +76,5 @@ function declareUserSecrets(plan: AppsPlan): UserSecrets | undefined {
     secrets: new Map(used.map((name) => [name, secrets[name]!])),
     labels: plan.labels,
   };
-  return new UserSecrets(plan.nameOf("app-secrets"), args, after(plan));
+  return new UserSecrets(plan.nameOf("app-secrets"), args, optionsAfter(plan));
 }

@@ -8,7 +8,7 @@ import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { engineOf, type StackEngines } from "../cluster/engines.ts";
 import type { Images } from "../cluster/images.ts";
 import type { DeclaredLayer } from "../stack/outputs.ts";
-import { after } from "../stack/stackPlan.ts";
+import { optionsAfter } from "../stack/stackPlan.ts";
 import { App } from "./app.ts";
 import { SharedVolumes } from "./appVolumes.ts";
 import { verifyRelease } from "./completion.ts";
@@ -34,7 +34,7 @@ export function declareApps(
   const volumes = planKeptVolumes(plan);
   // An empty component would show up as a change in every existing stack.
   if (volumes.length > 0)
-    new KeptVolumes(nameOf("kept-volumes"), { volumes, engines }, after(plan));
+    new KeptVolumes(nameOf("kept-volumes"), { volumes, engines }, optionsAfter(plan));
   const proxies = declareGroupProxies(plan, engines);
   const portProxies = declarePortProxies(plan, images, engines, formed);
 
@@ -53,7 +53,7 @@ export function declareApps(
       checkedFrom: app.network === undefined ? undefined : balancer?.name,
     };
     if (app.schedule === undefined) logReleaseNotes(plan, groupApp, args.plan);
-    return new App(nameOf(`${group}-app`), args, after(plan, dependency));
+    return new App(nameOf(`${group}-app`), args, optionsAfter(plan, dependency));
   };
   const jobs = plan.apps.filter(({ app }) => app.schedule !== undefined);
   const declareJobs = (dependency?: pulumi.Resource) => {
@@ -72,7 +72,7 @@ export function declareApps(
     balancing: balancingOf(plan, engines),
     unrecorded: plan.appState.unrecordedRelease,
   });
-  const release = new Release(nameOf(releaseName), { input }, after(plan, formed, ...apps));
+  const release = new Release(nameOf(releaseName), { input }, optionsAfter(plan, formed, ...apps));
   const containers = apps.flatMap((app) => app.containers);
   return {
     // Jobs get their new version only if the release succeeds.

@@ -11,7 +11,7 @@ import { perEngineName, proxyId, proxyImage, serviceName } from "../../lib/namin
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import type { StackEngine, StackEngines } from "../cluster/engines.ts";
 import type { Images } from "../cluster/images.ts";
-import { after } from "../stack/stackPlan.ts";
+import { optionsAfter } from "../stack/stackPlan.ts";
 import { GroupProxies } from "./groupProxies.ts";
 import type { AppsPlan } from "./layer.ts";
 import { PortProxies } from "./portProxies.ts";
@@ -61,7 +61,7 @@ export function declareGroupProxies(
     image: planSupportImage(plan, proxyImage, "proxy"),
     imageName: nameOf(`${proxyImage}-image`),
   };
-  return new GroupProxies(nameOf("proxies"), args, after(plan));
+  return new GroupProxies(nameOf("proxies"), args, optionsAfter(plan));
 }
 
 /** @param formed completes when the balancers exist. Until then a single balancer may still publish the ports. */
@@ -85,7 +85,7 @@ export function declarePortProxies(
     dataVolume: names.volumes.data,
     network: engine.network.networkName,
   };
-  return new PortProxies(nameOf("balancer-ports"), args, after(plan, formed));
+  return new PortProxies(nameOf("balancer-ports"), args, optionsAfter(plan, formed));
 }
 
 /** @param jobResources the scheduler stops before these are removed. */
@@ -107,7 +107,7 @@ export function declareScheduler(
     // Only the Docker engine knows the path of its socket.
     findSocket: plan.generations.isOffline ? undefined : (engine) => onEngine(engine, engineSocket),
   };
-  return new Scheduler(plan.nameOf("clock"), args, after(plan, ...jobResources));
+  return new Scheduler(plan.nameOf("clock"), args, optionsAfter(plan, ...jobResources));
 }
 
 function enginesWith(apps: readonly GroupApp[], engines: StackEngines): StackEngine[] {

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { perEngineName } from "../../lib/naming/names.ts";
-import { after, type StackPlan } from "../stack/stackPlan.ts";
+import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import { Convergence } from "./convergence.ts";
 import { EngineRoster } from "./engineRoster.ts";
 import type { StackEngines } from "./engines.ts";
@@ -43,7 +43,7 @@ export function declareConvergence(
     ? new EngineRoster(
         nameOf("roster"),
         { engines: agents.engines, labels },
-        after(plan, ...inOrder),
+        optionsAfter(plan, ...inOrder),
       )
     : undefined;
 
@@ -88,5 +88,5 @@ export function declareEvents(
 ): MemberEvents | undefined {
   const { events } = plan.settings;
   if (events.length === 0) return undefined;
-  return new MemberEvents(plan.nameOf("events"), { events, ...args }, after(plan, formed));
+  return new MemberEvents(plan.nameOf("events"), { events, ...args }, optionsAfter(plan, formed));
 }

@@ -28,7 +28,7 @@ export interface StackEngine {
   readonly network: ClusterNetwork;
   readonly storage: Storage;
   /** The `deletedWith` target of the members' containers: when a destroy reaches it, all members leave at once. */
-  readonly departure: pulumi.Resource;
+  readonly gracefulLeave: pulumi.Resource;
 }
 
 /** The engines of a stack; the seed is on the first. */
@@ -103,12 +103,12 @@ export function declareEngines(
     const input = toJson({ labels: plan.labels, volumes: storage.files.volumes });
     const transforms = link.transforms && { transforms: link.transforms };
     // Not part of `Storage`, whose files are written while Docker creates the network.
-    const departure = runScript(
+    const gracefulLeave = runScript(
       perEngineName(named, plan.nameOf("departure")),
       { delete: "configurations dissolve", environment: { SERF_CONFIGURATIONS: input } },
       { ...cluster.options, ...transforms, dependsOn: [storage, network, ...table] },
     );
-    return { named, link, network, storage, departure };
+    return { named, link, network, storage, gracefulLeave };
   };
   const table = declareNeighbourTable(plan, plan.engine);
   // Members are deleted before the network is replaced. A gossip key change in the same `up` would rotate through them

@@ -8,7 +8,7 @@ import {
   type ImageChoice,
   imageRef,
 } from "../../lib/serf/image.ts";
-import { after, type StackPlan } from "../stack/stackPlan.ts";
+import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import { MemberImage } from "./memberImage.ts";
 import { PushedImage } from "./pushedImage.ts";
 
@@ -46,7 +46,10 @@ export function declareImages(plan: StackPlan): Images {
   const pushed = new Map(
     all.map((image, index) => {
       const name = nameOf(index === 0 ? "pushed-image" : `pushed-image-${index}`);
-      return [image.ref, new PushedImage(name, { image, registry, labels }, after(plan, ...all))];
+      return [
+        image.ref,
+        new PushedImage(name, { image, registry, labels }, optionsAfter(plan, ...all)),
+      ];
     }),
   );
   const refs = all.map(({ ref }) => registryImageName(registry, ref));

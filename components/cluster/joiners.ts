@@ -75,6 +75,9 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     if (leaveQueue === undefined) return undefined;
     const input: GracefulLeaveInput = { name: container.name, turn: leaveQueue, labels };
     const run = { delete: "converge leave", input, environment: environmentOf(engine) };
-    return runScript(leaveResourceName(id), run, { parent: this, deletedWith: engine.departure });
+    return runScript(leaveResourceName(id), run, {
+      parent: this,
+      deletedWith: engine.gracefulLeave,
+    });
   }
 }

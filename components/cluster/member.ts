@@ -56,7 +56,7 @@ export function declareMember(
     slot?.turn === undefined ? args : { ...args, name: slot.turn.then(() => name) },
     {
       provider: engine.link.providers.docker,
-      deletedWith: engine.departure,
+      deletedWith: engine.gracefulLeave,
       ...opts,
       deleteBeforeReplace: true,
     },

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { TeardownInput } from "../../lib/cluster/teardown/teardown.ts";
 import { qualifiedStackName } from "../stack/identity.ts";
 import { runScript } from "../stack/runScript.ts";
-import { after, type StackPlan } from "../stack/stackPlan.ts";
+import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import type { ClusterNetworkArgs } from "./clusterNetwork.ts";
 import { ClusterSecrets } from "./clusterSecrets.ts";
 import { Ownership } from "./ownership.ts";
@@ -49,7 +49,7 @@ export function declareProtection(
   const { cluster, nameOf, settings } = plan;
   const args = { teardown: teardownInput(plan), commandName: nameOf("packages") };
   const protect = settings.protect || cluster.isProtected;
-  return new Protection(nameOf("protection"), args, { ...after(plan, ...parts), protect });
+  return new Protection(nameOf("protection"), args, { ...optionsAfter(plan, ...parts), protect });
 }
 
 /** Declares the last step of a destroy, which removes what a killed `up` has created but not recorded. */

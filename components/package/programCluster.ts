@@ -46,14 +46,14 @@ export async function programCluster(
   // Pulumi applies `dependsOn` only to the component, not to its children.
   const addDependencies: pulumi.ResourceTransform = ({ custom, props, opts }) =>
     custom ? { props, opts: pulumi.mergeOptions(opts, { dependsOn: [...needed] }) } : undefined;
-  const faults: string[] = [];
+  const fileErrors: string[] = [];
   const { gossipKey } = known;
   const clusterArgs = {
     ...known,
     gossipKey: gossipKey === unknownString ? undefined : gossipKey,
     ...(known["secrets"] !== undefined && { secrets: namedSecrets(known) }),
   };
-  const configured = configurationOf(clusterArgs, (error) => faults.push(error));
+  const configured = configurationOf(clusterArgs, (error) => fileErrors.push(error));
   // These arguments take precedence over Pulumi's options, which a cluster may have inherited.
   const isNamed = Boolean(configured["dockerHost"]) || configuredEngines(configured).length > 0;
   const values = { ...(isNamed ? {} : await engineOf(inherited)), ...configured };
@@ -75,7 +75,7 @@ export async function programCluster(
     isProtected: (resource as unknown as { readonly __protect?: boolean }).__protect ?? false,
     ownResources: (all) => ownResources(all, name, part),
     gossipKey: args.gossipKey === undefined ? undefined : pulumi.output(args.gossipKey),
-    configuration: { values, isSecret: (key) => secretArguments.includes(key), faults },
+    configuration: { values, isSecret: (key) => secretArguments.includes(key), fileErrors },
     engine: configuredEngine(values),
   };
 }

@@ -39,7 +39,7 @@ export interface Cluster {
     readonly values: Readonly<Record<string, string>>;
     readonly isSecret: (key: string) => boolean;
     /** Validation errors about the configuration as a whole, as sentences. */
-    readonly faults: readonly string[];
+    readonly fileErrors: readonly string[];
   };
   /** Selects the cluster's resources from the Pulumi stack, and strips the prefix from their names. */
   readonly ownResources: (resources: readonly RecordedResource[]) => readonly RecordedResource[];
@@ -69,7 +69,7 @@ export function stackCluster(): Cluster {
     configuration: {
       values,
       isSecret: (key) => secretKeys.includes(`${namespace}${key}`),
-      faults: stackFileErrors(configFile(stack)),
+      fileErrors: stackFileErrors(configFile(stack)),
     },
     engine: configuredEngine(values),
   };

@@ -54,7 +54,7 @@ function throwForUser(error: unknown): never {
 }
 
 async function readFacts(cluster: Cluster, recorded: RecordedState) {
-  const { values, isSecret, faults } = cluster.configuration;
+  const { values, isSecret, fileErrors } = cluster.configuration;
   const engine = chosenEngine();
   const engines = configuredEngines(values);
   const isReachable = !isUnitTest() && (await areEnginesReachable(cluster, engines));
@@ -74,7 +74,7 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
     stack: cluster.stack,
     platform: process.platform,
     handlerFiles: scripts.files,
-    fileErrors: [...faults, ...scripts.faults],
+    fileErrors: [...fileErrors, ...scripts.errors],
     engine,
     ...(isReachable
       ? { elsewhere: await whyEngineIsRemote() }

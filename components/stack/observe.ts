@@ -112,7 +112,7 @@ async function observeContainers(
     },
   });
   const { drifted = [], host } = observed;
-  const hostDrift = host === undefined ? [] : [[host.name, host.faults] as const];
+  const hostDrift = host === undefined ? [] : [[host.name, host.drift] as const];
   for (const [name, edits] of [...drifted, ...hostDrift]) {
     if (edits.length === 0) continue;
     const reasons = recreationReasons(edits);

@@ -133,24 +133,24 @@ export class RollingChange {
   ): Promise<void> {
     if (names.length === 0) return;
     const { serial, engines } = this.#rolling;
-    let last: StepState = { faults: new Map(), lost: [] };
+    let last: StepState = { failures: new Map(), lost: [] };
     const decided = await watch(this.#rolling, names, async (observed) => {
       last = evaluateStep(names, observed, down);
-      if (last.faults.size === 0) {
+      if (last.failures.size === 0) {
         const replaced = names.filter((name) => serial.includes(name));
-        last = { ...last, faults: await this.#readinessFailures(replaced) };
+        last = { ...last, failures: await this.#readinessFailures(replaced) };
       }
-      if (last.faults.size === 0) return last.lost.length === 0 ? last : undefined;
+      if (last.failures.size === 0) return last.lost.length === 0 ? last : undefined;
       // A container is on one of the engines; the others do not know it.
       const crashLoops = await onEach(engines, () =>
-        Promise.all([...last.faults.keys()].map(isCrashLooping)),
+        Promise.all([...last.failures.keys()].map(isCrashLooping)),
       );
       return crashLoops.flat().some(Boolean) ? last : undefined;
     });
-    const { faults, lost } = decided ?? last;
-    if (faults.size === 0 && lost.length === 0) return;
+    const { failures: reasons, lost } = decided ?? last;
+    if (reasons.size === 0 && lost.length === 0) return;
     const failures = await Promise.all(
-      [...faults].map(async ([name, reason]) => {
+      [...reasons].map(async ([name, reason]) => {
         const logs = await onEach(engines, () => containerLog(name));
         return { name, reason, log: logs.join("") };
       }),
@@ -158,7 +158,7 @@ export class RollingChange {
     throw new pulumi.RunError(describeStop({ failures, lost, ...progress }));
   }
 
-  async #readinessFailures(names: readonly string[]): Promise<StepState["faults"]> {
+  async #readinessFailures(names: readonly string[]): Promise<StepState["failures"]> {
     const failures = new Map<string, string>();
     for (const name of names) {
       const reason = await this.#readinessChecks.get(name)?.(name);

@@ -17,7 +17,7 @@ export interface StackPlan extends DesiredStack, EngineChoice, BuildContext {
 }
 
 /** The options of a component on the engine that is created after other resources. */
-export function after(
+export function optionsAfter(
   { engine }: StackPlan,
   ...dependencies: readonly (pulumi.Resource | undefined)[]
 ): pulumi.ComponentResourceOptions {

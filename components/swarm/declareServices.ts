@@ -16,7 +16,7 @@ import {
   type StackOutputs,
 } from "../stack/outputs.ts";
 import type { ScriptInput } from "../stack/runScript.ts";
-import { after, type StackPlan } from "../stack/stackPlan.ts";
+import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import { AgentSecrets } from "./agentSecrets.ts";
 import { AgentService } from "./agentService.ts";
 import type { SecretFile } from "./files.ts";
@@ -65,7 +65,7 @@ export function declareServices(
   const keys = new AgentSecrets(
     nameOf("swarm-secrets"),
     { gossipKey, rpcToken, labels },
-    after(plan, rotation),
+    optionsAfter(plan, rotation),
   );
   const login = declareLogin(plan);
 
@@ -80,7 +80,7 @@ export function declareServices(
       secrets: [...keys.files, ...(needs.secrets ?? [])],
       auth: serviceAuth(plan, group),
     };
-    const options = after(plan, network.ready, keys, login, ...(needs.dependsOn ?? []));
+    const options = optionsAfter(plan, network.ready, keys, login, ...(needs.dependsOn ?? []));
     return new AgentService(nameOf(group), args, options);
   };
   const first = services.filter(({ role }) => role !== "joiner").map((service) => declare(service));
@@ -89,7 +89,7 @@ export function declareServices(
   const running = new RunningTasks(
     nameOf("running"),
     { tasks: tasksOf(plan, first) },
-    after(plan, ...first),
+    optionsAfter(plan, ...first),
   );
   const layer = declareLayer({ network, login, running });
   const joiners = services
@@ -110,7 +110,7 @@ export function declareServices(
   const formation = new Formation(
     nameOf("formation"),
     { check, planned: services },
-    after(plan, ...all),
+    optionsAfter(plan, ...all),
   );
   const { view: sender, members } = formation.result;
   const events = declareEvents(plan, { sender, members, incarnations }, formation);
@@ -138,7 +138,7 @@ function declareNetwork(plan: StackPlan, images: Images): OverlayNetwork {
     importId: generations.lostNetwork(names.network),
     images: images.ready,
   };
-  return new OverlayNetwork(nameOf("network"), args, after(plan, ownership));
+  return new OverlayNetwork(nameOf("network"), args, optionsAfter(plan, ownership));
 }
 
 function tasksOf(

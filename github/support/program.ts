@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { inspect, parseArgs, type ParseArgsConfig } from "node:util";
 import { UserError } from "../../lib/host/errors.ts";
-import { tell } from "../../lib/host/printable.ts";
+import { printNote } from "../../lib/host/printable.ts";
 
 /** A required and an optional string option. */
 export const needed = { type: "string", default: "" } as const;
@@ -43,7 +43,7 @@ export async function program<const Line extends ProgramLine>(
   try {
     await work(parseProgramLine(line, process.argv.slice(2)));
   } catch (error) {
-    tell(error instanceof UserError ? `error: ${error.message}` : inspect(error));
+    printNote(error instanceof UserError ? `error: ${error.message}` : inspect(error));
     process.exitCode = 1;
   }
 }

@@ -5,7 +5,7 @@ import { containerLog } from "../docker/exec.ts";
 import { inspect, listOwnContainers } from "../docker/inventory.ts";
 import { stopContainer } from "../docker/requests.ts";
 import { onEach, onEngine } from "../docker/scope.ts";
-import { onOneLine, quoted, tell } from "../host/printable.ts";
+import { onOneLine, quoted, printNote } from "../host/printable.ts";
 import { pollUntil } from "../host/run.ts";
 import { groupLabel, type Labels, releaseRole, roleLabel } from "../naming/labels.ts";
 import { filesIn } from "./files.ts";
@@ -38,9 +38,11 @@ export async function runMigration(
         isRunning && labels[roleLabel] === releaseRole && labels[groupLabel] === group,
     );
     for (const { id } of leftovers) {
-      tell(`${setting}: the command of an interrupted \`up\` is still running; waiting for it.`);
+      printNote(
+        `${setting}: the command of an interrupted \`up\` is still running; waiting for it.`,
+      );
       const ending = describeEnding(await waitForExit(id, timeout, stopTimeout), timeout);
-      tell(`${setting}: that command ${ending}. It now runs again.`);
+      printNote(`${setting}: that command ${ending}. It now runs again.`);
     }
   });
   await onEngine(engine, async () => {
@@ -64,7 +66,7 @@ export async function runMigration(
       );
     }
     const log = await containerLog(container, shownLines);
-    tell(`${setting}: the command has succeeded.${log && ` Its log ends:\n${quoted(log)}`}`);
+    printNote(`${setting}: the command has succeeded.${log && ` Its log ends:\n${quoted(log)}`}`);
   });
 }
 

@@ -1,7 +1,7 @@
 /** A release on real Docker engines, with what comes before and after it. */
 import { listOwnContainers } from "../docker/inventory.ts";
 import { onEach } from "../docker/scope.ts";
-import { tell } from "../host/printable.ts";
+import { printNote } from "../host/printable.ts";
 import { validateCustomLines } from "./balancing.ts";
 import { addPreviousAssets } from "./files.ts";
 import { release } from "./release.ts";
@@ -67,7 +67,7 @@ export async function runRelease(
   }
   await removeOldImages(labels, input.engines, current.versions, earlier).catch(
     (error: unknown) => {
-      tell(
+      printNote(
         "The release succeeded, but tagging images for rollbacks or removing old ones failed. The next release tries " +
           `again: ${(error as Error).message}`,
       );

@@ -5,7 +5,7 @@ import { agentsAmong, type FoundContainer } from "../docker/found.ts";
 import { inspect } from "../docker/inventory.ts";
 import { stopContainer } from "../docker/requests.ts";
 import { onEngine } from "../docker/scope.ts";
-import { tell } from "../host/printable.ts";
+import { printNote } from "../host/printable.ts";
 import { forEachParallel, serializeByKey } from "../host/run.ts";
 import { groupLabel, memberLabel, stopFirstLabel } from "../naming/labels.ts";
 import { switchTraffic } from "./balancing.ts";
@@ -255,7 +255,7 @@ export class DockerSite implements Site {
       switchedAt: this.#switchedAt,
     });
     if (open === 0) return;
-    tell(
+    printNote(
       `groups.${group}.app.stopTimeout: after ${stopTimeout} s the outgoing container of ${labels[memberLabel]!} is stopped ` +
         `with ${open === 1 ? "1 open connection" : `${open} open connections`}, whose requests may fail.`,
     );

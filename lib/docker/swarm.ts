@@ -35,7 +35,7 @@ export interface SwarmTask {
   readonly slot: string;
   readonly node: SwarmNode | undefined;
   readonly isWanted: boolean;
-  readonly fault: string | undefined;
+  readonly error: string | undefined;
   readonly since: string;
 }
 
@@ -168,7 +168,7 @@ export function taskFrom(
     slot,
     node: nodes.find((candidate) => candidate.id === NodeID),
     isWanted: task.DesiredState === "running",
-    fault: Status.Err,
+    error: Status.Err,
     since: Status.Timestamp ?? "",
   };
 }

@@ -38,6 +38,6 @@ export function print(text: string): void {
 }
 
 /** Prints a message that is not part of the result to standard error. */
-export function tell(text: string): void {
+export function printNote(text: string): void {
   console.error(printable(text));
 }

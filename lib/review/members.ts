@@ -23,7 +23,7 @@ type MemberOutcome = "joins" | "leaves" | "returns" | "restarts" | "reloads" | "
 export interface MemberChange {
   readonly name: string;
   readonly role: "seed" | "joiner" | "host";
-  readonly fate: MemberOutcome;
+  readonly outcome: MemberOutcome;
   /** The properties and the drift that cause the replacement; empty if the member is not replaced. */
   readonly reasons: readonly string[];
   /** Whether the member is a balancer that is replaced only after another balancer serves again. Default: false. */
@@ -47,7 +47,9 @@ export function memberChanges(
     (a, b) => ranks.indexOf(a.role) - ranks.indexOf(b.role) || compareNames(a.name, b.name),
   );
   const balancers = new Set(steps.flatMap(balancerIn));
-  const replaced = changes.filter(({ name, fate }) => fate === "restarts" && balancers.has(name));
+  const replaced = changes.filter(
+    ({ name, outcome }) => outcome === "restarts" && balancers.has(name),
+  );
   return changes.map((change) => ({ ...change, isNext: replaced.indexOf(change) > 0 }));
 }
 
@@ -61,9 +63,9 @@ function memberChange(step: PreviewStep, reloaded: ReadonlySet<string>): MemberC
   const labels = labelsIn(inputsOf(step)["labels"]);
   const role = labels.get(roleLabel);
   if (role !== "seed" && role !== "joiner" && role !== "host") return undefined;
-  const fate = outcomeOf(step, reloaded.has(labels.get(groupLabel) ?? "") ? "reloads" : "stays");
-  const reasons = fate === "restarts" ? changedProperties(step) : [];
-  return fate && { name: dockerNameOf(step), role, fate, reasons };
+  const outcome = outcomeOf(step, reloaded.has(labels.get(groupLabel) ?? "") ? "reloads" : "stays");
+  const reasons = outcome === "restarts" ? changedProperties(step) : [];
+  return outcome && { name: dockerNameOf(step), role, outcome, reasons };
 }
 
 function outcomeOf(step: PreviewStep, inPlaceOutcome: MemberOutcome): MemberOutcome | undefined {
@@ -82,7 +84,7 @@ function withDrift(
   drift: ReadonlyMap<string, string>,
 ): MemberChange {
   const [before, after] = [oldState, newState].map((state) => generationIn(state?.inputs));
-  const isRepaired = change.fate === "restarts" && before !== undefined && before !== after;
+  const isRepaired = change.outcome === "restarts" && before !== undefined && before !== after;
   if (!isRepaired) return change;
   const driftReason = drift.get(change.name) ?? "not running";
   const isDown =
@@ -93,7 +95,7 @@ function withDrift(
   );
   return {
     ...change,
-    fate: isDown ? "returns" : "restarts",
+    outcome: isDown ? "returns" : "restarts",
     reasons: [...otherReasons, driftReason],
   };
 }
@@ -120,8 +122,8 @@ function hostProcessChange(step: PreviewStep, isProcessChanged: boolean): Member
   const reasons = isChanged ? differing.filter((key) => !reloadableInputs.includes(key)) : [];
   const outcomeWithoutRestart = isChanged ? "reloads" : "stays";
   const inPlaceOutcome = reasons.length > 0 ? "restarts" : outcomeWithoutRestart;
-  const fate = outcomeOf(step, inPlaceOutcome);
-  return fate && { name: dockerNameOf(step), role: "host", fate, reasons: reasons.sort() };
+  const outcome = outcomeOf(step, inPlaceOutcome);
+  return outcome && { name: dockerNameOf(step), role: "host", outcome, reasons: reasons.sort() };
 }
 
 /** The groups of container agents whose configuration is rewritten with different content. */
@@ -161,8 +163,8 @@ export function rolloutSteps(
   changes: readonly MemberChange[],
   maxUnavailable: number | undefined,
 ): MemberChange[][] {
-  const withOutcome = (fate: MemberOutcome) =>
-    changes.filter((change) => change.fate === fate && !change.isNext);
+  const withOutcome = (outcome: MemberOutcome) =>
+    changes.filter((change) => change.outcome === outcome && !change.isNext);
   const restarting = (role: string) =>
     withOutcome("restarts").filter((change) => change.role === role);
   const joining = [...withOutcome("joins"), ...withOutcome("returns")];

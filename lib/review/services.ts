@@ -22,7 +22,7 @@ interface ServiceChange {
   /** Like `after`, 0 if the service does not exist. */
   readonly before: MemberCount;
   readonly after: MemberCount;
-  readonly fate: "created" | "deleted" | "recreated" | "restarted" | "updated" | "untouched";
+  readonly outcome: "created" | "deleted" | "recreated" | "restarted" | "updated" | "untouched";
   /** How many tasks Swarm replaces at once; undefined: all. */
   readonly parallelism: number | undefined;
   readonly reasons: string[];
@@ -34,8 +34,8 @@ export function serviceChanges(steps: readonly PreviewStep[]): ServiceChange[] {
   return changes.sort((a, b) => compareNames(a.name, b.name));
 }
 
-function isScaled({ fate, before, after }: ServiceChange): boolean {
-  return (fate === "updated" || fate === "restarted") && before !== after;
+function isScaled({ outcome, before, after }: ServiceChange): boolean {
+  return (outcome === "updated" || outcome === "restarted") && before !== after;
 }
 
 /** The change to a member service; undefined for any other resource. */
@@ -61,7 +61,7 @@ function serviceChange(step: PreviewStep): ServiceChange | undefined {
     name: dockerNameOf(step),
     before: membersOf(before),
     after: membersOf(after),
-    fate: outcomes[action],
+    outcome: outcomes[action],
     // To Swarm, 0 means no limit.
     parallelism: (typeof parallelism === "number" && parallelism) || undefined,
     reasons: reasonsOf(causes.length > 0 ? causes : paths),
@@ -92,9 +92,9 @@ export function serviceSummary(steps: readonly PreviewStep[]): Summary | undefin
   const changes = serviceChanges(steps);
   if (changes.length === 0) return undefined;
   const rows = changes.flatMap((change) => {
-    const { name, before, after, fate, reasons } = change;
+    const { name, before, after, outcome, reasons } = change;
     const members = before === after ? String(after) : `${before} → ${after}`;
-    return fate === "untouched"
+    return outcome === "untouched"
       ? []
       : [[name, members, describeChange(change), reasons.join(", ")]];
   });
@@ -111,7 +111,8 @@ export function serviceSummary(steps: readonly PreviewStep[]): Summary | undefin
 
 function describeChange(change: ServiceChange): string {
   const replaced = `its tasks are replaced, ${paceOf([change])}`;
-  if (isScaled(change)) return change.fate === "restarted" ? `is scaled, ${replaced}` : "is scaled";
+  if (isScaled(change))
+    return change.outcome === "restarted" ? `is scaled, ${replaced}` : "is scaled";
   return {
     created: "is created",
     deleted: "is deleted",
@@ -119,15 +120,15 @@ function describeChange(change: ServiceChange): string {
     restarted: replaced,
     updated: "is updated; its tasks stay",
     untouched: "stays",
-  }[change.fate];
+  }[change.outcome];
 }
 
 /** If more services than this change, they are counted instead of named. */
 const maxNamedServices = 3;
 
 function serviceVerdict(changes: readonly ServiceChange[]): string {
-  const withOutcome = (fate: ServiceChange["fate"]) =>
-    changes.filter((change) => change.fate === fate);
+  const withOutcome = (outcome: ServiceChange["outcome"]) =>
+    changes.filter((change) => change.outcome === outcome);
   const restarted = [
     ...Map.groupBy(withOutcome("restarted"), ({ parallelism }) => parallelism).values(),
   ];
@@ -158,15 +159,15 @@ function paceOf([first, ...more]: readonly ServiceChange[]): string {
 
 /** Warns of changes that take many members down or remove the stack. */
 function serviceWarnings(changes: readonly ServiceChange[]): string[] {
-  const deleted = changes.filter(({ fate }) => fate === "deleted");
-  const staying = changes.filter(({ fate }) => fate !== "created" && fate !== "deleted");
+  const deleted = changes.filter(({ outcome }) => outcome === "deleted");
+  const staying = changes.filter(({ outcome }) => outcome !== "created" && outcome !== "deleted");
   const down = staying.filter(
-    ({ fate, parallelism }) =>
-      fate === "recreated" || (fate === "restarted" && parallelism === undefined),
+    ({ outcome, parallelism }) =>
+      outcome === "recreated" || (outcome === "restarted" && parallelism === undefined),
   );
   const several = down.filter(({ before }) => before !== 1);
   const ofServices = down.length === staying.length ? "" : ` of ${subject(several)}`;
-  const advice = several.some(({ fate }) => fate === "restarted")
+  const advice = several.some(({ outcome }) => outcome === "restarted")
     ? " `maxUnavailable` lets Swarm replace them a few at a time."
     : "";
   return [

@@ -30,7 +30,7 @@ export function tableOf(heading: string[], rows: readonly string[][]): string[][
 }
 
 const outcomePhrases: Readonly<
-  Record<MemberChange["fate"], readonly [singular: string, plural: string]>
+  Record<MemberChange["outcome"], readonly [singular: string, plural: string]>
 > = {
   joins: ["joins", "join"],
   leaves: ["leaves", "leave"],
@@ -46,15 +46,17 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
   const drift = parseDriftNotes(messagesOf(preview));
   const changes = memberChanges(steps, drift);
   const rollout = rolloutSteps(changes, maxUnavailable);
-  const row = ({ name, fate, reasons }: MemberChange, when: string) => {
+  const row = ({ name, outcome, reasons }: MemberChange, when: string) => {
     const why = reasons.filter((reason) => reason !== "labels");
-    return [name, outcomePhrases[fate][0], when, why.join(", ")];
+    return [name, outcomePhrases[outcome][0], when, why.join(", ")];
   };
   const rows = [
     ...rollout.flatMap((members, index) =>
       members.map((member) => row(member, rollout.length > 1 ? `step ${index + 1}` : "at once")),
     ),
-    ...changes.filter(({ fate }) => fate === "reloads").map((change) => row(change, "as it runs")),
+    ...changes
+      .filter(({ outcome }) => outcome === "reloads")
+      .map((change) => row(change, "as it runs")),
   ];
   const rotates = steps.some(
     (step) =>
@@ -74,11 +76,11 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
 
 function verdict(changes: readonly MemberChange[], maxUnavailable: number | undefined): string {
   if (changes.length === 0) return "There are no members.";
-  const withOutcome = (fate: string) => changes.filter((change) => change.fate === fate);
-  const parts = Object.entries(outcomePhrases).flatMap(([fate, [singular, plural]]) => {
-    const { length: count } = withOutcome(fate);
-    if (count === 0 || fate === "stays") return [];
-    const isDown = fate === "returns";
+  const withOutcome = (outcome: string) => changes.filter((change) => change.outcome === outcome);
+  const parts = Object.entries(outcomePhrases).flatMap(([outcome, [singular, plural]]) => {
+    const { length: count } = withOutcome(outcome);
+    if (count === 0 || outcome === "stays") return [];
+    const isDown = outcome === "returns";
     return count === 1
       ? [`1 member ${isDown ? "that is down " : ""}${singular}`]
       : [`${count} members ${isDown ? "that are down " : ""}${plural}`];
@@ -99,14 +101,14 @@ function downtimeWarnings(
   changes: readonly MemberChange[],
   maxUnavailable: number | undefined,
 ): string[] {
-  const running = changes.filter(({ fate }) => fate !== "joins");
-  if (changes.length > 0 && changes.every(({ fate }) => fate === "leaves")) {
+  const running = changes.filter(({ outcome }) => outcome !== "joins");
+  if (changes.length > 0 && changes.every(({ outcome }) => outcome === "leaves")) {
     return ["All members leave: the cluster is removed."];
   }
   const isAllDown =
     running.length > 1 &&
-    running.some(({ fate }) => fate === "restarts") &&
-    running.every(({ fate, isNext }) => fate !== "stays" && fate !== "reloads" && !isNext);
+    running.some(({ outcome }) => outcome === "restarts") &&
+    running.every(({ outcome, isNext }) => outcome !== "stays" && outcome !== "reloads" && !isNext);
   if (!isAllDown || maxUnavailable !== undefined) return [];
   // All members need the network, whatever maxUnavailable says.
   const advice = steps.some(replacesNetwork)

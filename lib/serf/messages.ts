@@ -76,7 +76,7 @@ export interface KeyList {
   readonly members: number;
   readonly answered: number;
   /** The members that failed, with their error messages. */
-  readonly faults: { readonly member: string; readonly fault: string }[];
+  readonly failures: { readonly member: string; readonly error: string }[];
   /** The number of members that have a key, by key; empty unless the keys were listed. */
   readonly keys: Map<string, number>;
 }
@@ -84,11 +84,11 @@ export interface KeyList {
 export function keyListFrom(body: unknown): KeyList {
   const { NumNodes, NumResp, Messages, Keys } = fields(body, "a list of keys");
   const replies = Object.entries((Messages ?? {}) as Fields);
-  const results = replies.map(([member, message]) => ({ member, fault: text(message) }));
+  const results = replies.map(([member, message]) => ({ member, error: text(message) }));
   return {
     members: Number(NumNodes),
     answered: Number(NumResp),
-    faults: results.filter(({ fault }) => fault !== ""),
+    failures: results.filter(({ error }) => error !== ""),
     keys: new Map(Object.entries((Keys ?? {}) as Readonly<Record<string, number>>)),
   };
 }

@@ -70,7 +70,7 @@ export function readEngines(reader: SettingsReader, key: string): Engine[] {
       parse: (received) => (host?.startsWith("tcp://") ? parse(received) : undefined),
     });
     // Invalid labels do not drop the engine: callers that only query it need no labels.
-    const isReachable = engineReader.faults.length === 0;
+    const isReachable = engineReader.errors.length === 0;
     engineReader.refuseOthers(Object.keys(engineSettings));
     const labels = readNodeLabels(engineReader, "labels");
     if (!isReachable) return [];

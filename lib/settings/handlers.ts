@@ -165,10 +165,10 @@ export function findHandlers(
   dir: string,
   userFolder: string | undefined,
   secretFileIn: (folder: string) => string | undefined,
-): { readonly files: readonly HandlerFile[]; readonly faults: readonly string[] } {
+): { readonly files: readonly HandlerFile[]; readonly errors: readonly string[] } {
   const files = readHandlerFiles(dir);
   // Other paths are rejected when the settings are parsed.
-  if (!userFolder || !isInProject(userFolder)) return { files, faults: [] };
+  if (!userFolder || !isInProject(userFolder)) return { files, errors: [] };
   const setting = `handlerFolder is ${quote(userFolder)}`;
   const exists = statSync(userFolder, { throwIfNoEntry: false })?.isDirectory() ?? false;
   const userFiles = exists
@@ -187,7 +187,7 @@ export function findHandlers(
       `${setting}, and the image would get ${secretFile} from there, which holds secrets of this deployment; name a folder ` +
         "with nothing but handlers",
   ];
-  return { files: [...files, ...userFiles], faults: errors.filter((error) => error !== false) };
+  return { files: [...files, ...userFiles], errors: errors.filter((error) => error !== false) };
 }
 
 /** Whether a path is relative and stays inside the project. */

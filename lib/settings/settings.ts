@@ -18,7 +18,7 @@ import { SettingsReader } from "./values/reader.ts";
 /** The configuration is invalid. The message lists every error. */
 export class SettingsError extends Error {
   override readonly name = "SettingsError";
-  readonly faults: readonly string[];
+  readonly errors: readonly string[];
 
   constructor(errors: readonly string[]) {
     const subject = byUsage("The configuration has", "The arguments have");
@@ -27,7 +27,7 @@ export class SettingsError extends Error {
         ? `${subject} an error: ${String(errors[0])}`
         : `${subject} ${errors.length} errors:\n${errors.map((error) => `  - ${error}`).join("\n")}`,
     );
-    this.faults = errors;
+    this.errors = errors;
   }
 }
 
@@ -50,9 +50,9 @@ export function parseSettings(
   const settings = { ...resolveSettings(configured, facts, isLocal), handlers };
   const errors = [
     ...(facts.fileErrors ?? []),
-    ...reader.faults,
+    ...reader.errors,
     ...contradictions(settings, facts, isLocal).filter(
-      (error) => !followsFrom(reader.faults, error),
+      (error) => !followsFrom(reader.errors, error),
     ),
     ...topologyErrors(settings, values, facts.isSecret),
   ];

@@ -1,12 +1,12 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import {
-  commandFaults,
+  commandErrors,
   declaredSettings,
   linkedFiles,
-  linkFaults,
-  pathFaults,
-  settingFaults,
+  linkErrors,
+  pathErrors,
+  settingErrors,
 } from "./support/documents.ts";
 
 const { scripts, version } = JSON.parse(readFileSync("package.json", "utf8")) as {
@@ -28,19 +28,19 @@ const documents = [
 
 describe.each(documents)("%s", (file) => {
   test("has no broken links", () => {
-    expect(linkFaults(file, read(file))).toEqual([]);
+    expect(linkErrors(file, read(file))).toEqual([]);
   });
 
   test("names existing commands", () => {
-    expect(commandFaults(read(file), scripts)).toEqual([]);
+    expect(commandErrors(read(file), scripts)).toEqual([]);
   });
 
   test("names existing settings", () => {
-    expect(settingFaults(read(file), declaredSettings())).toEqual([]);
+    expect(settingErrors(read(file), declaredSettings())).toEqual([]);
   });
 
   test("names existing files and folders", () => {
-    expect(pathFaults(read(file))).toEqual([]);
+    expect(pathErrors(read(file))).toEqual([]);
   });
 });
 
@@ -78,7 +78,7 @@ describe("the checks", () => {
     "[lines](index.ts#L1)",
     "[by reference][one]\n\n[one]: docs/nowhere.md",
   ])("find a broken link: %s", (text) => {
-    expect(linkFaults("README.md", text)).toHaveLength(1);
+    expect(linkErrors("README.md", text)).toHaveLength(1);
   });
 
   test.each([
@@ -88,27 +88,27 @@ describe("the checks", () => {
     "# One\n\n# One\n\n[the second](#one-1)",
     "`[no](link)` and\n\n    [no](link)\n\n```\n[no](link)\n```",
   ])("accept a link: %s", (text) => {
-    expect(linkFaults("README.md", text)).toEqual([]);
+    expect(linkErrors("README.md", text)).toEqual([]);
   });
 
   test("resolve links from the document's folder", () => {
-    expect(linkFaults("test/bench/README.md", "[results](results/results.md)")).toEqual([]);
+    expect(linkErrors("test/bench/README.md", "[results](results/results.md)")).toEqual([]);
     expect(
-      linkFaults("test/bench/README.md", "[results](test/bench/results/results.md)"),
+      linkErrors("test/bench/README.md", "[results](test/bench/results/results.md)"),
     ).toHaveLength(1);
   });
 
   test.each(["`npm run nothing`", "    npm run nothing -- --stack dev", "`npm check`"])(
     "find a nonexistent command: %s",
     (text) => {
-      expect(commandFaults(text, { start: "", check: "" })).toHaveLength(1);
+      expect(commandErrors(text, { start: "", check: "" })).toHaveLength(1);
     },
   );
 
   test("accept existing commands, and prose", () => {
     const text =
       "`npm start`, `npm run check`, `npm ci`; npm keeps some options.\n\n    npm start\n";
-    expect(commandFaults(text, { start: "", check: "" })).toEqual([]);
+    expect(commandErrors(text, { start: "", check: "" })).toEqual([]);
   });
 
   test.each([
@@ -117,7 +117,7 @@ describe("the checks", () => {
     "    config set --type string --path tag.rack a7",
     "```yaml\nconfig:\n  serf:joiner: 3\n```",
   ])("find an unknown setting: %s", (text) => {
-    expect(settingFaults(text, declaredSettings())).toHaveLength(1);
+    expect(settingErrors(text, declaredSettings())).toHaveLength(1);
   });
 
   test("accept existing settings", () => {
@@ -127,7 +127,7 @@ describe("the checks", () => {
       "```yaml\nconfig:\n  serf:groups:\n    web: 2\n```",
       "`serf:cluster:Joiners`",
     ].join("\n\n");
-    expect(settingFaults(text, declaredSettings())).toEqual([]);
+    expect(settingErrors(text, declaredSettings())).toEqual([]);
   });
 
   test.each([
@@ -135,13 +135,13 @@ describe("the checks", () => {
     "`node programs/nothing.ts < input.json`",
     "`lib/nothing/*.ts`",
   ])("find a missing path: %s", (text) => {
-    expect(pathFaults(text)).toHaveLength(1);
+    expect(pathErrors(text)).toHaveLength(1);
   });
 
   test("accept existing paths, and paths outside the project", () => {
     const text =
       "`docker/agent`, `./lib/host/preload.mjs`, `docs/*.md`, `.serf/state`, `/etc/serf`";
-    expect(pathFaults(text)).toEqual([]);
+    expect(pathErrors(text)).toEqual([]);
     expect(existsSync("docker/agent")).toBe(true);
   });
 });

@@ -197,7 +197,7 @@ export function errorsIn(file: string, text: string): string[] {
   const steps = jobs.flatMap(([, job]) => job.steps ?? []);
   const given = { file, text, workflow, triggers: triggers as string[], jobs, steps };
   return Object.entries(rules).flatMap(([name, rule]) =>
-    rule(given).map((fault) => `${name}: ${fault}`),
+    rule(given).map((error) => `${name}: ${error}`),
   );
 }
 

@@ -142,8 +142,8 @@ function changed(path: string, text: string, changes: Changes): string {
   return text;
 }
 
-function outdated(path: string, fault: string): UserError {
+function outdated(path: string, problem: string): UserError {
   return new UserError(
-    `cli/setup/tools/leanModules.ts does not fit the module's version: ${path} ${fault}.`,
+    `cli/setup/tools/leanModules.ts does not fit the module's version: ${path} ${problem}.`,
   );
 }

@@ -63,7 +63,7 @@ export function engineRows(lastUp: LastUp, snapshot: ObservedCluster, isHere = t
     else if (actual.id !== id) add(what, "running", "another container with that name");
     else
       for (const item of drifted?.get(name) ?? [])
-        add(`${what}: ${item.what}`, item.made, item.found);
+        add(`${what}: ${item.what}`, item.expected, item.found);
   }
   for (const { id, name, subnets } of lastUp.networks) {
     const actual = inventory.networks.find((item) => item.id === id)?.subnets.join();
@@ -88,7 +88,8 @@ export function engineRows(lastUp: LastUp, snapshot: ObservedCluster, isHere = t
     if (agent === undefined && !isAliveRemotely) add(what, "running", "dead");
     else if (agent && agent.generation !== generation) add(what, "running", "another process");
     else
-      for (const item of agent?.faults ?? []) add(`${what}: ${item.what}`, item.made, item.found);
+      for (const item of agent?.drift ?? [])
+        add(`${what}: ${item.what}`, item.expected, item.found);
   }
   for (const file of changedFiles(lastUp, snapshot)) {
     add(`file ${file} in ${lastUp.storage!.volumes.config}`, "as written", "changed");
@@ -127,7 +128,7 @@ export function membershipRows(
     return [membershipRow("the cluster", `${expected.length} members`, "no agent answers")];
   }
   const differences = compareMembers(expected, members).filter(
-    ({ fault }) => fault !== "unexpected",
+    ({ problem }) => problem !== "unexpected",
   );
   // An `up` that failed the convergence check has created members that are not expected yet.
   const created = [...lastUp.containers, ...inventory.containers, ...(host ? [host] : [])];
@@ -136,8 +137,8 @@ export function membershipRows(
     ({ name, status }) => !(ownNames.has(name) && status === "alive"),
   );
   return [
-    ...differences.map(({ name, address, fault }) =>
-      membershipRow(`member ${name}`, `alive at ${address}`, fault),
+    ...differences.map(({ name, address, problem }) =>
+      membershipRow(`member ${name}`, `alive at ${address}`, problem),
     ),
     ...others.map(({ name, address, status }) =>
       ownNames.has(name)
@@ -181,8 +182,8 @@ export function swarmRows(
   }
   const seen = views.find(({ error }) => error === undefined);
   if (seen === undefined) add("members", "alive", "not seen");
-  for (const { name, fault } of seen?.differences ?? []) {
-    if (fault !== "unexpected") add(`member ${name}`, "alive", fault);
+  for (const { name, problem } of seen?.differences ?? []) {
+    if (problem !== "unexpected") add(`member ${name}`, "alive", problem);
   }
   for (const { name, status } of findUnexpectedMembers(seen?.members ?? [], expected)) {
     // An `up` that failed the convergence check has created services that are not declared yet.
@@ -193,8 +194,8 @@ export function swarmRows(
 }
 
 function serviceRows({ refused, pending }: SwarmComparison): DriftRow[] {
-  return [...refused, ...pending].map(({ service, fault }) =>
-    engineRow(`service ${service}`, "as declared", fault),
+  return [...refused, ...pending].map(({ service, problem }) =>
+    engineRow(`service ${service}`, "as declared", problem),
   );
 }
 

@@ -42,7 +42,7 @@ async function isStillNamed({ name, reference }: AppImage): Promise<boolean> {
 
 type StackFile = { config: Record<string, Record<string, { app: Record<string, unknown> }>> };
 
-/** Sets `image` in the apps of these groups, and moves their former `image` or `build` into a comment. */
+/** Sets `image` in the apps of these groups, and moves their previous `image` or `build` into a comment. */
 export function withImages(
   text: string,
   images: Readonly<Record<string, string>>,
@@ -62,11 +62,11 @@ export function withImages(
     const app = document.getIn(["config", key, group, "app"]);
     if (!isMap(app)) throw error;
     const { build, ...others } = expected.config[key]![group]!.app;
-    const former =
+    const previous =
       build === undefined ? `image: ${String(others["image"])}` : `build: ${JSON.stringify(build)}`;
     expected.config[key]![group]!.app = { ...others, image };
     const value = document.createNode(image);
-    value.comment = ` rolled back from ${former}`;
+    value.comment = ` rolled back from ${previous}`;
     app.delete("build");
     app.delete("image");
     app.items.unshift(document.createPair("image", value));

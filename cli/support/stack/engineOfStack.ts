@@ -16,7 +16,7 @@ import { listContainers, listVolumes } from "../../../lib/docker/inventory.ts";
 import { onEngine } from "../../../lib/docker/scope.ts";
 import { backendName, isSameBackend } from "../../../lib/host/backend.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { tell } from "../../../lib/host/printable.ts";
+import { printNote } from "../../../lib/host/printable.ts";
 import { firstAnswer } from "../../../lib/host/run.ts";
 import { configFile, yamlText } from "../../../lib/host/projectFiles.ts";
 import type { StackSettings } from "./settings.ts";
@@ -83,7 +83,7 @@ export async function warnIfForeignCluster({ stack, env }: Stack): Promise<void>
   const { lease: ownershipRecord } = namesOf(project, stack);
   const [state] = statesOf((await listVolumes()).filter(({ name }) => name === ownershipRecord));
   if (state?.backend === undefined || isSameBackend(state.backend, backendName(env))) return;
-  tell(`This is ${whose(stack, state)}, which is not the current state.`);
+  printNote(`This is ${whose(stack, state)}, which is not the current state.`);
 }
 
 /**
@@ -96,7 +96,7 @@ export async function requireOwnCluster(
   target: Stack,
   outcome = "Nothing was sent",
 ): Promise<void> {
-  const { stack, fault: stateError } = target;
+  const { stack, stateError } = target;
   // Without the state, the cluster's owner cannot be determined.
   if (stateError !== undefined) return;
   const { labels } = ownerOf(target);

@@ -28,7 +28,7 @@ export interface StackState {
   /** Whether the last run was interrupted with pending operations. */
   readonly isInterrupted?: boolean;
   /** Why the state cannot be read, and what to do. */
-  readonly fault?: string;
+  readonly stateError?: string;
 }
 
 export const noState: StackState = { resources: [], exists: false };
@@ -46,7 +46,7 @@ export async function readState(stack: string, env: NodeJS.ProcessEnv): Promise<
     return await exportState(env, "--stack", stack);
   } catch (error) {
     if (isNoStack(error)) return noState;
-    return { ...noState, fault: await explainStateError(stack, reasonIn(error), env) };
+    return { ...noState, stateError: await explainStateError(stack, reasonIn(error), env) };
   }
 }
 
@@ -146,7 +146,7 @@ export async function editDeployment(
  * Refuses a state that cannot be read, and that of a stack that was renamed while it was up. `pulumi stack rename` changes only
  * the state: on the engine and the host, everything keeps the old name.
  */
-export function refuseUnusable({ stack, resources, fault: stateError }: Stack): void {
+export function refuseUnusable({ stack, resources, stateError }: Stack): void {
   if (stateError !== undefined) throw new UserError(stateError);
   const { stack: previousName = stack } = readRecordedState(resources);
   if (previousName === stack) return;

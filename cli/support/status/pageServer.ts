@@ -161,7 +161,7 @@ const outcomes: Readonly<Record<string, string>> = {
 };
 
 /** Applies an event to the status without waiting for the next poll, which takes a second on a busy machine. */
-export function after({ type, names }: PageEvent, status: Status): Status {
+export function applyEvent({ type, names }: PageEvent, status: Status): Status {
   const outcome = outcomes[type];
   if (outcome === undefined) return status;
   const members = status.members.map((member) =>

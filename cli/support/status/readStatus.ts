@@ -28,7 +28,7 @@ import type { Status } from "./screen.ts";
 
 /** @throws UserError if no `up` has completed. */
 export async function look(target: Stack): Promise<Status> {
-  const { stack, fault: stateError } = target;
+  const { stack, stateError } = target;
   if (stateError !== undefined) throw new UserError(stateError);
   const { hasServices } = readRecordedState(target.resources);
   if (isComplete(target)) return await statusOf(await inspectForDrift(target), hasServices);

@@ -116,14 +116,14 @@ export function convertSecrets(
     const { file, environment = "" } = project.secrets?.[source] ?? {};
     const value = file === undefined ? process.env[environment] : readText(file);
     const name = basename(target);
-    const obstacle = [
+    const reason = [
       !value && "its value is external, missing or not text",
       (![name, `${secretsFolder}/${name}`].includes(target) || !isSecretName(name)) &&
         `secrets are files directly in ${secretsFolder}`,
       (secrets.values.get(name) ?? value) !== value && "another secret has that name",
     ].find(Boolean);
-    if (obstacle) {
-      note("secrets", `${source} is left out: ${obstacle}.`);
+    if (reason) {
+      note("secrets", `${source} is left out: ${reason}.`);
       return [];
     }
     secrets.values.set(name, value!);

@@ -9,7 +9,7 @@ import { isAgentVariable, processLimit } from "./description.ts";
 
 export interface Edit {
   readonly what: string;
-  readonly made: string;
+  readonly expected: string;
   readonly found: string;
 }
 
@@ -92,7 +92,7 @@ export function findContainerDrift(
   ];
   return comparisons
     .filter(([, expected, actual]) => expected !== actual)
-    .map(([what, expected, actual]) => ({ what, made: expected, found: actual }));
+    .map(([what, expected, actual]) => ({ what, expected, found: actual }));
 }
 
 /** The limits that an engine ignores if its kernel does not support them, by the field of the engine's `/info`. */

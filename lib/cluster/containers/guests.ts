@@ -36,22 +36,22 @@ export interface BlockingContainer {
 /**
  * The foreign containers that block a removal.
  *
- * @param fate what happens to the networks and volumes, for example `is removed`.
+ * @param outcome what happens to the networks and volumes, for example `is removed`.
  */
 export async function findBlockingContainers(
   { networks, volumes }: RemovedObjects,
   labels: Labels,
-  fate: string,
+  outcome: string,
 ): Promise<BlockingContainer[]> {
   const onNetworks = networks.map(async (network) => {
-    const problem = `is on the network ${network}, which ${fate}; disconnect it with`;
+    const problem = `is on the network ${network}, which ${outcome}; disconnect it with`;
     return (await foreignContainersOnNetwork(network, labels)).map(({ id, name }) => ({
       id,
       advice: `the container ${name} ${problem} \`docker network disconnect ${network} ${name}\``,
     }));
   });
   const onVolumes = volumes.map(async (volume) => {
-    const problem = `mounts the volume ${volume}, which ${fate}; remove it with`;
+    const problem = `mounts the volume ${volume}, which ${outcome}; remove it with`;
     // Stopped containers also keep a volume in use.
     const containers = await findContainers({ volume: [volume] });
     return guestsAmong(containers, labels).map(({ id, name }) => ({

@@ -30,7 +30,7 @@ import { type Labels, roleLabel } from "../../naming/labels.ts";
 import type { Member } from "../../serf/members.ts";
 import { logsOfExited, removeContainers } from "../containers/lifecycle.ts";
 import { listContainers, listOwnContainers } from "../../docker/inventory.ts";
-import { tell } from "../../host/printable.ts";
+import { printNote } from "../../host/printable.ts";
 import { pause, docker } from "../../host/run.ts";
 import type { Secrets } from "../membership/configurations.ts";
 import { ask, type HostView, membersSeenBy } from "../membership/views.ts";
@@ -96,7 +96,7 @@ async function stopExistingAgents(input: HostAgentInput): Promise<void> {
   }
   for (const { name, dir = "another folder", belonging, isHere, isAbandoned } of agents) {
     if (belonging !== "own" || isHere || isAbandoned) continue;
-    tell(
+    printNote(
       `${name} ran in ${dir}, and now runs in this clone. If both clones bring this stack up, set hostAgentIn to ` +
         "container, and it stays where it is.",
     );
@@ -169,7 +169,7 @@ export async function stopHostAgent(
   const endpoint = hasIdentity ? `-bind=${gossipEndpoint(input)}` : "";
   for (const { name, pid, belonging, args } of agents) {
     if (belonging !== "unknown" || !args.includes(endpoint)) continue;
-    tell(
+    printNote(
       `An agent named ${name}, process ${pid}, keeps running, since nothing shows that it belongs to this stack. ` +
         `If it does, end it with \`kill ${pid}\`, as its user or as root.`,
     );

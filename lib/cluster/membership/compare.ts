@@ -1,7 +1,7 @@
 /** Decides which members are alive, for convergence, rolling changes, drift and the tests. */
 import { isDeepStrictEqual } from "node:util";
 import { byUsage, ownCommand } from "../../host/advice.ts";
-import { onOneLine, tell } from "../../host/printable.ts";
+import { onOneLine, printNote } from "../../host/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { gossipEndpoint, withoutGuests } from "../../serf/config.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
@@ -16,7 +16,7 @@ export function byName(members: readonly Member[]): ReadonlyMap<string, Member> 
 export interface Difference {
   readonly name: string;
   /** `missing`: the agent has never heard of the member. */
-  readonly fault: Member["status"] | "missing" | "unexpected" | "wrong address" | "wrong tags";
+  readonly problem: Member["status"] | "missing" | "unexpected" | "wrong address" | "wrong tags";
   /** The expected address; for an unexpected member, the address in the view. */
   readonly address: string;
 }
@@ -32,14 +32,15 @@ export function compareMembers(
   const seenByName = byName(seen);
   const mismatches = expected.flatMap(({ name, address, tags }): Difference[] => {
     const member = seenByName.get(name);
-    if (member?.status !== "alive") return [{ name, address, fault: member?.status ?? "missing" }];
-    if (member.address !== address) return [{ name, address, fault: "wrong address" }];
-    if (!isDeepStrictEqual(member.tags, tags)) return [{ name, address, fault: "wrong tags" }];
+    if (member?.status !== "alive")
+      return [{ name, address, problem: member?.status ?? "missing" }];
+    if (member.address !== address) return [{ name, address, problem: "wrong address" }];
+    if (!isDeepStrictEqual(member.tags, tags)) return [{ name, address, problem: "wrong tags" }];
     return [];
   });
   const unexpected = findUnexpectedMembers(seen, expected)
     .filter(({ status }) => status === "alive")
-    .map(({ name, address }): Difference => ({ name, address, fault: "unexpected" }));
+    .map(({ name, address }): Difference => ({ name, address, problem: "unexpected" }));
   return [...mismatches, ...unexpected];
 }
 
@@ -94,7 +95,7 @@ export async function viewStateOf(
 
 /** The members that a view's agent does not see alive at their addresses. */
 export function missingFrom({ differences }: Pick<ViewState, "differences">): Difference[] {
-  return differences.filter(({ fault }) => fault !== "unexpected" && fault !== "wrong tags");
+  return differences.filter(({ problem }) => problem !== "unexpected" && problem !== "wrong tags");
 }
 
 export function hasFormed(states: readonly Pick<ViewState, "error" | "differences">[]): boolean {
@@ -116,13 +117,13 @@ export async function expelContainers(
   network: string,
   labels: Labels,
 ): Promise<void> {
-  const unexpected = differences.filter(({ fault }) => fault === "unexpected");
+  const unexpected = differences.filter(({ problem }) => problem === "unexpected");
   if (unexpected.length === 0) return;
   for (const { id, name, addresses = {} } of await foreignContainersOnNetwork(network, labels)) {
     const member = unexpected.find(({ address }) => address === addresses[network]);
     if (member === undefined) continue;
     await disconnect(id, network);
-    tell(
+    printNote(
       `The container ${name}, which had joined as ${onOneLine(member.name)} but does not belong to this stack, was ` +
         `disconnected from the network ${network}.`,
     );
@@ -144,7 +145,7 @@ export async function forgetFailedMembers(
 
 /** What to do about unexpected members; empty if there are none. */
 export function adviceOnUnexpected(differences: readonly Difference[]): string {
-  const unexpected = differences.filter(({ fault }) => fault === "unexpected");
+  const unexpected = differences.filter(({ problem }) => problem === "unexpected");
   if (unexpected.length === 0) return "";
   const descriptions = new Set(
     unexpected.map(({ name, address }) => `${onOneLine(name)} at ${address}`),

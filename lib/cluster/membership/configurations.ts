@@ -22,7 +22,7 @@ import { reloadAgent } from "../containers/lifecycle.ts";
 import { execute } from "../../docker/exec.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { listContainers } from "../../docker/inventory.ts";
-import { tell } from "../../host/printable.ts";
+import { printNote } from "../../host/printable.ts";
 import { firstAnswer, pause } from "../../host/run.ts";
 import type { KeyCommand } from "../../serf/messages.ts";
 import { openInContainer } from "../../serf/open.ts";
@@ -151,7 +151,7 @@ export async function rotateTo(key: string, keyring: Keyring): Promise<void> {
   } finally {
     await rpc.close();
   }
-  tell("The gossip key has rotated; every member uses the new one.");
+  printNote("The gossip key has rotated; every member uses the new one.");
 }
 
 /** The keys of an agent that has the desired key, or else the keys of the first agent that responds. */
@@ -202,15 +202,11 @@ async function sendToAll(
 ): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     // Serf counts the members that it considers alive, so a member that has failed since then would not be counted.
-    const {
-      members: alive,
-      answered,
-      faults: failures,
-    } = await rpc.changeKeys(command, key, required);
+    const { members: alive, answered, failures } = await rpc.changeKeys(command, key, required);
     const members = Math.max(alive, required);
     if (answered >= members && failures.length === 0) return;
     if (attempt === 3) {
-      const errors = failures.map(({ member, fault }) => `\n  ${member}: ${fault}`);
+      const errors = failures.map(({ member, error }) => `\n  ${member}: ${error}`);
       const unreachable = (await rpc.members())
         .filter(({ status }) => status !== "alive" && status !== "left")
         .map(({ name, status }) => `\n  ${name} is ${status}`);

@@ -175,13 +175,13 @@ export function describeStates(
 ): string {
   const rows = states.flatMap(({ view, differences, error }) =>
     error === undefined
-      ? differences.map(({ name, address, fault }) => [view.name, name, address, fault])
+      ? differences.map(({ name, address, problem }) => [view.name, name, address, problem])
       : [[view.name, "-", "-", `no answer: ${error.replace(/\n.*/s, "")}`]],
   );
   return (
     `The cluster of ${expected.length} has not formed within ${timeout} s ` +
     "(setting convergenceTimeout):\n" +
-    formatTable([["SEEN BY", "MEMBER", "ADDRESS", "FAULT"], ...rows]) +
+    formatTable([["SEEN BY", "MEMBER", "ADDRESS", "PROBLEM"], ...rows]) +
     adviceOnUnexpected(states.flatMap(({ differences }) => differences)) +
     adviceOnLargeCluster(expected.length, profile)
   );
@@ -191,7 +191,7 @@ export function describeStates(
 export function failingMembers(states: readonly ViewState[]): string[] {
   const names = states.flatMap(({ view, differences, error }) =>
     error === undefined
-      ? differences.filter(({ fault }) => fault !== "unexpected").map(({ name }) => name)
+      ? differences.filter(({ problem }) => problem !== "unexpected").map(({ name }) => name)
       : [view.name],
   );
   return [...new Set(names)];
@@ -199,7 +199,7 @@ export function failingMembers(states: readonly ViewState[]): string[] {
 
 export function membersWithWrongTags(states: readonly ViewState[]): string[] {
   const names = states.flatMap(({ differences }) =>
-    differences.filter(({ fault }) => fault === "wrong tags").map(({ name }) => name),
+    differences.filter(({ problem }) => problem === "wrong tags").map(({ name }) => name),
   );
   return [...new Set(names)];
 }

@@ -3,7 +3,7 @@ import type { Member } from "../../serf/members.ts";
 import { hashOf } from "../containers/description.ts";
 import type { DeclaredEvent } from "../../settings/events.ts";
 import { ask, type View } from "./views.ts";
-import { tell } from "../../host/printable.ts";
+import { printNote } from "../../host/printable.ts";
 
 export interface MemberEventsInput {
   readonly events: readonly DeclaredEvent[];
@@ -28,7 +28,7 @@ export async function sendEvents(
   if (previous.digest === digest) return { digest };
   for (const { name, payload, coalesce } of events) {
     await ask(sender, (agent) => agent.event(name, Buffer.from(payload), coalesce));
-    tell(`Event ${name} was sent through ${sender.name}.`);
+    printNote(`Event ${name} was sent through ${sender.name}.`);
   }
   return { digest };
 }

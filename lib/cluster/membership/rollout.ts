@@ -93,7 +93,7 @@ export function inLeavingOrder<T extends { readonly name: string }>(members: rea
 
 export interface StepState {
   /** Why new members are not up yet, by name. */
-  readonly faults: Map<string, string>;
+  readonly failures: Map<string, string>;
   /** The other members that went down in the meantime. */
   readonly lost: string[];
 }
@@ -119,7 +119,7 @@ export function evaluateStep(
     const reason = whyNotUp(name);
     if (reason !== undefined) reasons.set(name, reason);
   }
-  return { faults: reasons, lost };
+  return { failures: reasons, lost };
 
   function whyNotUp(name: string): string | undefined {
     if (present.find((member) => member.name === name)?.isRunning !== true) {

@@ -5,7 +5,7 @@ import type { Labels } from "../../naming/labels.ts";
 import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { withLock } from "../../host/lock.mjs";
-import { tell } from "../../host/printable.ts";
+import { printNote } from "../../host/printable.ts";
 import {
   type Demand,
   demandOf,
@@ -86,7 +86,7 @@ export async function releaseEntries(claimant: string): Promise<void> {
     await setLimits(released.limits, current);
     await writeLedger(released.ledger);
     for (const name of released.foreign) {
-      tell(
+      printNote(
         `${sysctlPrefix}${name} is ${current[name]}, which was not set by this project, so it is kept.`,
       );
     }
@@ -103,7 +103,7 @@ async function setLimits(limits: Thresholds, current: Thresholds): Promise<void>
   for (const name of thresholdNames) {
     if (limits[name] === current[name]) continue;
     await writeFile(`${sysctlFolder}/${name}`, String(limits[name]));
-    tell(`${sysctlPrefix}${name}: ${current[name]} → ${limits[name]}`);
+    printNote(`${sysctlPrefix}${name}: ${current[name]} → ${limits[name]}`);
   }
 }
 

@@ -76,7 +76,7 @@ export class Generations {
 
   get ofHostProcess(): string {
     const { host } = this.#found;
-    const found = host?.faults.length === 0 ? host.generation : undefined;
+    const found = host?.drift.length === 0 ? host.generation : undefined;
     return this.next(this.recorded.hostProcess, found);
   }
 
@@ -97,7 +97,7 @@ export class Generations {
       .filter(isCurrent)
       .map((member) => ({ ...member, tags: tags.get(member.name) ?? member.tags }));
     const differences = compareMembers(tagged, members).filter(
-      ({ fault }) => fault !== "unexpected",
+      ({ problem }) => problem !== "unexpected",
     );
     // Members that were removed from the configuration leave in this deployment, so they are not unexpected.
     const known = [...expected, ...runningAgentContainers(inventory?.containers ?? [])];

@@ -217,5 +217,5 @@ async function observeHost(
   else if (!isAlive) {
     await membersSeenBy(view, answerTimeout).catch(() => drift.push(agentDrift.silent));
   }
-  return { name, generation: agent.generation, faults: drift };
+  return { name, generation: agent.generation, drift };
 }

@@ -19,7 +19,7 @@ export interface ObservedCluster {
   readonly files?: ReadonlyMap<string, string> | undefined;
   /** The host agent, with the generation recorded at its start. Default: no host agent process is running. */
   readonly host?:
-    | { readonly name: string; readonly generation: string; readonly faults: readonly Edit[] }
+    | { readonly name: string; readonly generation: string; readonly drift: readonly Edit[] }
     | undefined;
   /**
    * The generation of the claim on the kernel's neighbour table. Default: there is no claim, or the table is too small.
@@ -31,15 +31,17 @@ export interface ObservedCluster {
 
 /** The ways in which an agent, as opposed to its container, can drift. */
 export const agentDrift = {
-  silent: { what: "agent", made: "answering", found: "not answering" },
-  otherKey: { what: "gossip key", made: "the cluster's", found: "another" },
-  otherFolder: { what: "folder", made: "this clone's", found: "another" },
-  invaded: { what: "number of agents", made: "one", found: "more than one" },
+  silent: { what: "agent", expected: "answering", found: "not answering" },
+  otherKey: { what: "gossip key", expected: "the cluster's", found: "another" },
+  otherFolder: { what: "folder", expected: "this clone's", found: "another" },
+  invaded: { what: "number of agents", expected: "one", found: "more than one" },
 } as const satisfies Readonly<Record<string, Edit>>;
 
 /** The differences as the rest of a sentence. */
 export function describeEdits(edits: readonly Edit[]): string {
-  return edits.map(({ what, made, found }) => `${what} is ${found} instead of ${made}`).join("; ");
+  return edits
+    .map(({ what, expected, found }) => `${what} is ${found} instead of ${expected}`)
+    .join("; ");
 }
 
 /** The preview message for a running member that will be recreated; {@link parseDriftNotes} parses it. */

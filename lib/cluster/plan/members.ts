@@ -27,7 +27,7 @@ export interface RecordedPlacement {
   readonly addresses: ReadonlyMap<string, string>;
   readonly engines: ReadonlyMap<string, Partial<NamedEngine>>;
   /** The resource names of the joiners that have a graceful-leave resource. */
-  readonly departures: ReadonlySet<string>;
+  readonly gracefulLeaves: ReadonlySet<string>;
 }
 
 /** @param nameOf names a resource in the Pulumi stack. */
@@ -61,7 +61,7 @@ export function placeMembers(
     ...member,
     address: addresses.get(member.name)!,
   });
-  const departures = new Set([...recorded.departures].map(nameOf));
+  const gracefulLeaves = new Set([...recorded.gracefulLeaves].map(nameOf));
   const onlyHost: PlacedMember = {
     name: host,
     id: nameOf("host"),
@@ -74,7 +74,7 @@ export function placeMembers(
     /** Group by group, each group in index order. */
     joiners: joiners.map((joiner, index): PlacedMember => {
       // A joiner keeps its graceful-leave resource: deleting only that resource would make the member leave.
-      const hasRolloutSlot = maxUnavailable !== undefined || departures.has(joiner.id);
+      const hasRolloutSlot = maxUnavailable !== undefined || gracefulLeaves.has(joiner.id);
       const turn = hasRolloutSlot ? index % (maxUnavailable ?? Infinity) : undefined;
       return { ...withAddress(joiner), turn };
     }),

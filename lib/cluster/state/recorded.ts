@@ -89,7 +89,7 @@ export interface RecordedState {
   /** The containers' Docker engines, by container name. The engine of a single-engine stack has no name. */
   readonly engines: ReadonlyMap<string, Partial<NamedEngine>>;
   /** The resource names of the joiners that have a graceful-leave resource. */
-  readonly departures: Set<string>;
+  readonly gracefulLeaves: Set<string>;
   /** The Docker engine to which the stack was deployed; undefined if it was not deployed. */
   readonly engineHost: EngineHost | undefined;
   /** The Docker engines that have objects of the stack, if the stack has several. */
@@ -185,7 +185,7 @@ export function readRecordedState(allResources: readonly RecordedResource[]): Re
       if (name === undefined) return { ...engineHost };
       return engineHosts.find((engine) => engine.name === name) ?? { name };
     }),
-    departures: new Set(resources.flatMap(({ name }) => leavingJoinerOf(name) ?? [])),
+    gracefulLeaves: new Set(resources.flatMap(({ name }) => leavingJoinerOf(name) ?? [])),
     engineHost,
     engineHosts,
     pulledOn: new Set(engineHosts.filter(hasPulled).map(({ name }) => name)),

@@ -56,8 +56,8 @@ export async function observeSwarm(
     const compared = compareSwarm(input.services, swarm);
     const { expected, paused, undeclared } = compared;
     const leaving = new Set(deletesOthers ? undeclared : []);
-    const isStaleTagOnPausedNode = ({ name, fault }: Difference) =>
-      fault === "wrong tags" && paused.includes(name);
+    const isStaleTagOnPausedNode = ({ name, problem }: Difference) =>
+      problem === "wrong tags" && paused.includes(name);
     const readViewState = async (view: View): Promise<ViewState> => {
       const state = await viewStateOf(view, expected, viewTimeout);
       const members = state.members.filter(({ name }) => !leaving.has(name));
@@ -205,22 +205,22 @@ async function throwNotConverged(
   const logs = await logsOf([...observation.refused, ...observation.pending]);
   const { refused, pending, views, error } = observation;
   if (refused.length > 0) {
-    const rows = refused.map(({ service, fault }) => [service, fault]);
+    const rows = refused.map(({ service, problem }) => [service, problem]);
     const table = formatTable([["SERVICE", "REASON"], ...rows]);
     throw new Error(`Swarm has refused the change:\n${table}${logs}`);
   }
   const rows = [
-    ...pending.map(({ service, fault }) => [service, "-", fault]),
+    ...pending.map(({ service, problem }) => [service, "-", problem]),
     ...views.flatMap(({ view, differences, error: viewError }) =>
       viewError === undefined
-        ? differences.map(({ name, fault }) => [name, view.name, fault])
+        ? differences.map(({ name, problem }) => [name, view.name, problem])
         : [[view.name, "-", `no answer: ${viewError.replace(/\n.*/s, "")}`]],
     ),
     ...(views.length === 0 ? [["-", "-", "this engine runs no agent of the stack"]] : []),
   ];
   throw new Error(
     `The cluster has not formed within ${timeout} s (setting convergenceTimeout):\n` +
-      (error ?? formatTable([["SERVICE OR MEMBER", "SEEN BY", "FAULT"], ...rows])) +
+      (error ?? formatTable([["SERVICE OR MEMBER", "SEEN BY", "PROBLEM"], ...rows])) +
       logs,
   );
 }

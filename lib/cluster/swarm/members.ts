@@ -17,7 +17,7 @@ export interface DeclaredService extends Pick<PlannedService, "name" | "group" |
 /** A service whose tasks are not all running, or which Swarm has not updated. */
 export interface ServiceFailure {
   readonly service: string;
-  readonly fault: string;
+  readonly problem: string;
   /** The task whose log may say why. Default: no task has failed. */
   readonly task?: string;
 }
@@ -49,7 +49,7 @@ export function compareSwarm(
   for (const declaration of declared) {
     const service = services.find(({ name }) => name === declaration.name);
     if (service === undefined) {
-      pending.push({ service: declaration.name, fault: "Swarm has no such service" });
+      pending.push({ service: declaration.name, problem: "Swarm has no such service" });
       continue;
     }
     const serviceTasks = tasks.filter((task) => task.service === service.id);
@@ -66,21 +66,21 @@ export function compareSwarm(
       update.startsWith("rollback_") && service.labels[specLabel] !== declaration.spec;
     const isRefused = update === "paused" || isRolledBack;
     const lastFailedTask = serviceTasks
-      .filter(({ fault }) => fault)
+      .filter(({ error }) => error)
       .toSorted((a, b) => a.since.localeCompare(b.since))
       .at(-1);
     const withReason = (text: string): ServiceFailure =>
       lastFailedTask === undefined
-        ? { service: declaration.name, fault: text }
+        ? { service: declaration.name, problem: text }
         : {
             service: declaration.name,
-            fault: `${text}: ${lastFailedTask.fault!}`,
+            problem: `${text}: ${lastFailedTask.error!}`,
             task: lastFailedTask.id,
           };
     const status = `the update is ${update}`;
     if (isRefused) {
       refused.push(withReason(message || update));
-      if (isUpdating) pending.push({ service: declaration.name, fault: status });
+      if (isUpdating) pending.push({ service: declaration.name, problem: status });
       continue;
     }
     const reasons = [

@@ -19,7 +19,7 @@ export interface PlannedService {
   /** How many tasks it has; undefined for one on each node. */
   readonly replicas: number | undefined;
   readonly image: ImageChoice;
-  readonly conduct: ReloadableConfig;
+  readonly config: ReloadableConfig;
   /** The labels that a node must have to run its tasks. */
   readonly on: JoinerGroup["on"];
   /** Default: its tasks run only the agent. */
@@ -61,11 +61,11 @@ export function planServices({
     on: {},
   });
   return [
-    { ...builtInService("seed"), replicas: 1, conduct: reloadableConfig(memberTags("seed", tags)) },
+    { ...builtInService("seed"), replicas: 1, config: reloadableConfig(memberTags("seed", tags)) },
     {
       ...builtInService("host"),
       replicas: undefined,
-      conduct: reloadableConfig(memberTags("host", tags), [pruneHandler]),
+      config: reloadableConfig(memberTags("host", tags), [pruneHandler]),
     },
     ...settings.groups
       .filter(({ count }) => count > 0)
@@ -77,7 +77,7 @@ export function planServices({
           role: "joiner",
           replicas: service === undefined ? group.count : undefined,
           image: imageChoice({ ...settings, ...group.image }, fallbacks),
-          conduct: reloadableConfig(memberTags(group.name, tags, { ...group.tags, ...moreTags })),
+          config: reloadableConfig(memberTags(group.name, tags, { ...group.tags, ...moreTags })),
           on: group.on,
           ...(service && { extension: service }),
         };

@@ -10,7 +10,7 @@ import {
 import { removeIfExists } from "../../docker/requests.ts";
 import { currentEngine, type NamedEngine, onEach, onEngine } from "../../docker/scope.ts";
 import { UserError } from "../../host/errors.ts";
-import { tell } from "../../host/printable.ts";
+import { printNote } from "../../host/printable.ts";
 import { CommandError, run } from "../../host/run.ts";
 import {
   isWorkloadRole,
@@ -48,7 +48,9 @@ export async function refuseBlockingContainers(input: TeardownInput): Promise<vo
   if (blocking.length === 0) return;
   const adviceList = blocking.map(({ advice }) => `  - ${advice}\n`).join("");
   if (state === undefined) {
-    tell(`Unless Pulumi manages these containers, the destroy is going to fail:\n${adviceList}`);
+    printNote(
+      `Unless Pulumi manages these containers, the destroy is going to fail:\n${adviceList}`,
+    );
     return;
   }
   throw new UserError(

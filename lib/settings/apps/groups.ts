@@ -63,7 +63,7 @@ export function readApp(group: SettingsReader): App {
   appReader.refuseOthers(Object.keys(appSettings), (key) => insteadOfKey.get(key));
   // A rejected setting would be reported again as missing.
   const conflicts =
-    appReader.faults.length === 0 ? combinationErrors(app, Object.keys(appReader.values)) : [];
+    appReader.errors.length === 0 ? combinationErrors(app, Object.keys(appReader.values)) : [];
   for (const error of conflicts) group.report(`${group.prefix}app${error}`);
   return app;
 }

@@ -19,7 +19,7 @@ export function matching(pattern: RegExp): Form<string>["parse"] {
 
 /** Reads configured values, and collects an error for each invalid value. */
 export class SettingsReader {
-  readonly faults: string[] = [];
+  readonly errors: string[] = [];
   readonly values: Readonly<Record<string, unknown>>;
   readonly prefix: string;
   readonly #reportToParent: Report | undefined;
@@ -35,7 +35,7 @@ export class SettingsReader {
   }
 
   readonly report: Report = (error) => {
-    this.faults.push(error);
+    this.errors.push(error);
     this.#reportToParent?.(error);
   };
 

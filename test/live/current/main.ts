@@ -11,7 +11,7 @@ import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { during, say } from "../../../cli/setup/tools/progress.ts";
 import { startDockerd } from "../support/hosts/dockerd.ts";
 import type { SimulatedHost } from "../support/hosts/host.ts";
-import { obstacleToHosts, Site, siteFolder } from "../support/hosts/site.ts";
+import { whyHostsUnavailable, Site, siteFolder } from "../support/hosts/site.ts";
 import { provideBusybox } from "./busybox.ts";
 import { debianTesting } from "./debianTesting.ts";
 import { provideClient, provideEngine } from "./docker.ts";
@@ -20,8 +20,8 @@ const network = { name: "serf-curr", prefix: "10.213.90" };
 const folder = siteFolder(network);
 
 await main(async () => {
-  const obstacle = obstacleToHosts();
-  if (obstacle !== undefined) throw new UserError(obstacle);
+  const skipReason = whyHostsUnavailable();
+  if (skipReason !== undefined) throw new UserError(skipReason);
   // Also for this machine's engine, which turns IP forwarding on.
   await toolchain();
   const [engine, client] = [await provideEngine(), await provideClient()];

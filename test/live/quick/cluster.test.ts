@@ -104,7 +104,7 @@ test("the convergence check reports on timeout which members are missing from wh
   const options = { input: JSON.stringify(input), timeout: 20_000 };
   const gate = run(process.execPath, ["programs/converge.ts", "form"], options);
   const missing =
-    /cluster of 6 has not formed within 1 s .*\n.*FAULT\nserf-e2e-seed +serf-e2e-ghost +172\.31\.250\.99 +missing\s*$/;
+    /cluster of 6 has not formed within 1 s .*\n.*PROBLEM\nserf-e2e-seed +serf-e2e-ghost +172\.31\.250\.99 +missing\s*$/;
   await expect(gate).rejects.toHaveProperty("stdout", expect.stringMatching(missing));
 });
 

@@ -92,8 +92,8 @@ export class Agents {
     const container = `${this.name}-${member}`;
     const address = `${this.subnet}.${host}`;
     const file = join(this.dir, configFile(member));
-    const conduct = { tags, eventHandlers, join: [`${this.subnet}.2`] };
-    writeFileSync(file, groupConfig(conduct, "token"));
+    const reloadable = { tags, eventHandlers, join: [`${this.subnet}.2`] };
+    writeFileSync(file, groupConfig(reloadable, "token"));
     chmodSync(file, 0o444);
     const where = ["--name", container, "--network", this.name, "--ip", address];
     const command = agentCommand({ name: member, address, group: member });

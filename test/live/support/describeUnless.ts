@@ -1,26 +1,26 @@
 import { describe } from "vitest";
 
 /** @throws Error in CI, where nobody would notice that tests are skipped. */
-export function refuseSkipInCi(obstacle: string): void {
-  if (process.env["CI"]) throw new Error(`These tests cannot run, and CI is set. ${obstacle}`);
+export function refuseSkipInCi(skipReason: string): void {
+  if (process.env["CI"]) throw new Error(`These tests cannot run, and CI is set. ${skipReason}`);
 }
 
 /**
  * As `describe`, but skips the tests where they cannot run, and says so. In CI they fail instead.
  *
- * @param obstacle why they cannot run here, as a sentence; undefined when they can.
+ * @param skipReason why they cannot run here, as a sentence; undefined when they can.
  */
 export function describeUnless(
-  obstacle: string | undefined,
+  skipReason: string | undefined,
   name: string,
   tests: () => void,
 ): void {
-  if (obstacle === undefined) {
+  if (skipReason === undefined) {
     describe(name, tests);
     return;
   }
-  refuseSkipInCi(obstacle);
+  refuseSkipInCi(skipReason);
   // The console of tests that have not failed is silent.
-  process.stderr.write(`Skipped: ${name}. ${obstacle}\n`);
+  process.stderr.write(`Skipped: ${name}. ${skipReason}\n`);
   describe.skip(name, tests);
 }

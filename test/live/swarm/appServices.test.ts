@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from "vitest";
 import { Load } from "../../bench/apps/load.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { describeUnless } from "../support/describeUnless.ts";
-import { obstacleToHosts } from "../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { stackOnBed } from "./bedStack.ts";
 
 // An app that is a service of a Swarm of three engines, each with a balancer. The tests run in order.
@@ -11,7 +11,7 @@ import { stackOnBed } from "./bedStack.ts";
 const stack = "e2e-app-services";
 const port = 8080;
 
-describeUnless(obstacleToHosts(), "an app of a stack of services", () => {
+describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
   const { bed, project, onBed } = stackOnBed(stack, { engines: 3, managers: 1 });
 
   const start = () => project.succeed("start", "--stack", stack);

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { describeUnless } from "../support/describeUnless.ts";
-import { obstacleToHosts } from "../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { projectWith } from "../support/stack.ts";
 import { BedStack, bedOf } from "./bedStack.ts";
 
@@ -38,7 +38,7 @@ async function bothAnswer(stack: string, greeting: string): Promise<void> {
     .toEqual([`${greeting} from web-1`, `${greeting} from web-2`]);
 }
 
-describeUnless(obstacleToHosts(), "an app", () => {
+describeUnless(whyHostsUnavailable(), "an app", () => {
   describe("on one engine", () => {
     const stack = "e2e-one-host";
     const project = projectWith({}, { timeout: 900_000 });

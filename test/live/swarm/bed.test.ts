@@ -4,7 +4,7 @@ import { run } from "../../../lib/host/run.ts";
 import { pinnedImage } from "../../../cli/setup/parts/baseImages.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { describeUnless } from "../support/describeUnless.ts";
-import { obstacleToHosts } from "../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { processesIn, processesNaming, tracesOf } from "../support/hosts/traces.ts";
 import { bedFolder, bedNetwork, engineEnvironment } from "./bed/plan.ts";
 import { SwarmBed } from "./bed/swarmBed.ts";
@@ -15,7 +15,7 @@ test("its engines are those of SERF_TEST_DOCKERD, if that is set", () => {
   expect(engineEnvironment({ SERF_TEST_DOCKERD: "/a", PATH: "/b" })["PATH"]).toBe("/a:/b");
 });
 
-describeUnless(obstacleToHosts(), "a bed", () => {
+describeUnless(whyHostsUnavailable(), "a bed", () => {
   let bed: SwarmBed;
 
   beforeAll(async () => {

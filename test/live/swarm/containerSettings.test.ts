@@ -2,14 +2,14 @@ import { chmodSync, mkdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { idle, scriptedGroup, ScriptedStack } from "../long/apps/scripted.ts";
 import { describeUnless } from "../support/describeUnless.ts";
-import { obstacleToHosts } from "../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { stackOnBed } from "./bedStack.ts";
 
 // The container settings that are not refused on several hosts; test/live/long/apps has them on one.
 
 const stack = "e2e-containers";
 
-describeUnless(obstacleToHosts(), "container settings on two hosts", () => {
+describeUnless(whyHostsUnavailable(), "container settings on two hosts", () => {
   const { bed, project, onBed } = stackOnBed(stack, { engines: 2, managers: 1 });
   const site = new ScriptedStack(project, stack);
   const run = (name: string, ...args: string[]) => project.succeed(name, ...args, "--stack", stack);

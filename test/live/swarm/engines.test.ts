@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
 import { describeUnless } from "../support/describeUnless.ts";
-import { obstacleToHosts } from "../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
 import { stackOnBed } from "./bedStack.ts";
 
@@ -9,7 +9,7 @@ import { stackOnBed } from "./bedStack.ts";
 const stack = "e2e-engines";
 const labelsOf = ["hdd", "ssd", "ssd"];
 
-describeUnless(obstacleToHosts(), "a stack of containers on three engines", () => {
+describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", () => {
   const { bed, project, onBed } = stackOnBed(stack, { engines: 3, managers: 1 });
 
   beforeAll(async () => {

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { describeUnless } from "../support/describeUnless.ts";
-import { obstacleToHosts } from "../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
 import { stackOnBed } from "./bedStack.ts";
 
@@ -8,7 +8,7 @@ import { stackOnBed } from "./bedStack.ts";
 
 const stack = "e2e-managers";
 
-describeUnless(obstacleToHosts(), "a Swarm with three managers", () => {
+describeUnless(whyHostsUnavailable(), "a Swarm with three managers", () => {
   const { bed, project, onBed } = stackOnBed(stack, { engines: 3, managers: 3 });
 
   function configure(manager: BedEngine, more: Readonly<Record<string, unknown>> = {}): void {

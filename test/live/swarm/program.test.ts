@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { describeUnless } from "../support/describeUnless.ts";
-import { obstacleToHosts } from "../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { pack, type Program, programFor } from "../support/installedProgram.ts";
 import { temporaryFolder } from "../support/stack.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
@@ -11,7 +11,7 @@ import { bedOf } from "./bedStack.ts";
 
 // Clusters of programs in which the package is installed, on a bed of two engines.
 
-describeUnless(obstacleToHosts(), "a cluster of a program", () => {
+describeUnless(whyHostsUnavailable(), "a cluster of a program", () => {
   const bed = bedOf({ engines: 2, managers: 1 });
   const folder = temporaryFolder();
   afterAll(() => {

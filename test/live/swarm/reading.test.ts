@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { describeUnless } from "../support/describeUnless.ts";
-import { obstacleToHosts } from "../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { stackOnBed } from "./bedStack.ts";
 import { FaultyManager } from "./faultyManager.ts";
 
 const stack = "e2e-reading";
 
-describeUnless(obstacleToHosts(), "a manager that fails to respond", () => {
+describeUnless(whyHostsUnavailable(), "a manager that fails to respond", () => {
   let manager: FaultyManager;
   // Last, since the stack is removed through it.
   afterAll(() => manager.stop());

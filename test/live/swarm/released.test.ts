@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { onSwarm } from "../quick/released/stacks.ts";
 import { describeUnless } from "../support/describeUnless.ts";
-import { obstacleToHosts } from "../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { checkOutReleased, update } from "../support/released.ts";
 import { stackOnBed } from "./bedStack.ts";
 
@@ -11,7 +11,7 @@ import { stackOnBed } from "./bedStack.ts";
 const stacks = ["released-engines", "released-services"] as const;
 
 for (const stack of stacks)
-  describeUnless(obstacleToHosts(), stack, () => {
+  describeUnless(whyHostsUnavailable(), stack, () => {
     const { bed, project, onBed } = stackOnBed(stack, { engines: 2, managers: 1 });
 
     beforeAll(async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { describeUnless } from "../support/describeUnless.ts";
-import { obstacleToHosts } from "../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { projectWith } from "../support/stack.ts";
 import { record } from "../support/recording/record.ts";
 import { agentCost, gossipTimes } from "./agentCost.ts";
@@ -14,7 +14,7 @@ const noChange = /Resources:\s+\d+ unchanged/;
 const ways = ["services", "engines"] as const;
 type Way = (typeof ways)[number];
 
-describeUnless(obstacleToHosts(), "many members on three engines", () => {
+describeUnless(whyHostsUnavailable(), "many members on three engines", () => {
   const bed = bedOf({ engines: 3, managers: 1, entries: 16_384 });
   const project = projectWith({}, { timeout: 900_000 });
 

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test, vi } from "vitest";
 import { describeUnless } from "../support/describeUnless.ts";
-import { obstacleToHosts } from "../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
 import { stackOnBed } from "./bedStack.ts";
 
@@ -8,7 +8,7 @@ import { stackOnBed } from "./bedStack.ts";
 
 const stack = "e2e-swarm";
 
-describeUnless(obstacleToHosts(), "a stack of services on three engines", () => {
+describeUnless(whyHostsUnavailable(), "a stack of services on three engines", () => {
   const { bed, project, onBed } = stackOnBed(stack, { engines: 3, managers: 1 });
 
   beforeAll(async () => {

@@ -6,7 +6,7 @@ import type { Status } from "../../../cli/support/status/screen.ts";
 import { run } from "../../../lib/host/run.ts";
 import { FreshRoot, whyRootsUnavailable } from "../long/machine/freshRoot.ts";
 import { describeUnless } from "../support/describeUnless.ts";
-import { obstacleToHosts } from "../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { projectWith, temporaryFolder } from "../support/stack.ts";
 import { bedOf } from "./bedStack.ts";
 
@@ -111,9 +111,9 @@ async function failuresDuring(work: () => Promise<unknown>): Promise<number> {
   return failed;
 }
 
-const obstacle = obstacleToHosts() ?? (await whyRootsUnavailable());
+const skipReason = whyHostsUnavailable() ?? (await whyRootsUnavailable());
 
-describeUnless(obstacle, "a shop", () => {
+describeUnless(skipReason, "a shop", () => {
   beforeAll(async () => {
     await makeImage();
     configure();

@@ -59,7 +59,7 @@ function anchorsOf(markdown: string): Set<string> {
  *
  * @param file the document's path, relative to the project's folder.
  */
-export function linkFaults(file: string, markdown: string): string[] {
+export function linkErrors(file: string, markdown: string): string[] {
   return partsOf(markdown, "link", "image", "definition").flatMap(({ url: link = "" }) => {
     if (/^[a-z][a-z+.-]*:/.test(link)) return [];
     const [path = "", anchor] = link.split("#");
@@ -87,7 +87,7 @@ const scriptCommands = ["start", "stop", "test", "restart"];
 const npmCommands = ["ci", "install", "pack"];
 
 /** The npm scripts in a document that do not exist. */
-export function commandFaults(
+export function commandErrors(
   markdown: string,
   scripts: Readonly<Record<string, string>>,
 ): string[] {
@@ -106,7 +106,7 @@ export function commandFaults(
 const optionsWithValue = ["--stack", "-s", "--type", "--config-file", "--cwd", "-C"];
 
 /** The unknown configuration keys in a document: in `config set KEY`, and as `serf:KEY:` in a file. */
-export function settingFaults(markdown: string, declared: Readonly<Record<string, unknown>>) {
+export function settingErrors(markdown: string, declared: Readonly<Record<string, unknown>>) {
   const keys = codeIn(markdown).flatMap((code) => [
     ...[...code.matchAll(/\bconfig set\s+(.*)/g)].map(([, rest = ""]) => keyIn(rest)),
     ...[...code.matchAll(/(?<![\w:])serf:(\w+):(?=\s|$)/g)].map(([, key]) => key!),
@@ -130,7 +130,7 @@ export function declaredSettings(): Readonly<Record<string, unknown>> {
 }
 
 /** The missing paths: in inline code, starting with a folder of the project. */
-export function pathFaults(markdown: string): string[] {
+export function pathErrors(markdown: string): string[] {
   const folders = readdirSync(".", { withFileTypes: true })
     .filter((entry) => entry.isDirectory() && !/^(\.|node_modules$)/.test(entry.name))
     .map(({ name }) => name);

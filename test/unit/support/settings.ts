@@ -7,14 +7,14 @@ const recorded = { subnet: "172.30.0.0/24", gossipPort: 7946, rpcPort: 7373 };
 export const place = { stack: "test", platform: "linux", handlerFiles, recorded } as const;
 
 /** The validation errors of a configuration; empty if it is valid. */
-export function faultsOf(
+export function settingsErrorsOf(
   values: Record<string, string>,
   where: typeof place | object = {},
 ): string[] {
   try {
     parseSettings(values, { ...place, ...where });
   } catch (error) {
-    if (error instanceof SettingsError) return [...error.faults];
+    if (error instanceof SettingsError) return [...error.errors];
     throw error;
   }
   return [];

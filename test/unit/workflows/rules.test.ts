@@ -20,14 +20,14 @@ const { runLint } = createRequire(import.meta.url)(
 const unknownToLinter = /^unexpected key "queue" for "concurrency" section/;
 
 test("actionlint finds nothing", async () => {
-  const faults: string[] = [];
+  const errors: string[] = [];
   // Sequentially, since parallel runs would each load it.
   for (const file of files) {
     const found = await runLint(read(file), file);
     const known = found.filter(({ message }) => !unknownToLinter.test(message));
-    faults.push(...known.map(({ line, message }) => `${file}:${line} ${message}`));
+    errors.push(...known.map(({ line, message }) => `${file}:${line} ${message}`));
   }
-  expect(faults).toEqual([]);
+  expect(errors).toEqual([]);
 });
 
 /** What breaks a rule: in which workflow, what is replaced, and by what. */
@@ -125,8 +125,8 @@ describe.each(Object.keys(rules) as RuleName[])("the rule that %s", (rule) => {
     const text = read(file);
     const broken = text.replace(before, after);
     expect(broken).not.toBe(text);
-    const faults = errorsIn(file, broken);
-    expect(faults.length).toBeGreaterThan(0);
-    expect(faults.filter((fault) => !fault.startsWith(rule))).toEqual([]);
+    const errors = errorsIn(file, broken);
+    expect(errors.length).toBeGreaterThan(0);
+    expect(errors.filter((error) => !error.startsWith(rule))).toEqual([]);
   });
 });

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import { describeUnless } from "../../support/describeUnless.ts";
-import { obstacleToHosts } from "../../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../../support/hosts/site.ts";
 import { fieldOf, remainsOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 import { SecondEngine } from "../engines/secondEngine.ts";
@@ -91,7 +91,7 @@ test("the restored volumes have the files, owners and permissions of one moment"
   expect(await remainsOf(stack)).toEqual([]);
 });
 
-describeUnless(obstacleToHosts(), "an engine behind SSH", () => {
+describeUnless(whyHostsUnavailable(), "an engine behind SSH", () => {
   let engine: SecondEngine;
   beforeAll(async () => {
     engine = await SecondEngine.start();

@@ -5,7 +5,7 @@ import { Load, type Served } from "../../../bench/apps/load.ts";
 import { servedDuring } from "../../support/load.ts";
 import { addressesOf, containersWith, fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
-import { EngineProcess, obstacleToRestart } from "../failures/engineProcess.ts";
+import { EngineProcess, whyRestartUnavailable } from "../failures/engineProcess.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 
 // At least 10,000 requests in each case. The tests run in order.
@@ -160,7 +160,7 @@ describe("a failure", () => {
   });
 });
 
-describeUnless(obstacleToRestart(), "the engine", () => {
+describeUnless(whyRestartUnavailable(), "the engine", () => {
   test("is restarted, and everything recovers automatically", async () => {
     const engine = new EngineProcess();
     await engine.restart();

@@ -8,7 +8,7 @@ import { remainsOf } from "../../support/project.ts";
 import { silentServer } from "../../support/silentServer.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { dockerBy, hostName, SecondEngine, type Way } from "./secondEngine.ts";
-import { obstacleToHosts } from "../../support/hosts/site.ts";
+import { whyHostsUnavailable } from "../../support/hosts/site.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 
 // A stack on an engine on another host, with each way to name the engine.
@@ -33,7 +33,7 @@ async function forwarded(socket: string, way: Way): Promise<ChildProcess> {
 /** Milliseconds within which a command must report an engine that cannot be reached. */
 const answerTime = 10_000;
 
-describeUnless(obstacleToHosts(), "a stack on another engine", () => {
+describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
   let engine: SecondEngine;
   afterAll(() => engine.stop());
   const project = projectWith({}, { timeout: 600_000 });

@@ -9,7 +9,7 @@ import { isOnPath } from "../../../../lib/host/searchPath.ts";
 import { installPackages } from "../../../../cli/setup/tools/debian.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { startService } from "../../support/hosts/service.ts";
-import { obstacleToHosts, Site, siteFolder } from "../../support/hosts/site.ts";
+import { whyHostsUnavailable, Site, siteFolder } from "../../support/hosts/site.ts";
 import { Project } from "../../support/project.ts";
 import { ScriptedStack, scriptedGroup, serve } from "../apps/scripted.ts";
 
@@ -53,7 +53,7 @@ async function startRootlessEngine(site: Site): Promise<void> {
   });
 }
 
-describeUnless(obstacleToHosts(), "a rootless engine", () => {
+describeUnless(whyHostsUnavailable(), "a rootless engine", () => {
   const project = new Project(900_000);
   const apps = new ScriptedStack(project, stack);
   let site: Site | undefined;

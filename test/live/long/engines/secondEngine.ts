@@ -129,8 +129,8 @@ export function dockerBy(way: Way, args: readonly string[], timeout?: number): P
 /** Debian starts an SSH server when it installs it, on all addresses of this machine. */
 async function provideServer(): Promise<void> {
   if (existsSync(server)) return;
-  const obstacle = whyPackagesUnavailable();
-  if (obstacle) throw new Error(`There is no ${server}, and installing it ${obstacle}.`);
+  const skipReason = whyPackagesUnavailable();
+  if (skipReason) throw new Error(`There is no ${server}, and installing it ${skipReason}.`);
   await installPackages("an SSH server", "openssh-server");
   const quietly = (file: string, ...args: string[]) =>
     run(file, args, { timeout: 30_000 }).catch(() => undefined);

@@ -13,7 +13,7 @@ import { projectWith } from "../../support/stack.ts";
 import { type FaultName, type Fault, faults } from "./faults.ts";
 
 /** Why failures cannot be injected here, as a sentence; undefined if nothing is known to prevent it. */
-export function obstacleToFaults(): string | undefined {
+export function whyFailuresUnavailable(): string | undefined {
   if (process.platform !== "linux" || !isLocalEngine(chosenEngine()?.host)) {
     return "The processes of containers can be killed on the engine's own Linux host only.";
   }
@@ -176,13 +176,13 @@ export class Cluster {
     try {
       const members = await this.membersSeenBy(side);
       const faults = [
-        ...compareMembers(expected, members).filter(({ fault }) => fault !== "unexpected"),
+        ...compareMembers(expected, members).filter(({ problem }) => problem !== "unexpected"),
         ...findUnexpectedMembers(members, expected).map(({ name }) => ({
           name,
-          fault: "unexpected",
+          problem: "unexpected",
         })),
       ];
-      return { side, faults: faults.map(({ name, fault }) => `${name}: ${fault}`) };
+      return { side, faults: faults.map(({ name, problem }) => `${name}: ${problem}`) };
     } catch (error) {
       return { side, faults: [`no answer: ${(error as Error).message.split("\n")[0]!}`] };
     }

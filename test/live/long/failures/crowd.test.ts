@@ -4,7 +4,7 @@ import { pause } from "../../../../lib/host/run.ts";
 import { defaultLimits, type Thresholds } from "../../../../lib/cluster/neighbourTable/demand.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { limits, setLimits } from "../../support/neighbourLimits.ts";
-import { Cluster, obstacleToFaults } from "./cluster.ts";
+import { Cluster, whyFailuresUnavailable } from "./cluster.ts";
 
 const most = 100;
 
@@ -18,7 +18,7 @@ function overflows(): number {
 
 // The tests run in order.
 
-describeUnless(obstacleToFaults(), "a crowd", () => {
+describeUnless(whyFailuresUnavailable(), "a crowd", () => {
   let before: Thresholds;
   let fulls: number;
 

@@ -1,16 +1,16 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
 import { containersOf } from "../../support/project.ts";
-import { Cluster, measure, obstacleToFaults } from "./cluster.ts";
-import { EngineProcess, obstacleToRestart } from "./engineProcess.ts";
+import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
+import { EngineProcess, whyRestartUnavailable } from "./engineProcess.ts";
 import { faults } from "./faults.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 
 // The tests run in order: each starts with the cluster that the previous one left.
 
-const obstacle = obstacleToFaults() ?? obstacleToRestart();
+const skipReason = whyFailuresUnavailable() ?? whyRestartUnavailable();
 
-describeUnless(obstacle, "the engine and its host", () => {
+describeUnless(skipReason, "the engine and its host", () => {
   const place = { subnet: "172.31.241.0/24", gossipPort: 18401, rpcPort: 18421 };
   const cluster = new Cluster("e2e-fault-engine", place, 4);
   let engine: EngineProcess;

@@ -6,7 +6,7 @@ import { allProcesses, endAll, processOf } from "../../support/hosts/processes.t
 const pidFile = "/var/run/docker.pid";
 
 /** Why the tests cannot restart this machine's engine; undefined if nothing is known to prevent it. */
-export function obstacleToRestart(): string | undefined {
+export function whyRestartUnavailable(): string | undefined {
   const isRunning = existsSync(pidFile) && existsSync(`/proc/${enginePid()}`);
   return isRunning ? undefined : `The file ${pidFile} does not name a running engine.`;
 }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { pause } from "../../../../lib/host/run.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { containersOf, remainsOf } from "../../support/project.ts";
-import { Cluster, measure, obstacleToFaults } from "./cluster.ts";
+import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
 import { faults } from "./faults.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
@@ -15,7 +15,7 @@ const untilNothing = 4;
 /** The assumed duration of an `up` in seconds, until a longer one was measured. */
 const shortest = 4;
 
-describeUnless(obstacleToFaults(), "up", () => {
+describeUnless(whyFailuresUnavailable(), "up", () => {
   const place = { subnet: "172.31.242.0/24", gossipPort: 18402, rpcPort: 18422 };
   const cluster = new Cluster("e2e-fault-up", place, 2);
   const { stack, project } = cluster;

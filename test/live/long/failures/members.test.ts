@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { docker, pause } from "../../../../lib/host/run.ts";
 import { agentPid, containersOf, fieldOf } from "../../support/project.ts";
-import { Cluster, measure, obstacleToFaults } from "./cluster.ts";
+import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
 import { faults } from "./faults.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 
 // The tests run in order: each starts with the cluster that the previous one left.
 
-describeUnless(obstacleToFaults(), "members", () => {
+describeUnless(whyFailuresUnavailable(), "members", () => {
   const place = { subnet: "172.31.240.0/24", gossipPort: 18400, rpcPort: 18420 };
   const cluster = new Cluster("e2e-fault-members", place, 4);
 

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { pause } from "../../../../lib/host/run.ts";
 import { containersOf } from "../../support/project.ts";
-import { Cluster, measure, obstacleToFaults } from "./cluster.ts";
+import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
 import { faults } from "./faults.ts";
 import { PacketLoss } from "./packets.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 
 // The tests run in order: each starts with the cluster that the previous one left.
 
-describeUnless(obstacleToFaults(), "the network", () => {
+describeUnless(whyFailuresUnavailable(), "the network", () => {
   const place = { subnet: "172.31.243.0/24", gossipPort: 18403, rpcPort: 18423 };
   const cluster = new Cluster("e2e-fault-network", place, 4);
 

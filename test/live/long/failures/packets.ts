@@ -16,11 +16,11 @@ export interface Toll {
 /** Rules that drop packets on a bridge until they are removed. */
 export class PacketLoss {
   readonly #bridge: string;
-  readonly #formerSwitch: string;
+  readonly #previousSwitch: string;
 
-  private constructor(bridge: string, formerSwitch: string) {
+  private constructor(bridge: string, previousSwitch: string) {
     this.#bridge = bridge;
-    this.#formerSwitch = formerSwitch;
+    this.#previousSwitch = previousSwitch;
   }
 
   /** Drops all packets between the addresses of one list and those of another. */
@@ -62,7 +62,7 @@ export class PacketLoss {
     for (const hook of this.#hooks()) await iptables("--delete", ...hook);
     await iptables("--flush", chain);
     await iptables("--delete-chain", chain);
-    writeFileSync(bridgeSwitch, this.#formerSwitch);
+    writeFileSync(bridgeSwitch, this.#previousSwitch);
     return { seen: counter, dropped: rules.reduce((sum, count) => sum + count, 0) };
   }
 

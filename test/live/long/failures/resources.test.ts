@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { docker, run } from "../../../../lib/host/run.ts";
 import { logsOf } from "../../support/agents.ts";
-import { Cluster, measure, obstacleToFaults } from "./cluster.ts";
+import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
 import { faults } from "./faults.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 
-describeUnless(obstacleToFaults(), "resources", () => {
+describeUnless(whyFailuresUnavailable(), "resources", () => {
   const place = { subnet: "172.31.245.0/24", gossipPort: 18405, rpcPort: 18425 };
   const cluster = new Cluster("e2e-fault-resources", place, 3);
   const joiner = cluster.named("joiner-2");

@@ -120,9 +120,9 @@ test("stop works when the containers are already gone", async () => {
   await expectNothingAfterStop();
 });
 
-const obstacle = process.getuid?.() === 0 ? undefined : "Only root can make a small disk.";
+const skipReason = process.getuid?.() === 0 ? undefined : "Only root can make a small disk.";
 
-describeUnless(obstacle, "a full disk", () => {
+describeUnless(skipReason, "a full disk", () => {
   test("is reported, and freeing space for the state repairs it", async () => {
     const state = project.path(".serf", "state");
     mkdirSync(state, { recursive: true });

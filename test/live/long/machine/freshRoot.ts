@@ -6,8 +6,8 @@ import { whyPackagesUnavailable, retryAfterAptUpdate } from "../../../../cli/set
 
 /** Why a fresh root cannot be created here; undefined when it can. */
 export async function whyRootsUnavailable(): Promise<string | undefined> {
-  const obstacle = whyPackagesUnavailable();
-  if (obstacle !== undefined) return `debootstrap ${obstacle}`;
+  const skipReason = whyPackagesUnavailable();
+  if (skipReason !== undefined) return `debootstrap ${skipReason}`;
   try {
     await run("unshare", [...isolation, "true"]);
     return undefined;

@@ -24,8 +24,8 @@ const { name, address } = machine;
 const vagrantfile = readFileSync(join(project, "Vagrantfile"), "utf8");
 const provisioning = /inline: "(.*)"/.exec(vagrantfile)![1]!;
 
-const obstacle = await whyRootsUnavailable();
-if (obstacle !== undefined) throw new Error(obstacle);
+const skipReason = await whyRootsUnavailable();
+if (skipReason !== undefined) throw new Error(skipReason);
 const root = await FreshRoot.make();
 try {
   await furnish();

@@ -14,9 +14,9 @@ import {
 import { describeUnless } from "../../support/describeUnless.ts";
 import { FreshRoot, whyRootsUnavailable } from "./freshRoot.ts";
 
-const obstacle = await whyRootsUnavailable();
+const skipReason = await whyRootsUnavailable();
 
-describeUnless(obstacle && `It cannot be made: ${obstacle}.`, "a machine from nothing", () => {
+describeUnless(skipReason && `It cannot be made: ${skipReason}.`, "a machine from nothing", () => {
   const roots: FreshRoot[] = [];
   let bare: FreshRoot;
   /** Has cloud-init; the tests install Vagrant later. */

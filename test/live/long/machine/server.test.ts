@@ -12,12 +12,12 @@ import { FreshRoot, whyRootsUnavailable } from "./freshRoot.ts";
 
 // The self-hosted server guide in docs/apps.md: a machine with nothing but SSH gets a site with HTTPS.
 
-const obstacle = await whyRootsUnavailable();
+const skipReason = await whyRootsUnavailable();
 const stack = "e2e-server";
 const host = "shop.example";
 const pebble = "e2e-server-pebble";
 
-describeUnless(obstacle && `It cannot be made: ${obstacle}.`, "an empty server", () => {
+describeUnless(skipReason && `It cannot be made: ${skipReason}.`, "an empty server", () => {
   const machine = new BootedMachine("e2e-server", "172.20.21.10");
   const folder = temporaryFolder();
   const project = projectWith({}, { timeout: 900_000 });

@@ -26,10 +26,10 @@ const stack = "e2e-repository";
 const stackFile = `Pulumi.${stack}.yaml`;
 const url = `http://127.0.0.1:${port}/`;
 
-const obstacle =
+const skipReason =
   (await whyRootsUnavailable()) ?? (await findCompose().then(() => undefined, String));
 
-describeUnless(obstacle, "a site's own repository", () => {
+describeUnless(skipReason, "a site's own repository", () => {
   const folder = temporaryFolder();
   const packages = temporaryFolder();
   const path = (file: string) => join(folder, file);

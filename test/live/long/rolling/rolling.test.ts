@@ -35,13 +35,13 @@ function configure(changes: object): void {
   project.configure(stack, config);
 }
 
-function mendAgent(): void {
+function repairAgent(): void {
   copyFileSync(project.path("agent.whole"), project.path("docker", "agent"));
 }
 
 /** Changes the entry point of the image's containers. */
 function breakAgent(before: string, script: string): void {
-  mendAgent();
+  repairAgent();
   const file = project.path("docker", "agent");
   const whole = readFileSync(file, "utf8");
   expect(whole).toContain(before);
@@ -69,7 +69,7 @@ async function livesOf(names: readonly string[]): Promise<string[]> {
 }
 
 /** Which of the given containers have been removed, and the peak number being stopped at the same time. */
-async function departuresSince(since: Date, names: readonly string[]) {
+async function leavesSince(since: Date, names: readonly string[]) {
   const filters = ["event=kill", "event=destroy"].flatMap((filter) => ["--filter", filter]);
   const span = ["--since", since.toISOString(), "--until", new Date().toISOString()];
   const format = "{{.Action}} {{.Actor.Attributes.name}}";
@@ -152,7 +152,7 @@ test("a member that cannot join stops the change, and no other member is touched
 
 test("restoring the configuration repairs it, starting with the member that is down", async () => {
   const before = await containersOf(stack);
-  mendAgent();
+  repairAgent();
   await up();
   expect(await changedSince(before)).toEqual(joiners.slice(0, 2));
   expect(withStatus(await membersIn(seed), "alive")).toHaveLength(members.length);
@@ -225,7 +225,7 @@ test("surplus joiners leave one at a time", async () => {
   configure({ joiners: 4 });
   await up();
   const leavers = [5, 6, 7, 8].map((index) => part(`joiner-${index}`));
-  expect(await departuresSince(since, leavers)).toEqual({ left: leavers, most: 1 });
+  expect(await leavesSince(since, leavers)).toEqual({ left: leavers, most: 1 });
   await expectAllAlive();
   await expectNoChange();
 });
@@ -243,7 +243,7 @@ test("if all may be down, as in dev, all joiners are replaced at once", async ()
   configure({ maxUnavailable: "all", limits: { memory: 96 } });
   const since = new Date();
   await up();
-  expect(await departuresSince(since, joiners)).toEqual({ left: joiners, most: joiners.length });
+  expect(await leavesSince(since, joiners)).toEqual({ left: joiners, most: joiners.length });
   await expectAllAlive();
   await expectNoChange();
   await project.succeed("stop", "--stack", stack);

@@ -26,8 +26,8 @@ const context = resolve(import.meta.dirname, "../../../../components/apps/images
 
 /** @throws Error when a balancer cannot have these settings. */
 export function balancerWith(values: Readonly<Record<string, unknown>>): Balancer {
-  return parseBalancer(values, (fault) => {
-    throw new Error(fault);
+  return parseBalancer(values, (error) => {
+    throw new Error(error);
   })!;
 }
 

@@ -148,7 +148,7 @@ test("an HTTP/2-only app gets HTTP/2, even in a user-managed container", async (
 
 describe("a line that HAProxy rejects", () => {
   const subnet = { cidr: "172.31.238.0/24", gateway: "172.31.238.1" };
-  const faults = (app: string, all?: string) =>
+  const errors = (app: string, all?: string) =>
     customLineErrors(
       bed.balancer,
       read(all === undefined ? {} : { haproxy: all }),
@@ -167,13 +167,13 @@ describe("a line that HAProxy rejects", () => {
     ],
     ["stick on src table none", /^HAProxy refuses groups\.web\.app\.haproxy: .*stick-table 'none'/],
     [".if 1", /^HAProxy refuses groups\.web\.app\.haproxy: .*non-terminated/],
-  ])("%j is reported", async (app, fault) => {
-    expect(await faults(app)).toEqual([expect.stringMatching(fault)]);
+  ])("%j is reported", async (app, error) => {
+    expect(await errors(app)).toEqual([expect.stringMatching(error)]);
   });
 
   test("may depend on other lines, from any app", async () => {
     const auth = "http-request auth unless { http_auth(team) }";
-    expect(await faults(auth, "userlist team\nuser ada insecure-password x")).toEqual([]);
+    expect(await errors(auth, "userlist team\nuser ada insecure-password x")).toEqual([]);
   });
 
   test("is refused by a preview, unless another HAProxy is about to read it, and by a release", async () => {
@@ -187,8 +187,8 @@ describe("a line that HAProxy rejects", () => {
     );
     const running = { id: bed.balancer, isRunning: true, labels: { [groupLabel]: balancerGroup } };
     const seen = (image: string) => haproxyLineErrors(settings, [running], [image]);
-    const fault = 'groups.web.app.haproxy has "foo" in line 1';
-    expect(await seen(`${name}-haproxy`)).toEqual([expect.stringContaining(fault)]);
+    const error = 'groups.web.app.haproxy has "foo" in line 1';
+    expect(await seen(`${name}-haproxy`)).toEqual([expect.stringContaining(error)]);
     expect(await seen("another")).toEqual([]);
     const files = { image: "", volumes: { config: "", data: "" }, generation: "" };
     const release = validateCustomLines({
@@ -197,6 +197,6 @@ describe("a line that HAProxy rejects", () => {
       apps: balancedApps(settings.groups),
       balancers: [{ container: bed.balancer, ...files }],
     });
-    await expect(release).rejects.toThrow(fault);
+    await expect(release).rejects.toThrow(error);
   });
 });

@@ -14,7 +14,7 @@ interface State {
 }
 
 /** Why hosts cannot be simulated here, as a sentence; undefined if nothing is known to prevent it. */
-export function obstacleToHosts(): string | undefined {
+export function whyHostsUnavailable(): string | undefined {
   if (process.platform !== "linux") return "Hosts can be simulated on Linux only.";
   return process.getuid?.() === 0 ? undefined : "Hosts can be simulated by root only.";
 }
@@ -41,8 +41,8 @@ export class Site {
    * @throws Error with the reason when that is not possible on this machine.
    */
   static async open(plan: NetworkPlan): Promise<Site> {
-    const obstacle = obstacleToHosts();
-    if (obstacle !== undefined) throw new Error(obstacle);
+    const skipReason = whyHostsUnavailable();
+    if (skipReason !== undefined) throw new Error(skipReason);
     const owner = readState(plan)?.owner;
     if (owner !== undefined && isRunning(owner)) {
       throw new Error(

@@ -62,12 +62,12 @@ test.each([
 });
 
 test("only stacks whose ttl has expired are destroyed, if their state is here", () => {
-  const { expired, skipped, faults } = planPruning(stacks);
+  const { expired, skipped, errors } = planPruning(stacks);
   expect(expired.map(({ name }) => name)).toEqual(["pr-12"]);
   expect(skipped).toEqual([
     "Stack pr-13 of berta is 9h old, and its ttl is 8h. Its state is in another backend, so it is left alone.",
   ]);
-  expect(faults).toEqual([
+  expect(errors).toEqual([
     "Stack pr-14 of anna is 9h old, and its ttl is 8h. Its state cannot be read, so it is left alone; " +
       "`npm stop -- --stack pr-14` says why.",
   ]);

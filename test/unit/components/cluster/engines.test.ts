@@ -6,7 +6,7 @@ import { deploy, deployWatched, engine } from "../../support/program.ts";
 import { emptyInventory } from "../../support/inventory.ts";
 
 /** @param generation the generation of the ownership record on the engine, which is missing from the state. */
-async function leaseOf(config: Record<string, string>, generation?: string) {
+async function ownershipRecordOf(config: Record<string, string>, generation?: string) {
   vi.stubEnv("PULUMI_BACKEND_URL", "s3://states");
   const found = { ...(generation && { "serf.generation": generation }) };
   const volumes = [{ name: "serf-test-lease", labels: found }];
@@ -26,9 +26,9 @@ const common = {
 };
 
 test("an ownership record is a volume whose labels hold the stack's owner, its ttl if any, and its ports", async () => {
-  const lease = await leaseOf({ ttl: "8h" }, "2");
+  const lease = await ownershipRecordOf({ ttl: "8h" }, "2");
   expect(lease).toEqual({ ...common, "serf.ttl": "8h", "serf.generation": "2" });
-  expect(await leaseOf({})).toEqual(common);
+  expect(await ownershipRecordOf({})).toEqual(common);
 });
 
 test.each([

@@ -33,8 +33,8 @@ describe("an unreachable engine", () => {
   ])("makes an `up` fail, with the reason, and that %s has chosen it", async (source, host) => {
     const failure = isReachable(false, host);
     await expect(failure).rejects.toThrow(pulumi.RunError);
-    const fault = `${source} is unix:///nonexistent/docker.sock, but no Docker engine answers there: `;
-    await expect(failure).rejects.toThrow(new RegExp(`^${fault}.*ENOENT`));
+    const error = `${source} is unix:///nonexistent/docker.sock, but no Docker engine answers there: `;
+    await expect(failure).rejects.toThrow(new RegExp(`^${error}.*ENOENT`));
     expect(warn).not.toHaveBeenCalled();
   });
 

@@ -5,7 +5,7 @@ import { offlineEngine } from "../../../../lib/cluster/preflight/offline.ts";
 test("two clusters in a program cannot share a port on one engine", () => {
   const run = {};
   const declare = (name: string, gossipPort: string, host?: string) => {
-    const configuration = { values: { gossipPort }, isSecret: () => false, faults: [] };
+    const configuration = { values: { gossipPort }, isSecret: () => false, fileErrors: [] };
     const engine = host === undefined ? undefined : { host };
     claimGossipPort({ configuration, engine, resourcePrefix: `${name}-` }, 7946, run);
   };

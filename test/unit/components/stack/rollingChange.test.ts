@@ -99,8 +99,8 @@ class FakeCluster {
 
   async #make(change: RollingChange, name: string): Promise<void> {
     await moment();
-    const fate = this.#fates[name] ?? "comes up";
-    if (fate === "comes up") this.#up.add(name);
+    const outcome = this.#fates[name] ?? "comes up";
+    if (outcome === "comes up") this.#up.add(name);
     change.slotOf(name).report(Promise.resolve(true));
   }
 }

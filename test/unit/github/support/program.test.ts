@@ -12,8 +12,8 @@ test.each([
   [["--stack"], "Option '--stack <value>' argument missing."],
   [["--stack", "dev", "--nope"], "Unknown option '--nope'."],
   [["--stack", "dev", "more"], "Unexpected argument 'more'."],
-])("%j is refused", (args, fault) => {
-  expect(() => parseProgramLine(line, args)).toThrow(`${fault} Usage: ${line.usage}`);
+])("%j is refused", (args, error) => {
+  expect(() => parseProgramLine(line, args)).toThrow(`${error} Usage: ${line.usage}`);
 });
 
 test.each([

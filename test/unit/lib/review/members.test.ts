@@ -39,7 +39,7 @@ const host = (command: "same" | "update"): PreviewStep[] => [
   { op: command, urn: urn(`${hostAgent}$command:local:Command::host`) },
 ];
 
-const memory = { what: "memory", made: "128 MiB", found: "64 MiB" };
+const memory = { what: "memory", expected: "128 MiB", found: "64 MiB" };
 
 test("repairs give a reason, and members that are down come first", () => {
   const notes = [recreationNote("b", [memory]), recreationNote("d", [agentDrift.silent])];

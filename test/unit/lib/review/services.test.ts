@@ -45,16 +45,16 @@ describe("a change of a property", () => {
     ["taskSpec.resources.limits.memoryBytes", "restarted", "limits"],
     ["taskSpec", "restarted", "taskSpec"],
     ["endpointSpec.mode", "restarted", "endpointSpec"],
-  ])("%s: the service is %s for %s", (path, fate, reason) => {
+  ])("%s: the service is %s for %s", (path, outcome, reason) => {
     expect(serviceChanges([service("web", update(path))])).toMatchObject([
-      { fate, reasons: [reason] },
+      { outcome, reasons: [reason] },
     ]);
   });
 
   test("is found where Pulumi gives no details", () => {
     const step = { op: "update", detailedDiff: null, diffReasons: ["labels", "taskSpec"] };
     expect(serviceChanges([service("web", step)])).toMatchObject([
-      { fate: "restarted", reasons: ["taskSpec"] },
+      { outcome: "restarted", reasons: ["taskSpec"] },
     ]);
   });
 });

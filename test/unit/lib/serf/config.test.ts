@@ -11,12 +11,12 @@ import { isStackName, namesOf } from "../../../../lib/naming/names.ts";
 
 describe("an agent's configuration", () => {
   const identity = { name: "serf-a-joiner-1", address: "172.30.0.3" };
-  const conduct = { tags: { role: "joiner" }, join: ["172.30.0.2"] };
+  const reloadable = { tags: { role: "joiner" }, join: ["172.30.0.2"] };
   const parse = (...args: Parameters<typeof groupConfig>) =>
     JSON.parse(groupConfig(...args)) as Record<string, unknown>;
 
   test("makes the agent leave when it is stopped, and rejoin when it starts", () => {
-    expect(parse(conduct, "token")).toEqual({
+    expect(parse(reloadable, "token")).toEqual({
       tags: { role: "joiner" },
       rpc_addr: "127.0.0.1:7373",
       retry_join: ["172.30.0.2"],
@@ -32,7 +32,7 @@ describe("an agent's configuration", () => {
 
   test("the host's agent has its own paths", () => {
     const place = { rpcPort: 7380, keyringPath: "/x/keyring" };
-    expect(parse(conduct, "token", place)).toMatchObject({
+    expect(parse(reloadable, "token", place)).toMatchObject({
       rpc_addr: "127.0.0.1:7380",
       keyring_file: "/x/keyring",
     });
@@ -45,12 +45,12 @@ describe("an agent's configuration", () => {
   });
 
   test("only tags, handlers and join addresses are applied by a running agent", () => {
-    const config = groupConfig(conduct, "token");
+    const config = groupConfig(reloadable, "token");
     const other = { tags: { role: "x" }, join: ["a"], eventHandlers: ["user=x"] };
     expect(differsOnlyInReloadable(config, groupConfig(other, "token"))).toBe(true);
-    expect(differsOnlyInReloadable(config, groupConfig(conduct, "other"))).toBe(false);
+    expect(differsOnlyInReloadable(config, groupConfig(reloadable, "other"))).toBe(false);
     const place = { rpcPort: 7380 };
-    expect(differsOnlyInReloadable(config, groupConfig(conduct, "token", place))).toBe(false);
+    expect(differsOnlyInReloadable(config, groupConfig(reloadable, "token", place))).toBe(false);
   });
 });
 

@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import { eventErrors, queryErrors } from "../../../../lib/serf/eventLimits.ts";
 
 /** The longest payload that is allowed. */
-function longest(faults: (payload: Uint8Array) => string[]): number {
+function longest(errors: (payload: Uint8Array) => string[]): number {
   let length = 0;
-  while (faults(new Uint8Array(length + 1)).length === 0) length++;
+  while (errors(new Uint8Array(length + 1)).length === 0) length++;
   return length;
 }
 

@@ -97,7 +97,7 @@ test("lists keys even if a member fails, with that member's message", async () =
   expect(await rpc.listKeys(3)).toEqual({
     members: 3,
     answered: 3,
-    faults: [{ member: "b", fault: "no keyring" }],
+    failures: [{ member: "b", error: "no keyring" }],
     keys: new Map([["one", 2]]),
   });
   expect(agent.commands).toEqual(["handshake", "list-keys"]);

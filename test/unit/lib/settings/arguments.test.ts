@@ -20,9 +20,9 @@ test("arguments are read as a stack's configuration is", () => {
 });
 
 test("a setting that makes no sense there is refused with the reason", () => {
-  const faults: string[] = [];
-  configurationOf({ protect: true, joiners: 1, ttl: undefined }, (fault) => faults.push(fault));
-  expect(faults).toEqual(["protect is not an argument: Pulumi's option protect does that"]);
+  const errors: string[] = [];
+  configurationOf({ protect: true, joiners: 1, ttl: undefined }, (error) => errors.push(error));
+  expect(errors).toEqual(["protect is not an argument: Pulumi's option protect does that"]);
 });
 
 describe("beyond one engine, arguments with only one valid value may be omitted", () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import { faultsOf, place } from "../../support/settings.ts";
+import { settingsErrorsOf, place } from "../../support/settings.ts";
 
 const two = [
   { name: "a", host: "tcp://10.0.0.1:2376", certPath: "/certs/a" },
@@ -42,7 +42,7 @@ test.each<[string, unknown]>([
   [`engines has the name "a" twice`, [two[0], { ...two[1], name: "a" }]],
   [`engines has the host "tcp://10.0.0.1:2376" twice`, [two[0], { ...two[0], name: "c" }]],
 ])("%s", (expected, engines) => {
-  expect(faultsOf(values(engines)).join("\n")).toContain(expected);
+  expect(settingsErrorsOf(values(engines)).join("\n")).toContain(expected);
 });
 
 describe("with engines", () => {
@@ -59,11 +59,13 @@ describe("with engines", () => {
     ],
     [`has room for 9; choose a subnet of /27 or larger`, { subnet: "10.9.0.0/28", joiners: "10" }],
   ])("%s is refused", (expected, more) => {
-    expect(faultsOf(values(two, more)).join("\n")).toContain(expected);
+    expect(settingsErrorsOf(values(two, more)).join("\n")).toContain(expected);
   });
 
   test("a group's labels and retained data are allowed", () => {
     const groups = '{"web": {"count": 1, "on": {"disk": "ssd"}}}';
-    expect(faultsOf(values(two, { groups, retainData: "true", hostAgent: "false" }))).toEqual([]);
+    expect(
+      settingsErrorsOf(values(two, { groups, retainData: "true", hostAgent: "false" })),
+    ).toEqual([]);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import { faultsOf, place } from "../../support/settings.ts";
+import { settingsErrorsOf, place } from "../../support/settings.ts";
 
 describe("events", () => {
   const eventsOf = (events: unknown[]) => ({ events: JSON.stringify(events) });
@@ -28,9 +28,9 @@ describe("events", () => {
       /^events\[0\]: The event takes 639 bytes, Serf allows 512/,
     ],
     [{ name: "" }, /^events\[0\]: /],
-  ])("%j is refused", (event, fault) => {
-    const faults = faultsOf(eventsOf([event]));
-    expect(faults).toHaveLength(1);
-    expect(faults[0]).toMatch(fault);
+  ])("%j is refused", (event, error) => {
+    const errors = settingsErrorsOf(eventsOf([event]));
+    expect(errors).toHaveLength(1);
+    expect(errors[0]).toMatch(error);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import { faultsOf, place } from "../../support/settings.ts";
+import { settingsErrorsOf, place } from "../../support/settings.ts";
 
 describe("groups", () => {
   const groupsOf = (groups: object, more: Record<string, string> = {}) =>
@@ -62,6 +62,6 @@ describe("groups", () => {
     [`joiners and groups have 1200 joiners, allowed are 1000 in total`, { a: 600, b: 600 }],
     [`joiners and groups have 222, but subnet 172.30.0.0/24 has room for 221`, { a: 220, b: 2 }],
   ])("%s", (expected, groups) => {
-    expect(faultsOf({ groups: JSON.stringify(groups) }).join("\n")).toContain(expected);
+    expect(settingsErrorsOf({ groups: JSON.stringify(groups) }).join("\n")).toContain(expected);
   });
 });

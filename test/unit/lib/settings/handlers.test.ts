@@ -20,12 +20,12 @@ const load = { name: "load", events: ["query:load"], timeout: 5 };
 const events = `${members.join(", ")}, user, user:NAME, query, query:NAME and *`;
 
 function parse(configured: Readonly<Record<string, unknown>>, there = files) {
-  const faults: string[] = [];
-  return { handlers: parseHandlers(configured, there, (fault) => faults.push(fault)), faults };
+  const errors: string[] = [];
+  return { handlers: parseHandlers(configured, there, (error) => errors.push(error)), errors };
 }
 
 test("the default is load", () => {
-  expect(parse({})).toEqual({ handlers: [load], faults: [] });
+  expect(parse({})).toEqual({ handlers: [load], errors: [] });
 });
 
 test.each<[unknown, string[], number]>([
@@ -39,11 +39,11 @@ test.each<[unknown, string[], number]>([
   [{ on: ["user:deploy"], timeout: "300" }, ["user:deploy"], 300],
 ])("deploy: %j adds a handler", (value, on, timeout) => {
   const deploy = { name: "deploy", events: on, timeout };
-  expect(parse({ deploy: value })).toEqual({ handlers: [deploy, load], faults: [] });
+  expect(parse({ deploy: value })).toEqual({ handlers: [deploy, load], errors: [] });
 });
 
 test.each([true, "true", {}])("hosts: %j turns it on for all member events", (on) => {
-  expect(parse({ hosts: on })).toEqual({ handlers: [hosts, load], faults: [] });
+  expect(parse({ hosts: on })).toEqual({ handlers: [hosts, load], errors: [] });
 });
 
 test("a built-in handler can have another time limit or other events", () => {
@@ -52,13 +52,13 @@ test("a built-in handler can have another time limit or other events", () => {
       { ...hosts, events: ["member-join"] },
       { ...load, timeout: 1 },
     ],
-    faults: [],
+    errors: [],
   });
 });
 
 test.each([false, "false"])("%j turns a handler off", (off) => {
   expect(parse({ hosts: off, deploy: off }).handlers).toEqual([load]);
-  expect(parse({ hosts: off, load: off }, [])).toEqual({ handlers: [], faults: [] });
+  expect(parse({ hosts: off, load: off }, [])).toEqual({ handlers: [], errors: [] });
 });
 
 const forms = 'allowed is an event, a list of events, {"on":…,"timeout":…}, or false for none';
@@ -114,23 +114,23 @@ test.each<[Readonly<Record<string, unknown>>, string]>([
   [{ notes: "user" }, "handlers.notes is not executable; run `chmod +x docker/handlers/notes`"],
   [{ "a b;": "user" }, `handlers has the name "a b;", ${names}`],
   [{ "../agent": "user" }, `handlers has the name "../agent", ${names}`],
-])("%j is refused", (value, fault) => {
-  expect(parse(value).faults[0]).toBe(fault);
+])("%j is refused", (value, error) => {
+  expect(parse(value).errors[0]).toBe(error);
 });
 
 test("a default handler without its file is refused with what to do", () => {
-  expect(parse({}, files.slice(0, 2)).faults).toEqual([
+  expect(parse({}, files.slice(0, 2)).errors).toEqual([
     "handlers.load is on by default, but there is no file docker/handlers/load; " +
       "restore it or run `pulumi config set --path handlers.load false`",
   ]);
-  expect(parse({ deploy: "user" }, []).faults[0]).toBe(
+  expect(parse({ deploy: "user" }, []).errors[0]).toBe(
     "handlers.deploy has no file docker/handlers/deploy; there are none",
   );
 });
 
 test("all errors are reported at once", () => {
-  const { faults } = parse({ deploy: { on: "users", timeout: 0, of: 1 }, notes: "usr" });
-  expect(faults.map((fault) => fault.replace(/[,;] .*/, ""))).toEqual([
+  const { errors } = parse({ deploy: { on: "users", timeout: 0, of: 1 }, notes: "usr" });
+  expect(errors.map((error) => error.replace(/[,;] .*/, ""))).toEqual([
     "handlers.deploy.of is not a setting",
     'handlers.deploy.timeout is "0"',
     'handlers.deploy has the event "users"',
@@ -166,5 +166,5 @@ test("the files of the folder are read with their executable bits", () => {
 });
 
 test("the default matches the project's folder of handlers", () => {
-  expect(parse({}, readHandlerFiles("docker/handlers")).faults).toEqual([]);
+  expect(parse({}, readHandlerFiles("docker/handlers")).errors).toEqual([]);
 });

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import { faultsOf, place } from "../../support/settings.ts";
+import { settingsErrorsOf, place } from "../../support/settings.ts";
 
 test("an empty configuration has the documented defaults", () => {
   expect(parseSettings({}, { ...place, recorded: {} })).toMatchObject({
@@ -59,7 +59,7 @@ test.each<[key: string, allowed: string, ...values: string[]]>([
   ],
 ])("%s is refused with what is allowed: %s", (key, allowed, ...values) => {
   for (const value of values) {
-    expect(faultsOf({ [key]: value })).toEqual([
+    expect(settingsErrorsOf({ [key]: value })).toEqual([
       expect.stringContaining(`${key} is ${JSON.stringify(value)}, allowed is ${allowed}`),
     ]);
   }
@@ -73,7 +73,7 @@ test("maxUnavailable is a number or all", () => {
 test("limits have bounds and known names", () => {
   const limits = { memory: 64, cpus: 0.5 };
   expect(parseSettings({ limits: JSON.stringify(limits) }, place).limits).toEqual(limits);
-  expect(faultsOf({ limits: '{"memory":16,"cpus":"half","disk":1}' })).toEqual([
+  expect(settingsErrorsOf({ limits: '{"memory":16,"cpus":"half","disk":1}' })).toEqual([
     "limits.disk is not a setting; the settings are memory, cpus",
     'limits.memory is "16", allowed is a whole number from 32 to 65536',
     'limits.cpus is "half", allowed is a number from 0.1 to 64',
@@ -85,7 +85,7 @@ test("an empty string for handlers means only the default handlers", () => {
 });
 
 test("a guest's name is refused as it is written", () => {
-  expect(faultsOf({ guests: '["-",5]' })).toEqual([
+  expect(settingsErrorsOf({ guests: '["-",5]' })).toEqual([
     'guests[0] is "-", allowed is a name with a letter or a digit',
     "guests[1] is 5, allowed is a name with a letter or a digit",
   ]);
@@ -106,16 +106,16 @@ describe("the gossip key", () => {
       { requireGossipKey: "true" },
       "openssl rand -base64 32 | pulumi config set --secret gossipKey",
     ],
-  ])("%j is refused", (values, fault) => {
-    const [first, ...others] = faultsOf(values);
-    expect(first).toContain(fault);
+  ])("%j is refused", (values, error) => {
+    const [first, ...others] = settingsErrorsOf(values);
+    expect(first).toContain(error);
     expect(others).toEqual([]);
   });
 
   test("is refused in plain text, and never printed", () => {
-    const [fault, ...others] = faultsOf({ gossipKey: key }, { isSecret: () => false });
-    expect(fault).toContain("gossipKey is in plain text");
-    expect(fault).not.toContain(key);
+    const [error, ...others] = settingsErrorsOf({ gossipKey: key }, { isSecret: () => false });
+    expect(error).toContain("gossipKey is in plain text");
+    expect(error).not.toContain(key);
     expect(others).toEqual([]);
   });
 });
@@ -164,7 +164,7 @@ describe("automatic values", () => {
     const groups = '{"web":{"count":300}}';
     const { subnet } = parseSettings({ joiners: "600", groups }, { ...place, recorded: {} });
     expect(subnet.cidr).toBe("10.83.128.0/21");
-    expect(faultsOf({ joiners: "300" })).toHaveLength(1);
+    expect(settingsErrorsOf({ joiners: "300" })).toHaveLength(1);
   });
 });
 
@@ -182,15 +182,15 @@ test("all errors are reported at once, also an unknown key with the known keys",
 test("an invalid value is not also reported as a conflict", () => {
   const app = (path: string) => ({ count: 1, app: { image: "nginx:1", port: 80, path } });
   const groups = { a: app("a"), b: app("b") };
-  const faults = faultsOf({ balancer: '{"port":8080}', groups: JSON.stringify(groups) });
-  expect(faults.map((fault) => fault.split(" ")[0])).toEqual([
+  const errors = settingsErrorsOf({ balancer: '{"port":8080}', groups: JSON.stringify(groups) });
+  expect(errors.map((error) => error.split(" ")[0])).toEqual([
     "groups.a.app.path",
     "groups.b.app.path",
   ]);
 });
 
 test("a Serf release with a known vulnerability is refused with the reason", () => {
-  expect(faultsOf({ serfVersion: "0.10.2" })).toEqual([
+  expect(settingsErrorsOf({ serfVersion: "0.10.2" })).toEqual([
     'serfVersion is "0.10.2", allowed is one of 0.11.0, 0.10.4; 0.10.2 lacks the fix for security advisory ' +
       "HCSEC-2026-18, which 0.10.4 has",
   ]);

@@ -4,7 +4,7 @@ import { errorsIn, stackFileErrors } from "../../../../lib/settings/stackFile.ts
 import { place } from "../../support/settings.ts";
 
 const file = "Pulumi.dev.yaml";
-const fault = (key: string) =>
+const error = (key: string) =>
   `${file} has ${key} outside of its section config, where Pulumi ignores it; move it, indented, below the line ` +
   "`config:`";
 
@@ -14,7 +14,7 @@ test.each([
   ["without the project's name", "protect: true\njoiners: 2\n", ["protect", "joiners"]],
   ["below an empty section", "config:\nserf:protect: true\n", ["serf:protect"]],
 ])("a setting %s is refused", (_, text, keys) => {
-  expect(errorsIn(file, text)).toEqual(keys.map(fault));
+  expect(errorsIn(file, text)).toEqual(keys.map(error));
 });
 
 test.each([
@@ -53,6 +53,6 @@ test("a stack needs no file", () => {
 });
 
 test("the program reports the file's errors together with all others", () => {
-  const parse = () => parseSettings({ join: "x" }, { ...place, fileErrors: [fault("protect")] });
+  const parse = () => parseSettings({ join: "x" }, { ...place, fileErrors: [error("protect")] });
   expect(parse).toThrow(/has 2 errors:\n {2}- Pulumi\.dev\.yaml has protect .*\n {2}- join is "x"/);
 });

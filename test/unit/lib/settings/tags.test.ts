@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import { faultsOf, place } from "../../support/settings.ts";
+import { settingsErrorsOf, place } from "../../support/settings.ts";
 
 describe("tags", () => {
   const tagErrors = (tags: object, more: Record<string, string> = {}) =>
-    faultsOf({ tags: JSON.stringify(tags), ...more });
+    settingsErrorsOf({ tags: JSON.stringify(tags), ...more });
 
   test("are strings", () => {
     const tags = { rack: "a", version: "1.10", empty: "", "rack.row-2_b": "ä" };
@@ -27,8 +27,8 @@ describe("tags", () => {
     [["b"], 'tags.a is ["b"], allowed is a string'],
     ["b\nc", 'tags.a is "b\\nc", allowed is a string without control characters'],
   ])("with the value %j are refused", (value, expected) => {
-    const [fault, ...others] = tagErrors({ a: value });
-    expect(fault).toContain(expected);
+    const [error, ...others] = tagErrors({ a: value });
+    expect(error).toContain(expected);
     expect(others).toEqual([]);
   });
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { faultsOf } from "../../support/settings.ts";
+import { settingsErrorsOf } from "../../support/settings.ts";
 
 const services = { swarm: "services", registry: "registry.example/serf" };
 
 test("services need a registry", () => {
-  expect(faultsOf(services)).toEqual([]);
-  expect(faultsOf({ swarm: "services" })).toEqual([
+  expect(settingsErrorsOf(services)).toEqual([]);
+  expect(settingsErrorsOf({ swarm: "services" })).toEqual([
     "swarm is services, but registry is not set, from which the nodes pull the image; run " +
       "`pulumi config set registry registry.example:5000/serf` with your own",
   ]);
@@ -27,9 +27,9 @@ describe("settings that do not apply to services are rejected with the reason, n
       /^join is gateway, .* of the seed's and of the hosts' service by name; run `pulumi config rm join`$/,
     ],
   ])("%j", (values, message) => {
-    const faults = faultsOf({ ...services, ...values });
-    expect(faults).toHaveLength(1);
-    expect(faults[0]).toMatch(message);
+    const errors = settingsErrorsOf({ ...services, ...values });
+    expect(errors).toHaveLength(1);
+    expect(errors[0]).toMatch(message);
   });
 
   test("defaults from Pulumi.yaml do not count as explicit choices", () => {
@@ -39,7 +39,7 @@ describe("settings that do not apply to services are rejected with the reason, n
       retainData: "false",
       tuneKernel: "false",
     };
-    expect(faultsOf({ ...services, ...declared })).toEqual([]);
+    expect(settingsErrorsOf({ ...services, ...declared })).toEqual([]);
   });
 });
 
@@ -47,14 +47,14 @@ test.each([
   ["startAfterPowerLoss", "true", "on one engine Docker starts all containers again by itself"],
   ["registry", "registry.example/serf", "one engine does not pull the image"],
 ])("settings that do not apply to a single engine are also rejected: %s", (key, value, reason) => {
-  expect(faultsOf({ [key]: value })).toEqual([
+  expect(settingsErrorsOf({ [key]: value })).toEqual([
     `${key} is "${value}", but neither engines nor swarm is set, and ${reason}; run \`pulumi config rm ${key}\``,
   ]);
 });
 
 describe("apps and the balancer of services", () => {
-  const faults = (balancer: object, app: object = {}) =>
-    faultsOf({
+  const errors = (balancer: object, app: object = {}) =>
+    settingsErrorsOf({
       ...services,
       groups: JSON.stringify({ web: { count: 1, app: { image: "nginx", port: 80, ...app } } }),
       balancer: JSON.stringify(balancer),
@@ -62,7 +62,7 @@ describe("apps and the balancer of services", () => {
   const open = { port: 80, address: "0.0.0.0" };
 
   test("are allowed", () => {
-    expect(faults(open)).toEqual([]);
+    expect(errors(open)).toEqual([]);
   });
 
   test.each([
@@ -76,7 +76,7 @@ describe("apps and the balancer of services", () => {
     ],
     [open, { network: "shop" }, /^groups\.web\.app\.network is "shop", but only on one engine/],
   ])("%j, %j", (balancer, app, message) => {
-    expect(faults(balancer, app)).toEqual([expect.stringMatching(message)]);
+    expect(errors(balancer, app)).toEqual([expect.stringMatching(message)]);
   });
 
   test.each<[string, unknown, string?]>([
@@ -89,38 +89,38 @@ describe("apps and the balancer of services", () => {
   ])("an app whose %s is %j is refused", (key, value, shown = JSON.stringify(value)) => {
     const port = key === "schedule" ? undefined : 80;
     const found = `groups.web.app.${key} is ${shown}, but swarm is services, and `;
-    expect(faults(open, { port, [key]: value })).toContainEqual(expect.stringContaining(found));
+    expect(errors(open, { port, [key]: value })).toContainEqual(expect.stringContaining(found));
   });
 
   test("HAProxy's lines of an app are allowed as long as there is no balancer", () => {
-    expect(faults({}, { haproxy: "balance source" })).toEqual([]);
+    expect(errors({}, { haproxy: "balance source" })).toEqual([]);
   });
 });
 
 test("one engine needs no login, which is refused without showing it", () => {
-  const faults = faultsOf({ registryUser: "robot-7f3a", registryPassword: "hunter2" });
-  expect(faults).toEqual([
+  const errors = settingsErrorsOf({ registryUser: "robot-7f3a", registryPassword: "hunter2" });
+  expect(errors).toEqual([
     expect.stringMatching(/^registryUser is set, but neither engines nor swarm is set/),
     expect.stringMatching(/^registryPassword is set, but neither engines nor swarm is set/),
   ]);
 });
 
 test("a user without a password, and a password without a user", () => {
-  expect(faultsOf({ ...services, registryUser: "me" })).toEqual([
+  expect(settingsErrorsOf({ ...services, registryUser: "me" })).toEqual([
     "registryUser is set, but registryPassword is not; set both, or neither",
   ]);
-  expect(faultsOf({ ...services, registryPassword: "x" })).toEqual([
+  expect(settingsErrorsOf({ ...services, registryPassword: "x" })).toEqual([
     "registryPassword is set, but registryUser is not; set both, or neither",
   ]);
 });
 
 test("a password in plain text, which is never printed", () => {
   const values = { ...services, registryUser: "me", registryPassword: "hunter2" };
-  expect(faultsOf(values)).toEqual([]);
-  const [fault, ...more] = faultsOf(values, { isSecret: () => false });
+  expect(settingsErrorsOf(values)).toEqual([]);
+  const [error, ...more] = settingsErrorsOf(values, { isSecret: () => false });
   expect(more).toEqual([]);
-  expect(fault).toMatch(
+  expect(error).toMatch(
     /^registryPassword is in plain text .* config set --secret registryPassword`$/,
   );
-  expect(fault).not.toContain("hunter2");
+  expect(error).not.toContain("hunter2");
 });

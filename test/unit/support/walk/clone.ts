@@ -85,7 +85,7 @@ export class Clone {
    *
    * @returns whether all steps completed.
    */
-  async up(fate: Fate): Promise<boolean> {
+  async up(outcome: Fate): Promise<boolean> {
     const state = this.state ?? { backend: this.backend, resources: [] };
     this.states.set(this.backend, state);
     this.#recordProvider(state);
@@ -96,12 +96,12 @@ export class Clone {
     if (!(await this.#isFree({ labels, recorded }))) return false;
     const wanted = this.#wanted(labels);
     this.#replaceLease(state, wanted[0]!);
-    let { made } = fate;
+    let { made } = outcome;
     for (const thing of wanted) {
       if (state.resources.some(({ id }) => id === this.#idOf(thing))) continue;
-      if (made-- === 0 && fate.kind === "failed") return false;
+      if (made-- === 0 && outcome.kind === "failed") return false;
       this.engine.create({ ...thing, maker: state });
-      if (made < 0 && fate.kind === "killed") return false;
+      if (made < 0 && outcome.kind === "killed") return false;
       state.resources.push(this.#recordOf(thing));
     }
     const isWanted = ({ inputs }: RecordedResource) =>

@@ -42,9 +42,9 @@ const whole: ObservedCluster = {
   inventory: found,
   files,
   members: [{ name: "serf-test-seed", address: "10.9.0.2", status: "alive", tags: {} }],
-  host: { name: "serf-test-host", generation: "3", faults: [] },
+  host: { name: "serf-test-host", generation: "3", drift: [] },
 };
-const keys = { members: 1, answered: 1, faults: [], keys: new Map([["key", 1]]) };
+const keys = { members: 1, answered: 1, failures: [], keys: new Map([["key", 1]]) };
 
 test("there are no rows when everything is as recorded", () => {
   expect(engineRows(lastUp, whole)).toEqual([]);
@@ -71,7 +71,7 @@ test("each missing or changed object gets a row", () => {
   expect(only({ volumes: [] })).toEqual(["volume serf-test-config: present, removed"]);
   expect(only({ images: [] })).toEqual(["image serf-test:1: present, removed"]);
   expect(only({}, { host: undefined })).toEqual(["host's agent serf-test-host: running, dead"]);
-  const drifted = new Map([["serf-test-seed", [{ what: "memory", made: "1", found: "2" }]]]);
+  const drifted = new Map([["serf-test-seed", [{ what: "memory", expected: "1", found: "2" }]]]);
   expect(only({}, { drifted })).toEqual(["container serf-test-seed: memory: 1, 2"]);
   expect(only({}, { files: new Map([...files, ["keyring", "[]"]]) })).toEqual([
     "file keyring in serf-test-config: as written, changed",

@@ -30,10 +30,10 @@ test.each([
   ["programs/converge.ts", "// another one\n", other],
   ["package-lock.json", "{}", other],
   ["Pulumi.prod.yaml", "config:\n  serf:joiners: 5\n", undefined],
-])("a plan no longer matches after one of its inputs changes: %s", (file, text, fault) => {
+])("a plan no longer matches after one of its inputs changes: %s", (file, text, error) => {
   const before = origin();
   writeFileSync(file, text);
-  expect(mismatch(before, origin())).toBe(fault);
+  expect(mismatch(before, origin())).toBe(error);
 });
 
 test("a plan is for one stack and one state", () => {

@@ -65,9 +65,9 @@ test.each([
   [["load", "--json=1"], "Option '--json' does not take an argument."],
   [["load", "a", "b"], 'Unexpected argument "b".'],
   [[], "NAME is missing."],
-])("errors name the argument and what is allowed: %j", (args, fault) => {
+])("errors name the argument and what is allowed: %j", (args, error) => {
   expect(() => parse(...args)).toThrow(
-    `${fault} Allowed are NAME, [PAYLOAD], --tag NAME=REGEXP, --expect N, --json, --stack NAME, --help.`,
+    `${error} Allowed are NAME, [PAYLOAD], --tag NAME=REGEXP, --expect N, --json, --stack NAME, --help.`,
   );
 });
 

@@ -17,6 +17,6 @@ test.each([
   [running, "app", '--cluster is "app"; name one of dev-app, dev-jobs, prod-app'],
   [running, "web", '--cluster is "web"; name one of'],
   [[], undefined, "No cluster of this program runs"],
-])("of %s, %s means none", (all, named, fault) => {
-  expect(() => selectCluster(all, named)).toThrow(fault);
+])("of %s, %s means none", (all, named, error) => {
+  expect(() => selectCluster(all, named)).toThrow(error);
 });

@@ -19,10 +19,10 @@ beforeEach(() => process.chdir(temporaryFolder()));
 afterEach(() => process.chdir(before));
 
 /** Why a state cannot be read, given Pulumi's message. Defaults to this clone's own backend. */
-async function faultOf(text: string, backend = pathToFileURL(resolve(".serf/state")).href) {
+async function errorOf(text: string, backend = pathToFileURL(resolve(".serf/state")).href) {
   said.text = text;
-  const { fault } = await readState("dev", { PULUMI_BACKEND_URL: backend });
-  return fault!.split("\n");
+  const { stateError } = await readState("dev", { PULUMI_BACKEND_URL: backend });
+  return stateError!.split("\n");
 }
 
 const startingOver = [
@@ -38,8 +38,8 @@ test("a passphrase mismatch lists the remedies, which depend on the backend", as
     "Nothing was changed. What you can do:",
     "  - to continue: set PULUMI_CONFIG_PASSPHRASE as it was when the stack was created, or unset it, if it was not set then",
   ];
-  expect(await faultOf("incorrect passphrase")).toEqual([sentence, ...ways, ...startingOver]);
-  expect(await faultOf("incorrect passphrase", "s3://states")).toEqual([
+  expect(await errorOf("incorrect passphrase")).toEqual([sentence, ...ways, ...startingOver]);
+  expect(await errorOf("incorrect passphrase", "s3://states")).toEqual([
     sentence,
     ...ways,
     "  - if that is lost permanently: npm run pulumi -- stack rm --force --preserve-config --stack dev",
@@ -51,13 +51,13 @@ test("a damaged state names the backup, if there is one", async () => {
   const states = ".serf/state/.pulumi/stacks/serf";
   mkdirSync(states, { recursive: true });
   const ways = "Nothing was changed. What you can do:";
-  expect(await faultOf("unexpected end of JSON input")).toEqual([
+  expect(await errorOf("unexpected end of JSON input")).toEqual([
     `The state of stack dev is damaged: ${states}/dev.json is not JSON: unexpected end of JSON input.`,
     ways,
     ...startingOver,
   ]);
   writeFileSync(`${states}/dev.json.bak`, '{"checkpoint":{"latest":{"resources":[{}]}}}');
-  expect(await faultOf("no version")).toEqual([
+  expect(await errorOf("no version")).toEqual([
     `The state of stack dev is damaged: ${states}/dev.json cannot be used: no version.`,
     ways,
     `  - to continue with Pulumi's backup: cp ${states}/dev.json.bak ${states}/dev.json`,
@@ -67,7 +67,7 @@ test("a damaged state names the backup, if there is one", async () => {
 
 test("any other reason is passed on as it is", async () => {
   for (const backend of [undefined, "s3://states"]) {
-    expect(await faultOf("open dev.json: permission denied", backend)).toEqual([
+    expect(await errorOf("open dev.json: permission denied", backend)).toEqual([
       "The state of stack dev cannot be read: open dev.json: permission denied",
     ]);
   }

@@ -26,7 +26,12 @@ const lease = (stack: string, more: Record<string, string>) => ({
   name: `serf-${stack}-lease`,
   labels: labels(stack, more),
 });
-const nothing: EngineContent = { containers: [], networks: [], volumes: [], swarmLeases: [] };
+const nothing: EngineContent = {
+  containers: [],
+  networks: [],
+  volumes: [],
+  swarmOwnershipRecords: [],
+};
 
 test("stacks have members, of which some run, an owner and a ttl", () => {
   const content = {
@@ -68,8 +73,8 @@ test("stacks have members, of which some run, an owner and a ttl", () => {
 });
 
 test("stacks whose members are services have their owner and ttl in the Swarm", () => {
-  const swarmLeases = [labels("pr-4", { "serf.owner": "anna", "serf.ttl": "8h" })];
-  expect(stacksIn({ ...nothing, swarmLeases }, 0)).toMatchObject([
+  const swarmOwnershipRecords = [labels("pr-4", { "serf.owner": "anna", "serf.ttl": "8h" })];
+  expect(stacksIn({ ...nothing, swarmOwnershipRecords }, 0)).toMatchObject([
     { stack: { name: "pr-4", members: 0, owner: "anna", ttl: "8h" } },
   ]);
 });

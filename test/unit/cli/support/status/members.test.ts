@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { membersOf } from "../../../../../cli/support/status/members.ts";
-import { after } from "../../../../../cli/support/status/pageServer.ts";
+import { applyEvent } from "../../../../../cli/support/status/pageServer.ts";
 import { noStatus } from "../../../../../cli/support/status/screen.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
 
@@ -71,7 +71,7 @@ test("member states from an event apply until the next poll", () => {
   const status = { ...noStatus, members: membersOf(found, new Map()) };
   const event = (type: string) => ({ time: "", type, names: ["serf-dev-web-1"] });
   const states = ["container-die", "member-failed", "member-update"].map(
-    (type) => after(event(type), status).members[0]!.status,
+    (type) => applyEvent(event(type), status).members[0]!.status,
   );
   expect(states).toEqual(["exited", "failed", "alive"]);
 });

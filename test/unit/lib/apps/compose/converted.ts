@@ -3,7 +3,7 @@ import { dirname, resolve } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { convertProject } from "../../../../../lib/apps/compose/convert.ts";
 import type { ComposeProject, ComposeService } from "../../../../../lib/apps/compose/model.ts";
-import { faultsOf } from "../../../support/settings.ts";
+import { settingsErrorsOf } from "../../../support/settings.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 /** Makes an empty folder the working directory of the current test. */
@@ -29,7 +29,7 @@ export function convert(
     ([key, value]) => [key, JSON.stringify(value)] as const,
   );
   expect(
-    faultsOf(Object.fromEntries(values), { isSecret: (key: string) => key === "secrets" }),
+    settingsErrorsOf(Object.fromEntries(values), { isSecret: (key: string) => key === "secrets" }),
   ).toEqual([]);
   const groups = Object.entries(
     settings["groups"] as Record<string, { app: Record<string, unknown> }>,

@@ -142,5 +142,5 @@ test.each<[string, InspectedContainer, string, string]>([
   ["image", withConfig({ Image: "x" }), "serf-test:1", "x"],
   ["command", withConfig({ Cmd: null }), found.Config.Cmd!.join(" "), ""],
 ])("a changed %s is an edit", (what, inspected, before, now) => {
-  expect(findContainerDrift(made, inspected)).toEqual([{ what, made: before, found: now }]);
+  expect(findContainerDrift(made, inspected)).toEqual([{ what, expected: before, found: now }]);
 });

@@ -28,21 +28,21 @@ test("every discrepancy in a view is reported", () => {
     member("x"),
   ];
   expect(compareMembers(expected, seen)).toEqual([
-    { name: "a", address: "10.0.0.1", fault: "failed" },
-    { name: "b", address: "10.0.0.1", fault: "wrong address" },
-    { name: "c", address: "10.0.0.1", fault: "leaving" },
-    { name: "d", address: "10.0.0.1", fault: "missing" },
-    { name: "e", address: "10.0.0.1", fault: "wrong tags" },
-    { name: "x", address: "10.0.0.1", fault: "unexpected" },
+    { name: "a", address: "10.0.0.1", problem: "failed" },
+    { name: "b", address: "10.0.0.1", problem: "wrong address" },
+    { name: "c", address: "10.0.0.1", problem: "leaving" },
+    { name: "d", address: "10.0.0.1", problem: "missing" },
+    { name: "e", address: "10.0.0.1", problem: "wrong tags" },
+    { name: "x", address: "10.0.0.1", problem: "unexpected" },
   ]);
 });
 
 test("a cluster has formed when every view answers and sees what is expected", () => {
   const whole = { error: undefined, differences: [] };
-  const missing = { name: "seed", address: "10.0.0.1", fault: "missing" } as const;
+  const missing = { name: "seed", address: "10.0.0.1", problem: "missing" } as const;
   expect(hasFormed([whole, whole])).toBe(true);
   expect(hasFormed([whole, { ...whole, differences: [missing] }])).toBe(false);
   expect(hasFormed([whole, { ...whole, error: "no answer" }])).toBe(false);
-  const tags = { ...missing, fault: "wrong tags" } as const;
+  const tags = { ...missing, problem: "wrong tags" } as const;
   expect(hasFormed([{ ...whole, differences: [tags] }])).toBe(false);
 });

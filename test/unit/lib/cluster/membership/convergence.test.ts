@@ -11,16 +11,16 @@ function state(name: string, differences: readonly Difference[], error?: string)
   return { view: { kind: "container", name }, members: [], differences, error };
 }
 
-const lost: Difference = { name: "b", address: "10.0.0.3", fault: "failed" };
-const mistagged: Difference = { name: "c", address: "10.0.0.4", fault: "wrong tags" };
-const unexpected: Difference = { name: "x", address: "10.0.0.9", fault: "unexpected" };
+const lost: Difference = { name: "b", address: "10.0.0.3", problem: "failed" };
+const mistagged: Difference = { name: "c", address: "10.0.0.4", problem: "wrong tags" };
+const unexpected: Difference = { name: "x", address: "10.0.0.9", problem: "unexpected" };
 
 test("a cluster that has not formed is described by what each view is missing", () => {
   const expected = ["seed", "b", "c"].map((name) => ({ name, address: "10.0.0.2", tags: {} }));
   const states = [state("seed", [lost]), state("c", [], "no connection\nat line 1")];
   expect(describeStates({ expected, profile: "lan", timeout: 60 }, states).split("\n")).toEqual([
     "The cluster of 3 has not formed within 60 s (setting convergenceTimeout):",
-    "SEEN BY  MEMBER  ADDRESS   FAULT",
+    "SEEN BY  MEMBER  ADDRESS   PROBLEM",
     "seed     b       10.0.0.3  failed",
     "c        -       -         no answer: no connection",
   ]);

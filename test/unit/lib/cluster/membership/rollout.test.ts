@@ -114,10 +114,10 @@ describe("nextBatch", () => {
 
 describe("evaluateStep", () => {
   const judge = (looks: MembersView[], members = present(), excused: readonly string[] = []) => {
-    const { faults, lost } = evaluateStep(["a"], { present: members, looks }, excused);
-    return { faults: Object.fromEntries(faults), lost };
+    const { failures, lost } = evaluateStep(["a"], { present: members, looks }, excused);
+    return { failures: Object.fromEntries(failures), lost };
   };
-  const nothing = { faults: {}, lost: [] };
+  const nothing = { failures: {}, lost: [] };
 
   test("finds nothing when all see each other alive", () => {
     expect(judge([look("seed"), look("a"), look("b")])).toEqual(nothing);
@@ -134,13 +134,13 @@ describe("evaluateStep", () => {
       [look("seed"), look("a", { seed: "unknown", b: "failed" })],
       present(),
     ],
-  ])("reports that a new member %s", (fault, looks, members) => {
-    expect(judge(looks, members)).toEqual({ faults: { a: fault }, lost: [] });
+  ])("reports that a new member %s", (problem, looks, members) => {
+    expect(judge(looks, members)).toEqual({ failures: { a: problem }, lost: [] });
   });
 
   test("does not blame the new member for another member's failure, or for members that were already down", () => {
     const looks = [look("seed", { c: "failed" }), look("a", { c: "failed" })];
-    expect(judge(looks)).toEqual({ faults: {}, lost: ["c"] });
+    expect(judge(looks)).toEqual({ failures: {}, lost: ["c"] });
     expect(judge(looks, present(), ["c"])).toEqual(nothing);
     const blind = [look("seed"), look("a"), look("c", { a: "failed" })];
     expect(judge(blind, present(), ["c"])).toEqual(nothing);
@@ -148,8 +148,8 @@ describe("evaluateStep", () => {
 
   test("judges each of several new members by itself", () => {
     const looks = [look("seed", { b: "left" }), look("a", { b: "left" }), silent("b")];
-    const { faults, lost } = evaluateStep(["a", "b"], { present: present(), looks }, []);
-    expect([...faults]).toEqual([["b", "its agent does not answer"]]);
+    const { failures, lost } = evaluateStep(["a", "b"], { present: present(), looks }, []);
+    expect([...failures]).toEqual([["b", "its agent does not answer"]]);
     expect(lost).toEqual([]);
   });
 });

@@ -41,7 +41,7 @@ const whole: Inventory = {
   volumes: [{ name: "data", labels: labelled("1") }],
 };
 const observation: Partial<ObservedCluster> = {
-  host: { name: "host", generation: "4", faults: [] },
+  host: { name: "host", generation: "4", drift: [] },
   table: "2",
 };
 const generations = (inventory: Partial<Inventory> = {}, seen: Partial<ObservedCluster> = {}) =>
@@ -72,7 +72,7 @@ const kept = {
   host: "4",
   others: ["1", "1", "1", "1"],
 };
-const edit = { what: "memory", made: "1", found: "2" };
+const edit = { what: "memory", expected: "1", found: "2" };
 
 describe("a generation", () => {
   test("is the recorded one for what exists, and the first for what is new", () => {
@@ -108,13 +108,13 @@ describe("a generation", () => {
     [
       "the host's agent has a fault",
       {},
-      { host: { name: "host", generation: "4", faults: [edit] } },
+      { host: { name: "host", generation: "4", drift: [edit] } },
       { host: "5" },
     ],
     [
       "the host's agent was started with another generation",
       {},
-      { host: { name: "host", generation: "3", faults: [] } },
+      { host: { name: "host", generation: "3", drift: [] } },
       { host: "5" },
     ],
   ])("is incremented only for the affected object when %s", (_, inventory, seen, changes) => {

@@ -103,8 +103,8 @@ test.each<[boolean, readonly string[], Map<string, string> | undefined]>([
 
 test("edits are formatted as a readable clause", () => {
   const edits = [
-    { what: "memory", made: "128 MiB", found: "64 MiB" },
-    { what: "restart policy", made: "always", found: "no" },
+    { what: "memory", expected: "128 MiB", found: "64 MiB" },
+    { what: "restart policy", expected: "always", found: "no" },
   ];
   expect(describeEdits(edits)).toBe(
     "memory is 64 MiB instead of 128 MiB; restart policy is no instead of always",
@@ -134,7 +134,7 @@ describe("what members share", () => {
   const whole: Partial<ObservedCluster> = {
     ...seen(),
     files,
-    host: { name: "host", generation: "2", faults: [] },
+    host: { name: "host", generation: "2", drift: [] },
   };
   const generations = (changes: Partial<ObservedCluster>, stopped: string[] = []) =>
     new Generations(recorded, {
@@ -146,11 +146,11 @@ describe("what members share", () => {
       ...changes,
     });
   const expected = [member("seed"), member("joiner"), member("host"), member("to be made")];
-  const edit = { what: "memory", made: "1", found: "2" };
+  const edit = { what: "memory", expected: "1", found: "2" };
   const secrets = { gossipKey: "key", rpcToken: "token" };
 
   test("a missing process limit is set again without a new container", () => {
-    const limit = { what: "processes", made: "128", found: "any number" };
+    const limit = { what: "processes", expected: "128", found: "any number" };
     const limited = (...edits: (typeof edit)[]) =>
       generations({ drifted: new Map([["seed", edits]]) });
     expect(limited(limit).ofContainer("seed")).toBe("3");

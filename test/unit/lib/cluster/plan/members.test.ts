@@ -6,7 +6,7 @@ import { planSubnet } from "../../../../../lib/docker/subnet.ts";
 const group = (name: string, count: number) => ({ name, count, tags: {}, image: {}, on: {} });
 const groups = [group("joiner", 2), group("web", 1)];
 const common = { groups, subnet: planSubnet("10.9.0.0/24")!, maxUnavailable: undefined };
-const nothing = { addresses: new Map(), engines: new Map(), departures: new Set<string>() };
+const nothing = { addresses: new Map(), engines: new Map(), gracefulLeaves: new Set<string>() };
 const names = namesOf("serf", "test");
 const isAlone = (resource: string) => resource;
 const declare = (recorded: Readonly<Record<string, string>> = {}) => {
@@ -30,11 +30,11 @@ test("joiners keep recorded addresses, and never get the seed's", () => {
 });
 
 test("with a limit joiners leave in rollout slots, and those that had a slot keep it without the limit", () => {
-  const turns = (maxUnavailable: number | undefined, departures: readonly string[] = []) =>
+  const turns = (maxUnavailable: number | undefined, gracefulLeaves: readonly string[] = []) =>
     placeMembers(
       { ...common, maxUnavailable, engines: [], hostAgent: false },
       names,
-      { ...nothing, departures: new Set(departures) },
+      { ...nothing, gracefulLeaves: new Set(gracefulLeaves) },
       (resource) => `shop-${resource}`,
     ).joiners.map(({ turn }) => turn);
   expect(turns(undefined)).toEqual([undefined, undefined, undefined]);

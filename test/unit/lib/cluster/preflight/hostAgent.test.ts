@@ -16,7 +16,7 @@ import { facts } from "../../../support/inventory.ts";
 import { place } from "../../../support/settings.ts";
 
 /** What the members on another machine find there. */
-const there = vi.hoisted(() => ({ status: "alive", fault: undefined as string | undefined }));
+const there = vi.hoisted(() => ({ status: "alive", error: undefined as string | undefined }));
 
 vi.mock("../../../../../lib/cluster/membership/views.ts", async (original) => ({
   ...(await original<object>()),
@@ -25,9 +25,9 @@ vi.mock("../../../../../lib/cluster/membership/views.ts", async (original) => ({
 vi.mock("../../../../../lib/docker/tunnel.ts", async (original) => ({
   ...(await original<object>()),
   connectFrom: () =>
-    there.fault === undefined
+    there.error === undefined
       ? Promise.resolve({ destroy: vi.fn() })
-      : Promise.reject(new Error(there.fault)),
+      : Promise.reject(new Error(there.error)),
 }));
 
 async function errors(
@@ -154,8 +154,8 @@ test("a process on the engine's host must be stopped there before a container re
   );
   expect(await errors({}, { isHere: false, own: [...own, container("host")] })).toBe("");
   // One that was removed a moment ago still counts as alive.
-  there.fault = "does not answer: connection refused";
+  there.error = "does not answer: connection refused";
   expect(await errors({}, { isHere: false, own })).toBe("");
-  Object.assign(there, { status: "failed", fault: undefined });
+  Object.assign(there, { status: "failed", error: undefined });
   expect(await errors({}, { isHere: false, own })).toBe("");
 });

@@ -14,7 +14,7 @@ const labels = labelsOf("serf", "test", "own");
 const owner = { labels, recorded: new Set<string>() };
 const { foreign: nothing } = emptyInventory;
 
-function faultsOf(
+function settingsErrorsOf(
   values: Record<string, string>,
   foreign: object,
   networks: { name: string; labels: Record<string, string> }[] = [],
@@ -34,13 +34,13 @@ function faultsOf(
 const network = "serf-test";
 
 test("the stack's own objects, and objects with other names, do not conflict", () => {
-  expect(faultsOf({}, {}, [{ name: network, labels }])).toEqual([]);
+  expect(settingsErrorsOf({}, {}, [{ name: network, labels }])).toEqual([]);
   const others = { containers: ["serf-test-joiner-4"], volumes: ["data"], images: ["serf-test:1"] };
-  expect(faultsOf({}, others, [{ name: "serf", labels: {} }])).toEqual([]);
+  expect(settingsErrorsOf({}, others, [{ name: "serf", labels: {} }])).toEqual([]);
 });
 
 test.each(["serf-test-seed", "serf-test-joiner-3"])("a container named %s is refused", (name) => {
-  expect(faultsOf({}, { containers: [name] })).toEqual([
+  expect(settingsErrorsOf({}, { containers: [name] })).toEqual([
     `the engine has a container named ${name} that does not belong to this stack, which needs the name; ` +
       `rename it with \`docker rename ${name} NAME\`, remove it, or give the stack another name`,
   ]);
@@ -48,8 +48,8 @@ test.each(["serf-test-seed", "serf-test-joiner-3"])("a container named %s is ref
 
 test("a container with the host agent's name is refused if the host's agent is a container", () => {
   const others = { containers: ["serf-test-host"] };
-  expect(faultsOf({}, others)).toEqual([]);
-  expect(faultsOf({ hostAgentIn: "container" }, others)).toHaveLength(1);
+  expect(settingsErrorsOf({}, others)).toEqual([]);
+  expect(settingsErrorsOf({ hostAgentIn: "container" }, others)).toHaveLength(1);
 });
 
 test("the names of the scheduler and of two balancers' port proxies also conflict, if the stack has them", () => {
@@ -60,15 +60,15 @@ test("the names of the scheduler and of two balancers' port proxies also conflic
     groups: JSON.stringify({ web: { count: 1, app }, nightly: { count: 1, app: job } }),
     balancer: JSON.stringify({ port: 8080, ...balancer }),
   });
-  expect(faultsOf({}, { containers })).toEqual([]);
-  expect(faultsOf(stack({}), { containers })).toHaveLength(1);
-  expect(faultsOf(stack({ count: 2 }), { containers })).toHaveLength(2);
+  expect(settingsErrorsOf({}, { containers })).toEqual([]);
+  expect(settingsErrorsOf(stack({}), { containers })).toHaveLength(1);
+  expect(settingsErrorsOf(stack({ count: 2 }), { containers })).toHaveLength(2);
 });
 
 test.each([{}, labelsOf("serf", "other"), { "serf.project": "serf" }])(
   "a network with the labels %j is refused",
   (found) => {
-    expect(faultsOf({}, {}, [{ name: network, labels: found }])).toEqual([
+    expect(settingsErrorsOf({}, {}, [{ name: network, labels: found }])).toEqual([
       "the engine has a network named serf-test that does not belong to this stack, which needs the name; " +
         "remove it with `docker network rm serf-test`, or give the stack another name",
     ]);
@@ -77,7 +77,7 @@ test.each([{}, labelsOf("serf", "other"), { "serf.project": "serf" }])(
 
 test("a volume is refused, except a data volume with retainData", () => {
   const others = { volumes: ["serf-test-config", "serf-test-data"] };
-  const [config, data, ...more] = faultsOf({}, others);
+  const [config, data, ...more] = settingsErrorsOf({}, others);
   expect(config).toMatch(
     /volume named serf-test-config .*; remove it with `docker volume rm serf-/,
   );
@@ -85,7 +85,7 @@ test("a volume is refused, except a data volume with retainData", () => {
     /volume named serf-test-data .*with `pulumi config set retainData true`, remove/,
   );
   expect(more).toEqual([]);
-  expect(faultsOf({ retainData: "true" }, others)).toEqual([config]);
+  expect(settingsErrorsOf({ retainData: "true" }, others)).toEqual([config]);
 });
 
 test("the data of another stack's app is refused, and what this stack has left is not", () => {
@@ -93,16 +93,16 @@ test("the data of another stack's app is refused, and what this stack has left i
     "a-db": { count: 1, app: { image: "postgres:18", volumes: { data: "/data" } } },
   });
   const settings = parseSettings({ groups }, place);
-  const faults = (id: string, ...stackVolumes: string[]) =>
+  const errors = (id: string, ...stackVolumes: string[]) =>
     volumeConflicts(settings, [{ id, group: "a-db" }], names, { stackVolumes });
-  expect(faults("a-db-1")).toEqual([]);
-  expect(faults("a-db-1", "serf-test-a-db-1-data")).toEqual([
+  expect(errors("a-db-1")).toEqual([]);
+  expect(errors("a-db-1", "serf-test-a-db-1-data")).toEqual([
     "the engine has a volume named serf-test-a-db-1-data that does not belong to this stack, which needs the name; it has " +
       "the data of another stack's app, so give the group another name, or give the stack another name",
   ]);
   // In another program the cluster's name is a part of it.
-  expect(faults("app-a-db-1", "serf-test-a-db-1-data")).toEqual([]);
-  expect(faults("app-a-db-1", "serf-test-app-a-db-1-data")).toHaveLength(1);
+  expect(errors("app-a-db-1", "serf-test-a-db-1-data")).toEqual([]);
+  expect(errors("app-a-db-1", "serf-test-app-a-db-1-data")).toHaveLength(1);
 });
 
 test("an image is refused, including a group's", () => {
@@ -110,9 +110,9 @@ test("an image is refused, including a group's", () => {
   const images = [settings, { ...settings, serfVersion: "0.10.4" }].map((choice) =>
     imageRef(names.prefix, choice),
   );
-  expect(faultsOf({}, { images })).toHaveLength(1);
+  expect(settingsErrorsOf({}, { images })).toHaveLength(1);
   const groups = '{"web":{"count":1,"serfVersion":"0.10.4"},"db":1}';
-  const found = faultsOf({ groups }, { images });
+  const found = settingsErrorsOf({ groups }, { images });
   expect(found).toHaveLength(2);
   expect(found[1]).toContain(`remove it with \`docker image rm ${images[1]!}\``);
 });

@@ -134,12 +134,12 @@ describe("a service that is not there yet", () => {
       failed("t9", "no suitable node", "2026-01-01T00:00:01Z"),
     ];
     expect(pending(tasks)).toEqual([
-      { service: web.name, fault: "1 of 2 tasks run: no such image", task: "t8" },
+      { service: web.name, problem: "1 of 2 tasks run: no such image", task: "t8" },
     ]);
   });
 
   test("because it does not exist, Swarm is still updating it or a scaled-down task still runs", () => {
-    const missing = (fault: string) => [{ service: web.name, fault }];
+    const missing = (problem: string) => [{ service: web.name, problem }];
     const none = { ...swarm(both), services: [] };
     expect(compareSwarm([web], none).pending).toEqual(missing("Swarm has no such service"));
     const updating = pending(both, { update: { State: "updating" } });
@@ -170,7 +170,7 @@ test("a paused node keeps its task and gets none, and is not updated", () => {
   expect(kept).toMatchObject({ paused: [member], pending: [] });
   expect(kept.expected.map(({ name }) => name)).toContain(member);
   expect(compared(onNode("t3", "n1"))).toMatchObject({ paused: [], pending: [] });
-  expect(compared(onNode("t4", "n2")).pending).toMatchObject([{ fault: "1 of 2 tasks run" }]);
+  expect(compared(onNode("t4", "n2")).pending).toMatchObject([{ problem: "1 of 2 tasks run" }]);
 });
 
 test.each(["rollback_started", "rollback_completed", "rollback_paused", "paused"])(
@@ -188,7 +188,7 @@ test.each(["rollback_started", "rollback_completed", "rollback_paused", "paused"
     expect(refused).toEqual([
       {
         service: web.name,
-        fault: "update rolled back due to failure: task: non-zero exit (1)",
+        problem: "update rolled back due to failure: task: non-zero exit (1)",
         task: "t9",
       },
     ]);
@@ -203,7 +203,7 @@ test("an earlier update that was refused does not count once that service is wha
   });
   const started = { State: "rollback_started", Message: "update rolled back due to failure" };
   expect(compareSwarm([web], swarm(both, { update: started }))).toMatchObject({
-    pending: [{ fault: "the update is rollback_started" }],
+    pending: [{ problem: "the update is rollback_started" }],
     refused: [],
   });
 });

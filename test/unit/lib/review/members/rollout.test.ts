@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { type MemberChange, rolloutSteps } from "../../../../../lib/review/members.ts";
 
-const change = (name: string, fate: MemberChange["fate"]): MemberChange => ({
+const change = (name: string, outcome: MemberChange["outcome"]): MemberChange => ({
   name,
-  fate,
+  outcome,
   reasons: [],
   role: name.startsWith("joiner") ? "joiner" : (name as "seed" | "host"),
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { appTags } from "../../../../../lib/settings/apps/groups.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
-import { faultsOf, place } from "../../../support/settings.ts";
+import { settingsErrorsOf, place } from "../../../support/settings.ts";
 
 const web = { image: "nginx:1.29" };
 
@@ -85,20 +85,22 @@ describe("the app of a group", () => {
     [".secretEnvironment has A, and", { secretEnvironment: { A: "b" }, environment: { A: "1" } }],
   ])("%s", (expected, app) => {
     const isWhole = ["image", "build", "container"].some((key) => key in app);
-    const faults = faultsOf(configured(isWhole ? app : { ...web, ...app }));
-    expect(faults.join("\n")).toContain(expected);
+    const errors = settingsErrorsOf(configured(isWhole ? app : { ...web, ...app }));
+    expect(errors.join("\n")).toContain(expected);
   });
 
   test("needs a Dockerfile in the folder from which it is built", () => {
     const app = configured({ build: "web" });
     expect(
-      faultsOf(app, { sizeOf: (path: string) => (path === "web/Dockerfile" ? 1 : undefined) }),
+      settingsErrorsOf(app, {
+        sizeOf: (path: string) => (path === "web/Dockerfile" ? 1 : undefined),
+      }),
     ).toEqual([]);
-    expect(faultsOf(app, { sizeOf: () => undefined })).toEqual([
+    expect(settingsErrorsOf(app, { sizeOf: () => undefined })).toEqual([
       "groups.web.app.build is web, but there is no file web/Dockerfile; name the folder that has one",
     ]);
     const named = configured({ build: { context: "../web", dockerfile: "Dockerfile.prod" } });
-    expect(faultsOf(named, { sizeOf: () => undefined })).toEqual([
+    expect(settingsErrorsOf(named, { sizeOf: () => undefined })).toEqual([
       "groups.web.app.build is ../web, but there is no file ../web/Dockerfile.prod; name the folder that has one",
     ]);
   });
@@ -113,31 +115,33 @@ describe("the app of a group", () => {
 
   test("needs the files that it gets", () => {
     const app = configured({ ...web, files: { "/etc/site.conf": "./site.conf" } });
-    expect(faultsOf(app)).toEqual([]);
-    expect(faultsOf(app, { sizeOf: () => undefined })).toEqual([
+    expect(settingsErrorsOf(app)).toEqual([]);
+    expect(settingsErrorsOf(app, { sizeOf: () => undefined })).toEqual([
       "groups.web.app.files has /etc/site.conf: ./site.conf, but there is no such file or folder; name another",
     ]);
-    expect(faultsOf(app, { sizeOf: () => "folder" })).toEqual([]);
-    expect(faultsOf(app, { sizeOf: () => 10 * 2 ** 20 })).toEqual([]);
-    expect(faultsOf(app, { sizeOf: () => 200 * 2 ** 20 })).toEqual([
+    expect(settingsErrorsOf(app, { sizeOf: () => "folder" })).toEqual([]);
+    expect(settingsErrorsOf(app, { sizeOf: () => 10 * 2 ** 20 })).toEqual([]);
+    expect(settingsErrorsOf(app, { sizeOf: () => 200 * 2 ** 20 })).toEqual([
       "groups.web.app.files has 200 MB, allowed are 10 MB together; copy ./site.conf into the image instead",
     ]);
   });
 
   test("does not print a secret that is given instead of its name", () => {
     const secretEnvironment = { DATABASE_URL: "postgres://u:PASSWORD@db/x" };
-    const [fault] = faultsOf(configured({ ...web, secretEnvironment }));
-    expect(fault).toContain(
+    const [error] = settingsErrorsOf(configured({ ...web, secretEnvironment }));
+    expect(error).toContain(
       "secretEnvironment.DATABASE_URL is not the name of an entry of secrets",
     );
-    expect(fault).not.toContain("PASSWORD");
-    const [listed] = faultsOf(configured({ ...web, secrets: [secretEnvironment.DATABASE_URL] }));
+    expect(error).not.toContain("PASSWORD");
+    const [listed] = settingsErrorsOf(
+      configured({ ...web, secrets: [secretEnvironment.DATABASE_URL] }),
+    );
     expect(listed).toMatch(/^groups\.web\.app\.secrets\[0\] is not the name(?!.*PASSWORD)/);
   });
 
   test("is not built from a folder with secrets of the deployment", () => {
     const app = configured({ build: "." });
-    expect(faultsOf(app, { secretFileIn: () => ".serf/passphrase" })).toEqual([
+    expect(settingsErrorsOf(app, { secretFileIn: () => ".serf/passphrase" })).toEqual([
       "groups.web.app.build is ., and the image could get .serf/passphrase from there, which holds secrets of this " +
         "deployment; name a folder with nothing but the app, for example ./web",
     ]);
@@ -145,15 +149,15 @@ describe("the app of a group", () => {
 
   test("is rejected as a string", () => {
     const groups = JSON.stringify({ web: { count: 1, app: "nginx" } });
-    expect(faultsOf({ groups })).toEqual([
+    expect(settingsErrorsOf({ groups })).toEqual([
       `groups.web.app is "nginx", allowed is a map with image or build, port and others`,
     ]);
   });
 
   test("needs room for the old and the new instances", () => {
     const groups = (count: number) => ({ groups: JSON.stringify({ web: { count, app: web } }) });
-    expect(faultsOf(groups(15))).toEqual([]);
-    expect(faultsOf(groups(16))).toEqual([
+    expect(settingsErrorsOf(groups(15))).toEqual([]);
+    expect(settingsErrorsOf(groups(16))).toEqual([
       "groups have 16 instances of apps, and while one changes there are twice as many, but subnet 172.30.0.0/24 has " +
         "31 addresses for them; choose a subnet of /23 or larger",
     ]);
@@ -171,7 +175,7 @@ describe("the app of a group", () => {
     const groups = JSON.stringify({
       web: { count: 1, tags: { app: "x" }, app: { ...web, port: 80 } },
     });
-    expect(faultsOf({ groups })).toEqual([
+    expect(settingsErrorsOf({ groups })).toEqual([
       `groups.web.tags.app is "x", but the group has an app, whose port is in that tag; rename the tag`,
     ]);
   });
@@ -186,10 +190,10 @@ describe("secrets", () => {
   });
 
   test("are refused in plain text, without being shown", () => {
-    const [fault = "", ...others] = faultsOf({ secrets });
+    const [error = "", ...others] = settingsErrorsOf({ secrets });
     expect(others).toEqual([]);
-    expect(fault).toContain("secrets has token in plain text");
-    expect(fault).not.toContain("s3cret");
+    expect(error).toContain("secrets has token in plain text");
+    expect(error).not.toContain("s3cret");
   });
 
   test.each([
@@ -197,18 +201,18 @@ describe("secrets", () => {
     [`{"a b":"s3cret"}`, `secrets has the name "a b", allowed are letters`],
     [`{"token":["s3cret"]}`, "secrets.token is not a string; set it with"],
   ])("no message contains the value of %s", (value, expected) => {
-    const faults = faultsOf({ secrets: value }, { isSecret }).join("\n");
-    expect(faults).toContain(expected);
-    expect(faults).not.toContain("s3cret");
+    const errors = settingsErrorsOf({ secrets: value }, { isSecret }).join("\n");
+    expect(errors).toContain(expected);
+    expect(errors).not.toContain("s3cret");
   });
 });
 
 describe("the order of apps", () => {
   const app = (...after: string[]) => ({ count: 1, app: { ...web, after } });
-  const faults = (groups: object) => faultsOf({ groups: JSON.stringify(groups) });
+  const errors = (groups: object) => settingsErrorsOf({ groups: JSON.stringify(groups) });
 
   test("is unrestricted as long as no app waits for itself", () => {
-    expect(faults({ web: app("api", "db"), api: app("db"), db: app(), job: app("web") })).toEqual(
+    expect(errors({ web: app("api", "db"), api: app("db"), db: app(), job: app("web") })).toEqual(
       [],
     );
   });
@@ -243,6 +247,6 @@ describe("the order of apps", () => {
       { web: app("db"), db: app("job", "web"), job: app(), last: app("web") },
     ],
   ])("%s", (expected, groups) => {
-    expect(faults(groups)).toEqual([expected]);
+    expect(errors(groups)).toEqual([expected]);
   });
 });

@@ -9,9 +9,9 @@ import {
 type Values = Readonly<Record<string, unknown>>;
 
 function parse(value: Values) {
-  const faults: string[] = [];
-  const balancer = parseBalancer(value, (fault) => void faults.push(fault));
-  return { balancer, faults };
+  const errors: string[] = [];
+  const balancer = parseBalancer(value, (error) => void errors.push(error));
+  return { balancer, errors };
 }
 
 const defaults = {
@@ -29,7 +29,7 @@ const defaults = {
 };
 
 test("an empty map means no balancer", () => {
-  expect(parse({})).toEqual({ balancer: undefined, faults: [] });
+  expect(parse({})).toEqual({ balancer: undefined, errors: [] });
 });
 
 test.each<[Values, object?]>([
@@ -52,7 +52,7 @@ test.each<[Values, object?]>([
     },
   ],
 ])("%j", (value, expected = value) => {
-  expect(parse(value)).toEqual({ balancer: { ...defaults, ...expected }, faults: [] });
+  expect(parse(value)).toEqual({ balancer: { ...defaults, ...expected }, errors: [] });
 });
 
 test.each<[string, Values]>([
@@ -94,8 +94,8 @@ test.each<[string, Values]>([
     { count: 2, stats: 65535 },
   ],
   [`balancer.maintenance is "yes", allowed is true or false`, { maintenance: "yes" }],
-])("%s", (fault, value) => {
-  expect(parse(value).faults).toEqual([fault]);
+])("%s", (error, value) => {
+  expect(parse(value).errors).toEqual([error]);
 });
 
 // Otherwise an `up` of another version would release the apps of all running stacks again.

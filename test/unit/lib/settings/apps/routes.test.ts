@@ -74,8 +74,8 @@ test.each([
       "balancer.stats and groups.b.app.tcp both want port 8404; choose another port for one of them",
     ],
   ],
-])("%j has the errors %j", (apps, faults) => {
-  expect(routeErrors(balancer, apps)).toEqual(faults);
+])("%j has the errors %j", (apps, errors) => {
+  expect(routeErrors(balancer, apps)).toEqual(errors);
 });
 
 test.each([

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { unknownString } from "../../../../../lib/naming/resourceTypes.ts";
 import { appNotes, appWarnings, pemError } from "../../../../../lib/settings/apps/rules.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
-import { faultsOf, place } from "../../../support/settings.ts";
+import { settingsErrorsOf, place } from "../../../support/settings.ts";
 
 const read = (name: string) =>
   readFileSync(join(import.meta.dirname, "../../apps/balancer", `${name}.pem`), "utf8");
@@ -86,26 +86,26 @@ test("a second certificate is rejected, but CA certificates are not", () => {
 });
 
 test("the settings refuse what no authority can issue", () => {
-  const faults = (host: unknown, more: object = {}) => {
+  const errors = (host: unknown, more: object = {}) => {
     const balancer = { address: "0.0.0.0", tls: { email: "ops@shop.example", ...more } };
-    return faultsOf(configured(balancer, pem, host), { isSecret });
+    return settingsErrorsOf(configured(balancer, pem, host), { isSecret });
   };
-  expect(faults("shop.example")).toEqual([]);
-  expect(faults(["shop.example", "*.shop.example"], tls)).toEqual([]);
-  expect(faults(["shop.example", "*.shop.example"])).toEqual([
+  expect(errors("shop.example")).toEqual([]);
+  expect(errors(["shop.example", "*.shop.example"], tls)).toEqual([]);
+  expect(errors(["shop.example", "*.shop.example"])).toEqual([
     "balancer.tls.email is ops@shop.example, but the authority issues none for *.shop.example that way; put your own into " +
       "secrets, and name it in balancer.tls.certificate, or list the names themselves as host",
   ]);
-  expect(faults("")).toEqual([
+  expect(errors("")).toEqual([
     "balancer.tls.email is ops@shop.example, but no app has a host for which a certificate could be ordered; name it, for " +
       "example with `pulumi config set --path groups.web.app.host shop.example`",
   ]);
 });
 
 test("the settings refuse what HAProxy could not read", () => {
-  const faults = (site: string) => faultsOf(configured({ tls }, site), { isSecret });
-  expect(faults(unknownString)).toEqual([]);
-  expect(faults(certificate)).toEqual([
+  const errors = (site: string) => settingsErrorsOf(configured({ tls }, site), { isSecret });
+  expect(errors(unknownString)).toEqual([]);
+  expect(errors(certificate)).toEqual([
     expect.stringMatching(
       /^secrets\.site is no certificate with its private key, .* --path secrets\.site < FILE`$/,
     ),

@@ -39,8 +39,8 @@ test.each([
     "the shortcuts are @hourly, @daily, @midnight, @weekly, @monthly, @yearly, @annually",
   ],
   ["0 0 31 4,6,9,11 *", "that day never comes"],
-])("%s is no schedule: %s", (text, fault) => {
-  expect(scheduleError(text)).toBe(fault);
+])("%s is no schedule: %s", (text, error) => {
+  expect(scheduleError(text)).toBe(error);
   expect(parseSchedule(text)).toBeUndefined();
 });
 
@@ -104,8 +104,8 @@ test("any other string is rejected with a one-line error", () => {
   const letters = "0159*/,- aj";
   for (let round = 0; round < 5000; round++) {
     const text = Array.from({ length: 12 }, () => letters[Math.floor(next() * letters.length)]);
-    const fault = scheduleError(text.join(""));
-    expect(fault === undefined).toBe(parseSchedule(text.join("")) !== undefined);
+    const error = scheduleError(text.join(""));
+    expect(error === undefined).toBe(parseSchedule(text.join("")) !== undefined);
   }
 });
 

@@ -31,11 +31,11 @@ const find = (folder: string | undefined, secret?: string) =>
   findHandlers("built-in", folder, () => secret);
 
 test("its scripts are there beside the built-in ones", () => {
-  const { files, faults } = find("./own");
-  expect(faults).toEqual([]);
+  const { files, errors } = find("./own");
+  expect(errors).toEqual([]);
   const found: string[] = [];
   const configured = { deploy: "user", notes: "user", other: "user" };
-  parseHandlers(configured, files, (fault) => found.push(fault), "./own");
+  parseHandlers(configured, files, (error) => found.push(error), "./own");
   expect(found).toEqual([
     "handlers.notes is not executable; run `chmod +x ./own/notes`",
     "handlers.other has no file ./own/other; there are deploy, load, notes",
@@ -43,7 +43,7 @@ test("its scripts are there beside the built-in ones", () => {
 });
 
 test.each([undefined, "", "../elsewhere"])("with %j there are the built-in ones", (folder) => {
-  expect(find(folder)).toEqual({ files: [{ name: "load", isExecutable: true }], faults: [] });
+  expect(find(folder)).toEqual({ files: [{ name: "load", isExecutable: true }], errors: [] });
 });
 
 test.each([
@@ -64,5 +64,5 @@ test.each([
       "name a folder with nothing but handlers",
   ],
 ])("%s is refused", (folder, secret, expected) => {
-  expect(find(folder, secret).faults).toEqual([expected]);
+  expect(find(folder, secret).errors).toEqual([expected]);
 });

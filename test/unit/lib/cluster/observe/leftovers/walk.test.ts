@@ -72,8 +72,8 @@ class World {
 
   readonly #commands: Readonly<Record<string, (clone: Clone) => unknown>> = {
     start: (clone) => clone.up({ kind: "done", made: 0 }),
-    "failing start": (clone) => clone.up(this.#fate("failed")),
-    "killed start": (clone) => clone.up(this.#fate("killed")),
+    "failing start": (clone) => clone.up(this.#outcome("failed")),
+    "killed start": (clone) => clone.up(this.#outcome("killed")),
     stop: (clone) => clone.stop(false),
     "stop --yes": (clone) => clone.stop(true),
     "stop --volumes": (clone) => clone.stop(true, true),
@@ -108,7 +108,7 @@ class World {
     this.losses.push(`${kind} ${name}, ${isOwn ? "which is to be kept" : "which is another's"}`);
   }
 
-  #fate(kind: Fate["kind"]): Fate {
+  #outcome(kind: Fate["kind"]): Fate {
     return { kind, made: Math.floor(this.#random() * 7) };
   }
 

@@ -29,7 +29,7 @@ beforeEach(async () => {
 
 afterEach(() => former.stop());
 
-function formerHas(...networks: readonly string[]): void {
+function previousEngineHas(...networks: readonly string[]): void {
   former.answers = {
     "GET /v1.41/version": json({ Version: "29.0.0" }),
     "GET /v1.41/networks": json(networks.map(network)),
@@ -37,7 +37,7 @@ function formerHas(...networks: readonly string[]): void {
 }
 
 test("a stack is not deployed elsewhere while its cluster runs on the previous engine", async () => {
-  formerHas("own");
+  previousEngineHas("own");
   const { errors } = await checkPreviousEngine({ engineHost: { host }, ids }, nothingThere);
   expect(errors).toEqual([
     `the cluster runs on the engine ${host}, and would keep running there unnoticed; to move it, let dockerHost name that ` +
@@ -46,11 +46,11 @@ test("a stack is not deployed elsewhere while its cluster runs on the previous e
 });
 
 test("it is deployed if nothing is left there, or if both addresses point to the same engine", async () => {
-  formerHas("another");
+  previousEngineHas("another");
   const nothing = { errors: [], warnings: [] };
   const engineHost = { host };
   expect(await checkPreviousEngine({ engineHost, ids }, nothingThere)).toEqual(nothing);
-  formerHas("own");
+  previousEngineHas("own");
   const networks = [found("own")];
   expect(await checkPreviousEngine({ engineHost, ids }, { ...nothingThere, networks })).toEqual(
     nothing,
@@ -97,7 +97,7 @@ describe("one of several engines", () => {
       [`GET ${all}`]: json([{ ...container, NetworkSettings: { Networks: {} } }]),
     };
   };
-  const refusal = (obstacle: string) => ({ errors: [obstacle], warnings: [] });
+  const refusal = (reason: string) => ({ errors: [reason], warnings: [] });
   const nothing = { errors: [], warnings: [] };
 
   test("has to be the first if it was the only one", async () => {

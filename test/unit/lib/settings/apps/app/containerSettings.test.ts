@@ -5,7 +5,7 @@ import { parsePort } from "../../../../../../lib/settings/apps/publishedPorts.ts
 import { appNotes } from "../../../../../../lib/settings/apps/rules.ts";
 import { parseSettings } from "../../../../../../lib/settings/settings.ts";
 import { randomNumbers } from "../../../../../support/random.ts";
-import { faultsOf, place } from "../../../../support/settings.ts";
+import { settingsErrorsOf, place } from "../../../../support/settings.ts";
 
 function valuesOf(apps: Readonly<Record<string, object>>, more: object = {}) {
   const groups = Object.entries(apps).map(
@@ -17,7 +17,8 @@ function valuesOf(apps: Readonly<Record<string, object>>, more: object = {}) {
 const appOf = (app: object, facts: object = {}, more: object = {}) =>
   parseSettings(valuesOf({ web: app }, more), { ...place, ...facts }).groups[1]!.app!;
 
-const errorsOf = (app: object, facts: object = {}) => faultsOf(valuesOf({ web: app }), facts);
+const errorsOf = (app: object, facts: object = {}) =>
+  settingsErrorsOf(valuesOf({ web: app }), facts);
 
 describe("a command as one string", () => {
   test("is split into arguments, except for a health check, which a shell runs", () => {
@@ -145,7 +146,7 @@ describe("ports", () => {
       web: { port: 80, ports: ["53:53", "53:53/udp"] },
       dns: { ports: ["53:53/udp", "8080:80"] },
     };
-    expect(faultsOf(valuesOf(apps, { balancer: '{"port":8080}' }))).toEqual([
+    expect(settingsErrorsOf(valuesOf(apps, { balancer: '{"port":8080}' }))).toEqual([
       "groups.web.app.ports[1] and groups.dns.app.ports[0] both want UDP port 53; choose another port for one of them",
       "balancer.port and groups.dns.app.ports[1] both want TCP port 8080; choose another port for one of them",
     ]);
@@ -157,14 +158,14 @@ describe("the shared volume of another group", () => {
   const worker = { sharedVolumes: { "web/user_files": "/srv" } };
 
   test("has to be declared by an app of that group", () => {
-    expect(faultsOf(valuesOf({ web, worker }))).toEqual([]);
-    expect(faultsOf(valuesOf({ web: { volumes: web.sharedVolumes }, worker }))).toEqual([
+    expect(settingsErrorsOf(valuesOf({ web, worker }))).toEqual([]);
+    expect(settingsErrorsOf(valuesOf({ web: { volumes: web.sharedVolumes }, worker }))).toEqual([
       "groups.worker.app.sharedVolumes has web/user_files, but groups.web.app.sharedVolumes has no user_files; add it there, or move it there from volumes",
     ]);
-    expect(faultsOf(valuesOf({ web: { ...web, schedule: "@daily" }, worker })).join()).toContain(
-      "web is a job",
-    );
-    expect(faultsOf(valuesOf({ web: worker })).join()).toContain(
+    expect(
+      settingsErrorsOf(valuesOf({ web: { ...web, schedule: "@daily" }, worker })).join(),
+    ).toContain("web is a job");
+    expect(settingsErrorsOf(valuesOf({ web: worker })).join()).toContain(
       "that is this group; write user_files",
     );
   });
@@ -224,7 +225,7 @@ test.each([
   ["checkCommand", ["true"], false],
 ])("%s is refused where it cannot work", (key, value, isRefusedOnEngines) => {
   const errorsOn = (topology: object) =>
-    faultsOf(
+    settingsErrorsOf(
       valuesOf({ web: { [key]: value } }, { registry: "registry.example/serf", ...topology }),
     );
   const refusal = [

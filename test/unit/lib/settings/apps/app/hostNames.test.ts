@@ -5,7 +5,7 @@ import { randomNumbers } from "../../../../../support/random.ts";
 
 function read(host: unknown) {
   const reader = new SettingsReader({ host });
-  return { value: appSettings.host.read(reader, "host"), faults: reader.faults };
+  return { value: appSettings.host.read(reader, "host"), errors: reader.errors };
 }
 
 test("one name is a string, and several are a list without duplicates", () => {
@@ -32,10 +32,10 @@ test("a name is accepted if each of its parts is, alone and in a list", () => {
     accepted += Number(isName);
     const alone = read(name);
     expect([name, alone.value]).toEqual([name, isName ? name.toLowerCase() : undefined]);
-    expect(alone.faults).toHaveLength(isName ? 0 : 1);
-    const { value, faults } = read(["first.example", name]);
+    expect(alone.errors).toHaveLength(isName ? 0 : 1);
+    const { value, errors } = read(["first.example", name]);
     expect(value).toEqual(isName ? ["first.example", name.toLowerCase()] : "first.example");
-    expect(faults.join()).toContain(isName ? "" : `host[1] is ${JSON.stringify(name)}, allowed is`);
+    expect(errors.join()).toContain(isName ? "" : `host[1] is ${JSON.stringify(name)}, allowed is`);
   }
   expect(accepted).toBeGreaterThan(500);
 });
