@@ -1,6 +1,6 @@
 /** Writes the volumes of an app to a file, as they are at one moment. */
 import { createWriteStream } from "node:fs";
-import { link, rm } from "node:fs/promises";
+import { rename, rm, writeFile } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 import { engine } from "../../docker/api.ts";
@@ -56,7 +56,9 @@ export async function writeBackup(
       },
     );
     await verifyArchive(partial);
-    await link(partial, file);
+    // Claims the name first, since a rename overwrites. A hard link would do both, but exFAT and many shares have none.
+    await writeFile(file, "", { flag: "wx" });
+    await rename(partial, file);
   } finally {
     await rm(partial, { force: true });
   }
