@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { afterAll, describe, expect, test } from "vitest";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { projectWith } from "../support/stack.ts";
@@ -70,6 +70,9 @@ describeUnless(whyHostsUnavailable(), "many members on three engines", () => {
   }
 
   describe.each(ways)("as %s", (way) => {
+    // A cluster that a failed test leaves running would take the CPU from the next one.
+    afterAll(() => project.run("stop", "--stack", nameOf(way), "--yes"));
+
     test("30 joiners", async () => {
       await start(way, 30);
       expect(await start(way, 30, "secondUp")).toMatch(noChange);
