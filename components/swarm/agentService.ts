@@ -38,7 +38,7 @@ export class AgentService extends pulumi.ComponentResource {
   constructor(resource: string, args: AgentServiceArgs, opts?: pulumi.ComponentResourceOptions) {
     const { tasks, image, network, secrets, auth } = args;
     const { extension, ...service } = args.service;
-    const { config, group, name, replicas } = service;
+    const { conduct, group, name, replicas } = service;
     const { labels } = tasks;
     super(
       "serf:swarm:AgentService",
@@ -49,7 +49,7 @@ export class AgentService extends pulumi.ComponentResource {
 
     const declare = (config: string, content: string) =>
       declareConfig(config, Buffer.from(content).toString("base64"), labels, this);
-    const configuration = groupConfig(config, undefined, { keyringPath: taskKeyringPath });
+    const configuration = groupConfig(conduct, undefined, { keyringPath: taskKeyringPath });
     const configs = [{ ...declare(resource, configuration), ...groupFile(service) }];
     for (const { id, file, content } of extension?.configs ?? []) {
       configs.push({ ...declare(`${resource}-${id}`, content), ...taskFile(file) });
@@ -113,7 +113,7 @@ export class AgentService extends pulumi.ComponentResource {
         ignoreChanges: ["taskSpec.placement.platforms", "taskSpec.forceUpdate"],
       },
     );
-    this.declared = spec.apply((spec) => ({ name, group, replicas, tags: config.tags, spec }));
+    this.declared = spec.apply((spec) => ({ name, group, replicas, tags: conduct.tags, spec }));
     this.incarnation = pulumi.jsonStringify([id, spec, replicas ?? "global"]);
   }
 }

@@ -39,7 +39,7 @@ export class Formation extends ScriptComponent {
 
 /** The members that the services would have on a Swarm with one node. */
 function plannedMembers(services: readonly PlannedService[]): SwarmFormationResult {
-  const members = services.flatMap(({ name, replicas = 1, config: { tags } }) =>
+  const members = services.flatMap(({ name, replicas = 1, conduct: { tags } }) =>
     Array.from({ length: replicas }, (_, index): Member => ({
       name: `${name}.${index + 1}`,
       address: "",

@@ -19,7 +19,8 @@ export interface PlannedService {
   /** How many tasks it has; undefined for one on each node. */
   readonly replicas: number | undefined;
   readonly image: ImageChoice;
-  readonly config: ReloadableConfig;
+  // Existing states record this key among the inputs of `AgentService`.
+  readonly conduct: ReloadableConfig;
   /** The labels that a node must have to run its tasks. */
   readonly on: JoinerGroup["on"];
   /** Default: its tasks run only the agent. */
@@ -61,11 +62,11 @@ export function planServices({
     on: {},
   });
   return [
-    { ...builtInService("seed"), replicas: 1, config: reloadableConfig(memberTags("seed", tags)) },
+    { ...builtInService("seed"), replicas: 1, conduct: reloadableConfig(memberTags("seed", tags)) },
     {
       ...builtInService("host"),
       replicas: undefined,
-      config: reloadableConfig(memberTags("host", tags), [pruneHandler]),
+      conduct: reloadableConfig(memberTags("host", tags), [pruneHandler]),
     },
     ...settings.groups
       .filter(({ count }) => count > 0)
@@ -77,7 +78,7 @@ export function planServices({
           role: "joiner",
           replicas: service === undefined ? group.count : undefined,
           image: imageChoice({ ...settings, ...group.image }, fallbacks),
-          config: reloadableConfig(memberTags(group.name, tags, { ...group.tags, ...moreTags })),
+          conduct: reloadableConfig(memberTags(group.name, tags, { ...group.tags, ...moreTags })),
           on: group.on,
           ...(service && { extension: service }),
         };

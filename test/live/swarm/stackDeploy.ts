@@ -84,7 +84,7 @@ function stackFile(folder: string, { joiners, image }: Deployed) {
     replicas,
     on: {},
     image: {} as PlannedService["image"],
-    config: { tags: { role: group }, join: joinNames },
+    conduct: { tags: { role: group }, join: joinNames },
   });
   const planned = [service("seed", 1), service("host", undefined), service("joiner", joiners)];
   const limits = { memory: 128, cpus: 1 };
@@ -137,9 +137,9 @@ function stackFile(folder: string, { joiners, image }: Deployed) {
       cluster: { driver: "overlay", attachable: true, ipam: { config: [{ subnet }] } },
     },
     configs: Object.fromEntries(
-      planned.map(({ group, config }) => {
-        const content = groupConfig(config, undefined, { keyringPath: taskKeyringPath });
-        return [group, definition(group, content)];
+      planned.map(({ group, conduct }) => {
+        const config = groupConfig(conduct, undefined, { keyringPath: taskKeyringPath });
+        return [group, definition(group, config)];
       }),
     ),
     secrets: Object.fromEntries(

@@ -27,7 +27,7 @@ test("the seed, the hosts' agents and each group with members are services", () 
     ["serf-demo-joiner", 4, "joiner"],
     ["serf-demo-web", 2, "joiner"],
   ]);
-  expect(planned.map(({ config }) => config.tags)).toEqual([
+  expect(planned.map(({ conduct }) => conduct.tags)).toEqual([
     { site: "x", role: "seed" },
     { site: "x", role: "host" },
     { site: "x", role: "joiner" },
@@ -36,8 +36,8 @@ test("the seed, the hosts' agents and each group with members are services", () 
 });
 
 test("all join the tasks of more than one service, so that the loss of one node never makes two clusters", () => {
-  for (const { config } of planned) {
-    expect(config.join).toEqual(["tasks.serf-demo-seed", "tasks.serf-demo-host"]);
+  for (const { conduct } of planned) {
+    expect(conduct.join).toEqual(["tasks.serf-demo-seed", "tasks.serf-demo-host"]);
   }
 });
 
