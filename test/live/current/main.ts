@@ -35,6 +35,7 @@ await main(async () => {
     await startDocker(host, client);
     await during("making base images", () => makeImages(host));
     await sayVersions(host);
+    await during("compiling the project's images", () => fillBuildCache(host));
     const typed = process.argv.slice(2);
     const projects = typed.some((argument) => !argument.startsWith("-"))
       ? ["quick", "long"]
@@ -63,6 +64,11 @@ async function makeImages(host: SimulatedHost): Promise<void> {
   const env = await debianTesting(join(folder, "apt"));
   const script = join(import.meta.dirname, "makeImages.ts");
   await host.run(process.execPath, [script, await provideBusybox(env)], { env, timeout: 900_000 });
+}
+
+async function fillBuildCache(host: SimulatedHost): Promise<void> {
+  const script = join(import.meta.dirname, "fillBuildCache.ts");
+  await host.run(process.execPath, [script], { timeout: 900_000 });
 }
 
 async function sayVersions(host: SimulatedHost): Promise<void> {
