@@ -287,8 +287,10 @@ describe("the key rotates", () => {
       await docker(["start", joiner]);
     }
     const { code, output } = await rotation.ended;
-    // It may have stopped safely, because a member was down at that moment.
-    if (code !== 0) expect(output).toContain("The gossip key was not rotated");
+    // A member is down most of the time. That may stop the rotation safely, or fail the convergence check after it.
+    const safeFailure =
+      /The gossip key was not rotated|The gossip key has rotated[^]*The cluster of 21 has not formed/;
+    if (code !== 0) expect(output).toMatch(safeFailure);
     await project.succeed("start", "--stack", stack);
     const [current] = await keyring();
     expect(current).not.toBe(former);
