@@ -1,22 +1,25 @@
+import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { run } from "../../../lib/host/run.ts";
+import { type GoProgram, provideProgram } from "../support/goProgram.ts";
 import { benchLabel, keptImage } from "../support/place.ts";
-import { type Version, versions, webImage } from "./place.ts";
+import { type Version, versions, webImage } from "./names.ts";
 
-/** What each version adds to the web server of `examples/web`. */
-const changes: Readonly<Record<Version, string>> = {
-  first: "ENV GREETING=First",
-  second: "ENV GREETING=Second",
-  broken: String.raw`
-USER root
-RUN printf '#!/bin/sh\necho "there is no configuration" >&2\nexit 1\n' > /usr/local/bin/serve
-USER 1000`,
+const server: GoProgram = {
+  entry: "bench-server",
+  folder: resolve(import.meta.dirname, "server"),
+  package: ".",
+  program: "serve",
+  versionOf: "server",
 };
 
-/** The images of the peer whose web servers and balancer have agents of their own. */
-export const handlerImages = {
-  web: (version: Version) => `serf-benchmark-handler-web:${version}`,
-  balancer: "serf-benchmark-handler-balancer",
+/** The server exits without a greeting. */
+const greetings = { first: "First", second: "Second", broken: "" } as const;
+
+/** The images of Serf's demo, whose web servers and balancer run their own agents. */
+export const demoImages = {
+  web: (version: Version) => `serf-benchmark-demo-web:${version}`,
+  balancer: "serf-benchmark-demo-balancer",
 };
 
 /**
@@ -24,34 +27,51 @@ export const handlerImages = {
  *
  * @param runtimeImage the fallback for the base image of `examples/web`. Default: the image that its Dockerfile names.
  */
-export async function buildWebImages(
+export async function buildImages(
   haproxyImage: string,
   runtimeImage: string | undefined,
 ): Promise<void> {
-  const example = resolve(import.meta.dirname, "../../../examples/web");
-  const base = runtimeImage === undefined ? {} : { RUNTIME_IMAGE: runtimeImage };
-  await build("serf-benchmark-web:base", example, base);
-  for (const version of versions) {
-    await build(webImage(version), "-", {}, `FROM serf-benchmark-web:base\n${changes[version]}\n`);
+  await build(webImage("example"), {
+    context: resolve(import.meta.dirname, "../../../examples/web"),
+    args: runtimeImage === undefined ? {} : { RUNTIME_IMAGE: runtimeImage },
+  });
+
+  const compiled = await provideProgram(server);
+  const dockerfile = await readFile(resolve(server.folder, "Dockerfile"), "utf8");
+  for (const version of ["first", "second", "broken"] as const) {
+    const args = { EXAMPLE_IMAGE: webImage("example"), GREETING: greetings[version] };
+    await build(webImage(version), { context: compiled, dockerfile, args });
   }
-  const folder = resolve(import.meta.dirname, "handler");
-  const args = { SERF_IMAGE: keptImage, HAPROXY_IMAGE: haproxyImage };
+
+  const context = resolve(import.meta.dirname, "serfDemo");
+  const demoArgs = (version: Version) => ({
+    SERF_IMAGE: keptImage,
+    HAPROXY_IMAGE: haproxyImage,
+    WEB_IMAGE: webImage(version),
+  });
   for (const version of versions) {
-    const ofVersion = { ...args, WEB_IMAGE: webImage(version) };
-    await build(handlerImages.web(version), folder, ofVersion, "", "--target=web");
+    await build(demoImages.web(version), { context, args: demoArgs(version), target: "web" });
   }
-  const ofBalancer = { ...args, WEB_IMAGE: webImage("first") };
-  await build(handlerImages.balancer, folder, ofBalancer, "", "--target=balancer");
+  await build(demoImages.balancer, { context, args: demoArgs("first"), target: "balancer" });
 }
 
-async function build(
-  tag: string,
-  context: string,
-  args: Readonly<Record<string, string>>,
-  input = "",
-  ...options: readonly string[]
-): Promise<void> {
-  const given = Object.entries(args).map(([name, value]) => `--build-arg=${name}=${value}`);
-  const command = ["build", "--quiet", `--label=${benchLabel}=1`, `--tag=${tag}`];
-  await run("docker", [...command, ...given, ...options, context], { input, timeout: 300_000 });
+interface Build {
+  readonly context: string;
+  readonly args: Readonly<Record<string, string>>;
+  /** The Dockerfile's content. Default: the Dockerfile in the context. */
+  readonly dockerfile?: string;
+  readonly target?: string;
+}
+
+async function build(tag: string, { context, args, dockerfile, target }: Build): Promise<void> {
+  const options = [
+    ...["--quiet", `--label=${benchLabel}=1`, `--tag=${tag}`],
+    ...Object.entries(args).map(([name, value]) => `--build-arg=${name}=${value}`),
+    ...(dockerfile === undefined ? [] : ["--file=-"]),
+    ...(target === undefined ? [] : [`--target=${target}`]),
+  ];
+  await run("docker", ["build", ...options, context], {
+    input: dockerfile ?? "",
+    timeout: 300_000,
+  });
 }

@@ -1,4 +1,4 @@
-/** `npm run bench:apps -- [--contender NAME]…`: test/bench/README.md describes it. */
+/** `npm run bench:apps -- [OPTION…]`: test/bench/README.md describes it. */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -16,67 +16,87 @@ import type { Setting } from "../support/result.ts";
 import { interruptible, say } from "../support/run.ts";
 import type { AppContender } from "./contender.ts";
 import { compose } from "./contenders/compose.ts";
-import { handler } from "./contenders/handler.ts";
 import { ours } from "./contenders/ours.ts";
+import { serfDemo } from "./contenders/serfDemo.ts";
 import { leaveSwarm, swarm } from "./contenders/swarm.ts";
-import { buildWebImages } from "./images.ts";
+import { buildImages } from "./images.ts";
 import { measureContender } from "./measure.ts";
-import { type AppMeasurement, renderApps } from "./report.ts";
+import { type PeerBalancer, preparePeerBalancer } from "./peerBalancer.ts";
+import { renderApps } from "./report.ts";
+import type { AppMeasurement } from "./result.ts";
+import { scenarios } from "./scenarios.ts";
 
-const results = "test/bench/results";
+interface Options {
+  /** Default: all. */
+  readonly contender?: readonly string[];
+  /** Default: all. */
+  readonly scenario?: readonly string[];
+  readonly out: string;
+}
 
 await main(async () => {
-  await rejectOptionsConsumedByNpm("npm run bench:apps", { contender: true });
-  const { values } = parseArgs({ options: { contender: { type: "string", multiple: true } } });
+  const takesValue = { contender: true, scenario: true, out: true };
+  await rejectOptionsConsumedByNpm("npm run bench:apps", takesValue);
+  const names = { type: "string", multiple: true } as const;
+  const out = { type: "string", default: "test/bench/results" } as const;
+  const { values } = parseArgs({ options: { contender: names, scenario: names, out } });
   const chosen = chosenEngine();
   if (process.platform !== "linux" || process.getuid?.() !== 0 || !isLocalEngine(chosen?.host)) {
     throw new UserError(
-      "The bench of apps needs root on Linux, and the engine of this machine: it ends the apps' processes.",
+      "The apps benchmark needs root on Linux and a local Docker engine, because it kills the containers' processes.",
     );
   }
   await interruptible(async () => {
     const { env } = await toolchain({ haproxy: true });
     // Left by a killed run.
     await leaveSwarm();
-    await onCleanEngine(env, (copy, setting) =>
-      measure(values.contender, env, copy, setting).finally(leaveSwarm),
-    );
+    await onCleanEngine(env, (copy, setting) => measure(values, copy, setting).finally(leaveSwarm));
   });
   return 0;
 });
 
-/** @param names the contenders to measure. Default: all. */
-async function measure(
-  names: readonly string[] | undefined,
-  env: NodeJS.ProcessEnv,
-  copy: ProjectCopy,
-  setting: Setting,
-): Promise<void> {
+async function measure(options: Options, copy: ProjectCopy, setting: Setting): Promise<void> {
+  const { env, dir } = copy;
   const haproxyImage =
     env["SERF_HAPROXY_IMAGE"] ?? pinnedImage("components/apps/images/balancer", "HAPROXY_IMAGE");
-  await buildWebImages(haproxyImage, env["SERF_RUNTIME_IMAGE"]);
-
-  const composeFolder = findProgram(composePeer);
-  if (composeFolder === undefined) say("Compose is missing: `npm run bench:peers` builds it");
-  const all: readonly AppContender[] = [
-    ours(copy),
-    ...(composeFolder ? [compose(join(composeFolder, composePeer.program), haproxyImage)] : []),
-    handler(),
-    swarm(haproxyImage),
-  ];
-  const unknown = names?.find((name) => !all.some((one) => one.name === name));
-  if (unknown !== undefined) {
-    const allowed = all.map(({ name }) => JSON.stringify(name)).join(", ");
-    throw new UserError(`--contender is ${JSON.stringify(unknown)}, allowed is ${allowed}.`);
-  }
+  const haproxy = await preparePeerBalancer(haproxyImage, join(dir, ".."));
+  const contenders = select("contender", allContenders(copy, haproxy), options.contender);
+  const chosenScenarios = select("scenario", scenarios, options.scenario);
+  await buildImages(haproxyImage, env["SERF_RUNTIME_IMAGE"]);
 
   const measurements: AppMeasurement[] = [];
-  await mkdir(results, { recursive: true });
-  for (const contender of all.filter(({ name }) => names?.includes(name) ?? true)) {
-    measurements.push(await measureContender(contender));
-    const found = { ...setting, measurements };
-    await writeFile(join(results, "apps.json"), `${JSON.stringify(found, undefined, 2)}\n`);
-    await writeFile(join(results, "apps.md"), renderApps(found));
+  await mkdir(options.out, { recursive: true });
+  for (const contender of contenders) {
+    measurements.push(await measureContender(contender, chosenScenarios));
+    const results = { ...setting, measurements };
+    await writeFile(join(options.out, "apps.json"), `${JSON.stringify(results, undefined, 2)}\n`);
+    await writeFile(join(options.out, "apps.md"), renderApps(results));
   }
-  say(`results are in ${results}`);
+  say(`results are in ${options.out}`);
+}
+
+function allContenders(copy: ProjectCopy, haproxy: PeerBalancer): AppContender[] {
+  const composeFolder = findProgram(composePeer);
+  if (composeFolder === undefined) say("Compose is missing: `npm run bench:peers` builds it");
+  return [
+    ours(copy, 1),
+    ours(copy, 2),
+    ...(composeFolder ? [compose(join(composeFolder, composePeer.program), haproxy)] : []),
+    swarm(haproxy),
+    serfDemo(haproxy),
+  ];
+}
+
+/** @param names the values of the option. Default: all. */
+function select<T extends { readonly name: string }>(
+  option: string,
+  all: readonly T[],
+  names: readonly string[] | undefined,
+): T[] {
+  const unknown = names?.find((name) => !all.some((item) => item.name === name));
+  if (unknown !== undefined) {
+    const allowed = all.map(({ name }) => JSON.stringify(name)).join(", ");
+    throw new UserError(`--${option} is ${JSON.stringify(unknown)}, allowed is ${allowed}.`);
+  }
+  return all.filter(({ name }) => names?.includes(name) ?? true);
 }

@@ -1,86 +1,95 @@
 import { markdownTable } from "../../../lib/host/table.ts";
-import { formatRatio, median, ratio, unknown } from "../report/figures.ts";
+import { formatRatio, formatSeconds, median, ratio, unknown } from "../report/figures.ts";
 import { machinePart } from "../report/markdown.ts";
-import type { Setting } from "../support/result.ts";
-import { cases } from "./cases.ts";
-import type { Served } from "./load.ts";
-
-/** What happened in a case. */
-interface AppOutcome extends Served {
-  readonly name: string;
-  /** Until the tool reported completion, or the failure was over. */
-  readonly seconds: number;
-  /** Problems other than failed requests. */
-  readonly error?: string;
-}
-
-/** What was measured of one contender. */
-export interface AppMeasurement {
-  readonly contender: string;
-  readonly outcomes: readonly AppOutcome[];
-  /** Requests per second through its balancer, and through a plain HAProxy to the same instances, alternating. */
-  readonly throughput?: readonly { readonly own: number; readonly plain: number }[];
-  /** Why the measurement could not be completed. */
-  readonly error?: string;
-}
-
-/** The content of test/bench/results/apps.json. */
-interface AppResults extends Setting {
-  readonly measurements: readonly AppMeasurement[];
-}
+import type { Version } from "./names.ts";
+import type { AppMeasurement, AppResults, Outcome } from "./result.ts";
+import { scenarios } from "./scenarios.ts";
+import { requestKinds, type Tally } from "./visitors.ts";
 
 /** Renders apps.md. */
 export function renderApps(results: AppResults): string {
   const { date, measurements } = results;
   const heading = ["", ...measurements.map(({ contender }) => contender)];
-  const table = (format: (outcome: AppOutcome) => string) =>
+  const row = (title: string, cell: (measurement: AppMeasurement) => string) => [
+    title,
+    ...measurements.map(cell),
+  ];
+  const byScenario = (format: (outcome: Outcome) => string) =>
     markdownTable([
       heading,
-      ...cases.map(({ name }) => [
-        name,
-        ...measurements.map(({ outcomes }) => {
-          const outcome = outcomes.find((one) => one.name === name);
+      ...scenarios.map(({ name }) =>
+        row(name, ({ outcomes }) => {
+          const outcome = outcomes.find((candidate) => candidate.name === name);
           if (outcome === undefined) return unknown;
           return outcome.error === undefined ? format(outcome) : `${format(outcome)} (see below)`;
         }),
-      ]),
+      ),
     ]);
-  const notes = measurements.flatMap(({ contender, outcomes, error }) => [
-    ...outcomes.flatMap(({ name, error }) =>
-      error === undefined ? [] : [`- ${contender}, ${name}: ${firstLine(error)}`],
-    ),
-    ...(error === undefined
-      ? []
-      : [`- ${contender} was not measured to the end: ${firstLine(error)}`]),
-  ]);
+  const errors = measurements.flatMap(errorLines);
   return [
     "# Apps: results",
-    `Measured on ${date.slice(0, 10)} as [the bench's README](../README.md#apps) describes.`,
+    `Measured on ${date.slice(0, 10)}, as [the benchmark's README](../README.md#apps) describes. ` +
+      "`–` means not measured, or that the contender has no such part.",
     "## Failed requests",
-    table(formatFailures),
-    "## Seconds until the tool calls it done, or the fault is over",
-    table(({ seconds }) => seconds.toFixed(1)),
-    "## Longest time without an answer, in milliseconds",
-    table(({ longestGap }) => String(longestGap)),
-    "## Requests per second, compared with HAProxy alone",
-    markdownTable([heading, ["median of the rounds", ...measurements.map(formatThroughput)]]),
-    ...(notes.length === 0 ? [] : ["## What was not as it should be", notes.join("\n")]),
+    byScenario(formatFailures),
+    "## Times that the WebSocket was cut",
+    byScenario(({ websocketCuts }) => String(websocketCuts)),
+    "## Longest time without a response, in milliseconds",
+    byScenario(({ longestGap }) => String(longestGap)),
+    "## Seconds until the tool reports completion, or the failure is over",
+    byScenario(({ seconds }) => seconds.toFixed(1)),
+    "## Speed, as the median of three rounds",
+    markdownTable([
+      heading,
+      row("seconds for a release of 1 instance without load", ({ idleReleases }) =>
+        formatSeconds(median(idleReleases)),
+      ),
+      row("throughput of `examples/web`, relative to HAProxy alone", throughputOf("example")),
+      row("throughput of the Go server, relative to HAProxy alone", throughputOf("first")),
+    ]),
+    "## Which requests failed",
+    markdownTable([
+      ["contender", "scenario", ...requestKinds],
+      ...measurements.flatMap(failureRows),
+    ]),
+    ...(errors.length === 0 ? [] : ["## Errors", errors.join("\n")]),
     ...machinePart(results),
   ]
     .join("\n\n")
     .concat("\n");
 }
 
-function formatFailures({ failures, requests }: AppOutcome): string {
-  const failed = Object.values(failures).reduce((sum, count) => sum + count, 0);
-  return `${failed} of ${requests}`;
+const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
+
+const countFailures = ({ failures }: Tally) => sum(Object.values(failures));
+
+function formatFailures({ requests }: Outcome): string {
+  const tallies = Object.values(requests);
+  return `${sum(tallies.map(countFailures))} of ${sum(tallies.map(({ sent }) => sent))}`;
 }
 
-function formatThroughput({ throughput = [] }: AppMeasurement): string {
-  const ratios = throughput.map(({ own, plain }) => ratio(own, plain)!);
-  return formatRatio(median(ratios));
+function throughputOf(version: Version): (measurement: AppMeasurement) => string {
+  return ({ throughput }) => {
+    const ratios = (throughput[version] ?? []).map(({ own, plain }) => ratio(own, plain)!);
+    return formatRatio(median(ratios));
+  };
 }
 
-function firstLine(text: string): string {
-  return text.trim().split("\n")[0]!;
+function failureRows({ contender, outcomes }: AppMeasurement): string[][] {
+  return outcomes.flatMap(({ name, requests }) => {
+    const counts = requestKinds.map((kind) => countFailures(requests[kind]));
+    return sum(counts) === 0 ? [] : [[contender, name, ...counts.map(String)]];
+  });
+}
+
+function errorLines({ contender, outcomes, error }: AppMeasurement): string[] {
+  const firstLine = (text: string) => text.trim().split("\n")[0]!;
+  return [
+    ...outcomes.flatMap(({ name, error }) =>
+      error === undefined ? [] : [`- ${contender}, ${name}: ${firstLine(error)}`],
+    ),
+    ...(error === undefined
+      ? []
+      : [`- ${contender} was not measured to the end: ${firstLine(error)}`]),
+  ];
 }

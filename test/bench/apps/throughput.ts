@@ -5,41 +5,46 @@ import { docker, run } from "../../../lib/host/run.ts";
 import { benchLabel } from "../support/place.ts";
 import { folderPrefix } from "../support/projectCopy.ts";
 import type { AppContender } from "./contender.ts";
-import { balancerPort, plainPort, prefix, webPort } from "./place.ts";
-import type { AppMeasurement } from "./report.ts";
+import { balancerPort, plainPort, prefix, webPort } from "./names.ts";
+import type { ThroughputRound } from "./result.ts";
+import { firstOf } from "./scenarios.ts";
 
 const rounds = 3;
-const seconds = 8;
+const seconds = 4;
 
 /**
  * Compares a contender's balancer with a plain forwarding HAProxy in front of the same instances. The runs alternate,
  * since a machine's speed changes from minute to minute.
+ *
+ * @returns nothing if `wrk` is not installed.
  */
-export async function compareThroughput(
-  contender: AppContender,
-): Promise<Pick<AppMeasurement, "throughput">> {
+export async function compareThroughput(contender: AppContender): Promise<ThroughputRound[]> {
   const hasWrk = await run("which", ["wrk"]).then(
     () => true,
     () => false,
   );
-  if (!hasWrk) return {};
+  if (!hasWrk) return [];
   const name = `${prefix}-plain`;
   const folder = await mkdtemp(join(tmpdir(), folderPrefix));
   try {
-    const [network, addresses] = await placeOf(await contender.instances());
+    const [network, addresses] = await networkAndAddresses(await contender.instances());
     const file = join(folder, "haproxy.cfg");
     await writeFile(file, plainConfig(addresses), { mode: 0o644 });
-    const image = await docker(["inspect", "--format={{.Image}}", await contender.balancer()]);
+    const image = await docker([
+      "inspect",
+      "--format={{.Image}}",
+      await firstOf(contender.balancers),
+    ]);
     await docker([
       ...["run", "--detach", `--name=${name}`, `--label=${benchLabel}=1`, `--network=${network}`],
       ...[`--publish=127.0.0.1:${plainPort}:8080`, `--volume=${file}:/etc/plain.cfg:ro`],
       ...["--entrypoint=haproxy", image.trim(), "-W", "-db", "-f", "/etc/plain.cfg"],
     ]);
-    const throughput = [];
+    const throughput: ThroughputRound[] = [];
     for (let round = 0; round < rounds; round++) {
       throughput.push({ own: await rate(balancerPort), plain: await rate(plainPort) });
     }
-    return { throughput };
+    return throughput;
   } finally {
     await docker(["rm", "--force", name]).catch(() => undefined);
     await rm(folder, { recursive: true });
@@ -47,7 +52,7 @@ export async function compareThroughput(
 }
 
 /** The network that the instances share, and their addresses there. */
-async function placeOf(instances: readonly string[]): Promise<[string, string[]]> {
+async function networkAndAddresses(instances: readonly string[]): Promise<[string, string[]]> {
   const found = JSON.parse(await docker(["inspect", ...instances])) as {
     readonly NetworkSettings: { readonly Networks: Record<string, { readonly IPAddress: string }> };
   }[];
@@ -81,6 +86,6 @@ async function rate(port: number): Promise<number> {
   const load = ["--threads=1", "--connections=20", `--duration=${seconds}s`];
   const text = await run("wrk", [...load, `http://127.0.0.1:${port}/`], { timeout: 60_000 });
   const [, value] = /^Requests\/sec: +([\d.]+)$/m.exec(text) ?? [];
-  if (value === undefined) throw new Error(`wrk has not told the requests per second:\n${text}`);
+  if (value === undefined) throw new Error(`wrk did not report the requests per second:\n${text}`);
   return Number(value);
 }

@@ -1,9 +1,9 @@
 import type { Status } from "../../../cli/support/status/screen.ts";
 import { beforeAll, expect, test } from "vitest";
-import { Load } from "../../bench/apps/load.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
+import { Load } from "../support/load.ts";
 import { stackOnBed } from "./bedStack.ts";
 
 // An app that is a service of a Swarm of three engines, each with a balancer. The tests run in order.

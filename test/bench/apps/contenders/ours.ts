@@ -1,44 +1,54 @@
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { groupLabel, roleLabel, stackLabel } from "../../../../lib/naming/labels.ts";
+import {
+  appRole,
+  groupLabel,
+  portProxyRole,
+  roleLabel,
+  stackLabel,
+} from "../../../../lib/naming/labels.ts";
 import { project } from "../../../../lib/naming/names.ts";
 import { stack } from "../../support/place.ts";
 import { configurationOf, type ProjectCopy } from "../../support/projectCopy.ts";
 import { pulumi } from "../../support/pulumi.ts";
-import { type AppContender, only, running } from "../contender.ts";
-import { balancerPort, type Version, webImage, webPort } from "../place.ts";
+import { type AppContender, running } from "../contender.ts";
+import { routeOf } from "../haproxyConfig.ts";
+import { balancerPort, webImage, webPort } from "../names.ts";
 
-/** This project with plain Pulumi commands. */
-export function ours({ dir, env }: ProjectCopy): AppContender {
+/** This project with plain Pulumi commands. One balancer is the default. */
+export function ours({ dir, env }: ProjectCopy, balancerCount: 1 | 2): AppContender {
   const backend = join(dir, "..", "state-of-apps");
   const { init, up, destroy } = pulumi({ cwd: dir, project, stack, backend, env });
-  let maxConnections = 2000;
-  const ofStack = `${stackLabel}=${stack}`;
-  const deploy = async (count: number, version: Version) => {
+  const groups: Record<string, object> = {};
+  const balancer = { port: balancerPort, count: balancerCount, maxConnections: 2000 };
+  const apply = async () => {
+    const settings = configurationOf({ joiners: 0, groups, balancer });
     const isNew = (await mkdir(backend, { recursive: true })) !== undefined;
     if (isNew) await init();
-    const app = { image: webImage(version), port: webPort, check: "/", stopTimeout: 5 };
-    const settings = {
-      joiners: 0,
-      groups: { web: { count, app: { ...app, startTimeout: 15 } } },
-      balancer: { port: balancerPort, count: 2, maxConnections },
-    };
-    await writeFile(join(dir, `Pulumi.${stack}.yaml`), configurationOf(settings));
+    await writeFile(join(dir, `Pulumi.${stack}.yaml`), settings);
     await up();
   };
+  const containers = (group: string, role: string) => () =>
+    running(`${stackLabel}=${stack}`, `${groupLabel}=${group}`, `${roleLabel}=${role}`);
   return {
-    name: "ours",
-    deploy,
-    instances: () => running(ofStack, `${roleLabel}=app`),
-    balancer: () => only(ofStack, `${groupLabel}=balancer`, `${roleLabel}=joiner`),
-    renewBalancer: () => {
+    name: balancerCount === 1 ? "ours" : "ours, two balancers",
+    deploy: ({ app, count, version }) => {
+      const settings = { image: webImage(version), port: webPort, startTimeout: 15 };
+      groups[app] = { count, app: { ...settings, ...routeOf(app) } };
+      return apply();
+    },
+    instances: containers("web", appRole),
+    balancers: containers("balancer", "joiner"),
+    ...(balancerCount === 2 && { portProxies: containers("balancer", portProxyRole) }),
+    replaceBalancers: () => {
       // The balancer's memory limit is derived from maxConnections.
-      maxConnections += 100;
-      return deploy(3, "first");
+      balancer.maxConnections += 100;
+      return apply();
     },
     remove: async () => {
       await destroy();
       await rm(backend, { recursive: true });
+      await rm(join(dir, `Pulumi.${stack}.yaml`));
     },
   };
 }

@@ -1,66 +1,77 @@
-import { resolve } from "node:path";
 import { docker } from "../../../../lib/host/run.ts";
 import { runChild } from "../../support/child.ts";
 import { benchLabel } from "../../support/place.ts";
-import { type AppContender, running } from "../contender.ts";
-import { balancerPort, prefix, webImage, webPort } from "../place.ts";
+import {
+  type AppContender,
+  type Deployment,
+  existing,
+  running,
+  stopAndRemove,
+} from "../contender.ts";
+import { checkPath, prefix, webImage, webPort } from "../names.ts";
+import { balancerLabel, type PeerBalancer, startBalancer } from "../peerBalancer.ts";
 
-const config = resolve(import.meta.dirname, "../dns/haproxy.cfg");
-const service = `${prefix}-web`;
-const balancer = `${prefix}-balancer`;
 const label = `${benchLabel}=1`;
 
 /**
- * A service of a Swarm whose new tasks start before the old ones are stopped, with a HAProxy that finds them by the
- * engine's DNS server. Swarm's own balancer needs IP_VS in the kernel.
+ * Swarm services whose new tasks must be healthy before the old ones stop. Swarm's own balancer needs IP_VS in the
+ * kernel, so HAProxy is a plain container that discovers the tasks through Docker's DNS server.
  *
- * The engine becomes a Swarm of its own, unless it is in one, and leaves it again.
+ * The Docker engine forms its own Swarm, unless it is in one, and leaves it afterwards.
  */
-export function swarm(haproxyImage: string): AppContender {
-  const startBalancer = () =>
-    docker([
-      ...["run", "--detach", "--restart=always", `--name=${balancer}`, `--label=${label}`],
-      ...[`--network=${prefix}`, `--publish=127.0.0.1:${balancerPort}:8080`],
-      ...[`--volume=${config}:/etc/haproxy.cfg:ro`, "--entrypoint=haproxy", haproxyImage],
-      ...["-W", "-db", "-f", "/etc/haproxy.cfg"],
-    ]);
+export function swarm(haproxy: PeerBalancer): AppContender {
+  const startHaproxy = () =>
+    startBalancer(
+      `--volume=${haproxy.dnsConfigFile}:/etc/haproxy.cfg:ro`,
+      ...["--entrypoint=haproxy", haproxy.image, "-W", "-db", "-f", "/etc/haproxy.cfg"],
+    );
+  const services = new Set<string>();
   return {
     name: "Swarm",
-    deploy: async (count, version) => {
-      const image = webImage(version);
-      if ((await running(`com.docker.swarm.service.name=${service}`)).length > 0) {
-        const change = [`--image=${image}`, `--replicas=${count}`, "--no-resolve-image"];
-        // Its output says that the update was paused, the exit code does not.
-        const { output } = await runChild(["docker", "service", "update", ...change, service]);
-        if (output.includes("paused")) throw new Error(output);
-        return;
+    deploy: async (deployment) => {
+      const service = `${prefix}-${deployment.app}`;
+      if (services.has(service)) return updateService(service, deployment);
+      if (services.size === 0) {
+        await joinSwarm();
+        const options = ["--driver=overlay", "--attachable", `--label=${label}`];
+        await docker(["network", "create", ...options, prefix]);
+        await startHaproxy();
       }
-      await joinSwarm();
-      const attachable = ["--driver=overlay", "--attachable", `--label=${label}`];
-      await docker(["network", "create", ...attachable, prefix]);
-      const check = `wget -q -O /dev/null http://localhost:${webPort}`;
-      await runChild([
-        ...["docker", "service", "create", `--name=${service}`, `--replicas=${count}`],
-        ...[`--network=name=${prefix},alias=web`, "--endpoint-mode=dnsrr", "--no-resolve-image"],
-        ...["--update-order=start-first", `--health-cmd=${check}`, "--health-interval=1s"],
-        ...[`--container-label=${label}`, "--stop-grace-period=5s", image],
-      ]);
-      await startBalancer();
+      await createService(service, deployment);
+      services.add(service);
     },
-    instances: () => running(`com.docker.swarm.service.name=${service}`),
-    balancer: () => Promise.resolve(balancer),
-    renewBalancer: async () => {
-      await docker(["stop", balancer], 20_000);
-      await docker(["rm", balancer]);
-      await startBalancer();
+    instances: () => running(`com.docker.swarm.service.name=${prefix}-web`),
+    balancers: () => running(balancerLabel),
+    replaceBalancers: async () => {
+      await stopAndRemove(await existing(balancerLabel));
+      await startHaproxy();
     },
     remove: async () => {
-      await docker(["rm", "--force", balancer]);
-      const services = await docker(["service", "ls", "--quiet", `--filter=name=${service}`]);
-      if (services !== "") await docker(["service", "rm", service]);
+      await stopAndRemove(await existing(balancerLabel));
+      for (const service of services) await docker(["service", "rm", service]);
       await leaveSwarm();
     },
   };
+}
+
+async function createService(service: string, { app, count, version }: Deployment): Promise<void> {
+  const check = `wget -q -O /dev/null http://localhost:${webPort}${checkPath}`;
+  await runChild([
+    ...["docker", "service", "create", `--name=${service}`, `--replicas=${count}`],
+    ...[`--network=name=${prefix},alias=${app}`, "--endpoint-mode=dnsrr", "--no-resolve-image"],
+    ...[`--health-cmd=${check}`, "--health-interval=1s", `--container-label=${label}`],
+    // All tasks at once, as with the other contenders.
+    ...["--update-order=start-first", "--update-parallelism=0", "--update-failure-action=rollback"],
+    ...["--rollback-order=start-first", "--rollback-parallelism=0", "--restart-delay=0s"],
+    webImage(version),
+  ]);
+}
+
+async function updateService(service: string, { count, version }: Deployment): Promise<void> {
+  const change = [`--image=${webImage(version)}`, `--replicas=${count}`, "--no-resolve-image"];
+  const { output } = await runChild(["docker", "service", "update", ...change, service]);
+  // Older clients exit with 0 after a rollback.
+  if (output.includes("rollback")) throw new Error(`${service} was rolled back`);
 }
 
 /** Does nothing if the engine is in a Swarm already. */

@@ -1,9 +1,8 @@
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { Load } from "../../../bench/apps/load.ts";
 import { docker } from "../../../../lib/host/run.ts";
-import { servedDuring } from "../../support/load.ts";
+import { type Load, servedDuring } from "../../support/load.ts";
 import { containersWith } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 

@@ -1,8 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { balancedServers } from "../../../../lib/apps/servers.ts";
 import { docker, pause, run } from "../../../../lib/host/run.ts";
-import { Load, type Served } from "../../../bench/apps/load.ts";
-import { servedDuring } from "../../support/load.ts";
+import { Load, type Served, servedDuring } from "../../support/load.ts";
 import { addressesOf, containersWith, fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 import { EngineProcess, whyRestartUnavailable } from "../failures/engineProcess.ts";

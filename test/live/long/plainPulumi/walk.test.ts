@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import { Load } from "../../../bench/apps/load.ts";
 import { removeEmptyAttributes } from "../../../../cli/support/stack/stateFiles.ts";
 import { pause } from "../../../../lib/host/run.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { killTree } from "../../support/hosts/processes.ts";
+import { Load } from "../../support/load.ts";
 import { atOnce, containerUrn } from "../../support/plainPulumi.ts";
 import { remainsOf, type Result } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";

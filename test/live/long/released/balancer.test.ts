@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Load } from "../../../bench/apps/load.ts";
 import { docker } from "../../../../lib/host/run.ts";
+import { Load } from "../../support/load.ts";
 import { containersOf, fieldOf } from "../../support/project.ts";
 import { checkOutReleased, releasedWithApps, update } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
-import { Load } from "../../../bench/apps/load.ts";
 import { docker } from "../../../../lib/host/run.ts";
+import { Load } from "../../support/load.ts";
 import { balancerWith, Bed, type Server } from "./bed.ts";
 import { ask } from "../../support/ask.ts";
 import { fieldOf } from "../../support/project.ts";

@@ -1,12 +1,12 @@
 import { text } from "node:stream/consumers";
 import { beforeAll, expect, test } from "vitest";
-import { Load } from "../../../bench/apps/load.ts";
 import { probeApp } from "../../../../lib/apps/instances.ts";
 import { balancedServers } from "../../../../lib/apps/servers.ts";
 import type { BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
 import { connectFrom } from "../../../../lib/docker/tunnel.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { ask } from "../../support/ask.ts";
+import { Load } from "../../support/load.ts";
 import { balancerWith, Bed } from "./bed.ts";
 
 // Instances that the cluster runs, which are listed in HAProxy's configuration.

@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { renderApps } from "../../../bench/apps/report.ts";
 import { formatSeconds, median, ratio } from "../../../bench/report/figures.ts";
 import { renderMarkdown } from "../../../bench/report/markdown.ts";
 import { renderSvg, steps } from "../../../bench/report/svg.ts";
@@ -8,12 +7,10 @@ import type { Results } from "../../../bench/support/result.ts";
 
 const read = (name: string) => readFileSync(`test/bench/results/${name}`, "utf8");
 const results = JSON.parse(read("results.json")) as Results;
-const apps = JSON.parse(read("apps.json")) as Parameters<typeof renderApps>[0];
 
 test("the published reports match the published figures", () => {
   expect(renderMarkdown(results)).toBe(read("results.md"));
   expect(renderSvg(results)).toBe(read("up.svg"));
-  expect(renderApps(apps)).toBe(read("apps.md"));
 });
 
 describe("a report also has", () => {
@@ -43,20 +40,6 @@ describe("a report also has", () => {
     const none = { ...results, measurements: [] };
     expect(renderMarkdown(none)).toContain("| – | not measured |");
     expect(renderSvg(none)).not.toContain("NaN");
-  });
-
-  test("what went wrong with an app, and a dash for what was not measured", () => {
-    const [measurement] = apps.measurements;
-    const outcome = { ...measurement!.outcomes[0]!, error: "It came back late\nat a place" };
-    const text = renderApps({
-      ...apps,
-      measurements: [{ contender: "Compose", outcomes: [outcome], error: "no space left" }],
-    });
-    expect(text).toMatch(/^\| another version of 1 instance \| 0 of \d+ \(see below\) \|$/m);
-    expect(text).toContain("| an instance is killed | – |");
-    expect(text).toContain("| median of the rounds | – |");
-    expect(text).toContain("- Compose, another version of 1 instance: It came back late\n");
-    expect(text).toContain("- Compose was not measured to the end: no space left\n");
   });
 });
 

@@ -13,6 +13,5 @@ ENTRYPOINT ["/usr/local/bin/web"]
 FROM ${HAPROXY_IMAGE} AS balancer
 USER root
 COPY --from=serf /usr/local/libexec/serf /usr/local/bin/serf
-COPY haproxy.cfg /etc/haproxy.cfg
 COPY balancer update /usr/local/bin/
 ENTRYPOINT ["/usr/local/bin/balancer"]

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { Agent, createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Load } from "../../../bench/apps/load.ts";
+import { Load } from "../../../live/support/load.ts";
 
 test("a request fails on an incomplete response, but not when the server closes a keep-alive connection", async () => {
   let status = 200;
