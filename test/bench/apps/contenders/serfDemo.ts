@@ -77,9 +77,11 @@ async function startInstance(name: string, app: AppName, version: Version): Prom
 }
 
 async function appearInConfig(names: readonly string[]): Promise<boolean> {
-  for (const deadline = Date.now() + joinTimeout; Date.now() < deadline; await pause(200)) {
+  const deadline = Date.now() + joinTimeout;
+  while (Date.now() < deadline) {
     const config = await docker(["exec", `${prefix}-balancer`, "cat", "/tmp/haproxy.cfg"]);
     if (names.every((name) => config.includes(`server ${name} `))) return true;
+    await pause(200);
   }
   return false;
 }
