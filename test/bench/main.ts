@@ -102,7 +102,8 @@ async function findContenders(copy: ProjectCopy) {
   const contenders: Contender[] = [
     ...(composeFolder ? [compose(join(composeFolder, composePeer.program), copy)] : []),
     ...(provider && hasTerraform ? [terraform(provider, copy)] : []),
-    plainPulumi(copy),
+    plainPulumi(copy, "plain Pulumi"),
+    plainPulumi(copy, "patched Pulumi"),
     ours(copy),
   ];
   const missing: Results["missing"] = {

@@ -10,22 +10,25 @@ import type { ProjectCopy } from "../support/projectCopy.ts";
 import { pulumi } from "../support/pulumi.ts";
 import type { PlainCluster } from "./plain/index.ts";
 
-const projectFile = `name: plain
-runtime:
-  name: nodejs
-  options:
-    typescript: false
-main: index.ts
-`;
-
-/** The baseline for this project's overhead over Pulumi: a program that declares only the same containers. */
-export function plainPulumi({ dir, root, env }: ProjectCopy): Contender {
+/**
+ * The baseline for this project's overhead over Pulumi: a program that declares only the same containers. The patched
+ * one starts as ours does, with the SDK patches and the compile cache.
+ */
+export function plainPulumi(
+  { dir, root, env }: ProjectCopy,
+  name: "plain Pulumi" | "patched Pulumi",
+): Contender {
+  const preload = name === "patched Pulumi" && {
+    nodeargs: `--import=${join(dir, "lib/host/preload.mjs")}`,
+  };
+  const runtime = { name: "nodejs", options: { typescript: false, ...preload } };
+  const projectFile = JSON.stringify({ name: "plain", runtime, main: "index.ts" });
   const folder = join(dir, "..", "plain");
   const cwd = join(folder, "program");
   const backend = join(folder, "state");
   const steps = pulumi({ cwd, project: "plain", stack: "plain", backend, env });
   return {
-    name: "plain Pulumi",
+    name,
     prepare: async (cluster) => {
       await rm(folder, { recursive: true, force: true });
       await mkdir(backend, { recursive: true });

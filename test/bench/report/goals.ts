@@ -21,23 +21,26 @@ function relativeTo(contender: ContenderName, metric: Metric, joiners = 100): Go
     );
 }
 
-/** The fraction of a plain Pulumi program's time that `up` may take, by the number of joiners. */
-const shares = [
-  [3, 1],
-  [20, 0.95],
-  [100, 0.95],
-] as const;
-
 /**
- * Operations dominated by Pulumi's own overhead are compared with a plain Pulumi program, and `destroy` with Terraform,
- * which also declares one resource per container.
+ * Operations dominated by Pulumi's own overhead are compared with a plain Pulumi program, and a large `destroy` with
+ * Terraform, which also declares one resource per container.
  */
 export const goals: readonly Goal[] = [
-  ...shares.map(([joiners, atMost]) => ({
+  ...[3, 20, 100].map((joiners) => ({
     what: `\`up\`, N = ${joiners}, relative to a plain Pulumi program`,
-    atMost,
+    atMost: 0.9,
     figure: relativeTo("plain Pulumi", "up", joiners),
   })),
+  {
+    what: "last container's start to all alive, N = 100, relative to a plain Pulumi program",
+    atMost: 1,
+    figure: relativeTo("plain Pulumi", "gap"),
+  },
+  {
+    what: "`destroy`, N = 3, relative to a plain Pulumi program",
+    atMost: 1,
+    figure: relativeTo("plain Pulumi", "destroy", 3),
+  },
   {
     what: "preview that changes nothing, N = 100, relative to a plain Pulumi program",
     atMost: 1,

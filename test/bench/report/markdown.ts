@@ -71,7 +71,10 @@ export function machinePart({ machine, versions }: Setting): string[] {
 function sizePart(results: Results, joiners: number): string[] {
   const heading = [`N = ${joiners}`, ...Object.values(columns), "up / limit", "state"];
   const limit = medianOf(results, "limit", joiners, "up");
-  const rows = contenderNames.map((name) => [
+  const measured = contenderNames.filter((name) =>
+    results.measurements.some(({ contender }) => contender === name),
+  );
+  const rows = measured.map((name) => [
     name,
     ...(Object.keys(columns) as Metric[]).map((metric) => cell(results, name, joiners, metric)),
     formatRatio(ratio(medianOf(results, name, joiners, "up"), limit)),

@@ -11,6 +11,7 @@ const colors: Readonly<Record<ContenderName, string>> = {
   compose: "#2f8fd8",
   terraform: "#8b6cd9",
   "plain Pulumi": "#b5651d",
+  "patched Pulumi": "#2e9e6b",
   ours: "#d9483b",
 };
 

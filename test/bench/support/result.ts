@@ -3,7 +3,14 @@ import type { Profile } from "../../../lib/serf/config.ts";
 /** What a run of the bench records. The file results.json is a {@link Results}. */
 
 /** The contenders, in the order of the reports. */
-export const contenderNames = ["limit", "compose", "terraform", "plain Pulumi", "ours"] as const;
+export const contenderNames = [
+  "limit",
+  "compose",
+  "terraform",
+  "plain Pulumi",
+  "patched Pulumi",
+  "ours",
+] as const;
 
 export type ContenderName = (typeof contenderNames)[number];
 

@@ -23,7 +23,7 @@ describe("options", () => {
       rounds: 1,
       parallelism: 4,
     });
-    expect(parseOptions([]).contenders).toHaveLength(5);
+    expect(parseOptions([]).contenders).toHaveLength(6);
     expect(parseOptions(["--contender=limit", "--contender", "ours"]).contenders).toEqual([
       "limit",
       "ours",
