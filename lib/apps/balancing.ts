@@ -53,9 +53,10 @@ async function toBalancedInstance(
   { id, member, container, engine }: InstanceContainer,
   { stopFirst, sharedVolumes }: AppRelease,
 ): Promise<BalancedInstance> {
-  const { address, volumes } = await onEngine(engine, () =>
+  const { address, volumes, stopTimeout } = await onEngine(engine, () =>
     instanceState(container, sharedVolumes),
   );
   const isExclusive = volumes.length > 0 || stopFirst;
-  return { id, host: isExclusive ? `${member}.internal` : dnsName(container), address };
+  const host = isExclusive ? `${member}.internal` : dnsName(container);
+  return { id, host, address, stopTimeout };
 }

@@ -1,5 +1,5 @@
 /**
- * An `up` is one release: the balancers switch all apps to their new containers at the same moment, or the release is
+ * An `up` is one release: the balancers switch all apps to their new containers together, or the release is
  * rolled back.
  *
  * Pulumi creates the new containers beside the old ones without starting them, and deletes the old ones at the end of
@@ -68,7 +68,7 @@ export interface Site {
   findUnhealthy(containers: readonly string[]): Promise<readonly string[]>;
   /** Routes a group's name to these containers, or to the standby containers while none of these is running. */
   route(group: string, containers: readonly string[], standby: readonly string[]): Promise<void>;
-  /** Switches the balancers to the declared instances, for all apps at the same moment. */
+  /** Switches the balancers to the declared instances, for all apps together. */
   switchOver(): Promise<void>;
   /** Waits until a container has finished its requests, up to its app's stop timeout. */
   drain(container: string): Promise<void>;

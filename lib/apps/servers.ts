@@ -92,7 +92,7 @@ export function parseServers(response: string): BalancedServer[] {
     return {
       backend: column("pxname"),
       member: /^(.*)_/.exec(name)?.[1] ?? name.split(":")[0]!,
-      address,
+      address: address === nowhere ? "" : address,
       port: Number(port ?? 0),
       status,
       check: status === "up" || status === "drain" ? "" : reasonOf(column),
@@ -190,9 +190,14 @@ function statusOf(text: string): string {
   return { no: "up", maint: text.includes("resolution") ? "down" : "drain" }[word] ?? word;
 }
 
+/** The address of an instance that the DNS does not know; see `components/apps/images/balancer/locator.go`. */
+const nowhere = "255.255.255.255";
+
 function reasonOf(column: Row): string {
   const lastCheck = column("last_chk");
-  if (column("status").includes("resolution")) return "its container does not run";
+  if (column("status").includes("resolution") || column("addr").startsWith(`${nowhere}:`)) {
+    return "its container does not run";
+  }
   if (column("check_status") === "L7STS")
     return `answered ${column("check_code")} ${lastCheck}`.trim();
   return lastCheck === "" ? column("check_desc") : `${column("check_desc")}: ${lastCheck}`;

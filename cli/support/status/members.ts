@@ -50,9 +50,12 @@ export function membersOf(observed: ObservedMembers, reachability: Reachability)
     const instance = containers
       .filter(({ labels }) => labels[roleLabel] === appRole && labels[memberLabel] === name)
       .toSorted((a, b) => Number(b.isRunning) - Number(a.isRunning))[0];
+    // The server of an earlier release comes first, and stays until its last connection has ended.
     const server =
       appTag in tags
-        ? servers.find((candidate) => candidate.backend === group && isServerOf(candidate, name))
+        ? servers.findLast(
+            (candidate) => candidate.backend === group && isServerOf(candidate, name),
+          )
         : undefined;
     const app = {
       image: instance?.labels[appLabel],

@@ -35,7 +35,7 @@ export function hasDynamicServers({ hosts = [], guests = [] }: BalancedApp): boo
 /**
  * The `server` lines of an app's instances. HAProxy treats new servers as up until their checks fail, and keeps the
  * state of existing servers across a reload. It matches servers by name, so a name is unique to a container and port.
- * Names with an underscore belong to the balancer's Go program.
+ * Names with an underscore belong to the balancer's Go program, whose `instances.go` parses these lines.
  */
 function serverLines(app: BalancedApp): Lines {
   const { port, instances = [] } = app;

@@ -84,7 +84,18 @@ export function balancerConfig(
     networks: [subnet.cidr, ...guestRanges],
     apps: Object.fromEntries(followed) as object,
     ...(authority && { authority: { ...authority, hosts: certifiedHosts(apps) } }),
+    // A single balancer stops quickly instead, since the site is down until its successor runs.
+    ...((balancer.count ?? 1) > 1 && { stopTimeout: stopTimeoutOf(apps) }),
   });
+}
+
+/** The most seconds that one of several balancers waits for its requests when it stops. */
+export const maxStopTimeout = 300;
+
+function stopTimeoutOf(apps: readonly BalancedApp[]): number {
+  const instances = apps.flatMap(({ isInternal, instances = [] }) => (isInternal ? [] : instances));
+  const longest = Math.max(0, ...instances.map(({ stopTimeout = 0 }) => stopTimeout));
+  return Math.min(longest, maxStopTimeout);
 }
 
 /**

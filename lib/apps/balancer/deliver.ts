@@ -42,7 +42,7 @@ const reloadTimeout = 30_000;
 const unlimited = 1_000_000;
 
 /**
- * Writes the files and reloads the balancers, without closing any connection that has a request.
+ * Writes the files and makes the balancers use them, without closing any connection that has a request.
  *
  * @throws EngineError with HAProxy's reason for rejecting the files. The previous configuration stays active, even
  * after a container restart.
@@ -88,11 +88,13 @@ async function write(
 }
 
 /**
- * Reloads HAProxy with the current files. The old process closes all idle connections, including one that was just
- * opened and whose first request is in flight, so new connections are briefly held back. Clients reopen keep-alive
- * connections themselves. This is a single script, so that an interrupted `up` cannot leave connections waiting.
+ * Applies the current files. If only the instances differ, HAProxy switches to them at runtime. Otherwise it reloads.
+ * The old process then closes all idle connections, including one that was just opened and whose first request is in
+ * flight, so new connections are briefly held back. Clients reopen keep-alive connections themselves. This is a single
+ * script, so that an interrupted `up` cannot leave connections waiting.
  */
 const reloadScript = `
+test -n "$BALANCER_CAN_SWITCH" && balancer switch 2> /dev/null && exit
 hold() {
   command="set maxconn frontend http_in $1; set maxconn frontend https_in $1"
   timeout 5 nc 127.0.0.1 ${statusPort} -e sh -c 'echo "$0"; exec cat > /dev/null' "$command" 2> /dev/null

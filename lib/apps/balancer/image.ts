@@ -15,11 +15,12 @@ export const balancerContext = ownPath("components/apps/images/balancer");
 
 /**
  * The versions of the program in that folder. The first has no number in the state. Since the second it adds only the
- * servers that the configuration allows, and since the third it keeps certificates when their authority changes.
+ * servers that the configuration allows, since the third it keeps certificates when their authority changes, and since
+ * the fourth it switches instances without a reload and waits for slow requests when it stops.
  */
-export const programVersions = { first: 1, servers: 2, certificates: 3 } as const;
+export const programVersions = { first: 1, servers: 2, certificates: 3, switching: 4 } as const;
 
-const program = programVersions.certificates;
+const program = programVersions.switching;
 
 /** The name with the tag, which is known before the build, and what it is built from. */
 export interface BalancerBuild {

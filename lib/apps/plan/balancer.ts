@@ -24,9 +24,15 @@ import { type Balancer, balancerLimits } from "../../settings/apps/balancer.ts";
 import { appNetworks, balancedApps, balancerGroup } from "../../settings/apps/groups.ts";
 import type { Settings } from "../../settings/types.ts";
 import { hasDynamicServers } from "../balancer/backends.ts";
-import { balancerConfig, balancerConfigFile, certificateFolder } from "../balancer/config.ts";
+import {
+  balancerConfig,
+  balancerConfigFile,
+  certificateFolder,
+  maxStopTimeout,
+} from "../balancer/config.ts";
 import { whyNotReady } from "../balancer/deliver.ts";
 import {
+  type BalancerBuild,
   balancerBuild,
   balancerContext,
   programVersions,
@@ -55,9 +61,11 @@ export function planBalancer(input: BalancerPlanInput): BalancerPlan | undefined
   const { settings, names, recorded } = input;
   const { balancer, groups } = settings;
   if (balancer === undefined) return undefined;
-  const image = planImage(input, balancer);
+  const { image, program = programVersions.first } = planImage(input, balancer);
   const apps = keepTcpPorts(balancedApps(groups), recordedPorts(recorded.resources));
   const running = groups.filter(({ count }) => count > 0);
+  // An older program does not wait for requests, and its container would be replaced for nothing.
+  const waitsForRequests = balancer.count !== undefined && program >= programVersions.switching;
   const member = (index: number): MemberExtension => {
     const ports = balancerPorts(balancer, apps, index);
     return {
@@ -66,6 +74,7 @@ export function planBalancer(input: BalancerPlanInput): BalancerPlan | undefined
         otherNetworks: appNetworks(running, names.network),
         ...(balancer.tls?.authority && { ownMounts: [certificateMount(names.prefix)] }),
         ports,
+        ...(waitsForRequests && { extraStopTime: maxStopTimeout }),
       },
       // A single balancer takes its ports back from the port proxies of several.
       displaces: ports.map(({ port }) =>
@@ -78,7 +87,10 @@ export function planBalancer(input: BalancerPlanInput): BalancerPlan | undefined
   return { settings: balancer, apps, image, group: { image: image.ref, member, ...service } };
 }
 
-function planImage(input: BalancerPlanInput, balancer: Balancer): DerivedImage {
+function planImage(
+  input: BalancerPlanInput,
+  balancer: Balancer,
+): Pick<BalancerBuild, "program"> & { readonly image: DerivedImage } {
   const { settings, names, fallbacks, recorded, haproxyFallback } = input;
   const source = {
     prefix: names.prefix,
@@ -88,7 +100,7 @@ function planImage(input: BalancerPlanInput, balancer: Balancer): DerivedImage {
   };
   const previous = recordedBalancerImage(recorded.resources);
   const { ref, buildArgs, program } = balancerBuild(source, previous, neededProgram(settings));
-  return {
+  const image = {
     id: "balancer-image",
     type: balancerImageType,
     ref,
@@ -96,6 +108,7 @@ function planImage(input: BalancerPlanInput, balancer: Balancer): DerivedImage {
     buildArgs,
     outputs: { standIn: haproxyFallback, program },
   };
+  return { image, program };
 }
 
 function planService({ groups, guests, subnet }: Settings, balancer: Balancer): ServiceExtension {

@@ -78,6 +78,8 @@ export interface AgentContainer extends AgentStart {
   readonly otherNetworks?: readonly string[];
   readonly ports?: readonly PublishedPort[];
   readonly ownMounts?: readonly AgentMount[];
+  /** Seconds that the container may need to stop, in addition to the agent's own. Default: 0. */
+  readonly extraStopTime?: number;
 }
 
 export interface PublishedPort {
@@ -123,7 +125,7 @@ export interface ContainerDescription {
 /** Used by the resource, the spec label, the image check and drift detection. */
 export function describeContainer(container: AgentContainer): ContainerDescription {
   const { name, image, network, address, volumes, limits, publish, rpcPort } = container;
-  const { ports = [], otherNetworks = [], ownMounts = [] } = container;
+  const { ports = [], otherNetworks = [], ownMounts = [], extraStopTime = 0 } = container;
   const protocols = publish === undefined ? [] : (["tcp", "udp"] as const);
   return {
     image,
@@ -158,7 +160,7 @@ export function describeContainer(container: AgentContainer): ContainerDescripti
      * Source: https://github.com/moby/moby/blob/master/daemon/kill.go
      */
     restartPolicy: "always",
-    stopGrace,
+    stopGrace: stopGrace + extraStopTime,
     // If omitted, the provider reads back the network's name and replaces the container.
     networkMode: network === hostNetwork ? hostNetwork : "bridge",
     network: network === hostNetwork ? { name: network } : { name: network, address },

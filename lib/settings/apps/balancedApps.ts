@@ -44,4 +44,6 @@ export interface BalancedInstance {
   readonly host: string;
   /** The address at which the instance last responded. */
   readonly address: string;
+  /** Seconds that its requests may take when it is stopped. Default: 0. */
+  readonly stopTimeout?: number;
 }

@@ -33,6 +33,8 @@ RUN echo 'serf:x:7946:' >> /etc/group \
     && chown serf:serf /var/lib/serf /var/lib/certificates /run/serf \
     && chmod 700 /var/lib/certificates \
     && chmod 1777 /tmp
+# Tells lib/apps/balancer/deliver.ts that the program has the command `switch`. Older ones would take it for a file name.
+ENV BALANCER_CAN_SWITCH=1
 USER serf
 WORKDIR /
 # Stated: see docker/Dockerfile. HAProxy's own image has another one.

@@ -37,7 +37,7 @@ func (b *balancing) start(all *processes) error {
 		return err
 	}
 	follower := newFollower(read)
-	haproxy, err := startHAProxy(all, read, follower.first())
+	haproxy, err := startHAProxy(all, read, follower.first(), follower.instances.locator)
 	b.hasFailed = err != nil
 	if err != nil {
 		return err
@@ -65,6 +65,14 @@ func (b *balancing) reload(all *processes) {
 		return
 	}
 	go func() { tellReload(awaitWorkerAfter("")) }()
+}
+
+func (b *balancing) switchInstances() {
+	if b.follower == nil {
+		tellSwitch(errors.New("HAProxy is not started"))
+		return
+	}
+	notify(b.follower.switches)
 }
 
 func (b *balancing) stop(limit time.Duration) {

@@ -9,15 +9,17 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
-// The commands for `docker exec`. They print the servers that they are about, as JSON; `reload` prints nothing.
+// The commands for `docker exec`. They print the servers that they are about, as JSON; `reload` and `switch` print nothing.
 var commands = map[string]func([]string) error{
 	"servers": printed(listServers),
 	"await":   printed(awaitServers),
 	"drain":   printed(drainServers),
-	"reload":  reloadConfig,
+	"reload":  signalled(syscall.SIGUSR2),
+	"switch":  signalled(syscall.SIGHUP),
 }
 
 func printed(command func([]string) ([]report, error)) func([]string) error {

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"reflect"
 	"regexp"
 	"runtime"
 	"slices"
@@ -32,14 +33,19 @@ func writableFolder() string {
 
 // The configuration as the deployment writes it. What members say of themselves counts only as far as it allows that.
 type config struct {
-	// The text of haproxy.cfg, without the servers that this program adds.
-	Text string `json:"config"`
-	// Where these servers may be.
+	// The text of haproxy.cfg, without the instances and the servers that this program adds.
+	Text      string     `json:"config"`
+	Instances []instance `json:"-"`
+	// The content of the user's own certificate, which HAProxy reads when it reloads.
+	Certificate []byte `json:"-"`
+	// Where the added servers may be.
 	Networks []netip.Prefix `json:"networks"`
 	// The apps that have such servers, by the names of their backends.
 	Apps map[string]app `json:"apps"`
 	// Who issues certificates for their host names.
 	Authority authority `json:"authority"`
+	// Seconds that requests may take when the container stops. Only set if another balancer takes the new ones.
+	StopTimeout int `json:"stopTimeout"`
 	// The options of the servers of all apps, as deployments wrote them that named neither networks nor guests.
 	Former map[string]string `json:"backends"`
 }
@@ -62,12 +68,15 @@ func readConfig() (config, error) {
 	if err != nil {
 		return read, fmt.Errorf("%s: %w", configPath, err)
 	}
+	// If the configuration needs a certificate that cannot be read, HAProxy says so.
+	read.Certificate, _ = os.ReadFile(ownCertificate)
 	return read, nil
 }
 
 func parseConfig(content []byte) (config, error) {
 	var read config
 	err := json.Unmarshal(content, &read)
+	read.Text, read.Instances = splitInstances(read.Text)
 	if read.Apps == nil {
 		read.Apps, read.Networks = map[string]app{}, networks()
 		for backend, options := range read.Former {
@@ -75,6 +84,16 @@ func parseConfig(content []byte) (config, error) {
 		}
 	}
 	return read, err
+}
+
+// Custom lines that do not work with a switch at runtime: before HAProxy 3.0 an added server gets no cookie, and
+// `on-marked-down` cuts the requests of a removed one.
+var needsReload = regexp.MustCompile(`(?m)^ +(cookie|default-server .*on-marked-down) `)
+
+// canSwitchTo returns whether another configuration can take effect without a reload, because only its instances differ.
+func (c config) canSwitchTo(next config) bool {
+	c.Instances, c.StopTimeout = next.Instances, next.StopTimeout
+	return reflect.DeepEqual(c, next) && !needsReload.MatchString(c.Text)
 }
 
 // networks returns those to which this container is connected.
@@ -107,8 +126,8 @@ func (a app) lets(member string) bool {
 }
 
 // render returns the whole of haproxy.cfg.
-func (c config) render(servers []server) (string, error) {
-	text := c.Text
+func (c config) render(servers []server, addressOf func(instance) netip.Addr) (string, error) {
+	text := joinInstances(c.Text, c.Instances, addressOf)
 	for backend, app := range c.Apps {
 		section := regexp.MustCompile(`(?m)^backend ` + regexp.QuoteMeta(backend) + `[ \t]*$`)
 		at := section.FindStringIndex(text)

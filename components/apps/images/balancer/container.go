@@ -23,6 +23,13 @@ const (
 	retryPause = 10 * time.Second
 )
 
+// stopLimit returns how long requests may take once the agent has left.
+func stopLimit() time.Duration {
+	// Without a configuration there are no requests.
+	read, _ := readConfig()
+	return max(stopTime, time.Duration(read.StopTimeout)*time.Second)
+}
+
 // runTask runs a container that is a task of a Swarm.
 func runTask(arguments []string) int {
 	// As docker/task has it for the agent.
@@ -33,10 +40,10 @@ func runTask(arguments []string) int {
 // runContainer runs the agent and HAProxy until one of them ends, and returns the container's exit code.
 //
 // The signals are those of docker/agent: SIGTERM ends both, SIGUSR1 lets the agent leave while HAProxy goes on, and
-// SIGUSR2 reloads both.
+// SIGUSR2 reloads both. SIGHUP is for `balancer switch`.
 func runContainer(agentPath string, arguments []string) int {
 	signals := make(chan os.Signal, 8)
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGUSR1, syscall.SIGUSR2)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGHUP)
 	log.SetPrefix("balancer: ")
 	log.SetFlags(log.LstdFlags | log.Lmsgprefix)
 	all := watchProcesses()
@@ -62,12 +69,14 @@ func runContainer(agentPath string, arguments []string) int {
 			case syscall.SIGUSR2:
 				agent.signal(syscall.SIGUSR2)
 				balancing.reload(all)
+			case syscall.SIGHUP:
+				balancing.switchInstances()
 			default:
 				closeDoor()
 				// HAProxy goes on until the agent has left, which takes seconds.
 				agent.signal(syscall.SIGTERM)
 				code := <-agent.ended
-				balancing.stop(stopTime)
+				balancing.stop(stopLimit())
 				return code
 			}
 		case code := <-agent.ended:

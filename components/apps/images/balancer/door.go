@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"time"
 )
@@ -51,14 +50,10 @@ func closeDoor() {
 	_ = os.Remove(inOwnFolder(doorName))
 }
 
-// The bit of HAProxy's srv_admin_state for a server whose name the DNS does not know yet.
-const unresolved = 0x20
-
 // hasAllServers returns whether the current worker could send requests to each of its servers.
 func hasAllServers() bool {
 	rows, err := current.table("show servers state", ' ')
 	return err == nil && !slices.ContainsFunc(rows, func(row map[string]string) bool {
-		admin, err := strconv.Atoi(row["srv_admin_state"])
-		return err != nil || admin&(maintenanceFlags|unresolved) != 0 || row["srv_op_state"] == stopped
+		return isInMaintenance(row) || row["srv_addr"] == nowhere.String() || row["srv_op_state"] == stopped
 	})
 }

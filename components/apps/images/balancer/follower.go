@@ -26,16 +26,19 @@ const (
 	failuresToLog = 4
 )
 
-// A follower keeps HAProxy's servers like the apps of the members.
+// A follower keeps HAProxy's servers in line with the instances, and with the apps of the members.
 type follower struct {
-	config  config
-	haproxy *haproxy
-	cluster cluster
-	names   *names
+	config    config
+	haproxy   *haproxy
+	cluster   cluster
+	names     *names
+	instances instanceSet
 	// Receives a value when a comparison is worth while at once.
 	changed chan struct{}
 	// Receives a value when the configuration has to be read again.
-	reloads  chan struct{}
+	reloads chan struct{}
+	// Receives a value when only its instances have to be.
+	switches chan struct{}
 	issuance *issuance
 	// The last answer of the agent, which stands while the agent does not answer.
 	members []client.Member
@@ -49,17 +52,21 @@ type follower struct {
 func newFollower(read config) *follower {
 	changed := make(chan struct{}, 1)
 	return &follower{
-		config:  read,
-		cluster: cluster{changed: changed},
-		names:   newNames(changed),
-		changed: changed,
-		reloads: make(chan struct{}, 1),
-		drained: map[server]time.Time{},
+		config:    read,
+		cluster:   cluster{changed: changed},
+		names:     newNames(changed),
+		instances: instanceSet{locator: newLocator(changed)},
+		changed:   changed,
+		reloads:   make(chan struct{}, 1),
+		switches:  make(chan struct{}, 1),
+		drained:   map[server]time.Time{},
 	}
 }
 
 // first returns the servers that are known before HAProxy runs, and the agent has joined.
 func (f *follower) first() []server {
+	f.instances.reset(f.config.Instances)
+	f.instances.locate(f.config.Instances)
 	places := placesOf(f.config, nil)
 	f.names.await(hostsOf(places), firstAnswers)
 	return slices.SortedFunc(maps.Keys(expectedServers(places, f.addresses, nil)), compareServers)
@@ -82,7 +89,7 @@ func (f *follower) run() {
 		}
 		select {
 		case <-f.changed:
-		case <-time.After(max(shortestPause, time.Duration(len(hostsOf(f.places())))*pauseForName)):
+		case <-time.After(max(shortestPause, time.Duration(len(hostsOf(f.places()))+len(f.config.Instances))*pauseForName)):
 		case <-certificates:
 			f.issuance = f.issuance.retryIfDue()
 			f.issuance.follow()
@@ -92,6 +99,8 @@ func (f *follower) run() {
 				err = fmt.Errorf("HAProxy goes on with its former configuration: %w", err)
 			}
 			tellReload(err)
+		case <-f.switches:
+			tellSwitch(f.switchInstances())
 		}
 	}
 }
@@ -134,13 +143,14 @@ func (f *follower) follow() error {
 	}
 	places := f.places()
 	f.names.refresh(hostsOf(places))
+	f.instances.refresh(f.config.Instances)
 	states, stateErr := current.states()
 	if stateErr != nil {
 		return fmt.Errorf("HAProxy does not say which servers it has: %w", stateErr)
 	}
 	f.noteDrains(states)
 	expected := expectedServers(places, f.addresses, states)
-	failures := []error{err, releaseHung(states)}
+	failures := []error{err, releaseHung(states), f.instances.follow(f.config.Instances)}
 	for one, step := range stepsTo(expected, states, f.drainedFor) {
 		if err := f.take(step, one); err != nil {
 			failures = append(failures, fmt.Errorf("%s: %w", one, err))
@@ -213,7 +223,7 @@ func hostsOf(places []place) []string {
 
 // reload lets HAProxy go on with the configuration as it is now, and with the servers that it has.
 func (f *follower) reload() error {
-	read, err := readConfig()
+	read, err := f.readNext()
 	if err != nil {
 		return err
 	}
@@ -221,6 +231,33 @@ func (f *follower) reload() error {
 		return err
 	}
 	f.config = read
+	f.instances.reset(read.Instances)
 	f.issuance = f.issuance.become(read.Authority)
 	return nil
+}
+
+// switchInstances is reload for a configuration that differs only in its instances. HAProxy keeps its worker.
+func (f *follower) switchInstances() error {
+	read, err := f.readNext()
+	if err != nil {
+		return err
+	}
+	if !f.config.canSwitchTo(read) {
+		return errors.New("its settings have changed, or its custom lines require it")
+	}
+	if err := f.instances.switchTo(read.Instances); err != nil {
+		return err
+	}
+	f.config = read
+	return nil
+}
+
+// readNext reads the configuration, and finds its instances. The current ones stay known, since HAProxy may refuse it.
+func (f *follower) readNext() (config, error) {
+	read, err := readConfig()
+	if err == nil {
+		f.instances.trust(read.Instances)
+		f.instances.locate(slices.Concat(f.config.Instances, read.Instances))
+	}
+	return read, err
 }

@@ -25,18 +25,19 @@ const noState = "1\n"
 // HAProxy's master process. It runs the workers, and starts a new one when it reloads.
 type haproxy struct {
 	process
-	all *processes
+	all     *processes
+	locator *locator
 }
 
-func startHAProxy(all *processes, from config, servers []server) (*haproxy, error) {
-	if err := writeFiles(from, servers, noState); err != nil {
+func startHAProxy(all *processes, from config, servers []server, locator *locator) (*haproxy, error) {
+	if err := writeFiles(from, servers, locator, noState); err != nil {
 		return nil, err
 	}
 	if err := checkFiles(all); err != nil {
 		return nil, err
 	}
 	started, err := runHAProxy(all, "-W", "-S", masterSocket, "-f", haproxyFile)
-	return &haproxy{started, all}, err
+	return &haproxy{started, all, locator}, err
 }
 
 // reload replaces the worker by one with another configuration, and the servers in the state in which they are. The old
@@ -56,7 +57,7 @@ func (h *haproxy) reload(next config) error {
 			servers = append(servers, one.server)
 		}
 	}
-	if err := writeFiles(next, servers, state+"\n"); err != nil {
+	if err := writeFiles(next, servers, h.locator, state+"\n"); err != nil {
 		return err
 	}
 	if err := checkFiles(h.all); err != nil {
@@ -137,8 +138,8 @@ func checkFiles(all *processes) error {
 	return errors.New(strings.TrimSpace(string(text)))
 }
 
-func writeFiles(from config, servers []server, state string) error {
-	text, err := from.render(servers)
+func writeFiles(from config, servers []server, locator *locator, state string) error {
+	text, err := from.render(servers, locator.addressOf)
 	if err != nil {
 		return err
 	}

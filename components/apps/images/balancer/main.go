@@ -13,7 +13,8 @@ const usage = `Usage:
   balancer servers                                     lists the servers
   balancer await [--timeout 60s] BACKEND ADDRESS...    returns when these servers are up
   balancer drain [--timeout 30s] ADDRESS...            sends no new requests to these, returns when none is left
-  balancer reload                                      lets agent and HAProxy read their configurations again`
+  balancer reload                                      lets agent and HAProxy read their configurations again
+  balancer switch                                      takes the configuration's instances, and fails if that needs a reload`
 
 func main() {
 	if len(os.Args) < 2 {

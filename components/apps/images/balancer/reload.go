@@ -12,12 +12,16 @@ import (
 // Where the container's first process says how a reload went. It is empty if nothing was wrong.
 var reloadFile = runFolder + "/reload"
 
-// reloadConfig is SIGUSR2 with an answer.
-func reloadConfig([]string) error {
+// signalled returns a command that signals the container's first process, and waits for its answer.
+func signalled(signal syscall.Signal) func([]string) error {
+	return func([]string) error { return request(signal) }
+}
+
+func request(signal syscall.Signal) error {
 	if err := os.Remove(reloadFile); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	if err := syscall.Kill(1, syscall.SIGUSR2); err != nil {
+	if err := syscall.Kill(1, signal); err != nil {
 		return err
 	}
 	for deadline := time.Now().Add(2 * reloadTime); time.Now().Before(deadline); time.Sleep(lookPause) {
@@ -37,14 +41,26 @@ func reloadConfig([]string) error {
 
 // tellReload logs how a reload went, and answers the command.
 func tellReload(err error) {
-	fault := ""
-	if err == nil {
-		log.Print("HAProxy has its new configuration")
-	} else {
-		fault = err.Error()
-		log.Print(fault)
+	answer(err, "HAProxy has its new configuration")
+}
+
+// tellSwitch is tellReload for a switch of instances.
+func tellSwitch(err error) {
+	if err != nil {
+		err = fmt.Errorf("HAProxy has to reload: %w", err)
 	}
-	if err := writeWhole(reloadFile, fault); err != nil {
+	answer(err, "HAProxy has its new instances")
+}
+
+func answer(err error, success string) {
+	failure := ""
+	if err == nil {
+		log.Print(success)
+	} else {
+		failure = err.Error()
+		log.Print(failure)
+	}
+	if err := writeWhole(reloadFile, failure); err != nil {
 		log.Print(err)
 	}
 }

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { docker, run } from "../../../../lib/host/run.ts";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
+import { ask } from "../../support/ask.ts";
 import { servedDuring } from "../../support/load.ts";
 import { fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -59,6 +60,27 @@ test.each<[string, object, isReplaced: boolean]>([
   const after = await Promise.all([1, 2].map((index) => fieldOf(balancer(index), "Id")));
   expect(after.map((id, index) => id !== before[index])).toEqual([isReplaced, isReplaced]);
   expect(await fieldOf(`${balancer(1).slice(0, -2)}-port-${port}`, "Id")).toBe(held);
+});
+
+test("a replaced balancer finishes its requests, up to the app's stopTimeout", async () => {
+  const script = String.raw`mkdir /www/cgi-bin; printf '#!/bin/sh\nsleep 15; echo; echo done' > /www/cgi-bin/slow
+chmod +x /www/cgi-bin/slow; exec httpd -f -p 8000 -h /www`;
+  const entrypoint = ["sh", "-c", script];
+  const app = { build: site.build, entrypoint, port: 8000, path: "/cgi-bin", stopTimeout: 20 };
+  const groups = { web, slow: { count: 1, app } };
+  project.configure(stack, { ...settings, balancer: more, groups });
+  await start();
+  const before = await Promise.all([1, 2].map((index) => fieldOf(balancer(index), "Id")));
+  project.configure(stack, { ...settings, balancer: { ...more, maxConnections: 300 }, groups });
+  const responses: Promise<string>[] = [];
+  const visitors = setInterval(() => {
+    responses.push(ask(port, "/cgi-bin/slow").then(({ text }) => text, String));
+  }, 500);
+  await start().finally(() => {
+    clearInterval(visitors);
+  });
+  expect(new Set(await Promise.all(responses))).toEqual(new Set(["done"]));
+  for (const index of [1, 2]) expect(before).not.toContain(await fieldOf(balancer(index), "Id"));
 });
 
 test("a killed balancer drops only its in-flight requests, and restarts", async () => {

@@ -105,7 +105,7 @@ describe("a change", () => {
     });
     const asked = when(() => Promise.resolve(load.answers.has("Hello from web-4")));
     const waited = (await asked) - (await answered);
-    // The release runs its own readiness check, and then reloads the balancer.
+    // The release runs its own readiness check, and then switches the balancer.
     expect(waited).toBeLessThan(4000);
     await isDone;
     expect((await load.end()).failures).toEqual({});

@@ -43,7 +43,7 @@ beforeAll(async () => {
   await bed.startBalancer(settings, []);
 }, 600_000);
 
-test("one reload sends all requests to other instances, and none fails", async () => {
+test("one release sends all requests to other instances, and none fails", async () => {
   const [one, two, three] = [
     await startSite("old", 101),
     await startSite("new-1", 102),
@@ -55,11 +55,11 @@ test("one reload sends all requests to other instances, and none fails", async (
   await load.reach(200);
   await serve(two, three);
   // Requests count by when they were sent: one that is in flight may be answered arbitrarily late.
-  const reloaded = performance.now();
+  const switched = performance.now();
   await load.reach(load.requests + 300);
   expect((await load.end()).failures).toEqual({});
   expect([...load.answers.keys()].sort()).toEqual(["new-1", "new-2", "old"]);
-  expect(load.times.get("old")!.lastSent).toBeLessThan(reloaded);
+  expect(load.times.get("old")!.lastSent).toBeLessThan(switched);
 });
 
 test("no request waits long for an instance that hangs", async () => {

@@ -51,6 +51,13 @@ test.each([
   expect(found).toMatchObject({ status: "down", check, address: "10.0.0.9" });
 });
 
+test("an instance that the DNS does not know has no address", () => {
+  const row = "web,web-1:a:80,0,0,DOWN,0,L4CON,,Network is unreachable,,255.255.255.255:80";
+  expect(parseServers(answer(row))).toMatchObject([
+    { status: "down", check: "its container does not run", address: "" },
+  ]);
+});
+
 test("a removed server gets no more requests", () => {
   const [found] = parseServers(answer("web,web-1_10.0.0.9:80,0,1,MAINT,0,,,,,10.0.0.9:80"));
   expect(found).toMatchObject({ status: "drain", check: "" });

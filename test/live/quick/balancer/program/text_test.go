@@ -47,7 +47,7 @@ func TestRenderedConfiguration(t *testing.T) {
 		Apps: map[string]app{"web": {Options: "check inter 1s"}},
 	}
 	servers := []server{parsed("web/a_10.0.0.1:80"), parsed("gone/b_10.0.0.2:80")}
-	text, err := from.render(servers)
+	text, err := from.render(servers, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func TestRenderedConfiguration(t *testing.T) {
 		t.Error(text)
 	}
 	from.Apps["api"] = app{Options: "check"}
-	if _, err := from.render(nil); err == nil || !strings.Contains(err.Error(), `"api"`) {
+	if _, err := from.render(nil, nil); err == nil || !strings.Contains(err.Error(), `"api"`) {
 		t.Error(err)
 	}
 }

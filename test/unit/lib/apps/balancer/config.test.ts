@@ -15,6 +15,7 @@ interface Written {
   /** What the program in the folder `balancer` adds to. */
   readonly apps: Record<string, { readonly options: string }>;
   readonly authority?: object;
+  readonly stopTimeout?: number;
 }
 
 function written(values: object, apps: readonly BalancedApp[] = []): Written {
@@ -74,6 +75,17 @@ test("the cluster's own instances are in the configuration, and no program adds 
   expect(found["backend both"]).not.toContain(state);
   expect(found["resolvers engine"]).toContain("nameserver dns 127.0.0.11:53");
   expect(sections({}, [{ group: "own" }])["resolvers engine"]).toBeUndefined();
+});
+
+test("one of two balancers waits as long as the slowest app behind it, and at most five minutes", () => {
+  const app = (group: string, stopTimeout: number, isInternal = false) => {
+    const instances = [{ id: `${group}-1`, host: group, address: "10.0.0.9", stopTimeout }];
+    return { group, port: 80, instances, isInternal };
+  };
+  const apps = [app("web", 10), app("api", 45), app("db", 120, true)];
+  expect(written({ count: 2 }, apps).stopTimeout).toBe(45);
+  expect(written({ count: 2 }, [app("web", 3600)]).stopTimeout).toBe(300);
+  expect(written({}, apps)).not.toHaveProperty("stopTimeout");
 });
 
 test("the program gets the networks where servers may be", () => {

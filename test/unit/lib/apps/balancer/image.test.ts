@@ -54,7 +54,7 @@ test.each(["client", "provider"] as const)(
     ];
     for (const { ref, program } of others) {
       expect(ref).not.toBe("serf-dev:balancer-1");
-      expect(program).toBe(3);
+      expect(program).toBe(4);
     }
     const second = recordedBalancerImage(state(builder, 2));
     expect(balancerBuild(args, second, 2)).toEqual({

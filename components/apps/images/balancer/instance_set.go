@@ -1,0 +1,116 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// An instanceSet keeps the instances of the current worker up to date, through HAProxy's runtime API.
+type instanceSet struct {
+	*locator
+	// As BACKEND/NAME. Includes the servers of earlier releases, until their last connection has ended.
+	servers map[string]bool
+}
+
+// reset is for a new worker, which has exactly these instances.
+func (s *instanceSet) reset(instances []instance) {
+	s.servers = map[string]bool{}
+	for _, one := range instances {
+		s.servers[one.String()] = true
+	}
+}
+
+// switchTo sends all new requests to other instances, and closes no connection. If HAProxy refuses to add one, nothing has
+// changed for clients.
+func (s *instanceSet) switchTo(next []instance) error {
+	rows, err := serverRows()
+	if err != nil {
+		return err
+	}
+	for _, one := range next {
+		if rows[one.String()] != nil {
+			continue
+		}
+		// The server starts in maintenance.
+		add := fmt.Sprintf("add server %s %s:%s%s %s", one, s.addressOf(one), one.Port, one.Defaults, one.Options)
+		if err := current.order("New server registered.", add); err != nil {
+			return fmt.Errorf("%s: %w", one, err)
+		}
+		s.servers[one.String()] = true
+	}
+	return s.follow(next)
+}
+
+// follow sends the requests to exactly these instances, at their current addresses.
+func (s *instanceSet) follow(instances []instance) error {
+	if len(s.servers) == 0 {
+		return nil
+	}
+	rows, err := serverRows()
+	if err != nil {
+		return err
+	}
+	var addressing, switching, cleaning []string
+	counts := map[string]int{}
+	for _, one := range instances {
+		counts[one.Backend]++
+	}
+	for _, one := range instances {
+		row := rows[one.String()]
+		if address := s.addressOf(one); row["srv_addr"] != address.String() {
+			addressing = append(addressing, fmt.Sprintf("set server %s addr %s", one, address))
+		}
+		switch {
+		case isInMaintenance(row):
+			switching = append(switching, "enable health "+one.String(), fmt.Sprintf("set server %s state ready", one))
+		case row["srv_op_state"] == stopped && counts[one.Backend] > 1:
+			// Requests that wait for a hung instance are sent to another one.
+			cleaning = append(cleaning, "shutdown sessions server "+one.String())
+		}
+	}
+	for name := range s.servers {
+		isActive := slices.ContainsFunc(instances, func(one instance) bool { return one.String() == name })
+		switch {
+		case isActive:
+		case rows[name] == nil:
+			delete(s.servers, name)
+		case !isInMaintenance(rows[name]):
+			switching = append(switching, fmt.Sprintf("set server %s state maint", name))
+		default:
+			// HAProxy deletes no server that has connections, and closes the idle ones only as it enters maintenance.
+			cleaning = append(cleaning, fmt.Sprintf("set server %s state drain", name),
+				fmt.Sprintf("set server %s state maint", name), "del server "+name)
+		}
+	}
+	if _, err := askAll(addressing); err != nil {
+		return err
+	}
+	// One message, so that all apps switch within milliseconds. The new instances come first: no backend is ever empty.
+	if answer, err := askAll(switching); err != nil || answer != "" {
+		return errors.Join(err, errors.New(answer))
+	}
+	_, err = askAll(cleaning)
+	return err
+}
+
+func askAll(commands []string) (string, error) {
+	if len(commands) == 0 {
+		return "", nil
+	}
+	return current.ask(commands...)
+}
+
+// serverRows returns the rows of `show servers state` by BACKEND/NAME.
+func serverRows() (map[string]map[string]string, error) {
+	rows, err := current.table("show servers state", ' ')
+	byName := map[string]map[string]string{}
+	for _, row := range rows {
+		byName[row["be_name"]+"/"+row["srv_name"]] = row
+	}
+	return byName, err
+}
+
+func isInMaintenance(row map[string]string) bool {
+	return number(row["srv_admin_state"])&maintenanceFlags != 0
+}

@@ -1,0 +1,146 @@
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+import { beforeAll, expect, test } from "vitest";
+import { peersOf } from "../../../../lib/apps/instances.ts";
+import { balancedServers } from "../../../../lib/apps/servers.ts";
+import { connectFrom, requestThroughTunnel } from "../../../../lib/docker/tunnel.ts";
+import { docker } from "../../../../lib/host/run.ts";
+import type { BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
+import { statusPort } from "../../../../lib/settings/apps/ports.ts";
+import { randomNumbers } from "../../../support/random.ts";
+import { ask } from "../../support/ask.ts";
+import { Load } from "../../support/load.ts";
+import { balancerWith, Bed } from "./bed.ts";
+
+// A release that changes only the instances does not reload HAProxy.
+
+const port = 18_489;
+const bed = new Bed("serf-e2e-switching", "172.31.225");
+const settings = balancerWith({ port });
+const sites: BalancedInstance[] = [];
+let chat: BalancedInstance;
+
+/** The example handshake of RFC 6455. */
+const [key, accept] = ["dGhlIHNhbXBsZSBub25jZQ==", "s3pPLMBiTxaQ9kYGzzhZRbK+xOo="];
+
+/** Starts a server that keeps its connections, responds with its name, and echoes on a WebSocket. */
+async function startSite(site: string, host: number, alias = site): Promise<BalancedInstance> {
+  const serve = String.raw`#!/bin/sh
+while read -r method path _; do
+  while read -r line && test "$line" != "$(printf '\r')"; do :; done
+  test "$path" = /chat && printf 'HTTP/1.1 101 OK\r\nconnection: upgrade\r\nupgrade: websocket\r\nsec-websocket-accept: ${accept}\r\n\r\n' && exec cat
+  test "$path" = /slow && sleep 3
+  printf 'HTTP/1.1 200 OK\r\ncontent-length: ${site.length}\r\n\r\n${site}'
+done`;
+  const script = `cat > /tmp/serve << 'END'\n${serve}\nEND\nchmod +x /tmp/serve; exec nc -ll -p 8080 -e /tmp/serve`;
+  await bed.startApp(alias, site, host, script);
+  return await bed.instance(site, host);
+}
+
+const serve = (instances: BalancedInstance[], haproxy?: string) =>
+  bed.configure(settings, [
+    { group: "web", port: 8080, instances, haproxy },
+    { group: "chat", port: 8080, path: "/chat", instances: [chat] },
+  ]);
+
+const processes = () => docker(["exec", bed.balancer, "pidof", "haproxy"]);
+
+async function send(socket: Socket, text: string): Promise<string> {
+  socket.write(text);
+  return String(await once(socket, "data", { signal: AbortSignal.timeout(10_000) }));
+}
+
+beforeAll(async () => {
+  await bed.build();
+  await bed.startBalancer(settings, []);
+  chat = await startSite("chat", 100);
+  for (const index of [1, 2, 3, 4]) sites.push(await startSite(`web-${index}`, 100 + index));
+  await serve([sites[0]!]);
+}, 600_000);
+
+test("after each of ten random releases exactly its instances respond, and no connection is closed", async () => {
+  const [websocket, kept] = [connect(port, "127.0.0.1"), connect(port, "127.0.0.1")];
+  const upgrade = `connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-key: ${key}`;
+  expect(await send(websocket, `GET /chat HTTP/1.1\r\nhost: a\r\n${upgrade}\r\n\r\n`)).toContain(
+    " 101 ",
+  );
+  const before = await processes();
+  const random = randomNumbers(1);
+  const load = new Load(`http://127.0.0.1:${port}/`, 4, 10);
+  for (let release = 0; release < 10; release++) {
+    const first = Math.floor(random() * sites.length);
+    const instances = sites.filter((_, index) => index === first || random() < 0.3);
+    await serve(instances);
+    const switched = performance.now();
+    await load.reach(load.requests + 60);
+    const responding = [...load.times].filter(([, { lastSent }]) => lastSent > switched);
+    expect(responding.map(([site]) => site).sort()).toEqual(instances.map(({ id }) => id));
+    expect(await send(kept, "POST / HTTP/1.1\r\nhost: a\r\n\r\n")).toContain(" 200 ");
+  }
+  expect((await load.end()).failures).toEqual({});
+  expect(await send(websocket, "still here")).toBe("still here");
+  expect(await processes()).toBe(before);
+  websocket.destroy();
+  kept.destroy();
+}, 180_000);
+
+test("an outgoing instance finishes its request, and is then disconnected and removed", async () => {
+  await serve([sites[0]!, sites[1]!]);
+  const slow = ask(port, "/slow");
+  const sessions = async () => (await balancedServers(bed.balancer)).map((one) => one.sessions);
+  await expect.poll(sessions, { timeout: 2000 }).toContain(1);
+  await serve([sites[2]!, sites[3]!]);
+  expect(await slow).toMatchObject({
+    status: 200,
+    text: expect.stringMatching(/^web-[12]$/) as string,
+  });
+  // The release waits for this, so it must not take until HAProxy closes idle connections by itself.
+  const outgoing = async () =>
+    (await peersOf(bed.balancer)).filter((peer) =>
+      [101, 102].some((host) => peer === bed.address(host)),
+    );
+  await expect.poll(outgoing, { timeout: 2500 }).toEqual([]);
+  const members = async () => (await balancedServers(bed.balancer)).map((one) => one.member);
+  await expect.poll(members, { timeout: 5000 }).toEqual(["web-3", "web-4", "chat"]);
+});
+
+test("a release of 200 instances switches them all", async () => {
+  const many = (site: BalancedInstance) =>
+    Array.from({ length: 200 }, (_, index) => ({ ...site, id: `${site.id}-${index}` }));
+  await serve(many(sites[0]!));
+  const before = await processes();
+  await serve(many(sites[1]!));
+  const serving = (await balancedServers(bed.balancer)).filter(
+    ({ backend, status }) => backend === "web" && status !== "drain",
+  );
+  expect(serving.map(({ address }) => address)).toEqual(Array(200).fill(bed.address(102)));
+  expect(await processes()).toBe(before);
+  await serve([sites[0]!]);
+});
+
+test("an instance is down until its container runs, even if the ID begins with twelve digits", async () => {
+  const host = "123456789012";
+  await serve([{ id: "digits", host, address: "" }]);
+  const server = async () =>
+    (await balancedServers(bed.balancer)).find(({ member }) => member === "digits");
+  const down = { status: "down", check: "its container does not run", address: "" };
+  await expect.poll(server, { timeout: 10_000 }).toMatchObject(down);
+  await startSite("digits", 105, host);
+  await expect.poll(async () => (await ask(port)).text, { timeout: 10_000 }).toBe("digits");
+});
+
+test("custom server options apply to the instances of a later release", async () => {
+  await serve([sites[0]!], "default-server weight 7");
+  const before = await processes();
+  await serve([sites[1]!], "default-server weight 7");
+  expect(await processes()).toContain(before.split(" ")[0]);
+  const connection = await connectFrom(bed.balancer, "127.0.0.1", statusPort);
+  const command = `get weight web/web-2:${sites[1]!.host}:8080\n`;
+  expect(await requestThroughTunnel(connection, command, 5000)).toContain("7 (initial 7)");
+});
+
+test("HAProxy reloads if a custom line keeps it from adding a server", async () => {
+  await serve([sites[0]!], "balance source");
+  await serve([sites[1]!], "balance source");
+  expect((await ask(port)).text).toBe("web-2");
+});
