@@ -144,6 +144,7 @@ func (c config) render(servers []server, addressOf func(instance) netip.Addr) (s
 	}
 	// It comes first, where HAProxy wants nbthread. Without that it starts a thread for each of the host's processors,
 	// whatever the container may use.
-	global := fmt.Sprintf("global\n    nbthread %d\n    server-state-file %s\n\n", runtime.GOMAXPROCS(0), stateFile)
+	global := fmt.Sprintf("global\n    nbthread %d\n    server-state-file %s\n    stats socket %s level admin\n\n",
+		runtime.GOMAXPROCS(0), stateFile, workerSocket)
 	return global + text, nil
 }

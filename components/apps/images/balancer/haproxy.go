@@ -57,7 +57,7 @@ func (h *haproxy) reload(next config) error {
 			servers = append(servers, one.server)
 		}
 	}
-	if err := writeFiles(next, servers, h.locator, state+"\n"); err != nil {
+	if err := writeFiles(next, servers, h.locator, withoutMaintenance(state)+"\n"); err != nil {
 		return err
 	}
 	if err := checkFiles(h.all); err != nil {
@@ -69,6 +69,16 @@ func (h *haproxy) reload(next config) error {
 	}
 	h.signal(syscall.SIGUSR2)
 	return awaitWorkerAfter(before[0])
+}
+
+// withoutMaintenance removes the servers in maintenance from the text of `show servers state`. A switch that has failed
+// leaves the new instances there, and the next worker has no others.
+func withoutMaintenance(state string) string {
+	const adminStateColumn = 6
+	return strings.Join(slices.DeleteFunc(strings.Split(state, "\n"), func(line string) bool {
+		fields := strings.Fields(line)
+		return len(fields) > adminStateColumn && number(fields[adminStateColumn])&maintenanceFlags != 0
+	}), "\n")
 }
 
 // awaitWorkerAfter returns when another worker than the former one takes all new connections. At the start there was none.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // An instanceSet keeps the instances of the current worker up to date, through HAProxy's runtime API.
@@ -34,8 +35,8 @@ func (s *instanceSet) switchTo(next []instance) error {
 		}
 		// The server starts in maintenance.
 		add := fmt.Sprintf("add server %s %s:%s%s %s", one, s.addressOf(one), one.Port, one.Defaults, one.Options)
-		if err := current.order("New server registered.", add); err != nil {
-			return fmt.Errorf("%s: %w", one, err)
+		if answer, err := askAll([]string{add}); answer != "New server registered." {
+			return errors.Join(fmt.Errorf("%s is not added: %s", one, answer), err)
 		}
 		s.servers[one.String()] = true
 	}
@@ -86,7 +87,7 @@ func (s *instanceSet) follow(instances []instance) error {
 	if _, err := askAll(addressing); err != nil {
 		return err
 	}
-	// One message, so that all apps switch within milliseconds. The new instances come first: no backend is ever empty.
+	// In one go, so that all apps switch within milliseconds. The new instances come first: no backend is ever empty.
 	if answer, err := askAll(switching); err != nil || answer != "" {
 		return errors.Join(err, errors.New(answer))
 	}
@@ -94,11 +95,18 @@ func (s *instanceSet) follow(instances []instance) error {
 	return err
 }
 
+// askAll sends commands to the current worker directly. The master would forward them one by one, which takes too long.
 func askAll(commands []string) (string, error) {
-	if len(commands) == 0 {
-		return "", nil
+	var answers string
+	// A line has to fit into one of HAProxy's buffers.
+	for chunk := range slices.Chunk(commands, 100) {
+		answer, err := send(workerSocket, strings.Join(chunk, "; "))
+		if err != nil {
+			return "", err
+		}
+		answers += answer
 	}
-	return current.ask(commands...)
+	return answers, nil
 }
 
 // serverRows returns the rows of `show servers state` by BACKEND/NAME.

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-var masterSocket = runFolder + "/haproxy.sock"
+var masterSocket, workerSocket = runFolder + "/haproxy.sock", runFolder + "/worker.sock"
 
 // HAProxy answers within milliseconds; a busy host may take longer.
 const answerTime = 2 * time.Second
@@ -27,7 +27,11 @@ const (
 
 // ask sends commands and returns what HAProxy says to them.
 func (w worker) ask(commands ...string) (string, error) {
-	connection, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: masterSocket})
+	return send(masterSocket, string(w)+" "+strings.Join(commands, "; "+string(w)+" "))
+}
+
+func send(socket, line string) (string, error) {
+	connection, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: socket})
 	if err != nil {
 		return "", err
 	}
@@ -35,7 +39,6 @@ func (w worker) ask(commands ...string) (string, error) {
 	if err := connection.SetDeadline(time.Now().Add(answerTime)); err != nil {
 		return "", err
 	}
-	line := string(w) + " " + strings.Join(commands, "; "+string(w)+" ")
 	if _, err := fmt.Fprintln(connection, line); err != nil {
 		return "", err
 	}

@@ -139,8 +139,16 @@ test("custom server options apply to the instances of a later release", async ()
   expect(await requestThroughTunnel(connection, command, 5000)).toContain("7 (initial 7)");
 });
 
-test("HAProxy reloads if a custom line keeps it from adding a server", async () => {
-  await serve([sites[0]!], "balance source");
-  await serve([sites[1]!], "balance source");
-  expect((await ask(port)).text).toBe("web-2");
+test("HAProxy reloads if a custom line keeps it from adding a server, and no app loses a request", async () => {
+  const serveBoth = (web: BalancedInstance, api: BalancedInstance) =>
+    bed.configure(settings, [
+      { group: "web", port: 8080, instances: [web] },
+      { group: "api", port: 8080, path: "/api", instances: [api], haproxy: "balance source" },
+    ]);
+  await serveBoth(sites[0]!, sites[1]!);
+  const load = new Load(`http://127.0.0.1:${port}/`);
+  await load.reach(100);
+  await serveBoth(sites[2]!, sites[3]!);
+  expect([(await ask(port)).text, (await ask(port, "/api")).text]).toEqual(["web-3", "web-4"]);
+  expect((await load.end()).failures).toEqual({});
 });
