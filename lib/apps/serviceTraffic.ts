@@ -170,7 +170,7 @@ async function commandBalancers(
   return failures;
 }
 
-/** Signs a command for `components/apps/images/balancer/orders.go`. The key is the agents' RPC token. */
+/** Signs a command for `components/apps/images/balancer/queries.go`. The key is the agents' RPC token. */
 async function signCommand(agent: string, command: string): Promise<string> {
   const token = (await execute(agent, ["cat", tokenPath])).trim();
   const text = `${Math.floor(Date.now() / 1000)} ${command}`;

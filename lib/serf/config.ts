@@ -175,7 +175,7 @@ export const leaveTime = 3500;
 
 /**
  * Seconds that an agent has to leave before it is killed: Serf's own time plus a margin for a busy host. Includes
- * `stopTime` in components/apps/images/balancer/container.go.
+ * `defaultStopTimeout` in components/apps/images/balancer/container.go.
  */
 export const stopGrace = 10;
 

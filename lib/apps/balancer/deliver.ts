@@ -136,7 +136,7 @@ export async function supportsPortProxies(container: string): Promise<boolean> {
 
 /**
  * Why one of several balancers is not accepting connections from the port proxies; undefined if it is. See
- * `components/apps/images/balancer/door.go`.
+ * `components/apps/images/balancer/readiness.go`.
  */
 export async function whyNotReady(container: string): Promise<string | undefined> {
   const script = 'test -e "$SERF_DATA/ports" && echo open || cat /run/serf/reload';

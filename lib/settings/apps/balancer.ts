@@ -37,7 +37,7 @@ export const balancerSettings = {
     parse: (received) => (isIP(received) === 0 ? undefined : received),
     change: changesContainer,
   }),
-  // See `components/apps/images/balancer/door.go`.
+  // See `components/apps/images/balancer/readiness.go`.
   count: unlessDefault(
     integer([1, 2], {
       description:

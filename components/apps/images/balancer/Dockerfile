@@ -12,7 +12,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY *.go ./
 RUN go build -trimpath -mod=readonly -ldflags "-s -w" -o /out/balancer .
-# The authorities, for the certificate of an ACME server. Not every image of HAProxy has them, nor every builder at this path.
+# The root certificates, to verify an ACME server. Some HAProxy images lack them, and so do some builder images.
 RUN mkdir /out/certs && { cp /etc/ssl/certs/ca-certificates.crt /out/certs || true; }
 
 FROM ${SERF_IMAGE} AS serf
@@ -25,7 +25,7 @@ COPY --from=serf /etc/serf /etc/serf
 COPY --from=build /out/balancer /usr/local/bin/balancer
 COPY --from=build /out/certs /etc/ssl/certs
 COPY port.cfg /etc/port.cfg
-# The group 7947 may read the private key of HTTPS, in the volume with the configurations of all members.
+# Only group 7947 may read the HTTPS private key, which is on the configuration volume that all members mount.
 RUN echo 'serf:x:7946:' >> /etc/group \
     && echo 'certificate:x:7947:serf' >> /etc/group \
     && echo 'serf:x:7946:7946:Serf agent:/var/lib/serf:/bin/false' >> /etc/passwd \
@@ -37,7 +37,7 @@ RUN echo 'serf:x:7946:' >> /etc/group \
 ENV BALANCER_CAN_SWITCH=1
 USER serf
 WORKDIR /
-# Stated: see docker/Dockerfile. HAProxy's own image has another one.
+# Must be explicit; see docker/Dockerfile. HAProxy's own image sets a different signal.
 STOPSIGNAL SIGTERM
 EXPOSE 7946/tcp 7946/udp
 ENTRYPOINT ["/usr/local/bin/balancer"]

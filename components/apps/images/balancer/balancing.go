@@ -8,83 +8,83 @@ import (
 	"time"
 )
 
-// HAProxy with its follower. Both are nil until there is a configuration: a deployment writes the first one when the apps
-// answer, and then sends the signal to reload.
+// balancing is HAProxy and its reconciler. Both are nil until there is a configuration: a release writes the first one
+// when the apps are healthy, and then sends the reload signal.
 type balancing struct {
-	haproxy  *haproxy
-	follower *follower
-	// Whether HAProxy did not start. Its configuration may name a host that the DNS does not know for the moment.
+	haproxy    *haproxy
+	reconciler *reconciler
+	// Whether HAProxy failed to start. Its configuration may name a host that does not resolve yet.
 	hasFailed bool
 }
 
-// startBalancing goes on without HAProxy if its configuration is not valid. The container then stays, and can be told to
-// read another one.
-func startBalancing(all *processes) *balancing {
+// startBalancing continues without HAProxy if the configuration is invalid. The container keeps running, so that it can
+// be told to load a corrected one.
+func startBalancing(children *processes) *balancing {
 	balancing := &balancing{}
-	err := balancing.start(all)
+	err := balancing.start(children)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = openDoor()
+		err = markReady()
 	}
 	if err != nil {
-		tellReload(fmt.Errorf("HAProxy is not started: %w", err))
+		reportReload(fmt.Errorf("HAProxy is not started: %w", err))
 	}
 	return balancing
 }
 
-func (b *balancing) start(all *processes) error {
-	read, err := readConfig()
+func (b *balancing) start(children *processes) error {
+	cfg, err := readConfig()
 	if err != nil {
 		return err
 	}
-	follower := newFollower(read)
-	haproxy, err := startHAProxy(all, read, follower.first(), follower.instances.locator)
+	reconciler := newReconciler(cfg)
+	haproxy, err := startHAProxy(children, cfg, reconciler.initialServers(), reconciler.instances.locator)
 	b.hasFailed = err != nil
 	if err != nil {
 		return err
 	}
-	follower.haproxy = haproxy
-	b.haproxy, b.follower = haproxy, follower
-	go b.follower.run()
+	reconciler.haproxy = haproxy
+	b.haproxy, b.reconciler = haproxy, reconciler
+	go b.reconciler.run()
 	return nil
 }
 
-// retry starts HAProxy if it did not start before.
-func (b *balancing) retry(all *processes) {
-	if b.hasFailed && b.start(all) == nil {
+// retry starts HAProxy if the previous attempt failed.
+func (b *balancing) retry(children *processes) {
+	if b.hasFailed && b.start(children) == nil {
 		log.Print("HAProxy has started")
 	}
 }
 
-func (b *balancing) reload(all *processes) {
-	if b.follower != nil {
-		notify(b.follower.reloads)
+func (b *balancing) reload(children *processes) {
+	if b.reconciler != nil {
+		notify(b.reconciler.reloads)
 		return
 	}
-	if err := b.start(all); err != nil {
-		tellReload(fmt.Errorf("HAProxy is not started: %w", err))
+	if err := b.start(children); err != nil {
+		reportReload(fmt.Errorf("HAProxy is not started: %w", err))
 		return
 	}
-	go func() { tellReload(awaitWorkerAfter("")) }()
+	go func() { reportReload(awaitWorkerAfter("")) }()
 }
 
 func (b *balancing) switchInstances() {
-	if b.follower == nil {
-		tellSwitch(errors.New("HAProxy is not started"))
+	if b.reconciler == nil {
+		reportSwitch(errors.New("HAProxy is not started"))
 		return
 	}
-	notify(b.follower.switches)
+	notify(b.reconciler.switches)
 }
 
-func (b *balancing) stop(limit time.Duration) {
+func (b *balancing) stop(timeout time.Duration) {
 	if b.haproxy != nil {
-		b.haproxy.stop(limit)
+		b.haproxy.stop(timeout)
 	}
 }
 
-// ended receives HAProxy's exit code; nothing as long as it has not been started.
-func (b *balancing) ended() <-chan int {
+// exited receives HAProxy's exit code. It blocks until HAProxy has been started.
+func (b *balancing) exited() <-chan int {
 	if b.haproxy == nil {
 		return nil
 	}
-	return b.haproxy.ended
+	return b.haproxy.exited
 }

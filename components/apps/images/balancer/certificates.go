@@ -18,28 +18,28 @@ import (
 )
 
 const (
-	// The user's own certificate with its private key; empty if it is not used any more.
+	// The user's own certificate and private key. The file is empty if they are no longer configured.
 	ownCertificate = "/etc/serf/config/balancer.pem"
-	// A volume that only the balancers have, with the account at the ACME server, and all that it has issued.
+	// A volume that only the balancers mount, with the ACME account and all issued certificates.
 	certificateFolder = "/var/lib/certificates"
-	// HAProxy serves each file in this folder, which is of this container alone.
+	// HAProxy serves each file in this folder, which is private to this container.
 	servedFolder = "/tmp/served"
-	// Lists the hosts without a certificate for HAProxy, which does not redirect them to HTTPS.
+	// Lists the hosts without a certificate, which HAProxy does not redirect to HTTPS.
 	pendingFile = "/tmp/pending"
 )
 
-// An ACME server, and what it is asked for. Without an address for its mails there is none.
+// An authority is an ACME server and the hosts to order certificates for. ACME is disabled if Email is empty.
 type authority struct {
 	Email     string `json:"email"`
 	Directory string `json:"directory"`
-	// Who has signed the server's own certificate, in PEM; empty if everybody knows that.
+	// The root of the server's own certificate, in PEM. Empty if that root is publicly trusted.
 	Root  string   `json:"root"`
 	Hosts []string `json:"hosts"`
 }
 
 var storage = &certmagic.FileStorage{Path: certificateFolder}
 
-// hosts returns those of which the user's own certificate is not.
+// hosts returns the hosts that the user's own certificate does not cover.
 func (a authority) hosts() []string {
 	own, err := tls.LoadX509KeyPair(ownCertificate, ownCertificate)
 	return slices.DeleteFunc(slices.Clone(a.Hosts), func(host string) bool {
@@ -47,20 +47,20 @@ func (a authority) hosts() []string {
 	})
 }
 
-// issued returns a host's certificate with its private key in PEM; fs.ErrNotExist if there is none yet. Until this authority
-// has issued one, it returns the longest valid one of those that were configured before.
+// issued returns a host's certificate and private key in PEM, or fs.ErrNotExist. Until this authority has issued one,
+// it returns the certificate from a previous authority that expires last.
 func (a authority) issued(host string) ([]byte, error) {
 	text, err := issuedBy((&certmagic.ACMEIssuer{CA: a.Directory}).IssuerKey(), host)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return text, err
 	}
-	// There is no such folder before the first certificate.
+	// The folder does not exist before the first certificate.
 	issuers, _ := storage.List(context.Background(), certmagic.StorageKeys.CertsPrefix(""), false)
-	until := time.Now()
+	latestExpiry := time.Now()
 	for _, issuer := range issuers {
 		other, _ := issuedBy(path.Base(issuer), host)
-		if parsed, invalid := tls.X509KeyPair(other, other); invalid == nil && parsed.Leaf.NotAfter.After(until) {
-			text, err, until = other, nil, parsed.Leaf.NotAfter
+		if parsed, parseErr := tls.X509KeyPair(other, other); parseErr == nil && parsed.Leaf.NotAfter.After(latestExpiry) {
+			text, err, latestExpiry = other, nil, parsed.Leaf.NotAfter
 		}
 	}
 	return text, err
@@ -77,8 +77,8 @@ func issuedBy(issuer, host string) ([]byte, error) {
 
 var emptyLines = regexp.MustCompile(`\n\s+`)
 
-// withoutEmptyLines prepares a text for a command of HAProxy, which an empty line ends. Let's Encrypt has one between the
-// certificates of a chain.
+// withoutEmptyLines prepares a payload for HAProxy's runtime API, where an empty line ends the command. Let's Encrypt
+// separates the certificates of a chain with empty lines.
 func withoutEmptyLines(text []byte) []byte {
 	return emptyLines.ReplaceAll(text, []byte("\n"))
 }
@@ -106,8 +106,7 @@ func (a authority) write() error {
 	return os.WriteFile(pendingFile, []byte(pending.String()), 0o600)
 }
 
-// serve gives HAProxy a certificate that has been issued since, for new connections. It closes none. It returns whether there
-// was one.
+// serve loads a newly issued certificate into HAProxy without closing connections, and reports whether there was one.
 func (a authority) serve(host string) (isNew bool, err error) {
 	path := servedFile(host)
 	text, err := a.issued(host)
@@ -117,7 +116,7 @@ func (a authority) serve(host string) (isNew bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	// Only the last one has to succeed: the others refuse what is there already.
+	// Only the commit is checked: the other commands fail harmlessly when a certificate is renewed.
 	for _, command := range []string{
 		"new ssl cert " + path,
 		fmt.Sprintf("set ssl cert %s <<\n%s", path, text),
@@ -125,12 +124,12 @@ func (a authority) serve(host string) (isNew bool, err error) {
 		fmt.Sprintf("add ssl crt-list %s %s", servedFolder, path),
 		fmt.Sprintf("del acl %s %s", pendingFile, host),
 	} {
-		said, err := current.ask(command)
+		output, err := current.run(command)
 		if err != nil {
 			return false, err
 		}
-		if strings.HasPrefix(command, "commit") && !strings.Contains(said, "Success") {
-			return false, errors.New(said)
+		if strings.HasPrefix(command, "commit") && !strings.Contains(output, "Success") {
+			return false, errors.New(output)
 		}
 	}
 	return true, os.WriteFile(path, text, 0o600)

@@ -10,11 +10,11 @@ import (
 
 const (
 	tokenPath = "/etc/serf/config/rpc-token"
-	// The agent of this container answers within milliseconds; a busy host may take longer.
-	rpcTime = 2 * time.Second
+	// The local agent responds within milliseconds, unless the host is busy.
+	rpcTimeout = 2 * time.Second
 )
 
-// The cluster as the agent of this container sees it.
+// cluster reads the members from this container's agent.
 type cluster struct {
 	agent *client.RPCClient
 	// Receives a value when a member has changed.
@@ -29,9 +29,9 @@ func (c *cluster) apps() ([]client.Member, error) {
 		}
 	}
 	agent := c.agent
-	// The client itself waits for an answer for ever.
-	limit := time.AfterFunc(rpcTime, func() { agent.Close() })
-	defer limit.Stop()
+	// Serf's client has no timeout for responses.
+	timer := time.AfterFunc(rpcTimeout, func() { agent.Close() })
+	defer timer.Stop()
 	members, err := agent.MembersFiltered(map[string]string{"app": ".+"}, "", "")
 	if err != nil {
 		agent.Close()
@@ -52,14 +52,14 @@ func (c *cluster) connect() error {
 	agent, err := client.ClientFromConfig(&client.Config{
 		Addr:    address,
 		AuthKey: strings.TrimSpace(string(token)),
-		Timeout: rpcTime,
+		Timeout: rpcTimeout,
 	})
 	if err != nil {
 		return err
 	}
 	events := make(chan map[string]any, 16)
-	wanted := "member-join,member-leave,member-failed,member-update,member-reap,query:" + orderQuery
-	if _, err := agent.Stream(wanted, events); err != nil {
+	eventTypes := "member-join,member-leave,member-failed,member-update,member-reap,query:" + commandQuery
+	if _, err := agent.Stream(eventTypes, events); err != nil {
 		agent.Close()
 		return err
 	}
@@ -67,7 +67,7 @@ func (c *cluster) connect() error {
 	go func() {
 		for event := range events {
 			if event["Event"] == "query" {
-				go obey(agent, event)
+				go handleQuery(agent, event)
 			} else {
 				notify(c.changed)
 			}

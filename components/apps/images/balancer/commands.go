@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// The commands for `docker exec`. They print the servers that they are about, as JSON; `reload` and `switch` print nothing.
+// The commands for `docker exec`. All but `reload` and `switch` print the affected servers as JSON.
 var commands = map[string]func([]string) error{
 	"servers": printed(listServers),
 	"await":   printed(awaitServers),
@@ -32,30 +32,31 @@ func printed(command func([]string) ([]report, error)) func([]string) error {
 	}
 }
 
-// How often a command looks whether what it waits for has happened.
-const lookPause = 100 * time.Millisecond
+// How often a waiting command checks its condition.
+const pollInterval = 100 * time.Millisecond
 
 func listServers([]string) ([]report, error) {
 	return readReports()
 }
 
-// awaitServers returns when the servers of a backend at the addresses are up. If they are not in time, it says why.
+// awaitServers waits until a backend's servers at the given addresses are up. On timeout, the error says why they are
+// not.
 func awaitServers(arguments []string) ([]report, error) {
-	limit, names, err := parseArguments("await", time.Minute, arguments)
+	timeout, operands, err := parseArguments("await", time.Minute, arguments)
 	if err != nil {
 		return nil, err
 	}
-	if len(names) < 2 {
-		return nil, fmt.Errorf("a backend and at least one address are missing\n\n%s", usage)
+	if len(operands) < 2 {
+		return nil, fmt.Errorf("await needs a backend and at least one address\n\n%s", usage)
 	}
-	backend := names[0]
-	addresses, err := parseAddresses(names[1:])
+	backend := operands[0]
+	addresses, err := parseAddresses(operands[1:])
 	if err != nil {
 		return nil, err
 	}
-	for deadline := time.Now().Add(limit); ; time.Sleep(lookPause) {
+	for deadline := time.Now().Add(timeout); ; time.Sleep(pollInterval) {
 		reports, err := readReports()
-		found := reportsOf(reports, func(one report) bool { return one.Backend == backend }, addresses)
+		found := reportsOf(reports, func(server report) bool { return server.Backend == backend }, addresses)
 		missing := missingServers(backend, addresses, found)
 		if err == nil && len(missing) == 0 {
 			return found, nil
@@ -66,36 +67,36 @@ func awaitServers(arguments []string) ([]report, error) {
 	}
 }
 
-// missingServers says of each address why it does not get requests. A new container can have the address of one that has
-// died, whose server is there as long as its member is known; it is enough that one of the two is up.
+// missingServers returns an error for each address that gets no requests. A new container can reuse the address of a
+// dead one, whose server remains while its member is known, so one server that is up is enough.
 func missingServers(backend string, addresses []netip.Addr, found []report) []error {
 	var missing []error
 	for _, address := range addresses {
-		isThere := func(one report) bool { return one.Address == address }
-		isUp := func(one report) bool { return isThere(one) && one.Status == up }
-		at := slices.IndexFunc(found, isThere)
+		hasAddress := func(server report) bool { return server.Address == address }
+		isUp := func(server report) bool { return hasAddress(server) && server.Status == up }
+		index := slices.IndexFunc(found, hasAddress)
 		switch {
-		case at < 0:
+		case index < 0:
 			missing = append(missing, fmt.Errorf("%s has no server at %s", backend, address))
 		case !slices.ContainsFunc(found, isUp):
-			missing = append(missing, fmt.Errorf("%s of %s is %s: %s", address, backend, found[at].Status, found[at].Check))
+			missing = append(missing, fmt.Errorf("%s of %s is %s: %s", address, backend, found[index].Status, found[index].Check))
 		}
 	}
 	return missing
 }
 
-// drainServers ends new requests to the servers at the addresses, and returns when they have no sessions left. At the
-// deadline it returns as well, and says which still have some.
+// drainServers stops new requests to the servers at the given addresses, and waits until they have no sessions. A
+// timeout is not an error, but the busy servers are printed.
 func drainServers(arguments []string) ([]report, error) {
-	limit, names, err := parseArguments("drain", 30*time.Second, arguments)
+	timeout, operands, err := parseArguments("drain", 30*time.Second, arguments)
 	if err != nil {
 		return nil, err
 	}
-	addresses, err := parseAddresses(names)
+	addresses, err := parseAddresses(operands)
 	if err != nil {
 		return nil, err
 	}
-	for deadline := time.Now().Add(limit); ; time.Sleep(lookPause) {
+	for deadline := time.Now().Add(timeout); ; time.Sleep(pollInterval) {
 		reports, err := readReports()
 		if err != nil {
 			return nil, err
@@ -104,11 +105,11 @@ func drainServers(arguments []string) ([]report, error) {
 		if err := drainAll(found); err != nil {
 			return nil, err
 		}
-		// One that was up until now may have got a request since it was looked at.
-		busy := reportsOf(found, func(one report) bool { return one.Sessions > 0 || one.Status == up }, addresses)
+		// A server that was up until now may have received a request since its report.
+		busy := reportsOf(found, func(server report) bool { return server.Sessions > 0 || server.Status == up }, addresses)
 		if len(busy) == 0 || time.Now().After(deadline) {
-			for _, one := range busy {
-				fmt.Fprintf(os.Stderr, "%s of %s still has %d sessions after %s\n", one.Address, one.Backend, one.Sessions, limit)
+			for _, server := range busy {
+				fmt.Fprintf(os.Stderr, "%s of %s still has %d sessions after %s\n", server.Address, server.Backend, server.Sessions, timeout)
 			}
 			return found, nil
 		}
@@ -116,14 +117,14 @@ func drainServers(arguments []string) ([]report, error) {
 }
 
 func drainAll(reports []report) error {
-	all, err := allWorkers()
+	workers, err := allWorkers()
 	if err != nil {
 		return err
 	}
-	for _, worker := range all {
-		for _, one := range reports {
-			if one.Status == up {
-				if _, err := worker.ask(fmt.Sprintf("set server %s/%s state drain", one.Backend, one.Server)); err != nil {
+	for _, worker := range workers {
+		for _, server := range reports {
+			if server.Status == up {
+				if _, err := worker.run(fmt.Sprintf("set server %s/%s state drain", server.Backend, server.Server)); err != nil {
 					return err
 				}
 			}
@@ -132,40 +133,40 @@ func drainAll(reports []report) error {
 	return nil
 }
 
-func parseArguments(command string, timeout time.Duration, arguments []string) (time.Duration, []string, error) {
+func parseArguments(command string, defaultTimeout time.Duration, arguments []string) (time.Duration, []string, error) {
 	flags := flag.NewFlagSet(command, flag.ContinueOnError)
 	flags.Usage = func() { fmt.Fprintln(os.Stderr, usage) }
-	limit := flags.Duration("timeout", timeout, "")
+	timeout := flags.Duration("timeout", defaultTimeout, "")
 	err := flags.Parse(arguments)
-	return *limit, flags.Args(), err
+	return *timeout, flags.Args(), err
 }
 
-func parseAddresses(texts []string) ([]netip.Addr, error) {
+func parseAddresses(values []string) ([]netip.Addr, error) {
 	var addresses []netip.Addr
-	for _, text := range texts {
-		address, err := netip.ParseAddr(text)
+	for _, value := range values {
+		address, err := netip.ParseAddr(value)
 		if err != nil {
-			return nil, fmt.Errorf("%q is not an IP address", text)
+			return nil, fmt.Errorf("%q is not an IP address", value)
 		}
 		addresses = append(addresses, address)
 	}
 	return addresses, nil
 }
 
-func reportsOf(reports []report, fits func(report) bool, addresses []netip.Addr) []report {
+func reportsOf(reports []report, matches func(report) bool, addresses []netip.Addr) []report {
 	found := []report{}
-	for _, one := range reports {
-		if fits(one) && slices.Contains(addresses, one.Address) {
-			found = append(found, one)
+	for _, server := range reports {
+		if matches(server) && slices.Contains(addresses, server.Address) {
+			found = append(found, server)
 		}
 	}
 	return found
 }
 
 func printReports(reports []report) error {
-	text, err := json.Marshal(reports)
+	encoded, err := json.Marshal(reports)
 	if err == nil {
-		_, err = fmt.Println(strings.TrimSpace(string(text)))
+		_, err = fmt.Println(strings.TrimSpace(string(encoded)))
 	}
 	return err
 }

@@ -13,37 +13,38 @@ import (
 	"time"
 )
 
-// How long HAProxy goes on before it is first asked whether it still has requests: some may be about to arrive.
-const stopPause = 100 * time.Millisecond
+// How often a stopping HAProxy is checked for requests. The first check waits too, since requests may be about to
+// arrive.
+const stopPollInterval = 100 * time.Millisecond
 
 // How long HAProxy may take to start a new worker.
-const reloadTime = 10 * time.Second
+const reloadTimeout = 10 * time.Second
 
-// A file of states that has only the version of its format: HAProxy takes servers for up until their checks fail.
+// A server state file with only the format's version. HAProxy then treats servers as up until their checks fail.
 const noState = "1\n"
 
-// HAProxy's master process. It runs the workers, and starts a new one when it reloads.
+// haproxy is HAProxy's master process. It runs the workers, and starts a new one on each reload.
 type haproxy struct {
 	process
-	all     *processes
-	locator *locator
+	children *processes
+	locator  *locator
 }
 
-func startHAProxy(all *processes, from config, servers []server, locator *locator) (*haproxy, error) {
-	if err := writeFiles(from, servers, locator, noState); err != nil {
+func startHAProxy(children *processes, cfg config, servers []server, locator *locator) (*haproxy, error) {
+	if err := writeFiles(cfg, servers, locator, noState); err != nil {
 		return nil, err
 	}
-	if err := checkFiles(all); err != nil {
+	if err := checkFiles(children); err != nil {
 		return nil, err
 	}
-	started, err := runHAProxy(all, "-W", "-S", masterSocket, "-f", haproxyFile)
-	return &haproxy{started, all, locator}, err
+	started, err := runHAProxy(children, "-W", "-S", masterSocket, "-f", haproxyFile)
+	return &haproxy{started, children, locator}, err
 }
 
-// reload replaces the worker by one with another configuration, and the servers in the state in which they are. The old
-// one gives it the listening sockets, and ends with its last connection.
+// reload starts a worker with the next configuration and the servers' current states. The old worker hands over the
+// listening sockets, and exits when its last connection closes.
 func (h *haproxy) reload(next config) error {
-	state, err := current.ask("show servers state")
+	state, err := current.run("show servers state")
 	if err != nil {
 		return err
 	}
@@ -52,23 +53,23 @@ func (h *haproxy) reload(next config) error {
 		return err
 	}
 	var servers []server
-	for _, one := range states {
-		if !one.isConfigured && !one.isInMaintenance {
-			servers = append(servers, one.server)
+	for _, known := range states {
+		if !known.isConfigured && !known.isInMaintenance {
+			servers = append(servers, known.server)
 		}
 	}
 	if err := writeFiles(next, servers, h.locator, withoutMaintenance(state)+"\n"); err != nil {
 		return err
 	}
-	if err := checkFiles(h.all); err != nil {
+	if err := checkFiles(h.children); err != nil {
 		return err
 	}
-	before, err := allWorkers()
+	workers, err := allWorkers()
 	if err != nil {
 		return err
 	}
 	h.signal(syscall.SIGUSR2)
-	return awaitWorkerAfter(before[0])
+	return awaitWorkerAfter(workers[0])
 }
 
 // withoutMaintenance removes the servers in maintenance from the text of `show servers state`. A switch that has failed
@@ -81,35 +82,36 @@ func withoutMaintenance(state string) string {
 	}), "\n")
 }
 
-// awaitWorkerAfter returns when another worker than the former one takes all new connections. At the start there was none.
-func awaitWorkerAfter(former worker) error {
-	for deadline := time.Now().Add(reloadTime); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-		// While the master starts it does not answer.
-		now, err := allWorkers()
-		if err != nil || now[0] == former {
+// awaitWorkerAfter waits until a worker other than the previous one accepts all new connections. At startup, previous
+// is empty.
+func awaitWorkerAfter(previous worker) error {
+	for deadline := time.Now().Add(reloadTimeout); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+		// The master does not respond while it starts.
+		workers, err := allWorkers()
+		if err != nil || workers[0] == previous {
 			continue
 		}
-		if former == "" {
+		if previous == "" {
 			return nil
 		}
-		// Both take connections until the new one has told the former to stop. That one may have ended since.
-		if said, err := former.ask("show info"); err != nil || !strings.Contains(said, "Stopping: 0") {
+		// Both accept connections until the new worker has told the previous one to stop, which may have exited since.
+		if output, err := previous.run("show info"); err != nil || !strings.Contains(output, "Stopping: 0") {
 			return nil
 		}
 	}
-	return fmt.Errorf("no new worker within %s", reloadTime)
+	return fmt.Errorf("no new worker within %s", reloadTimeout)
 }
 
-// stop lets the requests end, and cuts them off after a time. From now on HAProxy takes no new connections, so it does not
-// wait for clients that only keep theirs.
-func (h *haproxy) stop(limit time.Duration) {
+// stop closes the listening sockets, and waits up to the timeout for requests to finish. It does not wait for idle
+// connections.
+func (h *haproxy) stop(timeout time.Duration) {
 	workers, err := allWorkers()
 	h.signal(syscall.SIGUSR1)
-	for deadline := time.Now().Add(limit); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); {
 		select {
-		case <-h.ended:
+		case <-h.exited:
 			return
-		case <-time.After(stopPause):
+		case <-time.After(stopPollInterval):
 		}
 		if err == nil && !slices.ContainsFunc(workers, worker.isBusy) {
 			break
@@ -120,44 +122,44 @@ func (h *haproxy) stop(limit time.Duration) {
 
 var alerts = regexp.MustCompile(`(?m)^\[ALERT\] +\(\d+\) : (?:config : )?(.*)$`)
 
-// checkFiles lets HAProxy read its configuration, and returns what it says against it.
-func checkFiles(all *processes) error {
-	said, err := os.CreateTemp(runFolder, "check")
+// checkFiles makes HAProxy validate its configuration.
+func checkFiles(children *processes) error {
+	stderr, err := os.CreateTemp(runFolder, "check")
 	if err != nil {
 		return err
 	}
-	defer os.Remove(said.Name())
-	defer said.Close()
+	defer os.Remove(stderr.Name())
+	defer stderr.Close()
 	command := exec.Command("haproxy", "-c", "-f", haproxyFile)
-	command.Stderr = said
-	checking, err := all.start(command)
+	command.Stderr = stderr
+	check, err := children.start(command)
 	if err != nil {
 		return err
 	}
-	if <-checking.ended == 0 {
+	if <-check.exited == 0 {
 		return nil
 	}
-	text, err := os.ReadFile(said.Name())
+	text, err := os.ReadFile(stderr.Name())
 	if err != nil {
 		return err
 	}
-	// The first alert is the cause; others say that there was one.
+	// The first alert is the cause. Later ones only say that there was an error.
 	if alert := alerts.FindSubmatch(text); alert != nil {
 		return errors.New(string(alert[1]))
 	}
 	return errors.New(strings.TrimSpace(string(text)))
 }
 
-func writeFiles(from config, servers []server, locator *locator, state string) error {
-	text, err := from.render(servers, locator.addressOf)
+func writeFiles(cfg config, servers []server, locator *locator, state string) error {
+	text, err := cfg.render(servers, locator.addressOf)
 	if err != nil {
 		return err
 	}
 	if err := os.MkdirAll(runFolder, 0o700); err != nil {
 		return err
 	}
-	if from.Authority.Email != "" {
-		if err := from.Authority.write(); err != nil {
+	if cfg.Authority.Email != "" {
+		if err := cfg.Authority.write(); err != nil {
 			return err
 		}
 	}
@@ -167,13 +169,12 @@ func writeFiles(from config, servers []server, locator *locator, state string) e
 	return os.WriteFile(haproxyFile, []byte(text), 0o600)
 }
 
-// What HAProxy says when this program changes the state of a server: half a dozen lines for each new one, of which some
-// say that it is down.
-var ownDoing = regexp.MustCompile(
+// HAProxy logs about six lines for each server that this program adds, and some of them claim that it is down.
+var routineMessages = regexp.MustCompile(
 	`leaving forced|forced drain mode|changed from CLI|enters drain state|enters maintenance|for maintenance`)
 
-// runHAProxy starts it with its messages in the container's log, except for those about what it was told.
-func runHAProxy(all *processes, arguments ...string) (process, error) {
+// runHAProxy starts HAProxy and copies its output to the container's log, except for the routine messages.
+func runHAProxy(children *processes, arguments ...string) (process, error) {
 	messages, output, err := os.Pipe()
 	if err != nil {
 		return process{}, err
@@ -184,10 +185,10 @@ func runHAProxy(all *processes, arguments ...string) (process, error) {
 	go func() {
 		defer messages.Close()
 		for lines := bufio.NewScanner(messages); lines.Scan(); {
-			if !ownDoing.MatchString(lines.Text()) {
+			if !routineMessages.MatchString(lines.Text()) {
 				fmt.Fprintln(os.Stderr, lines.Text())
 			}
 		}
 	}()
-	return all.start(command)
+	return children.start(command)
 }

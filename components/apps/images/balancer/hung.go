@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// releaseHung ends the requests that wait for servers which have stopped to answer. HAProxy then sends them to other
-// servers, if they may be repeated; otherwise they would wait for as long as an answer may take. A server that refuses
-// connections is left alone: its process has ended or is ending, and may still be sending its last answers.
+// releaseHung aborts the requests that wait for hung servers. HAProxy then sends those that are safe to retry to other
+// servers. Otherwise they would wait until the response timeout. A server that refuses connections is left alone: its
+// process is exiting, and may still be sending its last responses.
 func releaseHung(states []serverState) error {
-	isAnyDown := slices.ContainsFunc(states, func(one serverState) bool { return !one.isUp && !one.isInMaintenance })
+	isAnyDown := slices.ContainsFunc(states, func(state serverState) bool { return !state.isUp && !state.isInMaintenance })
 	if !isAnyDown {
 		return nil
 	}
@@ -19,18 +19,18 @@ func releaseHung(states []serverState) error {
 		return err
 	}
 	for _, row := range rows {
-		one, isOwn := reportOf(row)
-		if !isOwn || one.Status != down || !isTimeout(row["check_status"]) || number(row["scur"]) == 0 {
+		server, isManaged := reportOf(row)
+		if !isManaged || server.Status != down || !isTimeout(row["check_status"]) || number(row["scur"]) == 0 {
 			continue
 		}
-		if err := current.order("", fmt.Sprintf("shutdown sessions server %s/%s", one.Backend, one.Server)); err != nil {
+		if err := current.expect("", fmt.Sprintf("shutdown sessions server %s/%s", server.Backend, server.Server)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// isTimeout reads the result of a check, for example L7TOUT.
+// isTimeout reports whether a health check status, such as L7TOUT, is a timeout.
 func isTimeout(status string) bool {
 	return strings.HasSuffix(strings.TrimPrefix(status, "* "), "TOUT")
 }

@@ -17,34 +17,34 @@ type instanceSet struct {
 // reset is for a new worker, which has exactly these instances.
 func (s *instanceSet) reset(instances []instance) {
 	s.servers = map[string]bool{}
-	for _, one := range instances {
-		s.servers[one.String()] = true
+	for _, inst := range instances {
+		s.servers[inst.String()] = true
 	}
 }
 
-// switchTo sends all new requests to other instances, and closes no connection. If HAProxy refuses to add one, nothing has
-// changed for clients.
+// switchTo sends all new requests to the next instances without closing a connection. If HAProxy refuses to add one,
+// nothing has changed for clients.
 func (s *instanceSet) switchTo(next []instance) error {
 	rows, err := serverRows()
 	if err != nil {
 		return err
 	}
-	for _, one := range next {
-		if rows[one.String()] != nil {
+	for _, inst := range next {
+		if rows[inst.String()] != nil {
 			continue
 		}
 		// The server starts in maintenance.
-		add := fmt.Sprintf("add server %s %s:%s%s %s", one, s.addressOf(one), one.Port, one.Defaults, one.Options)
-		if answer, err := askAll([]string{add}); answer != "New server registered." {
-			return errors.Join(fmt.Errorf("%s is not added: %s", one, answer), err)
+		add := fmt.Sprintf("add server %s %s:%s%s %s", inst, s.addressOf(inst), inst.Port, inst.Defaults, inst.Options)
+		if output, err := runBatch([]string{add}); output != "New server registered." {
+			return errors.Join(fmt.Errorf("%s is not added: %s", inst, output), err)
 		}
-		s.servers[one.String()] = true
+		s.servers[inst.String()] = true
 	}
-	return s.follow(next)
+	return s.sync(next)
 }
 
-// follow sends the requests to exactly these instances, at their current addresses.
-func (s *instanceSet) follow(instances []instance) error {
+// sync sends the requests to exactly these instances, at their current addresses.
+func (s *instanceSet) sync(instances []instance) error {
 	if len(s.servers) == 0 {
 		return nil
 	}
@@ -54,24 +54,24 @@ func (s *instanceSet) follow(instances []instance) error {
 	}
 	var addressing, switching, cleaning []string
 	counts := map[string]int{}
-	for _, one := range instances {
-		counts[one.Backend]++
+	for _, inst := range instances {
+		counts[inst.Backend]++
 	}
-	for _, one := range instances {
-		row := rows[one.String()]
-		if address := s.addressOf(one); row["srv_addr"] != address.String() {
-			addressing = append(addressing, fmt.Sprintf("set server %s addr %s", one, address))
+	for _, inst := range instances {
+		row := rows[inst.String()]
+		if address := s.addressOf(inst); row["srv_addr"] != address.String() {
+			addressing = append(addressing, fmt.Sprintf("set server %s addr %s", inst, address))
 		}
 		switch {
 		case isInMaintenance(row):
-			switching = append(switching, "enable health "+one.String(), fmt.Sprintf("set server %s state ready", one))
-		case row["srv_op_state"] == stopped && counts[one.Backend] > 1:
+			switching = append(switching, "enable health "+inst.String(), fmt.Sprintf("set server %s state ready", inst))
+		case row["srv_op_state"] == stopped && counts[inst.Backend] > 1:
 			// Requests that wait for a hung instance are sent to another one.
-			cleaning = append(cleaning, "shutdown sessions server "+one.String())
+			cleaning = append(cleaning, "shutdown sessions server "+inst.String())
 		}
 	}
 	for name := range s.servers {
-		isActive := slices.ContainsFunc(instances, func(one instance) bool { return one.String() == name })
+		isActive := slices.ContainsFunc(instances, func(inst instance) bool { return inst.String() == name })
 		switch {
 		case isActive:
 		case rows[name] == nil:
@@ -84,29 +84,31 @@ func (s *instanceSet) follow(instances []instance) error {
 				fmt.Sprintf("set server %s state maint", name), "del server "+name)
 		}
 	}
-	if _, err := askAll(addressing); err != nil {
+	if _, err := runBatch(addressing); err != nil {
 		return err
 	}
-	// In one go, so that all apps switch within milliseconds. The new instances come first: no backend is ever empty.
-	if answer, err := askAll(switching); err != nil || answer != "" {
-		return errors.Join(err, errors.New(answer))
+	// In one batch, so that all apps switch within milliseconds. The new instances come first: no backend is ever
+	// empty.
+	if output, err := runBatch(switching); err != nil || output != "" {
+		return errors.Join(err, errors.New(output))
 	}
-	_, err = askAll(cleaning)
+	_, err = runBatch(cleaning)
 	return err
 }
 
-// askAll sends commands to the current worker directly. The master would forward them one by one, which takes too long.
-func askAll(commands []string) (string, error) {
-	var answers string
+// runBatch sends commands to the current worker directly. The master would forward them one by one, which takes too
+// long.
+func runBatch(commands []string) (string, error) {
+	var outputs string
 	// A line has to fit into one of HAProxy's buffers.
 	for chunk := range slices.Chunk(commands, 100) {
-		answer, err := send(workerSocket, strings.Join(chunk, "; "))
+		output, err := send(workerSocket, strings.Join(chunk, "; "))
 		if err != nil {
 			return "", err
 		}
-		answers += answer
+		outputs += output
 	}
-	return answers, nil
+	return outputs, nil
 }
 
 // serverRows returns the rows of `show servers state` by BACKEND/NAME.

@@ -37,7 +37,7 @@ var (
 	defaultsLine = regexp.MustCompile(`^    default-server( [^#]*?) *(#.*)?$`)
 )
 
-// HAProxy would also apply this to a server that is being removed, and cut its last requests. See instanceSet.follow.
+// HAProxy would also apply this to a server that is being removed, and cut its last requests. See instanceSet.sync.
 const shutdownLine = "    default-server on-marked-down shutdown-sessions"
 
 // splitInstances returns a configuration without its instances, and the instances.
@@ -67,12 +67,12 @@ func splitInstances(text string) (string, []instance) {
 // joinInstances puts each instance back at the end of its backend, with an address instead of its host name.
 func joinInstances(text string, instances []instance, addressOf func(instance) netip.Addr) string {
 	lines := strings.Split(text, "\n")
-	for _, one := range instances {
-		end := slices.Index(lines, "backend "+one.Backend) + 1
+	for _, inst := range instances {
+		end := slices.Index(lines, "backend "+inst.Backend) + 1
 		for end < len(lines) && strings.HasPrefix(lines[end], " ") {
 			end++
 		}
-		line := fmt.Sprintf("    server %s %s:%s %s", one.Name, addressOf(one), one.Port, one.Options)
+		line := fmt.Sprintf("    server %s %s:%s %s", inst.Name, addressOf(inst), inst.Port, inst.Options)
 		lines = slices.Insert(lines, end, line)
 	}
 	return strings.Join(lines, "\n")

@@ -23,54 +23,54 @@ import (
 )
 
 const (
-	// Where the ACME server is answered. HAProxy sends its requests there.
+	// The port of the HTTP-01 challenge handler. HAProxy forwards the ACME server's requests to it.
 	challengePort = 8406
-	// How often it looks whether a certificate has to be renewed: with a third of its time left, or when the server says so.
-	renewalPause = time.Minute
-	// How long after an order that the server has refused for good.
-	orderPause = time.Hour
-	// CertMagic's pauses between failed orders grow to six hours. After this long it starts again with short ones.
+	// How often to check for renewals. They are due with a third of the lifetime left, or when the ACME server says so.
+	renewalInterval = time.Minute
+	// The delay before retrying an order that failed permanently.
+	refusedOrderDelay = time.Hour
+	// CertMagic's backoff between failed orders grows to six hours. It is reset after this long.
 	backoffLimit = time.Hour
 )
 
 // What `npm run status` reads.
 var reportFile = runFolder + "/certificates.json"
 
-// `npm start` creates this file to have failed orders repeated at once.
+// `npm start` creates this file to retry failed orders immediately.
 var retryFile = runFolder + "/retry-orders"
 
 type certificateReport struct {
 	Host string `json:"host"`
-	// Both are zero if there is none.
+	// Both are zero if there is no certificate.
 	From  time.Time `json:"from,omitzero"`
 	Until time.Time `json:"until,omitzero"`
-	// Why the last order has failed; empty if it has not.
-	Fault string `json:"fault"`
+	// Why the last order failed. Empty if it did not.
+	Failure string `json:"fault"`
 }
 
-// The certificates that are ordered, and renewed, in the background.
+// An issuance orders and renews certificates in the background.
 type issuance struct {
-	from   authority
-	hosts  []string
-	end    func()
-	began  time.Time
-	faults sync.Map
-	report string
+	ca        authority
+	hosts     []string
+	stop      func()
+	startedAt time.Time
+	failures  sync.Map
+	report    string
 }
 
-// startIssuance needs a HAProxy that runs, through which the server asks.
-func startIssuance(from authority) *issuance {
-	running, end := context.WithCancel(context.Background())
-	started := &issuance{from: from, hosts: from.hosts(), end: end, began: time.Now()}
+// startIssuance requires a running HAProxy, which forwards the ACME server's challenges.
+func startIssuance(ca authority) *issuance {
+	ctx, cancel := context.WithCancel(context.Background())
+	started := &issuance{ca: ca, hosts: ca.hosts(), stop: cancel, startedAt: time.Now()}
 	if len(started.hosts) == 0 {
 		return started
 	}
-	// It has dozens of lines for each order.
+	// CertMagic would log dozens of lines for each order.
 	silent := zap.NewNop()
 	var config *certmagic.Config
 	cache := certmagic.NewCache(certmagic.CacheOptions{
 		GetConfigForCert:   func(certmagic.Certificate) (*certmagic.Config, error) { return config, nil },
-		RenewCheckInterval: renewalPause,
+		RenewCheckInterval: renewalInterval,
 		Logger:             silent,
 	})
 	config = certmagic.New(cache, certmagic.Config{
@@ -81,121 +81,122 @@ func startIssuance(from authority) *issuance {
 			host, _ := data["identifier"].(string)
 			err, _ := data["error"].(error)
 			if event == "cert_obtained" || event == "cert_failed" {
-				started.note(host, err)
+				started.recordResult(host, err)
 			}
 			return nil
 		},
 	})
 	issuer := certmagic.ACMEIssuer{
-		CA:                      from.Directory,
-		Email:                   from.Email,
+		CA:                      ca.Directory,
+		Email:                   ca.Email,
 		Agreed:                  true,
 		DisableTLSALPNChallenge: true,
 		ListenHost:              "127.0.0.1",
 		AltHTTPPort:             challengePort,
 		Logger:                  silent,
 	}
-	if from.Root != "" {
+	if ca.Root != "" {
 		issuer.TrustedRoots = x509.NewCertPool()
-		issuer.TrustedRoots.AppendCertsFromPEM([]byte(from.Root))
+		issuer.TrustedRoots.AppendCertsFromPEM([]byte(ca.Root))
 	}
-	ordering := certmagic.NewACMEIssuer(config, issuer)
-	config.Issuers = []certmagic.Issuer{ordering}
-	// CertMagic repeats a failed order at the authority's server for tests first.
-	answering := certmagic.New(cache, certmagic.Config{Storage: storage, Logger: silent, Issuers: []certmagic.Issuer{
-		&certmagic.ACMEIssuer{CA: ordering.CA}, &certmagic.ACMEIssuer{CA: ordering.TestCA},
+	orderIssuer := certmagic.NewACMEIssuer(config, issuer)
+	config.Issuers = []certmagic.Issuer{orderIssuer}
+	// CertMagic retries a failed order at the authority's staging server first.
+	challengeConfig := certmagic.New(cache, certmagic.Config{Storage: storage, Logger: silent, Issuers: []certmagic.Issuer{
+		&certmagic.ACMEIssuer{CA: orderIssuer.CA}, &certmagic.ACMEIssuer{CA: orderIssuer.TestCA},
 	}})
-	stopAnswers := answerFor(certmagic.NewACMEIssuer(answering, issuer))
-	started.end = func() {
-		end()
-		stopAnswers()
-		// It waits for answers of the authority, for which a reload has no time.
+	stopChallenges := serveChallenges(certmagic.NewACMEIssuer(challengeConfig, issuer))
+	started.stop = func() {
+		cancel()
+		stopChallenges()
+		// Stop waits for responses from the authority, which must not delay a reload.
 		go cache.Stop()
 	}
 	for _, host := range started.hosts {
-		go started.order(running, config, host)
+		go started.order(ctx, config, host)
 	}
 	return started
 }
 
-// order has a certificate issued, and renewed from then on. CertMagic gives up after 30 days, when the server refuses for good,
-// and when it cannot write.
-func (i *issuance) order(running context.Context, config *certmagic.Config, host string) {
+// order obtains a certificate and keeps it renewed. It retries where CertMagic gives up: after 30 days, on a permanent
+// error, and when the storage is not writable.
+func (i *issuance) order(ctx context.Context, config *certmagic.Config, host string) {
 	for {
-		err := config.ObtainCertAsync(running, host)
-		if err == nil || running.Err() != nil {
+		err := config.ObtainCertAsync(ctx, host)
+		if err == nil || ctx.Err() != nil {
 			break
 		}
-		i.note(host, err)
-		pause := renewalPause
+		i.recordResult(host, err)
+		delay := renewalInterval
 		if errors.As(err, new(certmagic.ErrNoRetry)) {
-			pause = orderPause
+			delay = refusedOrderDelay
 		}
 		select {
-		case <-time.After(pause):
-		case <-running.Done():
+		case <-time.After(delay):
+		case <-ctx.Done():
 		}
 	}
-	// It returns at once, and without an error.
-	_ = config.ManageAsync(running, []string{host})
+	// ManageAsync returns immediately and never fails.
+	_ = config.ManageAsync(ctx, []string{host})
 }
 
-// answerFor answers the ACME server for all balancers: it may ask another one than that which has ordered. They share the
-// storage, where CertMagic finds the answer.
-func answerFor(ordering *certmagic.ACMEIssuer) (end func()) {
-	listener, err := net.Listen("tcp", net.JoinHostPort(ordering.ListenHost, strconv.Itoa(ordering.AltHTTPPort)))
+// serveChallenges responds to challenges for all balancers, since the ACME server may reach one that did not place the
+// order. CertMagic finds the response in their shared storage.
+func serveChallenges(orderIssuer *certmagic.ACMEIssuer) (stop func()) {
+	listener, err := net.Listen("tcp", net.JoinHostPort(orderIssuer.ListenHost, strconv.Itoa(orderIssuer.AltHTTPPort)))
 	if err != nil {
 		log.Print(err)
 		return func() {}
 	}
-	server := &http.Server{Handler: ordering.HTTPChallengeHandler(http.NotFoundHandler())}
+	server := &http.Server{Handler: orderIssuer.HTTPChallengeHandler(http.NotFoundHandler())}
 	go func() { _ = server.Serve(listener) }()
 	return func() { server.Close() }
 }
 
-// become returns the issuance for another configuration.
-func (i *issuance) become(next authority) *issuance {
-	if reflect.DeepEqual(next, i.from) && slices.Equal(next.hosts(), i.hosts) {
+// withAuthority returns the issuance for the next configuration, which is this one if nothing has changed.
+func (i *issuance) withAuthority(next authority) *issuance {
+	if reflect.DeepEqual(next, i.ca) && slices.Equal(next.hosts(), i.hosts) {
 		return i
 	}
-	i.end()
+	i.stop()
 	return startIssuance(next)
 }
 
-// retryIfDue returns an issuance that orders again at once, if orders have failed for long or the user has asked for it.
+// retryIfDue restarts the issuance, and so resets the backoff, if orders have been failing for long or the user has
+// requested it.
 func (i *issuance) retryIfDue() *issuance {
-	isAsked := os.Remove(retryFile) == nil
-	faults := maps.Collect(i.faults.Range)
-	if len(faults) == 0 || !isAsked && time.Since(i.began) < backoffLimit {
+	isRequested := os.Remove(retryFile) == nil
+	failures := maps.Collect(i.failures.Range)
+	if len(failures) == 0 || !isRequested && time.Since(i.startedAt) < backoffLimit {
 		return i
 	}
-	i.end()
-	next := startIssuance(i.from)
-	// They stand until an order says otherwise.
-	for host, fault := range faults {
-		next.faults.LoadOrStore(host, fault)
+	i.stop()
+	next := startIssuance(i.ca)
+	// The errors stay visible until an order has a new result.
+	for host, failure := range failures {
+		next.failures.LoadOrStore(host, failure)
 	}
 	return next
 }
 
-// note keeps what the server has said, or else what went wrong before.
-func (i *issuance) note(host string, err error) {
+// recordResult logs an order's result. For an error, it prefers the ACME server's own explanation.
+func (i *issuance) recordResult(host string, err error) {
 	if err == nil {
-		i.faults.Delete(host)
+		i.failures.Delete(host)
 		log.Printf("%s has a new certificate", host)
 		return
 	}
-	fault := err.Error()
+	failure := err.Error()
 	var problem acme.Problem
 	if errors.As(err, &problem) && problem.Detail != "" {
-		fault = problem.Detail
+		failure = problem.Detail
 	}
-	i.faults.Store(host, fault)
-	log.Printf("%s gets no certificate: %s", host, fault)
+	i.failures.Store(host, failure)
+	log.Printf("no certificate for %s: %s", host, failure)
 }
 
-// follow lets HAProxy serve what is new, and reports what it serves.
-func (i *issuance) follow() {
+// sync loads new certificates into HAProxy, and writes the report.
+func (i *issuance) sync() {
 	reports := []certificateReport{}
 	if own, err := tls.LoadX509KeyPair(ownCertificate, ownCertificate); err == nil {
 		for _, host := range own.Leaf.DNSNames {
@@ -204,16 +205,16 @@ func (i *issuance) follow() {
 	}
 	for _, host := range i.hosts {
 		report := certificateReport{Host: host}
-		isNew, err := i.from.serve(host)
+		isNew, err := i.ca.serve(host)
 		if isNew {
 			// Another balancer may have ordered it.
-			i.faults.Delete(host)
+			i.failures.Delete(host)
 		}
-		if fault, isKnown := i.faults.Load(host); isKnown {
-			report.Fault = fault.(string)
+		if failure, isKnown := i.failures.Load(host); isKnown {
+			report.Failure = failure.(string)
 		}
 		if err != nil {
-			report.Fault = err.Error()
+			report.Failure = err.Error()
 		}
 		if served, err := tls.LoadX509KeyPair(servedFile(host), servedFile(host)); err == nil {
 			report.From, report.Until = served.Leaf.NotBefore, served.Leaf.NotAfter
@@ -223,7 +224,7 @@ func (i *issuance) follow() {
 	text, err := json.Marshal(reports)
 	if err == nil && string(text) != i.report {
 		i.report = string(text)
-		err = writeWhole(reportFile, i.report)
+		err = writeAtomically(reportFile, i.report)
 	}
 	if err != nil {
 		log.Print(err)

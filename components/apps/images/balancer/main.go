@@ -1,5 +1,5 @@
 // Balancer is the entry point of the balancer's container. It runs a Serf agent and HAProxy, and keeps HAProxy's
-// servers like the apps of the cluster's members. It has commands for `docker exec` as well.
+// servers in sync with the cluster's apps. It also provides commands for `docker exec`.
 package main
 
 import (
@@ -9,12 +9,12 @@ import (
 
 const usage = `Usage:
   balancer FILE [ARGUMENT...]                          runs the container; the arguments are those of "agent"
-  balancer task GROUP [ARGUMENT...]                    the same as a task of a Swarm; the arguments are those of "task"
+  balancer task GROUP [ARGUMENT...]                    the same for a Swarm task; the arguments are those of "task"
   balancer servers                                     lists the servers
-  balancer await [--timeout 60s] BACKEND ADDRESS...    returns when these servers are up
-  balancer drain [--timeout 30s] ADDRESS...            sends no new requests to these, returns when none is left
-  balancer reload                                      lets agent and HAProxy read their configurations again
-  balancer switch                                      takes the configuration's instances, and fails if that needs a reload`
+  balancer await [--timeout 60s] BACKEND ADDRESS...    waits until these servers are up
+  balancer drain [--timeout 30s] ADDRESS...            stops new requests to these servers, and waits for the rest
+  balancer reload                                      reloads the configurations of the agent and HAProxy
+  balancer switch                                      switches to the configured instances; fails if that needs a reload`
 
 func main() {
 	if len(os.Args) < 2 {

@@ -8,41 +8,41 @@ import (
 	"syscall"
 )
 
-// The processes that this program has started. As the first process of its container it also has to wait for those that
-// others have left behind, such as event handlers, or they would stay as zombies.
+// processes tracks this program's child processes. As PID 1, it also has to reap orphans, such as event handlers, which
+// would otherwise stay as zombies.
 type processes struct {
 	mutex sync.Mutex
 	own   map[int]chan<- int
 }
 
-// A process with its exit code, once it has ended.
+// A process is a child process. Its channel receives the exit code.
 type process struct {
-	pid   int
-	ended <-chan int
+	pid    int
+	exited <-chan int
 }
 
 func watchProcesses() *processes {
-	all := &processes{own: map[int]chan<- int{}}
-	children := make(chan os.Signal, 1)
-	signal.Notify(children, syscall.SIGCHLD)
+	children := &processes{own: map[int]chan<- int{}}
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGCHLD)
 	go func() {
-		for range children {
-			all.reap()
+		for range signals {
+			children.reap()
 		}
 	}()
-	return all
+	return children
 }
 
 func (p *processes) start(command *exec.Cmd) (process, error) {
-	// Until the process is in the list, its end must not be seen.
+	// The lock keeps reap from seeing the exit before the process is registered.
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
 	if err := command.Start(); err != nil {
 		return process{}, err
 	}
-	ended := make(chan int, 1)
-	p.own[command.Process.Pid] = ended
-	return process{command.Process.Pid, ended}, nil
+	exited := make(chan int, 1)
+	p.own[command.Process.Pid] = exited
+	return process{command.Process.Pid, exited}, nil
 }
 
 func (p *processes) reap() {
@@ -57,14 +57,14 @@ func (p *processes) reap() {
 		if err != nil || pid <= 0 {
 			return
 		}
-		if ended, isOwn := p.own[pid]; isOwn {
+		if exited, isChild := p.own[pid]; isChild {
 			delete(p.own, pid)
-			ended <- exitCode(status)
+			exited <- exitCode(status)
 		}
 	}
 }
 
-// exitCode is that of a shell.
+// exitCode follows the shell's convention for signals.
 func exitCode(status syscall.WaitStatus) int {
 	if status.Signaled() {
 		return 128 + int(status.Signal())
@@ -73,6 +73,6 @@ func exitCode(status syscall.WaitStatus) int {
 }
 
 func (p process) signal(signal syscall.Signal) {
-	// It fails if the process has ended, which its channel says.
+	// Kill fails if the process has exited, which its channel reports.
 	_ = syscall.Kill(p.pid, signal)
 }

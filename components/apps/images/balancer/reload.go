@@ -9,50 +9,50 @@ import (
 	"time"
 )
 
-// Where the container's first process says how a reload went. It is empty if nothing was wrong.
-var reloadFile = runFolder + "/reload"
+// PID 1 writes the error message of a reload or a switch to this file. The file is empty on success.
+var resultFile = runFolder + "/reload"
 
-// signalled returns a command that signals the container's first process, and waits for its answer.
+// signalled returns a command that signals PID 1 and waits for the result.
 func signalled(signal syscall.Signal) func([]string) error {
 	return func([]string) error { return request(signal) }
 }
 
 func request(signal syscall.Signal) error {
-	if err := os.Remove(reloadFile); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := os.Remove(resultFile); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	if err := syscall.Kill(1, signal); err != nil {
 		return err
 	}
-	for deadline := time.Now().Add(2 * reloadTime); time.Now().Before(deadline); time.Sleep(lookPause) {
-		fault, err := os.ReadFile(reloadFile)
+	for deadline := time.Now().Add(2 * reloadTimeout); time.Now().Before(deadline); time.Sleep(pollInterval) {
+		failure, err := os.ReadFile(resultFile)
 		switch {
 		case errors.Is(err, os.ErrNotExist):
 		case err != nil:
 			return err
-		case len(fault) > 0:
-			return errors.New(string(fault))
+		case len(failure) > 0:
+			return errors.New(string(failure))
 		default:
 			return nil
 		}
 	}
-	return fmt.Errorf("no answer within %s", 2*reloadTime)
+	return fmt.Errorf("no result within %s", 2*reloadTimeout)
 }
 
-// tellReload logs how a reload went, and answers the command.
-func tellReload(err error) {
-	answer(err, "HAProxy has its new configuration")
+// reportReload logs a reload's result, and passes it to the waiting command.
+func reportReload(err error) {
+	writeResult(err, "HAProxy has its new configuration")
 }
 
-// tellSwitch is tellReload for a switch of instances.
-func tellSwitch(err error) {
+// reportSwitch is reportReload for a switch of instances.
+func reportSwitch(err error) {
 	if err != nil {
 		err = fmt.Errorf("HAProxy has to reload: %w", err)
 	}
-	answer(err, "HAProxy has its new instances")
+	writeResult(err, "HAProxy has its new instances")
 }
 
-func answer(err error, success string) {
+func writeResult(err error, success string) {
 	failure := ""
 	if err == nil {
 		log.Print(success)
@@ -60,13 +60,13 @@ func answer(err error, success string) {
 		failure = err.Error()
 		log.Print(failure)
 	}
-	if err := writeWhole(reloadFile, failure); err != nil {
+	if err := writeAtomically(resultFile, failure); err != nil {
 		log.Print(err)
 	}
 }
 
-// writeWhole replaces a file, so that nobody ever finds a half of it.
-func writeWhole(path, content string) error {
+// writeAtomically replaces a file, so that readers never see partial content.
+func writeAtomically(path, content string) error {
 	if err := os.WriteFile(path+".new", []byte(content), 0o600); err != nil {
 		return err
 	}

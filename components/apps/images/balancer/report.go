@@ -8,19 +8,19 @@ import (
 	"strings"
 )
 
-// What users see of a server.
+// A report is the status of a server, as the commands print it.
 type report struct {
 	Backend string     `json:"backend"`
 	Server  string     `json:"server"`
 	Member  string     `json:"member"`
 	Address netip.Addr `json:"address"`
 	Port    uint16     `json:"port"`
-	// up, down or drain: gets no new requests.
+	// up, down or drain. A draining server gets no new requests.
 	Status string `json:"status"`
-	// Why it is down, by its last check; empty if it is not.
+	// Why the last health check failed. Empty unless the server is down.
 	Check    string `json:"check"`
 	Sessions int    `json:"sessions"`
-	// Requests a second.
+	// Requests per second.
 	Rate int `json:"rate"`
 }
 
@@ -31,66 +31,66 @@ const (
 
 // readReports returns the servers of the current worker, with the sessions of all workers.
 func readReports() ([]report, error) {
-	all, err := allWorkers()
+	workers, err := allWorkers()
 	if err != nil {
 		return nil, err
 	}
 	reports := []report{}
-	for index, worker := range all {
-		// Of all proxies, only the servers.
+	for index, worker := range workers {
+		// Only the servers, of all proxies.
 		rows, err := worker.table("show stat -1 4 -1", ',')
 		if err != nil && index > 0 {
-			continue // An old worker that has just ended.
+			continue // An old worker that has just exited.
 		}
 		if err != nil {
 			return nil, err
 		}
 		for _, row := range rows {
-			one, isOwn := reportOf(row)
-			at := slices.IndexFunc(reports, func(other report) bool {
-				return other.Backend == one.Backend && other.Server == one.Server
+			server, isManaged := reportOf(row)
+			known := slices.IndexFunc(reports, func(other report) bool {
+				return other.Backend == server.Backend && other.Server == server.Server
 			})
 			switch {
-			case !isOwn:
-			case at >= 0:
-				reports[at].Sessions += one.Sessions
-				reports[at].Rate += one.Rate
+			case !isManaged:
+			case known >= 0:
+				reports[known].Sessions += server.Sessions
+				reports[known].Rate += server.Rate
 			case index == 0:
-				reports = append(reports, one)
+				reports = append(reports, server)
 			}
 		}
 	}
 	return reports, nil
 }
 
-// reportOf reads a line of `show stat`: section 9.1 of HAProxy's management guide.
+// reportOf parses a row of `show stat`; see section 9.1 of HAProxy's management guide.
 func reportOf(row map[string]string) (report, bool) {
-	one, isOwn := parseServer(row["pxname"] + "/" + row["svname"])
+	server, isManaged := parseServer(row["pxname"] + "/" + row["svname"])
 	status := statusOf(row["status"])
 	check := ""
 	if status == down {
 		check = reasonOf(row)
 	}
 	return report{
-		Backend:  one.Backend,
+		Backend:  server.Backend,
 		Server:   row["svname"],
-		Member:   one.Member,
-		Address:  one.At.Addr(),
-		Port:     one.At.Port(),
+		Member:   server.Member,
+		Address:  server.Address.Addr(),
+		Port:     server.Address.Port(),
 		Status:   status,
 		Check:    check,
 		Sessions: number(row["scur"]) + number(row["qcur"]),
 		Rate:     number(row["rate"]),
-	}, isOwn
+	}, isManaged
 }
 
-// statusOf leaves out how far a server is from another state, as in "UP 1/3".
+// statusOf omits the progress towards another state, as in "UP 1/3".
 func statusOf(text string) string {
 	word, _, _ := strings.Cut(strings.ToLower(text), " ")
 	switch word {
 	case "no": // "no check"
 		return up
-	case "maint": // Until its last session has ended, and it is removed.
+	case "maint": // It is removed when its last session has ended.
 		return "drain"
 	default:
 		return word

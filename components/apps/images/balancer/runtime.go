@@ -14,10 +14,11 @@ import (
 
 var masterSocket, workerSocket = runFolder + "/haproxy.sock", runFolder + "/worker.sock"
 
-// HAProxy answers within milliseconds; a busy host may take longer.
-const answerTime = 2 * time.Second
+// HAProxy responds within milliseconds, unless the host is busy.
+const socketTimeout = 2 * time.Second
 
-// A worker of HAProxy, as its master names it. After a reload the old ones live on until their connections have ended.
+// A worker is an HAProxy process, in the master's notation. After a reload, old workers run until their connections
+// have closed.
 type worker string
 
 const (
@@ -25,8 +26,8 @@ const (
 	current worker = "@1"
 )
 
-// ask sends commands and returns what HAProxy says to them.
-func (w worker) ask(commands ...string) (string, error) {
+// run sends commands to the runtime API and returns their output.
+func (w worker) run(commands ...string) (string, error) {
 	return send(masterSocket, string(w)+" "+strings.Join(commands, "; "+string(w)+" "))
 }
 
@@ -36,82 +37,81 @@ func send(socket, line string) (string, error) {
 		return "", err
 	}
 	defer connection.Close()
-	if err := connection.SetDeadline(time.Now().Add(answerTime)); err != nil {
+	if err := connection.SetDeadline(time.Now().Add(socketTimeout)); err != nil {
 		return "", err
 	}
 	if _, err := fmt.Fprintln(connection, line); err != nil {
 		return "", err
 	}
-	// The master waits for further commands until it knows that there are none.
+	// The master waits for more commands until the connection is half closed.
 	if err := connection.CloseWrite(); err != nil {
 		return "", err
 	}
-	said, err := io.ReadAll(connection)
-	return strings.TrimSpace(string(said)), err
+	output, err := io.ReadAll(connection)
+	return strings.TrimSpace(string(output)), err
 }
 
-// order is ask for commands of which a certain answer is expected: any other one is an error.
-func (w worker) order(expected string, commands ...string) error {
-	said, err := w.ask(commands...)
-	if err == nil && said != expected {
-		err = errors.New(said)
+// expect is run, but any output other than the expected one is an error.
+func (w worker) expect(expected string, commands ...string) error {
+	output, err := w.run(commands...)
+	if err == nil && output != expected {
+		err = errors.New(output)
 	}
 	return err
 }
 
-// add creates a server that gets requests as soon as its check has passed. When a server leaves maintenance HAProxy takes
-// it for up until a check fails (srv_update_status in its server.c), and only from 3.1 on this can be set, by
-// `init-state`. So it leaves it in the state `drain`, and becomes ready when it is down.
-func (w worker) add(one server, options string) error {
-	return w.order("New server registered.",
-		append([]string{fmt.Sprintf("add server %s %s %s", one, one.At, options)}, admission(one)...)...)
+// add creates a server that gets requests once its health check has passed. HAProxy treats a server that leaves
+// maintenance as up until a check fails (srv_update_status in its server.c), and `init-state` requires 3.1. So the
+// server leaves maintenance as drained, is marked down, and only then becomes ready.
+func (w worker) add(target server, options string) error {
+	return w.expect("New server registered.",
+		append([]string{fmt.Sprintf("add server %s %s %s", target, target.Address, options)}, admission(target)...)...)
 }
 
-// admit is add for a server that exists, and is in maintenance.
-func (w worker) admit(one server) error {
-	return w.order("", admission(one)...)
+// admit is add for an existing server in maintenance.
+func (w worker) admit(target server) error {
+	return w.expect("", admission(target)...)
 }
 
-func admission(one server) []string {
+func admission(target server) []string {
 	return []string{
-		fmt.Sprintf("set server %s state drain", one),
-		fmt.Sprintf("enable health %s", one),
-		fmt.Sprintf("set server %s health down", one),
-		fmt.Sprintf("set server %s state ready", one),
+		fmt.Sprintf("set server %s state drain", target),
+		fmt.Sprintf("enable health %s", target),
+		fmt.Sprintf("set server %s health down", target),
+		fmt.Sprintf("set server %s state ready", target),
 	}
 }
 
 // resume ends a drain.
-func (w worker) resume(one server) error {
-	return w.order("", fmt.Sprintf("set server %s state ready", one))
+func (w worker) resume(target server) error {
+	return w.expect("", fmt.Sprintf("set server %s state ready", target))
 }
 
-// retire ends new requests to a server, and removes it once it has no connections. It returns false until then.
-func (w worker) retire(one server) (isGone bool, err error) {
-	said, err := w.ask(fmt.Sprintf("set server %s state maint", one), fmt.Sprintf("del server %s", one))
+// retire stops new requests to a server, and deletes it once it has no connections. It returns false until then.
+func (w worker) retire(target server) (isGone bool, err error) {
+	output, err := w.run(fmt.Sprintf("set server %s state maint", target), fmt.Sprintf("del server %s", target))
 	switch {
 	case err != nil:
 		return false, err
-	case said == "Server deleted.":
+	case output == "Server deleted.":
 		return true, nil
-	case strings.Contains(said, "still has connections"):
+	case strings.Contains(output, "still has connections"):
 		return false, nil
 	default:
-		return false, errors.New(said)
+		return false, errors.New(output)
 	}
 }
 
-// The state of a server, by `show servers state`: sections 9.3 and "srv_admin_state" in HAProxy's management guide.
+// A serverState is a row of `show servers state`; see section 9.3 of HAProxy's management guide.
 type serverState struct {
 	server
-	// It stands in the configuration of the deployment, and so is no concern of this program. Of the server only the backend is
-	// known.
+	// The deployment's configuration lists the server. Only its backend is known here.
 	isConfigured bool
-	// Its check passes, or it has none.
+	// The server's health check passes, or it has none.
 	isUp bool
-	// It is being removed, or has not been admitted yet.
+	// The server is being removed, or has not been admitted yet.
 	isInMaintenance bool
-	// It gets no new requests.
+	// The server gets no new requests.
 	isDrained bool
 }
 
@@ -128,17 +128,17 @@ func (w worker) states() ([]serverState, error) {
 	}
 	var states []serverState
 	for _, row := range rows {
-		one, isOwn := parseServer(row["be_name"] + "/" + row["srv_name"])
-		if !isOwn {
-			one = server{Backend: row["be_name"]}
+		target, isManaged := parseServer(row["be_name"] + "/" + row["srv_name"])
+		if !isManaged {
+			target = server{Backend: row["be_name"]}
 		}
 		admin, err := strconv.Atoi(row["srv_admin_state"])
 		if err != nil {
 			continue
 		}
 		states = append(states, serverState{
-			server:          one,
-			isConfigured:    !isOwn,
+			server:          target,
+			isConfigured:    !isManaged,
 			isUp:            row["srv_op_state"] != stopped,
 			isInMaintenance: admin&maintenanceFlags != 0,
 			isDrained:       admin&drainFlags != 0,
@@ -147,7 +147,7 @@ func (w worker) states() ([]serverState, error) {
 	return states, nil
 }
 
-// isBusy returns whether a request is at an app. A worker that has ended does not answer.
+// isBusy reports whether the worker has a request in flight to an app. A worker that has exited is not busy.
 func (w worker) isBusy() bool {
 	rows, err := w.table("show stat", ',')
 	return err == nil && slices.ContainsFunc(rows, func(row map[string]string) bool {
@@ -155,15 +155,15 @@ func (w worker) isBusy() bool {
 	})
 }
 
-// table asks for a list whose columns are named by a line that begins with "# ".
+// table runs a command and parses its output, whose column names are in a line that begins with "# ".
 func (w worker) table(command string, separator rune) ([]map[string]string, error) {
-	said, err := w.ask(command)
+	output, err := w.run(command)
 	if err != nil {
 		return nil, err
 	}
-	_, text, found := strings.Cut("\n"+said, "\n# ")
+	_, text, found := strings.Cut("\n"+output, "\n# ")
 	if !found {
-		return nil, fmt.Errorf("HAProxy answers %q to %q", said, command)
+		return nil, fmt.Errorf("unexpected output of %q: %q", command, output)
 	}
 	reader := csv.NewReader(strings.NewReader(text))
 	reader.Comma = separator
@@ -185,20 +185,20 @@ func (w worker) table(command string, separator rune) ([]map[string]string, erro
 	return rows, nil
 }
 
-// allWorkers returns the current worker, and then those from before a reload that still have connections.
+// allWorkers returns the current worker, followed by the old ones that still have connections.
 func allWorkers() ([]worker, error) {
-	said, err := master.ask("show proc")
+	output, err := master.run("show proc")
 	if err != nil {
 		return nil, err
 	}
-	var all []worker
-	for line := range strings.Lines(said) {
+	var workers []worker
+	for line := range strings.Lines(output) {
 		if fields := strings.Fields(line); len(fields) > 1 && fields[1] == "worker" {
-			all = append(all, worker("@!"+fields[0]))
+			workers = append(workers, worker("@!"+fields[0]))
 		}
 	}
-	if len(all) == 0 {
-		return nil, fmt.Errorf("HAProxy has no worker: %s", said)
+	if len(workers) == 0 {
+		return nil, fmt.Errorf("HAProxy has no worker: %s", output)
 	}
-	return all, nil
+	return workers, nil
 }

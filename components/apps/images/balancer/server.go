@@ -8,49 +8,49 @@ import (
 	"strings"
 )
 
-// A server of HAProxy: the app of a member, at one of its addresses.
+// A server is a member's app at one of its addresses.
 type server struct {
 	Backend string
 	Member  string
-	At      netip.AddrPort
+	Address netip.AddrPort
 }
 
-// String is the server in HAProxy's terms, BACKEND/NAME. The name contains all that is known of a server, so that nobody
-// needs a second list.
+// String is the server in HAProxy's terms, BACKEND/NAME. The name encodes all fields, so HAProxy's own list is the only
+// state.
 func (s server) String() string {
 	return fmt.Sprintf("%s/%s", s.Backend, s.name())
 }
 
 func (s server) name() string {
-	return fmt.Sprintf("%s_%s:%d", s.Member, s.At.Addr(), s.At.Port())
+	return fmt.Sprintf("%s_%s:%d", s.Member, s.Address.Addr(), s.Address.Port())
 }
 
-// parseServer is the reverse of String. It returns false for a server that this program has not named.
+// parseServer is the inverse of String. It returns false for a server that this program has not named.
 func parseServer(path string) (server, bool) {
 	backend, name, _ := strings.Cut(path, "/")
-	member, endpoint := cutLast(name, "_")
-	host, port := cutLast(endpoint, ":")
+	member, hostPort := cutLast(name, "_")
+	host, port := cutLast(hostPort, ":")
 	address, err := netip.ParseAddr(host)
 	number, portErr := strconv.ParseUint(port, 10, 16)
-	isOwn := backend != "" && member != "" && err == nil && portErr == nil
-	return server{backend, member, netip.AddrPortFrom(address, uint16(number))}, isOwn
+	isManaged := backend != "" && member != "" && err == nil && portErr == nil
+	return server{backend, member, netip.AddrPortFrom(address, uint16(number))}, isManaged
 }
 
 func cutLast(text, separator string) (before, after string) {
-	at := strings.LastIndex(text, separator)
-	if at < 0 {
+	index := strings.LastIndex(text, separator)
+	if index < 0 {
 		return "", text
 	}
-	return text[:at], text[at+len(separator):]
+	return text[:index], text[index+len(separator):]
 }
 
 var forbiddenInNames = regexp.MustCompile(`[^A-Za-z0-9_.:-]`)
 
-// nameOf returns a member's name with the characters that HAProxy allows.
+// nameOf replaces the characters that HAProxy does not allow in a server's name.
 func nameOf(member string) string {
 	return forbiddenInNames.ReplaceAllString(member, "-")
 }
 
-func compareServers(one, other server) int {
-	return strings.Compare(one.String(), other.String())
+func compareServers(a, b server) int {
+	return strings.Compare(a.String(), b.String())
 }

@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// Docker's DNS answers at once for a running container. Other names it passes on, which can take seconds.
+	// Docker's DNS responds immediately for a running container. It forwards other names, which can take seconds.
 	lookupTimeout = 500 * time.Millisecond
 	checkTimeout  = 2 * time.Second
-	// One failed check may be a busy moment.
+	// A single failed check may only mean that the host was busy.
 	toleratedFailures = 1
 )
 
@@ -21,11 +21,11 @@ const (
 type endpoint struct {
 	// The container's name in Docker's DNS. Its address changes when it restarts.
 	Container string
-	// 0: it is ready as soon as it runs.
+	// If 0, the instance is ready as soon as it runs.
 	Port uint16
-	// The request of its health check. Without a path it only has to accept a connection.
+	// The health check's request. Without a path, the instance only has to accept a connection.
 	Path, Host string
-	// Whether it gets connections only while none of the others runs.
+	// Whether the instance gets connections only while no other instance runs.
 	IsStandby bool
 }
 

@@ -51,7 +51,7 @@ func serve(group string) error {
 	if err != nil {
 		return err
 	}
-	go running.answer(listener)
+	go running.acceptRoutes(listener)
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM)
 	for {
@@ -68,7 +68,7 @@ func serve(group string) error {
 	}
 }
 
-func (s *server) answer(listener net.Listener) {
+func (s *server) acceptRoutes(listener net.Listener) {
 	for {
 		connection, err := listener.Accept()
 		if err != nil {
@@ -124,7 +124,7 @@ func (s *server) update() error {
 		return err
 	}
 	s.targets = targets
-	log.Printf("%s leads to %v", s.group, targets)
+	log.Printf("%s forwards to %v", s.group, targets)
 	return forgetFlowsExcept(targets)
 }
 

@@ -7,7 +7,7 @@ WORKDIR /src
 COPY go.mod *.go ./
 RUN go build -trimpath -ldflags "-s -w" -o /out/run .
 
-# Nothing else: it has the engine's socket.
+# No shell or other tools, because the container mounts the Docker socket.
 FROM scratch
 COPY --from=build /out/run /usr/local/bin/run
 VOLUME /failures

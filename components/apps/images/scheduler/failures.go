@@ -8,20 +8,20 @@ import (
 	"time"
 )
 
-// A volume of this container. Docker forgets how a run has ended as soon as the next one starts.
+// A volume of this container. Docker forgets a run's result as soon as the next run starts.
 const failureFolder = "/failures/"
 
 // A failure is a run that did not succeed.
 type failure struct {
 	Started  time.Time `json:"started"`
 	ExitCode int       `json:"exitCode"`
-	// Whether it was stopped because of runTimeout. It may still have exited with 0.
+	// Whether the run was stopped because of runTimeout. It may still have exited with 0.
 	TimedOut bool `json:"timedOut"`
-	// Whether no run has ended since.
+	// Whether no run has finished since.
 	IsLatest bool `json:"isLatest"`
 }
 
-// timeout returns the longest that a run may take; 0 if there is no limit.
+// timeout returns the time limit of a run, or 0 if there is none.
 func (c container) timeout() time.Duration {
 	seconds, _ := strconv.Atoi(c.Config.Labels[timeoutLabel])
 	return time.Duration(seconds) * time.Second
@@ -31,13 +31,13 @@ func (c container) hasFinishedRun() bool {
 	return !c.State.Running && !c.State.StartedAt.IsZero()
 }
 
-// afterRun returns a job's last failure, given the one that was known before this container's last run; nil if there is none.
+// afterRun returns a job's last failure, or nil. known is the failure from before this container's last run.
 func (c container) afterRun(known *failure) *failure {
 	if !c.hasFinishedRun() {
 		return known
 	}
 	timedOut := c.timeout() > 0 && c.State.FinishedAt.Sub(c.State.StartedAt) > c.timeout()
-	// After a start that failed, the exit code is that of the attempt and not of the run.
+	// If the container failed to start, the exit code belongs to that attempt, not to a run.
 	if timedOut || c.State.ExitCode != 0 && c.State.Error == "" {
 		return &failure{c.State.StartedAt, c.State.ExitCode, timedOut, true}
 	}
@@ -50,7 +50,7 @@ func (c container) afterRun(known *failure) *failure {
 func (j job) lastFailure() *failure {
 	var known *failure
 	if text, err := os.ReadFile(failureFolder + j.name); err == nil {
-		// A damaged file has no failure.
+		// A damaged file counts as no failure.
 		_ = json.Unmarshal(text, &known)
 	}
 	return j.last.afterRun(known)

@@ -1,5 +1,5 @@
-// Starts the containers of a stack's jobs when their time has come, and those that the engine has left behind. All that it knows of
-// them it asks the engine, so that nothing is lost when it ends.
+// The scheduler starts the containers of a stack's jobs on schedule, and restarts stranded containers. It reads its
+// state from the Docker engine, so a restart loses nothing.
 package main
 
 import (
@@ -12,22 +12,22 @@ import (
 	"time"
 )
 
-// The time between two looks at the containers; a minute is a multiple of it.
-const pause = 10 * time.Second
+// How often the containers are checked. It must divide a minute evenly.
+const interval = 10 * time.Second
 
 func main() {
 	if len(os.Args) != 2 {
 		log.Fatal("usage: run JOB, run --list or run --clock")
 	}
 	for os.Args[1] == "--clock" {
-		time.Sleep(time.Until(time.Now().Truncate(pause).Add(pause)))
+		time.Sleep(time.Until(time.Now().Truncate(interval).Add(interval)))
 		jobs, err := findJobs()
 		if errors.Is(err, syscall.ECONNREFUSED) {
-			// An engine that was updated while containers went on has a new socket, which this one gets when it starts again.
+			// After a live restore, the Docker engine has a new socket, which this container gets only by restarting.
 			log.Fatal(err)
 		}
-		for _, one := range jobs {
-			err = errors.Join(err, one.tick(time.Now()))
+		for _, current := range jobs {
+			err = errors.Join(err, current.tick(time.Now()))
 		}
 		if err = errors.Join(err, startStranded()); err != nil {
 			log.Print(err)
@@ -41,11 +41,11 @@ func main() {
 		list(jobs)
 		return
 	}
-	at := slices.IndexFunc(jobs, func(one job) bool { return one.name == os.Args[1] })
-	if at < 0 {
+	index := slices.IndexFunc(jobs, func(current job) bool { return current.name == os.Args[1] })
+	if index < 0 {
 		log.Fatalf("there is no job %s", os.Args[1])
 	}
-	if err := jobs[at].start(); err != nil {
+	if err := jobs[index].start(); err != nil {
 		log.Fatal(err)
 	}
 }
@@ -61,20 +61,20 @@ func list(jobs []job) {
 		Missed    time.Time `json:"missed,omitzero"`
 		Next      time.Time `json:"next"`
 		Failure   *failure  `json:"lastFailure,omitempty"`
-		// Why Docker could not start it.
+		// Why Docker could not start the container.
 		Error string `json:"error,omitempty"`
 	}
-	all := []status{}
-	for _, one := range jobs {
-		now, last := time.Now(), one.last.State
-		failed := one.lastFailure()
+	statuses := []status{}
+	for _, current := range jobs {
+		now, last := time.Now(), current.last.State
+		failed := current.lastFailure()
 		if failed != nil {
-			failed.Started = failed.Started.In(one.zone)
+			failed.Started = failed.Started.In(current.zone)
 		}
-		all = append(all, status{
-			one.name, last.Running, last.StartedAt.In(one.zone), last.FinishedAt.In(one.zone), last.ExitCode,
-			one.missed(now), one.next(now), failed, one.newest.State.Error,
+		statuses = append(statuses, status{
+			current.name, last.Running, last.StartedAt.In(current.zone), last.FinishedAt.In(current.zone), last.ExitCode,
+			current.missed(now), current.next(now), failed, current.newest.State.Error,
 		})
 	}
-	_ = json.NewEncoder(os.Stdout).Encode(all)
+	_ = json.NewEncoder(os.Stdout).Encode(statuses)
 }

@@ -8,12 +8,12 @@ import (
 	_ "time/tzdata"
 )
 
-// A schedule says at which minutes of a place's time a job runs.
+// A schedule is the set of minutes at which a job runs, in a time zone.
 type schedule struct {
 	zone *time.Location
 	// A bit for each allowed value of the minute, the hour, the day, the month and the weekday.
 	minutes, hours, days, months, weekdays uint64
-	// Whether one of the day and the weekday is enough, as in a crontab that names both.
+	// Whether matching either the day or the weekday is enough, as in a crontab line that restricts both.
 	isEither bool
 }
 
@@ -22,19 +22,19 @@ const (
 	everyHour = 1<<24 - 1
 )
 
-// readSchedule reads a time zone and five fields, each `*` or numbers, and then `and` if both the day and the weekday have to
-// fit: lib/settings/schedule.ts has written them.
+// readSchedule parses the form that lib/settings/apps/schedule.ts writes: a time zone, five fields that are each `*` or
+// a list of numbers, and then `and` if both the day and the weekday must match.
 func readSchedule(text string) (schedule, error) {
 	words := strings.Fields(text)
 	sets := make([]uint64, len(words))
-	for at, word := range words[1:] {
+	for index, word := range words[1:] {
 		for number := range strings.SplitSeq(word, ",") {
 			if value, err := strconv.Atoi(number); err == nil {
-				sets[at] |= 1 << value
+				sets[index] |= 1 << value
 			}
 		}
 		if word == "*" {
-			sets[at] = all
+			sets[index] = all
 		}
 	}
 	zone, err := time.LoadLocation(words[0])
@@ -42,7 +42,8 @@ func readSchedule(text string) (schedule, error) {
 	return schedule{zone, sets[0], sets[1], sets[2], sets[3], sets[4], isEither}, err
 }
 
-// next returns the first time after another one. There is one within 40 years, the most between two 29 February on one weekday.
+// next returns the first scheduled time after the given one. That is at most 40 years away, the longest gap between two
+// leap days on the same weekday.
 func (s schedule) next(after time.Time) time.Time {
 	at := after.Truncate(time.Minute).Add(time.Minute)
 	for end := at.AddDate(41, 0, 0); at.Before(end) && !s.has(at); {
@@ -51,8 +52,8 @@ func (s schedule) next(after time.Time) time.Time {
 	return at.In(s.zone)
 }
 
-// has reports whether a job runs at a minute. Where clocks are put back, an hour comes twice, and only a job of every hour runs
-// in both; where they are put forward, one is missing, and what it had runs in the next.
+// has reports whether the job runs at a minute. When daylight saving time ends, an hour repeats, and only hourly jobs
+// run in both. When it begins, the jobs of the skipped hour run in the next one.
 func (s schedule) has(at time.Time) bool {
 	at = at.In(s.zone)
 	if s.months>>at.Month()&1 == 0 {
@@ -60,15 +61,15 @@ func (s schedule) has(at time.Time) bool {
 	}
 	change, _ := at.ZoneBounds()
 	_, offset := at.Zone()
-	_, former := change.Add(-time.Second).Zone()
-	shift := time.Duration(offset-former) * time.Second
+	_, previousOffset := change.Add(-time.Second).Zone()
+	shift := time.Duration(offset-previousOffset) * time.Second
 	if s.hours&everyHour == everyHour || change.IsZero() || at.Sub(change) >= shift.Abs() {
-		return s.fits(at)
+		return s.matches(at)
 	}
-	return shift > 0 && (s.fits(at) || s.fits(at.In(time.FixedZone("", former))))
+	return shift > 0 && (s.matches(at) || s.matches(at.In(time.FixedZone("", previousOffset))))
 }
 
-func (s schedule) fits(at time.Time) bool {
+func (s schedule) matches(at time.Time) bool {
 	isDay, isWeekday := s.days>>at.Day()&1 == 1, s.weekdays>>at.Weekday()&1 == 1
 	return s.minutes>>at.Minute()&1 == 1 && s.hours>>at.Hour()&1 == 1 &&
 		(isDay && isWeekday || s.isEither && (isDay || isWeekday))

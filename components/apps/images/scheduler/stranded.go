@@ -5,19 +5,21 @@ import (
 	"strings"
 )
 
-// startStranded starts the containers that the engine has left behind after its host had lost its power: it began before it had
-// removed the network of the former run, and does not try again. Those that somebody has stopped have no such error.
+// startStranded starts the containers that Docker failed to restart after a power loss. Docker can try to start a
+// container before it has removed the previous network endpoint, and never retries. Containers that a user stopped have
+// no such error.
+//
 // Source: https://github.com/moby/moby/issues/32607
 func startStranded() error {
-	ended, err := containers("SERF_STRANDED")
-	for _, one := range ended {
-		if !strings.Contains(one.State.Error, "network") {
+	stopped, err := containers("SERF_STRANDED")
+	for _, candidate := range stopped {
+		if !strings.Contains(candidate.State.Error, "network") {
 			continue
 		}
-		log.Printf("%s was left behind, and is started again", one.Name)
-		// The engine waits up to 20 s for the network. Meanwhile jobs are due.
+		log.Printf("Docker failed to restart %s; starting it", candidate.Name)
+		// Docker waits up to 20 s for the network, which must not delay jobs.
 		go func() {
-			if err := ask("POST", "/containers/"+one.Id+"/start", nil); err != nil {
+			if err := callDocker("POST", "/containers/"+candidate.Id+"/start", nil); err != nil {
 				log.Print(err)
 			}
 		}()

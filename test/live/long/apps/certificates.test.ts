@@ -192,7 +192,7 @@ test("a host without a certificate does not redirect to HTTPS", async () => {
 test("`npm start` retries failed orders immediately", async () => {
   const attempts = async () => {
     const { output } = await project.run("logs", "balancer", "--tail", "all", "--stack", stack);
-    return output.split(` ${away} gets no certificate`).length;
+    return output.split(` no certificate for ${away}`).length;
   };
   // The balancers wait at least a minute between retries, so these attempts cannot be theirs.
   const before = await attempts();

@@ -231,7 +231,7 @@ test("a member cannot send commands to a balancer", async () => {
   await awaitSites(1);
   const query = ["serf", "query", "-no-ack", "balancer", `drain ${bed.address(101)}`];
   expect(await docker(["exec", bed.agentOf("web", 1), ...query], 30_000)).toContain(
-    "the order does not come from a deployment of this cluster",
+    "the command does not come from a deployment of this cluster",
   );
   const [site] = (await bed.run("servers")).filter(({ address }) => address === bed.address(101));
   expect(site).toMatchObject({ status: "up" });
@@ -266,7 +266,7 @@ test("in maintenance mode every request gets the maintenance response", async ()
 test("a configuration that HAProxy rejects changes nothing, and the error is reported", async () => {
   const tls = { port: port + 1, certificate: "site", redirect: true };
   await expect(bed.configure({ ...settings, tls }, apps)).rejects.toThrow(
-    /HAProxy goes on with its former configuration: .*balancer\.pem/s,
+    /HAProxy keeps its previous configuration: .*balancer\.pem/s,
   );
   expect(await ask(port)).toMatchObject({ status: 200 });
   await bed.configure(settings, apps);

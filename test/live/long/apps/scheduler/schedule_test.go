@@ -8,7 +8,7 @@ import (
 )
 
 func TestNext(t *testing.T) {
-	for _, one := range []struct{ schedule, after, first, second string }{
+	for _, item := range []struct{ schedule, after, first, second string }{
 		{"UTC 0,30 * * * *", "2026-01-01T00:00:00Z", "2026-01-01T00:30:00Z", "2026-01-01T01:00:00Z"},
 		{"UTC 0 0 29 2 *", "2026-01-01T00:00:00Z", "2028-02-29T00:00:00Z", "2032-02-29T00:00:00Z"},
 		// A day or a weekday, if both are named.
@@ -23,18 +23,18 @@ func TestNext(t *testing.T) {
 		{"America/New_York 30 2 * * *", "2026-03-07T12:00:00Z", "2026-03-08T03:30:00-04:00", "2026-03-09T02:30:00-04:00"},
 		{"Australia/Lord_Howe 15 2 * * *", "2026-10-03T12:00:00Z", "2026-10-04T02:45:00+11:00", "2026-10-05T02:15:00+11:00"},
 		{"Australia/Lord_Howe 45 1 * * *", "2026-04-04T12:00:00Z", "2026-04-05T01:45:00+11:00", "2026-04-06T01:45:00+10:30"},
-		// What runs every hour goes on as the hours pass.
+		// An hourly job runs in both of the repeated hours.
 		{"Europe/Berlin 30 * * * *", "2026-10-25T00:00:00Z", "2026-10-25T02:30:00+02:00", "2026-10-25T02:30:00+01:00"},
 	} {
-		schedule, err := readSchedule(one.schedule)
+		schedule, err := readSchedule(item.schedule)
 		if err != nil {
 			t.Fatal(err)
 		}
-		after, _ := time.Parse(time.RFC3339, one.after)
+		after, _ := time.Parse(time.RFC3339, item.after)
 		first := schedule.next(after)
 		second := schedule.next(first)
-		if first.Format(time.RFC3339) != one.first || second.Format(time.RFC3339) != one.second {
-			t.Errorf("%s after %s: %s, %s", one.schedule, one.after, first, second)
+		if first.Format(time.RFC3339) != item.first || second.Format(time.RFC3339) != item.second {
+			t.Errorf("%s after %s: %s, %s", item.schedule, item.after, first, second)
 		}
 	}
 }
@@ -44,11 +44,11 @@ func TestIsDue(t *testing.T) {
 		time, _ := time.Parse(time.DateTime, "2026-01-01 "+text)
 		return time
 	}
-	made := func(created, schedule string) container {
-		return container{Created: at(created), Config: config{map[string]string{scheduleLabel: schedule}}}
+	created := func(clock, schedule string) container {
+		return container{Created: at(clock), Config: config{map[string]string{scheduleLabel: schedule}}}
 	}
 	const hourly = "UTC 0 * * * *"
-	for _, one := range []struct {
+	for _, item := range []struct {
 		name          string
 		last          container
 		started       string
@@ -56,19 +56,19 @@ func TestIsDue(t *testing.T) {
 		now           string
 		isDue, isLate bool
 	}{
-		{"at its time", made("01:10:00", hourly), "01:20:00", made("01:30:00", hourly), "02:00:00", true, false},
-		{"late in that minute", made("01:10:00", hourly), "01:20:00", made("01:30:00", hourly), "02:00:50", true, false},
-		{"too late", made("01:10:00", hourly), "01:20:00", made("01:30:00", hourly), "02:01:01", false, true},
-		{"after its start", made("01:10:00", hourly), "02:00:01", made("01:30:00", hourly), "02:00:10", false, false},
-		{"released since its start", made("01:10:00", hourly), "02:00:01", made("02:00:05", hourly), "02:00:10", false, false},
-		{"released before its start", made("01:10:00", hourly), "01:20:00", made("02:00:05", hourly), "02:00:10", true, false},
-		{"by a new schedule", made("01:10:00", "UTC 1 * * * *"), "01:20:00", made("02:00:05", hourly), "02:02:00", false, false},
+		{"at its time", created("01:10:00", hourly), "01:20:00", created("01:30:00", hourly), "02:00:00", true, false},
+		{"late in that minute", created("01:10:00", hourly), "01:20:00", created("01:30:00", hourly), "02:00:50", true, false},
+		{"too late", created("01:10:00", hourly), "01:20:00", created("01:30:00", hourly), "02:01:01", false, true},
+		{"after its start", created("01:10:00", hourly), "02:00:01", created("01:30:00", hourly), "02:00:10", false, false},
+		{"released since its start", created("01:10:00", hourly), "02:00:01", created("02:00:05", hourly), "02:00:10", false, false},
+		{"released before its start", created("01:10:00", hourly), "01:20:00", created("02:00:05", hourly), "02:00:10", true, false},
+		{"by a new schedule", created("01:10:00", "UTC 1 * * * *"), "01:20:00", created("02:00:05", hourly), "02:02:00", false, false},
 	} {
 		schedule, _ := readSchedule(hourly)
-		one.last.State.StartedAt = at(one.started)
-		job := job{"report", one.newest, one.last, nil, schedule}
-		if now := at(one.now); job.isDue(now) != one.isDue || job.missed(now).IsZero() == one.isLate {
-			t.Errorf("%s: %t, missed %s", one.name, job.isDue(now), job.missed(now))
+		item.last.State.StartedAt = at(item.started)
+		job := job{"report", item.newest, item.last, nil, schedule}
+		if now := at(item.now); job.isDue(now) != item.isDue || job.missed(now).IsZero() == item.isLate {
+			t.Errorf("%s: %t, missed %s", item.name, job.isDue(now), job.missed(now))
 		}
 	}
 }
@@ -98,10 +98,10 @@ func TestLongRunIsNotFollowedByALateOne(t *testing.T) {
 
 func TestFailures(t *testing.T) {
 	run := func(seconds time.Duration, exitCode int) container {
-		ended := container{Config: config{map[string]string{timeoutLabel: "5"}}}
-		ended.State.StartedAt = time.Unix(1000, 0)
-		ended.State.FinishedAt, ended.State.ExitCode = ended.State.StartedAt.Add(seconds*time.Second), exitCode
-		return ended
+		finished := container{Config: config{map[string]string{timeoutLabel: "5"}}}
+		finished.State.StartedAt = time.Unix(1000, 0)
+		finished.State.FinishedAt, finished.State.ExitCode = finished.State.StartedAt.Add(seconds*time.Second), exitCode
+		return finished
 	}
 	if found := run(1, 0).afterRun(nil); found != nil {
 		t.Errorf("a good run is %v", found)

@@ -48,7 +48,7 @@ func TestInstancesKeepTheirPlace(t *testing.T) {
 			text, expected = text+"\n", expected+"\n"
 		}
 		read := configWith(text)
-		joined := joinInstances(read.Text, read.Instances, func(one instance) netip.Addr { return one.Address })
+		joined := joinInstances(read.Text, read.Instances, func(item instance) netip.Addr { return item.Address })
 		if joined != expected {
 			t.Fatalf("%s\nbecomes\n%s", text, joined)
 		}
@@ -64,20 +64,20 @@ func TestDefaultsBelongToOneBackend(t *testing.T) {
 }
 
 func TestWhatNeedsAReload(t *testing.T) {
-	one := "backend web\n" + serverLine("a", "10.0.0.1")
+	item := "backend web\n" + serverLine("a", "10.0.0.1")
 	two := "backend web\n" + shutdownLine + "\n" + serverLine("b", "none") + serverLine("c", "none")
-	if !configWith(one).canSwitchTo(configWith(two)) {
+	if !configWith(item).canSwitchTo(configWith(two)) {
 		t.Error("other instances need a reload")
 	}
-	certified, issued := configWith(one), configWith(one)
+	certified, issued := configWith(item), configWith(item)
 	certified.Certificate, issued.Authority.Email = []byte("new"), "ops@example.org"
-	for name, next := range map[string]config{"a route": configWith(one + "\nbackend api\n"), "a certificate": certified, "an authority": issued} {
-		if configWith(one).canSwitchTo(next) {
+	for name, next := range map[string]config{"a route": configWith(item + "\nbackend api\n"), "a certificate": certified, "an authority": issued} {
+		if configWith(item).canSwitchTo(next) {
 			t.Errorf("%s needs no reload", name)
 		}
 	}
 	for _, line := range []string{"cookie ID insert dynamic", "default-server on-marked-down shutdown-sessions"} {
-		own := configWith(one + "    " + line + " # line 1\n")
+		own := configWith(item + "    " + line + " # line 1\n")
 		if own.canSwitchTo(own) {
 			t.Errorf("%s needs no reload", line)
 		}
@@ -86,7 +86,7 @@ func TestWhatNeedsAReload(t *testing.T) {
 
 func TestAnAddressOutlivesItsNameBriefly(t *testing.T) {
 	first, second := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
-	found, begin := location{address: nowhere}, time.Now()
+	found, begin := location{address: noAddress}, time.Now()
 	for _, step := range []struct {
 		second   time.Duration
 		answer   []netip.Addr
@@ -98,7 +98,7 @@ func TestAnAddressOutlivesItsNameBriefly(t *testing.T) {
 		{4, []netip.Addr{second}, second},
 		{5, nil, second},
 		{7, nil, second},
-		{8, nil, nowhere},
+		{8, nil, noAddress},
 		{9, []netip.Addr{first}, first},
 	} {
 		previous := found.address

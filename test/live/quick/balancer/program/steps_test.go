@@ -41,11 +41,11 @@ func set(paths ...string) map[server]bool {
 }
 
 func parsed(path string) server {
-	one, isOwn := parseServer(path)
-	if !isOwn {
+	item, isManaged := parseServer(path)
+	if !isManaged {
 		panic(path)
 	}
-	return one
+	return item
 }
 
 func state(path string, is ...func(*serverState)) serverState {
@@ -56,17 +56,17 @@ func state(path string, is ...func(*serverState)) serverState {
 	return found
 }
 
-func isDown(one *serverState)        { one.isUp = false }
-func isDrained(one *serverState)     { one.isDrained = true }
-func inMaintenance(one *serverState) { one.isUp, one.isInMaintenance = false, true }
+func isDown(item *serverState)        { item.isUp = false }
+func isDrained(item *serverState)     { item.isDrained = true }
+func inMaintenance(item *serverState) { item.isUp, item.isInMaintenance = false, true }
 
 // A server in the deployment's own configuration, for the backend.
 func configured(backend string) serverState {
 	return serverState{server: server{Backend: backend}, isConfigured: true, isUp: true}
 }
 
-func TestPlaces(t *testing.T) {
-	for _, one := range []struct {
+func TestEndpoints(t *testing.T) {
+	for _, item := range []struct {
 		name     string
 		member   client.Member
 		expected string
@@ -85,49 +85,49 @@ func TestPlaces(t *testing.T) {
 		{"no app", member("web-1", "alive", "web", ""), ""},
 		{"not a port", member("web-1", "alive", "web", "site:0"), ""},
 	} {
-		places := placesOf(web, []client.Member{one.member})
-		if places[0] != (place{"web", "old", "old", 80}) {
-			t.Errorf("%s: %v", one.name, places)
+		endpoints := endpointsOf(web, []client.Member{item.member})
+		if endpoints[0] != (endpoint{"web", "old", "old", 80}) {
+			t.Errorf("%s: %v", item.name, endpoints)
 		}
 		found := ""
-		for _, place := range places[1:] {
-			found += fmt.Sprintf("%s %s:%d", place.Name, place.Host, place.Port)
+		for _, endpoint := range endpoints[1:] {
+			found += fmt.Sprintf("%s %s:%d", endpoint.Name, endpoint.Host, endpoint.Port)
 		}
-		if found != one.expected {
-			t.Errorf("%s: %q", one.name, found)
+		if found != item.expected {
+			t.Errorf("%s: %q", item.name, found)
 		}
 	}
 }
 
 func TestExpectedServers(t *testing.T) {
 	dark := state("web/dark_10.0.0.8:80")
-	for _, one := range []struct {
-		name     string
-		places   []place
-		present  []serverState
-		expected map[server]bool
+	for _, item := range []struct {
+		name      string
+		endpoints []endpoint
+		present   []serverState
+		expected  map[server]bool
 	}{
-		{"a name with two addresses", []place{{"web", "web-1", "web-1", 80}}, nil,
+		{"a name with two addresses", []endpoint{{"web", "web-1", "web-1", 80}}, nil,
 			set("web/web-1_10.0.0.1:80", "web/web-1_10.0.0.2:80")},
-		{"two that name one app", []place{{"api", "a", "api-1", 80}, {"api", "b", "api-1", 80}}, nil, set("api/a_10.0.0.3:80")},
-		{"a name without an answer", []place{{"web", "dark", "dark", 80}}, []serverState{dark}, set("web/dark_10.0.0.8:80")},
+		{"two that name one app", []endpoint{{"api", "a", "api-1", 80}, {"api", "b", "api-1", 80}}, nil, set("api/a_10.0.0.3:80")},
+		{"a name without an answer", []endpoint{{"web", "dark", "dark", 80}}, []serverState{dark}, set("web/dark_10.0.0.8:80")},
 		{"one that nobody names", nil, []serverState{dark}, set()},
 	} {
-		if found := expectedServers(one.places, lookUp, one.present); !maps.Equal(found, one.expected) {
-			t.Errorf("%s: %v, expected %v", one.name, found, one.expected)
+		if found := expectedServers(item.endpoints, lookUp, item.present); !maps.Equal(found, item.expected) {
+			t.Errorf("%s: %v, expected %v", item.name, found, item.expected)
 		}
 	}
 }
 
 func TestAddresses(t *testing.T) {
-	names := newNames(nil)
-	names.answers["moved"] = []netip.Addr{netip.MustParseAddr("203.0.113.7"), netip.MustParseAddr("10.0.0.7")}
-	follower := &follower{config: web, names: names}
+	dnsCache := newDNSCache(nil)
+	dnsCache.answers["moved"] = []netip.Addr{netip.MustParseAddr("203.0.113.7"), netip.MustParseAddr("10.0.0.7")}
+	reconciler := &reconciler{config: web, dnsCache: dnsCache}
 	for host, expected := range map[string]int{
 		"moved": 1, "dark": 0, "10.0.0.1": 1, "10.0.1.1": 0, "127.0.0.1": 0, "169.254.169.254": 0, "::1": 0, "::ffff:10.0.0.1": 0,
 		"::1%x; @1 show servers state": 0, "fe80::1%eth0": 0,
 	} {
-		if found := follower.addresses(host); len(found) != expected {
+		if found := reconciler.addresses(host); len(found) != expected {
 			t.Errorf("%s: %v", host, found)
 		}
 	}
@@ -135,7 +135,7 @@ func TestAddresses(t *testing.T) {
 
 func TestSteps(t *testing.T) {
 	const a, b, c = "web/a_10.0.0.1:80", "web/b_10.0.0.2:80", "api/c_10.0.0.3:80"
-	for _, one := range []struct {
+	for _, item := range []struct {
 		name     string
 		expected map[server]bool
 		present  []serverState
@@ -159,16 +159,16 @@ func TestSteps(t *testing.T) {
 	} {
 		drainedFor := func(drained server) time.Duration {
 			if drained == parsed(b) {
-				return longestDrain + time.Second
+				return maxDrainTime + time.Second
 			}
-			return longestDrain / 2
+			return maxDrainTime / 2
 		}
 		steps := map[server]step{}
-		for path, step := range one.steps {
+		for path, step := range item.steps {
 			steps[parsed(path)] = step
 		}
-		if found := stepsTo(one.expected, one.present, drainedFor); !maps.Equal(found, steps) {
-			t.Errorf("%s: %v, expected %v", one.name, found, steps)
+		if found := stepsTo(item.expected, item.present, drainedFor); !maps.Equal(found, steps) {
+			t.Errorf("%s: %v, expected %v", item.name, found, steps)
 		}
 	}
 }
@@ -179,12 +179,12 @@ func TestMissingServers(t *testing.T) {
 	}
 	found := []report{at("10.0.0.1", up), at("10.0.0.2", down), at("10.0.0.3", down), at("10.0.0.3", up)}
 	addresses := []netip.Addr{}
-	for _, one := range found[:3] {
-		addresses = append(addresses, one.Address)
+	for _, item := range found[:3] {
+		addresses = append(addresses, item.Address)
 	}
 	missing := missingServers("web", append(addresses, netip.MustParseAddr("10.0.0.4")), found)
 	expected := "10.0.0.2 of web is down: refused\nweb has no server at 10.0.0.4"
-	if said := errors.Join(missing...).Error(); said != expected {
-		t.Error(said)
+	if output := errors.Join(missing...).Error(); output != expected {
+		t.Error(output)
 	}
 }

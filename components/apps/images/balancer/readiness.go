@@ -1,0 +1,59 @@
+package main
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+// The readiness marker, for port proxies in front of several balancers. HAProxy has a Unix socket for each host port in
+// socketFolder. The port proxies connect through a link to that folder, which exists only while this balancer is ready.
+// They therefore use the other balancer from before this one stops until it has found its servers again.
+const (
+	socketFolder = "sockets"
+	markerName   = "ports"
+	// How long an unhealthy server delays readiness. The other balancer may be down too.
+	maxReadinessWait = 5 * time.Second
+)
+
+// dataPath returns a path in this member's folder on the shared data volume.
+func dataPath(name string) string {
+	return os.Getenv("SERF_DATA") + "/" + name
+}
+
+// prepareReadiness removes a marker that a crash left behind, and creates the folder for HAProxy's sockets.
+func prepareReadiness() error {
+	_ = os.Remove(dataPath(markerName))
+	return os.MkdirAll(dataPath(socketFolder), 0o711)
+}
+
+var isStopping atomic.Bool
+
+// markReady creates the marker, unless it exists or the balancer is stopping.
+func markReady() error {
+	if isStopping.Load() {
+		return nil
+	}
+	err := os.Symlink(socketFolder, dataPath(markerName))
+	if errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	return err
+}
+
+// markStopping removes the marker permanently.
+func markStopping() {
+	isStopping.Store(true)
+	_ = os.Remove(dataPath(markerName))
+}
+
+// hasAllServers reports whether the current worker can send requests to each of its servers.
+func hasAllServers() bool {
+	rows, err := current.table("show servers state", ' ')
+	return err == nil && !slices.ContainsFunc(rows, func(row map[string]string) bool {
+		return isInMaintenance(row) || row["srv_addr"] == noAddress.String() || row["srv_op_state"] == stopped
+	})
+}
