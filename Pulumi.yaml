@@ -9,7 +9,7 @@ runtime:
     nodeargs: --import=./lib/host/preload.mjs
 main: index.ts
 # None has a type: Pulumi would refuse another one by the key alone, also a map that is given as JSON,
-# while the program says what it received, what is allowed, and every other fault at once.
+# while the program says what it received, what is allowed, and every other error at once.
 config:
   joiners:
     description: "The number of joiners, in addition to those in groups: a whole number from 0 to 1000. Default: 3, or 0 if there are groups."

@@ -1,4 +1,4 @@
-// Brings the tables up to date. The version before goes on while this runs, so it must be able to use them as well.
+// Updates the tables. The previous version keeps serving meanwhile, so it must work with the new tables too.
 import pg from "pg";
 
 const client = new pg.Client();

@@ -54,9 +54,9 @@ function valuesIn(args: readonly string[]) {
 }
 
 function oneOf<T extends string>(option: string, text: string, values: readonly T[]): T {
-  const value = values.find((one) => one === text);
+  const value = values.find((item) => item === text);
   if (value !== undefined) return value;
-  const allowed = values.map((one) => JSON.stringify(one)).join(", ");
+  const allowed = values.map((item) => JSON.stringify(item)).join(", ");
   throw new UserError(`--${option} is ${JSON.stringify(text)}, allowed is ${allowed}.`);
 }
 

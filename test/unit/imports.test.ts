@@ -64,7 +64,7 @@ test("an import against the direction of the folders is refused", () => {
     ["cli/f.ts", "policy/a.ts"],
     ["lib/a/c.ts", "policy/a.ts"],
   ] as const;
-  const names = [...broken(forbidden)].map((one) => one.replace(/: .*/, ""));
+  const names = [...broken(forbidden)].map((item) => item.replace(/: .*/, ""));
   // Folders are also listed, since they form cycles.
   const files = new Set(names.filter((name) => name.endsWith(".ts")));
   expect([...files].sort()).toEqual([...new Set(forbidden.map(([from]) => from))].sort());

@@ -53,7 +53,7 @@ describe.each([{ preview: false }, { preview: true }])("engines, $preview", ({ p
 test("each engine has a scheduler if containers are to be started after a power loss", async () => {
   const { declared } = await onEngines({ startAfterPowerLoss: "true" });
   const clocks = Object.values(ofType(declared, types.container)).filter(
-    (one) => labelsIn(one)["serf.role"] === "clock",
+    (item) => labelsIn(item)["serf.role"] === "clock",
   );
   expect(clocks.map(({ name, provider }) => [name, provider])).toEqual([
     ["clock-a", "engine-a"],

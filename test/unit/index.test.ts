@@ -87,7 +87,7 @@ test.each([
     { group: "joiner", tags: { role: "joiner" }, join: [address] },
     { group: "web", tags: { role: "web" }, join: [address] },
   ]);
-  const groups = joinersIn(declared).map((one) => labelsIn(one)["serf.group"]);
+  const groups = joinersIn(declared).map((joiner) => labelsIn(joiner)["serf.group"]);
   expect(groups).toEqual(["joiner", "joiner", "web"]);
   for (const [index, { inputs }] of joinersIn(declared).entries()) {
     const own = { name: "serf-test", ipv4Address: `172.30.0.${index + 3}` };
@@ -179,8 +179,8 @@ test("everything on the engine carries the identity of its state, which is the p
   const state = "default-engine-id";
   const labels = { ...labelsOf("serf", "blue", state), "serf.generation": "1" };
   for (const type of [types.container, types.network, types.volume]) {
-    for (const one of Object.values(ofType(declared, type))) {
-      expect(labelsIn(one), one.name).toMatchObject(labels);
+    for (const item of Object.values(ofType(declared, type))) {
+      expect(labelsIn(item), item.name).toMatchObject(labels);
     }
   }
   const build = ofType(declared, types.image)["image"]!.inputs["build"] as { label: unknown };

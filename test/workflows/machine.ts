@@ -167,7 +167,7 @@ export class Machine {
       name === undefined ? one.startsWith(pattern.replace("*", "")) : one === name;
     const found = readdirSync(artifacts).filter(isWanted);
     const to = resolve(this.workspace(job), this.#beside(inputs["path"] ?? ".", job));
-    for (const one of found) cpSync(join(artifacts, one), to, { recursive: true });
+    for (const item of found) cpSync(join(artifacts, item), to, { recursive: true });
     return {
       isDone: found.length > 0 || name === undefined,
       log: `Downloaded ${found.length} of ${name ?? pattern}`,

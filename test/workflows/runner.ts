@@ -196,6 +196,6 @@ function joined(parts: readonly JobResult[]): JobResult {
   const results = parts.map(({ result }) => result);
   const outputs = Object.assign({}, ...parts.map((part) => part.outputs)) as JobResult["outputs"];
   const order = ["failure", "cancelled", "success"] as const;
-  const result = order.find((one) => results.includes(one)) ?? "skipped";
+  const result = order.find((item) => results.includes(item)) ?? "skipped";
   return { result, outputs, log: "" };
 }

@@ -58,7 +58,7 @@ async function networkAndAddresses(instances: readonly string[]): Promise<[strin
   }[];
   const networks = found.map(({ NetworkSettings }) => NetworkSettings.Networks);
   const [name] = Object.keys(networks[0]!);
-  return [name!, networks.map((one) => one[name!]!.IPAddress)];
+  return [name!, networks.map((network) => network[name!]!.IPAddress)];
 }
 
 function plainConfig(addresses: readonly string[]): string {

@@ -12,7 +12,10 @@ export function valuesOf(
 ): number[] {
   return measurements
     .filter(
-      (one) => one.contender === contender && one.joiners === joiners && one.metric === metric,
+      (measurement) =>
+        measurement.contender === contender &&
+        measurement.joiners === joiners &&
+        measurement.metric === metric,
     )
     .map(({ value }) => value);
 }

@@ -98,10 +98,10 @@ test("--target deletes and changes only what it names", async () => {
 test("--replace replaces the member that it names", async () => {
   declare(1);
   await up();
-  const { [part("joiner-1")]: former, ...others } = await running();
+  const { [part("joiner-1")]: previous, ...others } = await running();
   await up("--replace", urn("joiner-1"));
   const { [part("joiner-1")]: successor, ...same } = await running();
-  expect(successor).not.toBe(former);
+  expect(successor).not.toBe(previous);
   expect(same).toEqual(others);
   await program.pulumi("preview", "--expect-no-changes");
 });

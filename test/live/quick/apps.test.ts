@@ -86,7 +86,7 @@ test("added instances get requests, and scaling down drops none", async () => {
   await underLoad(() => project.succeed("start", "--stack", stack));
   const answers = new Set(await Promise.all(Array.from({ length: 30 }, answer)));
   expect([...answers].sort()).toEqual(
-    ["web-1", "web-2", "web-3"].map((one) => `Hello from ${one}`),
+    ["web-1", "web-2", "web-3"].map((item) => `Hello from ${item}`),
   );
   configure(2);
   await underLoad(() => project.succeed("start", "--stack", stack));

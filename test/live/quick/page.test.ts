@@ -31,9 +31,9 @@ beforeAll(async () => {
   browser = await startBrowser();
   served = project.start("status", "--stack", stack, "--serve");
   url = await new Promise((resolve, reject) => {
-    let said = "";
+    let message = "";
     served.child.stdout!.on("data", (text: string) => {
-      const [found] = /http:\S+/.exec((said += text)) ?? [];
+      const [found] = /http:\S+/.exec((message += text)) ?? [];
       if (found !== undefined) resolve(found);
     });
     void served.ended.then(({ output }) => reject(new Error(output)));

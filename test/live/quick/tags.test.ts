@@ -38,7 +38,7 @@ test.concurrent.each<[string, Record<string, string>]>([
     const own = { role: "seed", ...tags };
     expect(tagBytes(filled(own))).toBe(maxTagBytes);
     expect(await start(filled(own))).toContain("agent: Serf agent starting");
-    const said = await start(filled(own, 1));
-    expect(said).toContain("Encoded length of tags exceeds limit of 512 bytes");
+    const output = await start(filled(own, 1));
+    expect(output).toContain("Encoded length of tags exceeds limit of 512 bytes");
   },
 );

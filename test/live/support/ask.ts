@@ -13,8 +13,8 @@ export async function ask(
 ) {
   const place = { host: "127.0.0.1", port, path, method, headers, agent: false };
   const answer = await answerTo(request(place));
-  const said = (await text(answer)).trim();
-  return { status: answer.statusCode!, text: said, headers: answer.headers };
+  const output = (await text(answer)).trim();
+  return { status: answer.statusCode!, text: output, headers: answer.headers };
 }
 
 /**
@@ -33,9 +33,9 @@ export async function askSecurely(
   const answer = await answerTo(requestSecurely(options));
   const { socket } = answer;
   const serial = socket instanceof TLSSocket ? socket.getPeerCertificate().serialNumber : "";
-  const said = (await text(answer)).trim();
-  if (answer.statusCode !== 200) throw new Error(`status ${answer.statusCode!}: ${said}`);
-  return { text: said, serial };
+  const output = (await text(answer)).trim();
+  if (answer.statusCode !== 200) throw new Error(`status ${answer.statusCode!}: ${output}`);
+  return { text: output, serial };
 }
 
 async function answerTo(sent: ClientRequest): Promise<IncomingMessage> {

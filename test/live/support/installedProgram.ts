@@ -177,7 +177,7 @@ export class Program {
       docker(["volume", "ls", "--format", "{{.Name}}"]),
       docker(["images", "--format", "{{.Repository}}"]),
     ]);
-    return lists.flatMap((list) => list.split("\n").filter((one) => one.startsWith(this.#name)));
+    return lists.flatMap((list) => list.split("\n").filter((item) => item.startsWith(this.#name)));
   }
 
   /** Expects that an `up` would change nothing, and that a `destroy` leaves nothing. */

@@ -90,7 +90,7 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
     const { Labels, TaskTemplate } = JSON.parse(
       await docker("service", "inspect", "--format", "{{json .Spec}}", own),
     ) as { Labels: Record<string, string>; TaskTemplate: { ContainerSpec: { Image: string } } };
-    const labels = Object.entries(Labels).flatMap((one) => ["--label", one.join("=")]);
+    const labels = Object.entries(Labels).flatMap((item) => ["--label", item.join("=")]);
     await docker("service", "create", "--detach", ...labels, TaskTemplate.ContainerSpec.Image);
     expect(await project.succeed("preview", "--stack", stack)).toMatch(
       /the state does not have all that it created. The next `up` removes service /,

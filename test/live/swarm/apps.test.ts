@@ -28,7 +28,7 @@ async function answers(stack: string): Promise<string[]> {
 async function workers(stack: string): Promise<string[]> {
   const member = `label=serf.member=serf-${stack}-archive-1`;
   const list = ["ps", "--quiet", "--filter", "label=serf.role=app", "--filter", member];
-  return await Promise.all(bed.engines.map(async (one) => (await one.docker(list)).trim()));
+  return await Promise.all(bed.engines.map(async (engine) => (await engine.docker(list)).trim()));
 }
 
 /** Waits until both instances respond. */
@@ -125,7 +125,7 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
       const member = '{{.Label "serf.member"}}';
       const instances = ["ps", "--filter", "label=serf.role=app", "--format", member];
       const places = await Promise.all(bed.engines.map((engine) => engine.docker(instances)));
-      expect(places.map((one) => one.trim().split("\n"))).toEqual([
+      expect(places.map((place) => place.trim().split("\n"))).toEqual([
         [expect.stringMatching(/web-\d$/)],
         [expect.stringMatching(/web-\d$/)],
       ]);
@@ -144,15 +144,15 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
         const list = ["ps", "--filter", "label=serf.role=app", ...label];
         return await Promise.all(bed.engines.map((engine) => engine.docker(list)));
       };
-      const former = await images();
+      const previous = await images();
       project.write("examples/web/serve", `${project.read("examples/web/serve")}\n# Changed.\n`);
       await project.succeed("start", "--stack", stack);
-      expect(await images()).not.toEqual(former);
+      expect(await images()).not.toEqual(previous);
       await project.succeed("rollback", "--stack", stack);
-      expect(await images()).toEqual(former);
+      expect(await images()).toEqual(previous);
       expect(await answers(stack)).toEqual(["Hi from web-1", "Hi from web-2"]);
       await project.succeed("start", "--stack", stack);
-      expect(await images()).not.toEqual(former);
+      expect(await images()).not.toEqual(previous);
       await onBed.expectNoChange();
     });
 
@@ -182,7 +182,7 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
       })();
       await project.succeed("start", "--stack", stack).finally(() => until.abort());
       await watch;
-      expect([...seen].filter((one) => one !== "--")).toEqual(["-x", "x-"]);
+      expect([...seen].filter((value) => value !== "--")).toEqual(["-x", "x-"]);
       configure({ GREETING: "Hi" });
       await project.succeed("start", "--stack", stack);
       await bothAnswer(stack, "Hi");

@@ -69,11 +69,11 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
     const name = (what: string) => `serf-${stack}-${what}`;
     expect(Object.keys(a!)).toContain(name("seed"));
     expect(Object.keys(a!)).toContain(name("host-a"));
-    expect(Object.keys(a!).filter((one) => one.includes("-web-"))).toEqual([]);
+    expect(Object.keys(a!).filter((item) => item.includes("-web-"))).toEqual([]);
     expect(Object.keys(b!)).toContain(name("web-1"));
     expect(Object.keys(c!)).toContain(name("web-2"));
     const joiners = [a!, b!, c!].map(
-      (all) => Object.keys(all).filter((one) => one.includes("-joiner-")).length,
+      (all) => Object.keys(all).filter((item) => item.includes("-joiner-")).length,
     );
     expect(joiners.toSorted()).toEqual([1, 1, 2]);
   });

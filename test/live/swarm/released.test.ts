@@ -32,7 +32,7 @@ for (const stack of stacks)
     }
 
     const running = async () =>
-      (await Promise.all(bed.engines.map((one) => onBed.idsOn(one)))).flat();
+      (await Promise.all(bed.engines.map((engine) => onBed.idsOn(engine)))).flat();
     const outputs = () => project.succeed("pulumi", "stack", "output", "--json", "--stack", stack);
 
     test("keeps its containers and outputs in an `up`", async () => {

@@ -56,7 +56,7 @@ export async function removeStack(bed: SwarmBed): Promise<void> {
   const filter = ["--filter", `label=com.docker.stack.namespace=${stack}`];
   await eventually("The end of the stack", 120_000, async () => {
     const found = await Promise.all(
-      bed.engines.map((one) => one.docker(["ps", "--all", "--quiet", ...filter])),
+      bed.engines.map((engine) => engine.docker(["ps", "--all", "--quiet", ...filter])),
     );
     return found.join("") === "" || undefined;
   });
@@ -95,10 +95,10 @@ function stackFile(folder: string, { joiners, image }: Deployed) {
     profile: "lan",
     maxUnavailable: undefined,
   } as const;
-  const services = planned.map((one) => {
-    const task = describeTask(one, settings);
+  const services = planned.map((service) => {
+    const task = describeTask(service, settings);
     return [
-      one.group,
+      service.group,
       {
         image,
         entrypoint: task.command,
@@ -107,9 +107,9 @@ function stackFile(folder: string, { joiners, image }: Deployed) {
         read_only: true,
         cap_drop: task.droppedCapabilities,
         stop_grace_period: task.stopGrace,
-        networks: { cluster: { aliases: [one.group] } },
+        networks: { cluster: { aliases: [service.group] } },
         volumes: [{ type: "tmpfs", target: task.folder.path, tmpfs: { size: task.folder.bytes } }],
-        configs: [use(one.group, groupFile(one))],
+        configs: [use(service.group, groupFile(service))],
         secrets: [
           use("keyring", taskFile(basename(keyringPath))),
           use("rpc-config", taskFile(rpcConfigFile)),
@@ -118,7 +118,7 @@ function stackFile(folder: string, { joiners, image }: Deployed) {
         logging: { driver: task.logDriver.name, options: task.logDriver.options },
         deploy: {
           endpoint_mode: "dnsrr",
-          ...(one.replicas === undefined ? { mode: "global" } : { replicas: one.replicas }),
+          ...(service.replicas === undefined ? { mode: "global" } : { replicas: service.replicas }),
           resources: { limits: { memory: `${limits.memory}M`, cpus: String(limits.cpus) } },
           restart_policy: { condition: "any", delay: "1s" },
         },

@@ -143,12 +143,12 @@ describe("one sentence says", () => {
   test("that the token is wrong or missing", async () => {
     const github = await pullRequest();
     const args = ["--pull-request", "7", review()];
-    const said = async (token: string | undefined) =>
+    const output = async (token: string | undefined) =>
       complaint(await runScript("comment", args, github, { GITHUB_TOKEN: token }));
-    expect(await said("another-token")).toMatch(
+    expect(await output("another-token")).toMatch(
       /^(?!.*another-token).*\(401, Bad credentials\): set GITHUB_TOKEN to a valid token\.$/,
     );
-    expect(await said(undefined)).toMatch(
+    expect(await output(undefined)).toMatch(
       /^error: GITHUB_TOKEN is not set; GitHub Actions sets it if /,
     );
   });

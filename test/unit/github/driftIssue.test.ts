@@ -22,31 +22,31 @@ function run(github: GitHub, rows: readonly object[] | string, stack = "dev") {
 describe("the issue of a stack", () => {
   test("is opened, updated, closed and reopened", async () => {
     const github = await startGitHub();
-    const said = async (rows: readonly object[]) => (await run(github, rows)).out;
+    const output = async (rows: readonly object[]) => (await run(github, rows)).out;
 
-    expect(await said([])).toBe("Stack dev has not drifted, and has no issue.\n");
-    expect(await said([removed])).toBe("Stack dev has drifted: opened issue 1.\n");
+    expect(await output([])).toBe("Stack dev has not drifted, and has no issue.\n");
+    expect(await output([removed])).toBe("Stack dev has drifted: opened issue 1.\n");
     const [issue] = github.issues;
     expect(issue).toMatchObject({ title: "Drift in stack dev", labels: [{ name: "drift" }] });
     expect(issue!.body).toContain("| container serf-dev-seed | running | removed | engine |");
 
     const opened = github.writes.length;
-    expect(await said([removed])).toBe("Stack dev has drifted as issue 1 says.\n");
+    expect(await output([removed])).toBe("Stack dev has drifted as issue 1 says.\n");
     expect(github.writes).toHaveLength(opened);
 
-    expect(await said([removed, stopped])).toBe(
+    expect(await output([removed, stopped])).toBe(
       "Stack dev has drifted further: updated issue 1.\n",
     );
     expect(issue!.body).toContain("serf-dev-joiner-1");
 
-    expect(await said([])).toBe("Stack dev has not drifted: closed issue 1.\n");
+    expect(await output([])).toBe("Stack dev has not drifted: closed issue 1.\n");
     expect(issue!.state).toBe("closed");
     expect(github.commentsOf(1).at(-1)!.body).toMatch(
       /^Stack `dev` is as declared again\. \[This run\]\(https:\S+\) found that\.$/,
     );
-    expect(await said([])).toBe("Stack dev has not drifted, and issue 1 is closed.\n");
+    expect(await output([])).toBe("Stack dev has not drifted, and issue 1 is closed.\n");
 
-    expect(await said([stopped])).toBe("Stack dev has drifted again: reopened issue 1.\n");
+    expect(await output([stopped])).toBe("Stack dev has drifted again: reopened issue 1.\n");
     expect(issue!.state).toBe("open");
     expect(issue!.body).not.toContain("serf-dev-seed");
     expect(github.commentsOf(1).at(-1)!.body).toContain("has drifted again");

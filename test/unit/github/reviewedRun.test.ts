@@ -83,7 +83,7 @@ test.each<[string, (github: GitHub) => void, string]>([
   [
     "the preview was made for Dependabot",
     ({ runs }) => {
-      for (const one of runs) Object.assign(one, { actor: { login: "dependabot[bot]" } });
+      for (const item of runs) Object.assign(item, { actor: { login: "dependabot[bot]" } });
     },
     "Pull request 7 was previewed for Dependabot, which gets no secrets",
   ],

@@ -15,12 +15,12 @@ test.each([
   ["that of the build route", [preload, script]],
 ])("the pack is started by %s", async (_, args) => {
   const child = spawn(process.execPath, [...args, "127.0.0.1:1", folder], { cwd: folder });
-  let said = "";
-  child.stderr.on("data", (text) => (said += String(text)));
+  let output = "";
+  child.stderr.on("data", (text) => (output += String(text)));
   try {
     const [port] = (await Promise.race([
       once(child.stdout, "data"),
-      once(child, "exit").then(() => Promise.reject(new Error(said))),
+      once(child, "exit").then(() => Promise.reject(new Error(output))),
     ])) as [Buffer];
     expect(String(port)).toMatch(/^\d+\n$/);
   } finally {

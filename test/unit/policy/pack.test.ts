@@ -86,7 +86,7 @@ describe.each(readdirSync("policy/config"))("the settings in %s", (file) => {
   >;
 
   test.each(Object.entries(settings))("%s are those of a policy", (name, value) => {
-    const rule = rules.find((one) => one.name === name);
+    const rule = rules.find((rule) => rule.name === name);
     expect(rule, name).toBeDefined();
     const own: readonly string[] = Object.keys(
       rule !== undefined && "settings" in rule ? (rule.settings ?? {}) : {},

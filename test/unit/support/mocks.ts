@@ -168,7 +168,9 @@ export function revealSecret(input: unknown): unknown {
 /** The resources of a type, by name. */
 export function ofType(declared: readonly Declared[], type: string): Record<string, Declared> {
   return Object.fromEntries(
-    declared.filter((one) => one.type === type).map((one) => [one.name, one]),
+    declared
+      .filter((resource) => resource.type === type)
+      .map((resource) => [resource.name, resource]),
   );
 }
 

@@ -71,9 +71,9 @@ vi.mock("../../../lib/apps/entrypoint.ts", async (original) => ({
     _: string,
     command: readonly string[],
     __: unknown,
-    former?: readonly string[],
+    previous?: readonly string[],
   ) => {
-    const known = engine.isReachable ? command : former;
+    const known = engine.isReachable ? command : previous;
     return known ? Promise.resolve(known) : Promise.reject(new Error("no engine can be asked"));
   },
 }));
@@ -140,14 +140,16 @@ export function names(declared: readonly Declared[], type: string): string[] {
 /** The joiners' containers. */
 export function joinersIn(declared: readonly Declared[]): Declared[] {
   const containers = Object.values(ofType(declared, types.container));
-  return containers.filter((one) => labelsIn(one)["serf.role"] === "joiner");
+  return containers.filter((container) => labelsIn(container)["serf.role"] === "joiner");
 }
 
 export function generationsIn(declared: readonly Declared[]): Record<string, string> {
   const labelled = [types.container, types.network, types.volume].flatMap((type) =>
     Object.values(ofType(declared, type)),
   );
-  return Object.fromEntries(labelled.map((one) => [one.name, labelsIn(one)["serf.generation"]!]));
+  return Object.fromEntries(
+    labelled.map((resource) => [resource.name, labelsIn(resource)["serf.generation"]!]),
+  );
 }
 
 /** A member's container in the state and on the engine. */

@@ -61,7 +61,7 @@ const statusByHttp = async (host: string) => (await ask(port, "/", "GET", { host
 async function certificates() {
   const { output } = await project.run("status", "--json", "--stack", stack);
   const { certificates = [] } = JSON.parse(output) as Status;
-  return new Map(certificates.map((one) => [one.host, one]));
+  return new Map(certificates.map((certificate) => [certificate.host, certificate]));
 }
 
 beforeAll(async () => {

@@ -56,7 +56,7 @@ async function status(): Promise<{ readonly code: number; readonly found: Status
 
 async function jobNamed(group: string) {
   const { found } = await status();
-  return found.jobs!.find((one) => one.group === group)!;
+  return found.jobs!.find((item) => item.group === group)!;
 }
 
 const clockNow = async () => (await containersWith(stack, { role: "clock" })).join();
@@ -129,7 +129,9 @@ test("a release lets a running job finish, and does not wait for it", async () =
   const minutes = all.map((line) => line.split(" ")[2]);
   expect(new Set(minutes).size).toBe(minutes.length);
   // What the scheduler no longer needs is removed, along with its image.
-  await until("end of the former", async () => ((await jobs()).length === 1 ? true : undefined));
+  await until("removal of the previous container", async () =>
+    (await jobs()).length === 1 ? true : undefined,
+  );
   expect(await project.succeed("preview", "--stack", stack)).toMatch(/No changes|unchanged/);
 });
 
@@ -197,6 +199,6 @@ test("a job whose executable is missing is reported with Docker's error", async 
 
 test("a stop leaves nothing but the data", async () => {
   await project.succeed("stop", "--yes", "--stack", stack);
-  const left = (await remainsOf(stack)).filter((one) => !one.startsWith("volume"));
+  const left = (await remainsOf(stack)).filter((leftover) => !leftover.startsWith("volume"));
   expect(left).toEqual([]);
 });

@@ -181,7 +181,7 @@ test.each([
   configure(2, { count: 3, variables: { [variable]: "1" }, web: more });
   expect(await fail()).toMatch(expected);
   expect(await instances("web")).toEqual(before);
-  expect((await notes()).slice(noted.length).filter((one) => one !== "broken-v2")).toEqual([]);
+  expect((await notes()).slice(noted.length).filter((note) => note !== "broken-v2")).toEqual([]);
   expect(await page()).toBe(secret);
 });
 
@@ -190,7 +190,7 @@ test("a worker that must not run twice stops before its replacement starts", asy
     configure(version);
     await start();
   }
-  expect((await notes()).filter((one) => /begin|end/.test(one))).toEqual([
+  expect((await notes()).filter((note) => /begin|end/.test(note))).toEqual([
     "begin-v1",
     "begin-v1",
     "end-v1",

@@ -71,7 +71,7 @@ function expectOnlyBegun({ failures }: Served): void {
 
 async function allUp(count: number): Promise<void> {
   const servers = async () =>
-    (await balancedServers(member("balancer-1"))).map((one) => one.status);
+    (await balancedServers(member("balancer-1"))).map((server) => server.status);
   const up = Array.from({ length: count }, () => "up");
   await expect.poll(servers, { timeout: 60_000, interval: 200 }).toEqual(up);
 }

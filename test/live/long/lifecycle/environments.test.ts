@@ -37,7 +37,9 @@ const seed = `serf-${stacks.prod}-seed`;
 const joiner = `serf-${stacks.prod}-joiner-1`;
 
 const project = projectWith(
-  Object.fromEntries(environments.map((one) => [stacks[one], configOf(one)])),
+  Object.fromEntries(
+    environments.map((environment) => [stacks[environment], configOf(environment)]),
+  ),
   { isUp: false },
 );
 

@@ -24,7 +24,7 @@ afterAll(() => docker(["rm", "--force", guest], 60_000));
 
 /** A volume as restored by a user: with other labels and options, and a file in it. */
 async function restore(volume: string): Promise<void> {
-  const options = ["type=none", "o=bind", `device=${folder}`].flatMap((one) => ["--opt", one]);
+  const options = ["type=none", "o=bind", `device=${folder}`].flatMap((item) => ["--opt", item]);
   await docker(["volume", "create", "--label", "backup=1", ...options, volume]);
 }
 

@@ -181,12 +181,12 @@ test("changed tags replace no container, and are kept after a restart", async ()
 });
 
 test("a group switches to another Serf release, and only its members are replaced", async () => {
-  const { [web]: former, ...others } = await containersOf(stack);
+  const { [web]: previous, ...others } = await containersOf(stack);
   await startWith({ groups: { web: { count: 1, serfVersion: "0.10.4" } } });
   await expectWhole();
   const after = await containersOf(stack);
   expect(after).toMatchObject(others);
-  expect(after[web]).not.toBe(former);
+  expect(after[web]).not.toBe(previous);
   const versions = await Promise.all(
     [joiner, web].map((name) => docker(["exec", name, "serf", "version"])),
   );

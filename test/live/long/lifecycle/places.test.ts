@@ -144,9 +144,9 @@ test("relative paths of state and passphrase start from the folder where the com
 });
 
 test("`pulumi destroy` in another clone with the same backend also stops the host's agent", async () => {
-  for (const one of [project, clone]) {
-    one.variables = { PULUMI_BACKEND_URL: `file://${backend}`, PULUMI_CONFIG_PASSPHRASE: "test" };
-    one.configure(stack, config);
+  for (const item of [project, clone]) {
+    item.variables = { PULUMI_BACKEND_URL: `file://${backend}`, PULUMI_CONFIG_PASSPHRASE: "test" };
+    item.configure(stack, config);
   }
   await project.succeed("start", "--stack", stack);
   clone.write(file, project.read(file));

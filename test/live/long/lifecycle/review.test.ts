@@ -48,7 +48,7 @@ async function review(...args: string[]): Promise<string[]> {
         .at(-1)!
         .replace(/^.*[:/]/, "");
       const properties = new Set([...Object.keys(detailedDiff ?? {}), ...(diffReasons ?? [])]);
-      const list = [...properties].map((one) => one.replace(/[.[].*/s, ""));
+      const list = [...properties].map((property) => property.replace(/[.[].*/s, ""));
       return `${op} ${type} ${name}: ${[...new Set(list)].sort().join(", ")}`.replace(/: $/, "");
     })
     .sort();

@@ -74,7 +74,7 @@ export class Site {
   async answers(): Promise<Versions> {
     const responses = await Promise.all([1, 2, 3, 4].map(() => fetch(this.url)));
     const web = await Promise.all(
-      responses.map((one) => (one.ok ? one.text() : Promise.resolve("down"))),
+      responses.map((response) => (response.ok ? response.text() : Promise.resolve("down"))),
     );
     const get = ["timeout", "5", "wget", "-qO-", "http://db:8000"];
     const db = await docker(["exec", `serf-${this.#stack}-seed`, ...get]).catch(() => "down");

@@ -175,12 +175,12 @@ test("a fixed image is rolled out to all, two at a time if two may be down", asy
 
 test("a changed port replaces the seed, and no joiner is touched", async () => {
   const before = await livesOf(joiners);
-  const { [seed]: former } = await containersOf(stack);
+  const { [seed]: previous } = await containersOf(stack);
   configure({ maxUnavailable: 1, gossipPort: 18201 });
   const preview = await project.succeed("preview", "--stack", stack);
   expect(preview.match(/Container +\S+ +replace/g)).toEqual([expect.stringContaining("seed")]);
   await up();
-  expect((await containersOf(stack))[seed]).not.toBe(former);
+  expect((await containersOf(stack))[seed]).not.toBe(previous);
   expect(await livesOf(joiners)).toEqual(before);
   await expectAllAlive();
   await expectNoChange();

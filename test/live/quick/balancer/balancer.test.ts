@@ -177,9 +177,10 @@ test("a request that may have arrived is retried only if that is safe", async ()
   for (const index of [1, 2]) await bed.startMember("mute", index, 20 + index);
   await bed.run("await", "mute", bed.address(111), bed.address(112));
   const arrivals = async (method: string) => {
-    for (const one of containers) await docker(["exec", one, "sh", "-c", ": > /tmp/seen"]);
+    for (const container of containers)
+      await docker(["exec", container, "sh", "-c", ": > /tmp/seen"]);
     expect((await ask(port, "/mute", method)).status).toBe(502);
-    const seen = containers.map((one) => docker(["exec", one, "cat", "/tmp/seen"]));
+    const seen = containers.map((container) => docker(["exec", container, "cat", "/tmp/seen"]));
     return (await Promise.all(seen)).join("").split("\n").filter(Boolean);
   };
   expect(await arrivals("GET")).toEqual(["GET", "GET", "GET", "GET"]);
@@ -209,13 +210,13 @@ test("what a member advertises cannot point outside the cluster's network", asyn
   const addresses = async () => (await bed.run("servers")).map(({ address }) => address).sort();
   const own = [101, 104, 111, 112].map((host) => bed.address(host));
   await expect.poll(addresses, { timeout: 20_000 }).toEqual(own);
-  const said = [
+  const output = [
     "::1%x; @1 set maxconn frontend http_in 1; @1 show info:80",
     "fe80::1%eth0:80",
     "127.0.0.1:8405",
     "192.0.2.1:80",
   ];
-  for (const [index, app] of said.entries()) {
+  for (const [index, app] of output.entries()) {
     await bed.startGuest(`${name}-web-x${index}`, 30 + index, { role: "web", app });
   }
   await bed.startGuest(`${name}-stranger`, 39, { role: "web", app: ":8080" });

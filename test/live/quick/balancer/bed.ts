@@ -201,8 +201,15 @@ export class Bed extends Agents {
   /** A member's status, as the balancer's agent sees it. */
   async statusOf(member: string): Promise<string | undefined> {
     const name = ["-name", member];
-    const said = await docker(["exec", this.balancer, "serf", "members", "-format=json", ...name]);
-    const { members } = JSON.parse(said) as { members: { status: string }[] | null };
+    const output = await docker([
+      "exec",
+      this.balancer,
+      "serf",
+      "members",
+      "-format=json",
+      ...name,
+    ]);
+    const { members } = JSON.parse(output) as { members: { status: string }[] | null };
     return members?.[0]?.status;
   }
 

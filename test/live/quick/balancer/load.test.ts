@@ -158,12 +158,12 @@ test("only a trusted proxy can set the client's address", async () => {
     "X-Real-IP": "203.0.113.8",
     Forwarded: "for=203.0.113.7",
   };
-  const told = async () => (await ask(port, "/cgi-bin/origin", "GET", headers)).text;
+  const received = async () => (await ask(port, "/cgi-bin/origin", "GET", headers)).text;
   // The engine connects for the clients on its own host.
   const gateway = bed.address(1);
-  expect(await told()).toBe(`${gateway} http`);
+  expect(await received()).toBe(`${gateway} http`);
   await bed.configure(settings({ trustedProxies: [`${gateway}/32`] }), apps, pem);
-  expect(await told()).toBe("203.0.113.9 https shop.example 203.0.113.8 for=203.0.113.7");
+  expect(await received()).toBe("203.0.113.9 https shop.example 203.0.113.8 for=203.0.113.7");
 });
 
 test("a request may have 30 kB of headers", async () => {

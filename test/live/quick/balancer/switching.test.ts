@@ -87,7 +87,8 @@ test("after each of ten random releases exactly its instances respond, and no co
 test("an outgoing instance finishes its request, and is then disconnected and removed", async () => {
   await serve([sites[0]!, sites[1]!]);
   const slow = ask(port, "/slow");
-  const sessions = async () => (await balancedServers(bed.balancer)).map((one) => one.sessions);
+  const sessions = async () =>
+    (await balancedServers(bed.balancer)).map((server) => server.sessions);
   await expect.poll(sessions, { timeout: 2000 }).toContain(1);
   await serve([sites[2]!, sites[3]!]);
   expect(await slow).toMatchObject({
@@ -100,7 +101,7 @@ test("an outgoing instance finishes its request, and is then disconnected and re
       [101, 102].some((host) => peer === bed.address(host)),
     );
   await expect.poll(outgoing, { timeout: 2500 }).toEqual([]);
-  const members = async () => (await balancedServers(bed.balancer)).map((one) => one.member);
+  const members = async () => (await balancedServers(bed.balancer)).map((server) => server.member);
   await expect.poll(members, { timeout: 5000 }).toEqual(["web-3", "web-4", "chat"]);
 });
 

@@ -22,10 +22,10 @@ async function make(args: string, opts = "{}"): Promise<CommandStack> {
 }
 
 test("a cancelled command is killed with its children, and is not recorded", async () => {
-  const made = await make(`{ create: "sleep 300 & echo $! > child; echo $$ > shell; wait" }`);
-  const { child, ended } = made.start("up", "--yes", "--skip-preview");
-  await expect.poll(() => made.read("shell"), { timeout: 60_000 }).not.toBe("");
-  const pids = ["child", "shell"].map((file) => Number(made.read(file)));
+  const created = await make(`{ create: "sleep 300 & echo $! > child; echo $$ > shell; wait" }`);
+  const { child, ended } = created.start("up", "--yes", "--skip-preview");
+  await expect.poll(() => created.read("shell"), { timeout: 60_000 }).not.toBe("");
+  const pids = ["child", "shell"].map((file) => Number(created.read(file)));
   for (const pid of pids) expect(startTimeOf(pid)).toBeDefined();
   // Twice, as a user does: after the first Ctrl-C Pulumi waits for the command.
   child.kill("SIGINT");
@@ -34,58 +34,65 @@ test("a cancelled command is killed with its children, and is not recorded", asy
   expect((await ended).code).not.toBe(0);
   const births = () => pids.map((pid) => startTimeOf(pid));
   await expect.poll(births, { timeout: 5_000 }).toEqual([undefined, undefined]);
-  expect(await made.recorded()).toEqual({});
+  expect(await created.recorded()).toEqual({});
 });
 
 test("updates and deletes have the output of the last run in their environment", async () => {
-  const made = await make(`{
+  const created = await make(`{
     create: "echo made; echo hm >&2",
     update: "env | grep ^PULUMI_COMMAND_ | sort > updated; echo again",
     delete: "env | grep ^PULUMI_COMMAND_ | sort > deleted",
     environment: { V: v },
   }`);
-  expect((await made.deploy("up")).code).toBe(0);
-  await made.pulumi("config", "set", "v", "2");
-  expect((await made.deploy("up")).code).toBe(0);
-  expect(made.read("updated")).toBe("PULUMI_COMMAND_STDERR=hm\nPULUMI_COMMAND_STDOUT=made\n");
-  expect((await made.deploy("destroy")).code).toBe(0);
-  expect(made.read("deleted")).toBe("PULUMI_COMMAND_STDOUT=again\n");
+  expect((await created.deploy("up")).code).toBe(0);
+  await created.pulumi("config", "set", "v", "2");
+  expect((await created.deploy("up")).code).toBe(0);
+  expect(created.read("updated")).toBe("PULUMI_COMMAND_STDERR=hm\nPULUMI_COMMAND_STDOUT=made\n");
+  expect((await created.deploy("destroy")).code).toBe(0);
+  expect(created.read("deleted")).toBe("PULUMI_COMMAND_STDOUT=again\n");
 });
 
 test("stdin is passed to create, update and delete", async () => {
-  const made = await make(`{
+  const created = await make(`{
     create: "cat > created", update: "cat > updated", delete: "cat > deleted", stdin: v,
   }`);
-  await made.deploy("up");
-  await made.pulumi("config", "set", "v", "2");
-  await made.deploy("up");
-  await made.deploy("destroy");
-  expect(["created", "updated", "deleted"].map((file) => made.read(file))).toEqual(["1", "2", "2"]);
+  await created.deploy("up");
+  await created.pulumi("config", "set", "v", "2");
+  await created.deploy("up");
+  await created.deploy("destroy");
+  expect(["created", "updated", "deleted"].map((file) => created.read(file))).toEqual([
+    "1",
+    "2",
+    "2",
+  ]);
 });
 
 test("a failed update keeps the recorded state, so that the next one runs it again", async () => {
-  const made = await make(`{ create: v === "bad" ? "exit 7" : "echo " + v }`);
-  await made.deploy("up");
-  await made.pulumi("config", "set", "v", "bad");
-  const failed = await made.deploy("up");
+  const created = await make(`{ create: v === "bad" ? "exit 7" : "echo " + v }`);
+  await created.deploy("up");
+  await created.pulumi("config", "set", "v", "bad");
+  const failed = await created.deploy("up");
   expect(failed.code).not.toBe(0);
   expect(failed.shown["one"]).toContain('exit status 7: running "exit 7":');
-  expect((await made.recorded())["one"]!.outputs).toMatchObject({ stdout: "1", create: "echo 1" });
-  await made.pulumi("config", "set", "v", "good");
-  expect((await made.deploy("up")).code).toBe(0);
-  expect((await made.recorded())["one"]!.outputs).toMatchObject({ stdout: "good" });
+  expect((await created.recorded())["one"]!.outputs).toMatchObject({
+    stdout: "1",
+    create: "echo 1",
+  });
+  await created.pulumi("config", "set", "v", "good");
+  expect((await created.deploy("up")).code).toBe(0);
+  expect((await created.recorded())["one"]!.outputs).toMatchObject({ stdout: "good" });
 });
 
 test("a preview runs nothing", async () => {
-  const made = await make(`{ create: "touch ran" }`);
-  await made.pulumi("preview");
-  expect(existsSync(join(made.folder, "ran"))).toBe(false);
-  await made.deploy("up");
-  expect(existsSync(join(made.folder, "ran"))).toBe(true);
+  const created = await make(`{ create: "touch ran" }`);
+  await created.pulumi("preview");
+  expect(existsSync(join(created.folder, "ran"))).toBe(false);
+  await created.deploy("up");
+  expect(existsSync(join(created.folder, "ran"))).toBe(true);
 });
 
 test("a secret passed to a command is a secret in the state, under every name", async () => {
-  const made = await make(
+  const created = await make(
     `{
       create: "cat; echo $E",
       stdin: pulumi.secret("hush-stdin"),
@@ -94,9 +101,9 @@ test("a secret passed to a command is a secret in the state, under every name", 
     }`,
     `{ additionalSecretOutputs: ["stdout"] }`,
   );
-  const { shown } = await made.deploy("up");
+  const { shown } = await created.deploy("up");
   expect(JSON.stringify(shown)).not.toContain("hush");
-  expect(await made.pulumi("stack", "export")).not.toContain("hush");
+  expect(await created.pulumi("stack", "export")).not.toContain("hush");
 });
 
 test("a resource that the replacement does not support is refused by name", async () => {

@@ -78,7 +78,7 @@ export class CommandStack extends Program {
     const commands = (state.deployment.resources ?? []).filter(
       ({ type }) => type === "command:local:Command",
     );
-    return Object.fromEntries(commands.map((one) => [nameOf(one.urn), one]));
+    return Object.fromEntries(commands.map((command) => [nameOf(command.urn), command]));
   }
 }
 

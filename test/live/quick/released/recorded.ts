@@ -67,7 +67,9 @@ function withResources(
   { config, deployment }: RecordedStack,
   change: (resource: Resource) => Resource,
 ): RecordedStack {
-  const resources = deployment.resources.map((one) => (one.custom ? change(one) : one));
+  const resources = deployment.resources.map((resource) =>
+    resource.custom ? change(resource) : resource,
+  );
   return { config, deployment: { ...deployment, resources } };
 }
 

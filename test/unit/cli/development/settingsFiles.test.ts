@@ -6,9 +6,9 @@ import { table } from "../../../../lib/settings/table.ts";
 
 test.each(Object.entries(settingsFiles))(
   "%s has every setting, and nothing stale",
-  (path, made) => {
+  (path, created) => {
     const text = readFileSync(path, "utf8");
-    expect(made(text)).toBe(text);
+    expect(created(text)).toBe(text);
     const isArgument = (key: string) =>
       !(/^(components\/package|plugin)\//.test(path) && key in notArguments);
     for (const key of Object.keys(table).filter(isArgument))

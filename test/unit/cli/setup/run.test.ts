@@ -93,8 +93,8 @@ test.each([
   ["pnpm/10.0.0 npm/? node/v24.0.0", ["--json"]],
 ])("with %s the program gets %j", (manager, expected) => {
   writeFileSync(join(dir, "program.mjs"), "console.log(JSON.stringify(process.argv.slice(2)))");
-  const said = start({ npm_config_user_agent: manager }, "--", "--json");
-  expect(JSON.parse(said)).toEqual(expected);
+  const output = start({ npm_config_user_agent: manager }, "--", "--json");
+  expect(JSON.parse(output)).toEqual(expected);
 });
 
 test("a NODE_OPTIONS that breaks the programs is refused by its name", () => {

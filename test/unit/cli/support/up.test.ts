@@ -36,8 +36,8 @@ function released(stack: string, host?: string): RecordedResource[] {
   const { deployment } = JSON.parse(
     readFileSync(join(folder, `released-${stack}.json`), "utf8"),
   ) as { readonly deployment: { readonly resources: RecordedResource[] } };
-  return deployment.resources.map((one) =>
-    one.type === "pulumi:providers:docker" ? { ...one, inputs: { host } } : one,
+  return deployment.resources.map((resource) =>
+    resource.type === "pulumi:providers:docker" ? { ...resource, inputs: { host } } : resource,
   );
 }
 
@@ -58,7 +58,7 @@ test("services are read through the manager that this process uses", async () =>
 
 test("the state gets the engine's current address, which Pulumi and the commands use for deletion", async () => {
   const here = process.env["DOCKER_HOST"]!;
-  const former = { DOCKER_HOST: "tcp://10.0.0.5:2376", DOCKER_TLS_VERIFY: "1", SERF_OWN: "kept" };
+  const previous = { DOCKER_HOST: "tcp://10.0.0.5:2376", DOCKER_TLS_VERIFY: "1", SERF_OWN: "kept" };
   const noTls = { DOCKER_TLS_VERIFY: "", DOCKER_TLS: "", DOCKER_CERT_PATH: "" };
   const resource = (type: string, inputs: Record<string, unknown>) => ({
     urn: type,
@@ -69,8 +69,8 @@ test("the state gets the engine's current address, which Pulumi and the commands
   const command = "command:local:Command";
   const others = [resource(command, { stdin: "x" }), resource("docker:index/volume:Volume", {})];
   const resources = [
-    resource("pulumi:providers:docker", { host: former.DOCKER_HOST, certPath: "/certs" }),
-    resource(command, { environment: former }),
+    resource("pulumi:providers:docker", { host: previous.DOCKER_HOST, certPath: "/certs" }),
+    resource(command, { environment: previous }),
     ...others,
   ];
   backend.text = JSON.stringify({ version: 3, deployment: { resources } });
@@ -95,12 +95,12 @@ test.each([
     type,
     outputs,
   });
-  const former = "tcp://10.0.0.5:2375";
+  const previous = "tcp://10.0.0.5:2375";
   const resources = [
-    resource("pulumi:providers:docker", "default-engine", { host: former }),
+    resource("pulumi:providers:docker", "default-engine", { host: previous }),
     resource("docker:index/network:Network", "network", { id: "own", name: "serf-dev" }),
   ];
   backend.text = JSON.stringify({ deployment: { resources } });
   expect(await bringUp(stackWith(resources))).toBe(255);
-  expect(backend.text).toContain(id === "own" ? here : former);
+  expect(backend.text).toContain(id === "own" ? here : previous);
 });

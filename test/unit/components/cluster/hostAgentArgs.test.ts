@@ -36,8 +36,8 @@ describe.each([false, true])("in a preview: %s", (preview) => {
     const { inputs } = ofType(declared, types.container)["host"]!;
     expect(inputs).toMatchObject({ name: "serf-test-host", networkMode: "host" });
     expect(inputs).not.toHaveProperty("networksAdvanced");
-    const former = ofType(declared, types.command)["host-former"]!;
-    expect(former.inputs["create"]).toMatch(/hostAgent.ts stop$/);
+    const previous = ofType(declared, types.command)["host-former"]!;
+    expect(previous.inputs["create"]).toMatch(/hostAgent.ts stop$/);
     expect(told(declared, "host-former")).toEqual({ dir: ".serf/host/test" });
   });
 });

@@ -32,7 +32,7 @@ test("what a preview needs from the state is recorded even if the build fails", 
   const [outputs = {}] = register.mock.calls[0] ?? [];
   register.mockRestore();
   expect(outputs).toMatchObject({ builder: "provider", standInRuntime: "own/base:1" });
-  expect(Object.values(outputs).filter((one) => pulumi.Output.isInstance(one))).toEqual([]);
+  expect(Object.values(outputs).filter((output) => pulumi.Output.isInstance(output))).toEqual([]);
 });
 
 test.each([false, true])("the tag is a hash of the context, in a preview: %s", async (preview) => {

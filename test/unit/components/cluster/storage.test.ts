@@ -30,8 +30,8 @@ test.each([false, true])("volumes and the seed's files, in a preview: %s", async
     state: [...begun, ...lost],
   });
   const { "storage-config": config, "storage-data": data } = ofType(declared, types.volume);
-  expect([config, data].map((one) => one!.inputs["name"])).toEqual(Object.values(volumes));
-  expect([config, data].map((one) => labelsIn(one!)["serf.generation"])).toEqual(["4", "5"]);
+  expect([config, data].map((item) => item!.inputs["name"])).toEqual(Object.values(volumes));
+  expect([config, data].map((item) => labelsIn(item!)["serf.generation"])).toEqual(["4", "5"]);
   const { inputs } = ofType(declared, types.command)["storage"]!;
   const secrets = JSON.parse(revealSecret(inputs["stdin"]) as string) as object;
   expect(secrets).toMatchObject({ gossipKey });

@@ -78,7 +78,7 @@ test.each([
   expect(all.map((member) => member.name).sort()).toEqual(
     expected.map((member) => `mall-test-${name}-${member}`),
   );
-  const provider = declared.find((one) => one.name === `${name}-engine-a`);
+  const provider = declared.find((resource) => resource.name === `${name}-engine-a`);
   if (name === "spread") expect(provider?.inputs).toMatchObject({ host: "tcp://a.example:2375" });
 });
 

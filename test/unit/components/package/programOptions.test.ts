@@ -8,7 +8,10 @@ const state = [{ urn, type: "serf:index:SerfCluster" }];
 
 /** The error for a cluster with these aliases while the state has a cluster at `urn`. */
 const declare = (own: string, aliases: readonly string[] = []) => {
-  const resource = { urn: pulumi.output(own), __aliases: aliases.map((one) => pulumi.output(one)) };
+  const resource = {
+    urn: pulumi.output(own),
+    __aliases: aliases.map((alias) => pulumi.output(alias)),
+  };
   return refuseMoved(resource as unknown as pulumi.Resource, own.split("::").at(-1)!, state);
 };
 

@@ -93,7 +93,7 @@ class FakeCluster {
   }
 
   #countDown(): void {
-    const down = this.#names.filter((one) => !this.#up.has(one));
+    const down = this.#names.filter((name) => !this.#up.has(name));
     this.mostDown = Math.max(this.mostDown, down.length);
   }
 
@@ -182,8 +182,8 @@ describe("a rolling change", () => {
     vi.mocked(watch).mockImplementation((rolling, also, decide) =>
       look(rolling, also, ({ present, looks }) => {
         const isLost = cluster.taken.includes("a");
-        const seen = present.map((one) =>
-          one.name === "e" && isLost ? { ...one, isRunning: false } : one,
+        const seen = present.map((member) =>
+          member.name === "e" && isLost ? { ...member, isRunning: false } : member,
         );
         return decide({ present: seen, looks });
       }),

@@ -122,8 +122,8 @@ describe("time", () => {
   ])("to create again: after %i it is tried %i times", async (status, times) => {
     vi.useFakeTimers();
     const create = vi.fn(() => Promise.reject(new RequestError("Bad", status, { request })));
-    const made = createOnce(() => Promise.resolve(undefined), create);
-    await Promise.all([expect(made).rejects.toThrow("Bad"), vi.runAllTimersAsync()]);
+    const created = createOnce(() => Promise.resolve(undefined), create);
+    await Promise.all([expect(created).rejects.toThrow("Bad"), vi.runAllTimersAsync()]);
     expect(create).toHaveBeenCalledTimes(times);
   });
 });

@@ -45,7 +45,9 @@ export class GitHub {
 
   /** The requests that have changed something. */
   get writes(): string[] {
-    return this.asked.filter((one) => !one.startsWith("GET ") && !one.endsWith(" /graphql"));
+    return this.asked.filter(
+      (request) => !request.startsWith("GET ") && !request.endsWith(" /graphql"),
+    );
   }
 
   commentsOf(number: number): StoredComment[] {
@@ -62,7 +64,7 @@ export class GitHub {
   }
 
   addIssue(issue: Partial<StoredIssue>): StoredIssue {
-    const made: StoredIssue = {
+    const created: StoredIssue = {
       number: this.issues.length + 1,
       title: "",
       body: "",
@@ -71,11 +73,11 @@ export class GitHub {
       labels: [{ name: "drift" }],
       ...issue,
     };
-    this.issues.push(made);
-    return made;
+    this.issues.push(created);
+    return created;
   }
 
   refuse(request: string, ...refusals: readonly Refusal[]) {
-    this.refusals.push(...refusals.map((one): [string, Refusal] => [request, one]));
+    this.refusals.push(...refusals.map((refusal): [string, Refusal] => [request, refusal]));
   }
 }

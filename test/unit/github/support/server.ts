@@ -64,7 +64,7 @@ const answers: Readonly<Record<string, (github: GitHub, sent: Sent, part: string
   "GET REPO/pulls/(\\d+)": (github, _, number) => github.pullRequests.get(Number(number)),
   "GET REPO/pulls": (github, { state }) => {
     const all = [...github.pullRequests.values()] as { readonly state?: string }[];
-    return all.filter((one) => one.state === state);
+    return all.filter((item) => item.state === state);
   },
   "GET REPO/commits/(\\w+)/pulls": (github, _, commit) => github.pullRequestsOf.get(commit) ?? [],
   "GET REPO/actions/workflows/preview.yml/runs": ({ runs }, { status, head_sha }) =>
@@ -73,21 +73,21 @@ const answers: Readonly<Record<string, (github: GitHub, sent: Sent, part: string
   "POST REPO/issues/(\\d+)/comments": (github, { body }, number) =>
     github.addComment(Number(number), body!),
   "PATCH REPO/issues/comments/(\\d+)": ({ comments }, { body }, id) => {
-    const comment = [...comments.values()].flat().find((one) => one.id === Number(id));
+    const comment = [...comments.values()].flat().find((comment) => comment.id === Number(id));
     return comment && Object.assign(comment, { body });
   },
   // Newest first, unless another order is requested.
   "GET REPO/issues": ({ issues }, { state = "open", labels = "" }) =>
     issues
-      .filter((one) => state === "all" || one.state === state)
-      .filter((one) => one.labels.some(({ name }) => name === labels))
+      .filter((issue) => state === "all" || issue.state === state)
+      .filter((issue) => issue.labels.some(({ name }) => name === labels))
       .reverse(),
   "POST REPO/issues": (github, { title, body, labels }) => {
     const names = github.dropsLabels ? [] : (labels as unknown as string[]);
     return github.addIssue({ title: title!, body: body!, labels: names.map((name) => ({ name })) });
   },
   "PATCH REPO/issues/(\\d+)": ({ issues }, sent, number) => {
-    const issue = issues.find((one) => one.number === Number(number));
+    const issue = issues.find((issue) => issue.number === Number(number));
     return issue && Object.assign(issue, sent);
   },
 };

@@ -36,8 +36,8 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Runs a program behind the entry point, on this machine. */
 function runBehind(variables: Readonly<Record<string, string>>, ...program: string[]): string {
-  const [file, ...args] = secretsEntrypoint(variables).map((one) =>
-    one.replaceAll(secretsFolder, folder),
+  const [file, ...args] = secretsEntrypoint(variables).map((item) =>
+    item.replaceAll(secretsFolder, folder),
   );
   return execFileSync(file!, [...args, ...program], { encoding: "utf8", stdio: "pipe" });
 }

@@ -54,14 +54,16 @@ function walk(seed: number): void {
         instances.some(({ volumes, isReleased }) =>
           [...model.containers.values()].some(
             (other) =>
-              !isReleased && other.isReleased && other.volumes.some((one) => volumes.includes(one)),
+              !isReleased &&
+              other.isReleased &&
+              other.volumes.some((volume) => volumes.includes(volume)),
           ),
         ),
       );
       // A candidate from an earlier release must pass its health check again.
       const candidates = upgraded
         .flatMap(({ instances }) => instances)
-        .filter((one) => !one.isReleased);
+        .filter((item) => !item.isReleased);
       for (const candidate of candidates) candidate.hasAnswered = false;
       model.recordedGroups = [];
       model.unprepared = new Set(changed.filter(() => random() < 0.1));
@@ -74,7 +76,7 @@ function walk(seed: number): void {
         expect(volumes, "two containers run on the same data").toEqual([...new Set(volumes)]);
         for (const name of names) {
           const versions = model.answers(name);
-          const hasGap = [apps[name], next[name]].some((one) => one?.hasVolumes);
+          const hasGap = [apps[name], next[name]].some((item) => item?.hasVolumes);
           if (!hasGap) expect(versions.size, `versions of ${name}`).toBeLessThanOrEqual(1);
           if (!hasGap && next[name] && before.get(name)!.size > 0) {
             expect(versions.size, `${name} answers`).toBe(1);
@@ -107,15 +109,19 @@ function walk(seed: number): void {
         for (const { group, instances } of declared) {
           expect(model.routes.get(group)).toEqual(instances.map(({ container }) => container));
         }
-        expect([...model.containers.values()].every((one) => one.isRunning && one.isReleased)).toBe(
-          true,
-        );
+        expect(
+          [...model.containers.values()].every(
+            (container) => container.isRunning && container.isReleased,
+          ),
+        ).toBe(true);
       } else if (outcome !== "killed") {
-        const kept = upgraded.filter(({ instances }) => instances.every((one) => one.hasAnswered));
+        const kept = upgraded.filter(({ instances }) =>
+          instances.every((instance) => instance.hasAnswered),
+        );
         expect(model.recordedGroups.toSorted()).toEqual(kept.map(({ group }) => group).sort());
         for (const { group, instances } of kept) {
           expect(
-            instances.every((one) => one.isRunning && one.isReleased),
+            instances.every((instance) => instance.isRunning && instance.isReleased),
             `${group} is kept`,
           ).toBe(true);
           outcomes.add("kept");
@@ -133,7 +139,7 @@ function walk(seed: number): void {
         }
         const onTrial = declared
           .flatMap(({ instances }) => instances)
-          .filter((one) => !one.isReleased);
+          .filter((item) => !item.isReleased);
         expect(onTrial.filter(({ isRunning }) => isRunning)).toEqual([]);
       }
       wasKilled = outcome === "killed" || (wasKilled && outcome !== "done");

@@ -35,13 +35,16 @@ test.each([
   ["1.24", "1.41"],
   ["2.0", "1.41"],
   [undefined, "1.41"],
-])("with an engine of version %s uses version %s, and asks for it once", async (told, spoken) => {
-  fake.apiVersion = told;
-  fake.answers = { [`GET /v${spoken}/a`]: { body: "{}" }, [`GET /v${spoken}/b`]: { body: "{}" } };
-  await engine({ method: "GET", path: "/a" });
-  await engine({ method: "GET", path: "/b" });
-  expect(fake.pings).toBe(1);
-});
+])(
+  "with an engine of version %s uses version %s, and asks for it once",
+  async (received, spoken) => {
+    fake.apiVersion = received;
+    fake.answers = { [`GET /v${spoken}/a`]: { body: "{}" }, [`GET /v${spoken}/b`]: { body: "{}" } };
+    await engine({ method: "GET", path: "/a" });
+    await engine({ method: "GET", path: "/b" });
+    expect(fake.pings).toBe(1);
+  },
+);
 
 test("throws the engine's message, with the request and the status", async () => {
   fake.answers = { "POST /v1.41/a?x=1": { status: 409, body: '{"message":"name is taken"}' } };
@@ -121,14 +124,14 @@ describe("containerStream", () => {
   test("uses the token that the program sends first, before any files", async () => {
     const agent = await FakeAgent.start();
     onUpgrade((socket) => {
-      const said = [
+      const output = [
         "file b25lCg== /etc/a b",
         "file  /etc/empty",
         "token secret",
         "tunnel: connected",
         "",
       ].join("\n");
-      for (const byte of Buffer.from(said)) socket.write(frame(1, Buffer.of(byte)));
+      for (const byte of Buffer.from(output)) socket.write(frame(1, Buffer.of(byte)));
       const carrier = connect(agent.port);
       socket.pipe(carrier);
       carrier.on("data", (chunk: Buffer) => socket.write(frame(1, chunk)));

@@ -5,8 +5,11 @@ import { facts } from "../../support/inventory.ts";
 const engine: EngineInfo = { ...facts, bridges: ["docker0", "br-0123456789ab"] };
 const host = { ...facts, interfaces: ["lo", ...engine.bridges] };
 
-const why = (told: Partial<EngineInfo>, isListening?: boolean, seen: Partial<typeof host> = {}) =>
-  remoteEngineReason({ ...engine, ...told }, { ...host, ...seen }, isListening);
+const why = (
+  received: Partial<EngineInfo>,
+  isListening?: boolean,
+  seen: Partial<typeof host> = {},
+) => remoteEngineReason({ ...engine, ...received }, { ...host, ...seen }, isListening);
 
 test("an engine on this host is recognized, even if sockets cannot be inspected", () => {
   expect(why({}, true)).toBeUndefined();

@@ -40,7 +40,7 @@ test("a cluster's engine takes precedence over the environment's, and leaves tha
     await pause(1);
     return [chosenEngine(), onEngine(b, chosenEngine), onEngine(undefined, chosenEngine)];
   });
-  expect(found.map((one) => one?.host)).toEqual([main.host, b.host, main.host]);
+  expect(found.map((item) => item?.host)).toEqual([main.host, b.host, main.host]);
   expect(chosenEngine()?.host).toBe("tcp://environment.example:2375");
 });
 

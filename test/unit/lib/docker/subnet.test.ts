@@ -20,7 +20,9 @@ test("a /24 is divided between gateway, seed, joiners and Docker's own range", (
   });
   expect(addressOfIndex(plan, 1)).toBe("172.30.0.3");
   expect(addressOfIndex(plan, plan.capacity)).toBe("172.30.0.223");
-  expect(["172.30.0.3", "172.30.0.223"].map((one) => indexOfAddress(plan, one))).toEqual([1, 221]);
+  expect(["172.30.0.3", "172.30.0.223"].map((item) => indexOfAddress(plan, item))).toEqual([
+    1, 221,
+  ]);
   for (const other of ["172.30.0.2", "172.30.0.224", "172.31.0.3", ""]) {
     expect(indexOfAddress(plan, other), other).toBeUndefined();
   }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { labelsOf, owns } from "../../../../lib/naming/labels.ts";
 
 const identified = { labels: labelsOf("serf", "dev", "own"), recorded: new Set(["1"]) };
-const former = { labels: labelsOf("serf", "dev"), recorded: new Set(["1", "net"]) };
+const previous = { labels: labelsOf("serf", "dev"), recorded: new Set(["1", "net"]) };
 const found = (state: string | undefined, id: string, networks: readonly string[] = []) => ({
   id,
   networks,
@@ -20,8 +20,8 @@ test("an object with another identity, or none, is foreign, whatever its name", 
 });
 
 test("a state that predates identities owns what it has recorded, and what is on its network", () => {
-  expect(owns(former, found(undefined, "1"))).toBe(true);
-  expect(owns(former, found(undefined, "2", ["net"]))).toBe(true);
-  expect(owns(former, found(undefined, "2", ["another"]))).toBe(false);
-  expect(owns(former, found("other", "2", ["net"]))).toBe(false);
+  expect(owns(previous, found(undefined, "1"))).toBe(true);
+  expect(owns(previous, found(undefined, "2", ["net"]))).toBe(true);
+  expect(owns(previous, found(undefined, "2", ["another"]))).toBe(false);
+  expect(owns(previous, found("other", "2", ["net"]))).toBe(false);
 });

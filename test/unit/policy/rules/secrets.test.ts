@@ -92,10 +92,10 @@ test.each<[string, (more: Partial<StackResource>) => StackResource, ...string[]]
   ["a command", (more) => command("one", {}, more), "environment.STATSD"],
 ])(
   "a value of %s that Pulumi knows to be secret is refused, whatever its name",
-  (_, made, ...paths) => {
+  (_, created, ...paths) => {
     for (const path of paths) {
       // The credentials for a service's registry, and what a command reads, are not.
-      const one = made({ secretInputs: ["auth", "stdin", path] });
+      const one = created({ secretInputs: ["auth", "stdin", path] });
       expect(broken(one)).toEqual([
         `no-secret-in-environment: ${path} is a secret, allowed is ${allowedFor(one)}`,
       ]);
@@ -105,12 +105,12 @@ test.each<[string, (more: Partial<StackResource>) => StackResource, ...string[]]
 
 describe("a secret output that is not known yet", () => {
   const key = command("secrets-gossip-key", {}, { secretOutputs: ["stdout"] });
-  const made = (input: string) => container({}, { sources: { [input]: [key.urn] } });
+  const created = (input: string) => container({}, { sources: { [input]: [key.urn] } });
 
   test.each(["envs", "command", "entrypoints"])(
     "must not be used for %s of a container",
     (input) => {
-      const one = made(input);
+      const one = created(input);
       expect(derivedSecrets.check([key, one], {})).toEqual([
         { urn: one.urn, message: `${input} is made from a secret, allowed is ${where}` },
       ]);
@@ -118,7 +118,7 @@ describe("a secret output that is not known yet", () => {
   );
 
   test("may be used for its uploads; other outputs may be used anywhere", () => {
-    expect(derivedSecrets.check([key, made("uploads")], {})).toEqual([]);
+    expect(derivedSecrets.check([key, created("uploads")], {})).toEqual([]);
     const other = command("other");
     const one = container({}, { sources: { envs: [other.urn] } });
     expect(derivedSecrets.check([other, one], {})).toEqual([]);

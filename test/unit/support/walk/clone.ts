@@ -106,24 +106,26 @@ export class Clone {
     }
     const isWanted = ({ inputs }: RecordedResource) =>
       wanted.some(({ name }) => name === inputs?.["name"]);
-    for (const one of state.resources.filter((one) => one.type.startsWith("docker:"))) {
-      if (!isWanted(one)) this.#delete(state, one);
+    for (const resource of state.resources.filter((resource) =>
+      resource.type.startsWith("docker:"),
+    )) {
+      if (!isWanted(resource)) this.#delete(state, resource);
     }
-    state.resources = state.resources.map((one) => ({
-      ...one,
-      protect: one.urn.endsWith("protection") && this.protect,
-      ...(one.id === names.volumes.data && { retainOnDelete: this.retainData }),
+    state.resources = state.resources.map((resource) => ({
+      ...resource,
+      protect: resource.urn.endsWith("protection") && this.protect,
+      ...(resource.id === names.volumes.data && { retainOnDelete: this.retainData }),
       // The released version removed it with the stack.
-      ...(one.id === appData && { retainOnDelete: !this.isFormer || this.retainData }),
+      ...(resource.id === appData && { retainOnDelete: !this.isFormer || this.retainData }),
     }));
     return true;
   }
 
   /** Labels cannot be changed. */
   #replaceLease(state: State, { name, labels }: Omit<Thing, "maker">): void {
-    const former = state.resources.find(({ inputs }) => inputs?.["name"] === name);
-    const isSame = isDeepStrictEqual(former?.inputs?.["labels"], labelList(labels));
-    if (former !== undefined && !isSame) this.#delete(state, former);
+    const previous = state.resources.find(({ inputs }) => inputs?.["name"] === name);
+    const isSame = isDeepStrictEqual(previous?.inputs?.["labels"], labelList(labels));
+    if (previous !== undefined && !isSame) this.#delete(state, previous);
   }
 
   /** As the documents say: imports the state into another backend, brings the stack up there, and forgets it here. */
@@ -164,7 +166,7 @@ export class Clone {
     const state = this.state!;
     if (state.resources.some(({ protect }) => protect)) return 255;
     try {
-      for (const one of state.resources.toReversed()) this.#delete(state, one);
+      for (const resource of state.resources.toReversed()) this.#delete(state, resource);
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
       return 255;
@@ -248,15 +250,17 @@ export class Clone {
     const type = `docker:index/${kind}:${kind[0]!.toUpperCase()}${kind.slice(1)}`;
     const inputs = { name, labels: labelList(labels) };
     // An existing volume keeps its labels.
-    const found = this.engine.things.find((one) => one.kind === kind && one.name === name)!;
+    const found = this.engine.things.find(
+      (object) => object.kind === kind && object.name === name,
+    )!;
     const outputs = { ...inputs, id, labels: labelList(found.labels) };
     return { urn: `${type}::${name}`, type, id, inputs, outputs };
   }
 
   #delete(state: State, { urn, type, id = "", retainOnDelete }: RecordedResource): void {
     const kind = /^docker:index\/(\w+):/.exec(type)?.[1] as Kind | undefined;
-    const isThere = this.engine.things.some((one) => one.kind === kind && one.id === id);
+    const isThere = this.engine.things.some((object) => object.kind === kind && object.id === id);
     if (kind !== undefined && isThere && !retainOnDelete) this.engine.remove(kind, id);
-    state.resources = state.resources.filter((one) => one.urn !== urn);
+    state.resources = state.resources.filter((resource) => resource.urn !== urn);
   }
 }

@@ -33,17 +33,17 @@ export class EngineModel {
   }
 
   remove(kind: Kind, id: string): void {
-    const thing = this.of(kind).find((one) => one.id === id);
+    const thing = this.of(kind).find((item) => item.id === id);
     if (thing === undefined) throw new EngineError(`DELETE ${id}`, "no such object", 404);
     if (this.of("container").some(({ network }) => network === id)) {
       throw new EngineError(`DELETE ${id}`, "network has active endpoints", 403);
     }
     this.#removing(thing);
-    this.things = this.things.filter((one) => one !== thing);
+    this.things = this.things.filter((object) => object !== thing);
   }
 
   of(kind: Kind): Thing[] {
-    return this.things.filter((one) => one.kind === kind);
+    return this.things.filter((object) => object.kind === kind);
   }
 
   /** Serves the engine API requests that the program sends to list and remove objects. */
@@ -61,10 +61,10 @@ export class EngineModel {
     };
     const isOn = ({ network: id }: Thing) =>
       network === undefined ||
-      this.of("network").some((one) => one.id === id && network.includes(one.name));
+      this.of("network").some((item) => item.id === id && network.includes(item.name));
     const carries = ({ labels }: Thing) =>
-      wanted.every((one) => {
-        const [key = "", value] = one.split("=");
+      wanted.every((item) => {
+        const [key = "", value] = item.split("=");
         return labels[key] === value;
       });
     switch (pathname) {

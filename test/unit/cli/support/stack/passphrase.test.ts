@@ -24,8 +24,8 @@ test.each([
     `a different passphrase from the one in ${variable}`,
     `set ${variable} as it was when the stack was created, or unset it, if it was not set then`,
   ],
-])("%s (%s)", (said, source, what, way) => {
-  expect(passphraseError(said, source)).toEqual({
+])("%s (%s)", (output, source, what, way) => {
+  expect(passphraseError(output, source)).toEqual({
     what: `cannot be read: it is encrypted with ${what}`,
     way: `to continue: ${way}`,
   });

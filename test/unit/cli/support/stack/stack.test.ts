@@ -25,9 +25,9 @@ async function ask(works: string, message = isWritten) {
     PATH: `${folder}:${process.env["PATH"]!}`,
     PULUMI_BACKEND_URL: pathToFileURL(folder).href,
   };
-  const said = await runPulumi(["config"], env).catch(String);
+  const output = await runPulumi(["config"], env).catch(String);
   const runs = readFileSync(join(folder, "runs"), "utf8").trim().split("\n").length;
-  return { said: said.trim(), runs };
+  return { said: output.trim(), runs };
 }
 
 test("a state that another Pulumi is writing is read again", async () => {

@@ -6,11 +6,11 @@ import { readState, refuseUnusable, type Stack } from "../../../../../cli/suppor
 import { run } from "../../../../../lib/host/run.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
-const said = vi.hoisted(() => ({ text: "" }));
+const output = vi.hoisted(() => ({ text: "" }));
 
 vi.mock("../../../../../cli/support/stack/stack.ts", async (original) => ({
   ...(await original<object>()),
-  runPulumi: () => run("sh", ["-c", 'echo "error: $0" >&2; exit 1', said.text]),
+  runPulumi: () => run("sh", ["-c", 'echo "error: $0" >&2; exit 1', output.text]),
 }));
 
 const before = process.cwd();
@@ -20,7 +20,7 @@ afterEach(() => process.chdir(before));
 
 /** Why a state cannot be read, given Pulumi's message. Defaults to this clone's own backend. */
 async function errorOf(text: string, backend = pathToFileURL(resolve(".serf/state")).href) {
-  said.text = text;
+  output.text = text;
   const { stateError } = await readState("dev", { PULUMI_BACKEND_URL: backend });
   return stateError!.split("\n");
 }

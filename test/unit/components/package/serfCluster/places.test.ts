@@ -48,7 +48,7 @@ describe("several engines", () => {
       return [cluster];
     });
     const used = new Set(
-      Object.values(ofType(declared, types.container)).map((one) => one.provider),
+      Object.values(ofType(declared, types.container)).map((item) => item.provider),
     );
     expect([...used].sort()).toEqual(["app-engine-a", "app-engine-b"]);
     expect(own).toBeDefined();
@@ -93,6 +93,6 @@ test.each([{ engines }, { swarm: "services" as const }])(
     const { declared } = await one({ ...place, ...registry, joiners: 1 });
     const { inputs } = declared.find(({ type }) => type === "serf:index:SerfCluster")!;
     expect(revealSecret(inputs["registryPassword"])).toBe("sesame");
-    expect(declared.filter((one) => hasPlain(one.inputs))).toEqual([]);
+    expect(declared.filter((resource) => hasPlain(resource.inputs))).toEqual([]);
   },
 );

@@ -44,11 +44,11 @@ function state(builder: "client" | "provider", program?: number) {
 test.each(["client", "provider"] as const)(
   "a balancer of the first release, built by the %s, keeps its image until something else changes",
   (builder) => {
-    const former = recordedBalancerImage(state(builder));
-    expect(balancerBuild(args, former, 1)).toEqual({ ref: "serf-dev:balancer-1", buildArgs });
+    const previous = recordedBalancerImage(state(builder));
+    expect(balancerBuild(args, previous, 1)).toEqual({ ref: "serf-dev:balancer-1", buildArgs });
     const others = [
-      balancerBuild(args, former, 2),
-      balancerBuild({ ...args, serfImage: "serf-dev:other" }, former, 1),
+      balancerBuild(args, previous, 2),
+      balancerBuild({ ...args, serfImage: "serf-dev:other" }, previous, 1),
       balancerBuild(args, recordedBalancerImage(state(builder, 2)), 3),
       balancerBuild(args, recordedBalancerImage([]), 1),
     ];

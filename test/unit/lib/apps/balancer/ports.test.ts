@@ -27,13 +27,13 @@ test("an app keeps its container port when other apps are added or removed", () 
     return tcpPorts(keepTcpPorts(apps, new Map(published))).map(({ internal }) => internal);
   };
   expect(insides([5432, 5433], [])).toEqual([9000, 9001]);
-  const former: [number, number][] = [
+  const previous: [number, number][] = [
     [5432, 9000],
     [5433, 9001],
   ];
   // The previous app at 9000 must not receive the other app's connections.
-  expect(insides([5433], former)).toEqual([9001]);
-  expect(insides([5400, 5433], former)).toEqual([9002, 9001]);
+  expect(insides([5433], previous)).toEqual([9001]);
+  expect(insides([5400, 5433], previous)).toEqual([9002, 9001]);
   // A port that served HTTP counts as new when it is used for TCP.
   expect(insides([80], [[80, 8080]])).toEqual([9000]);
 });

@@ -56,18 +56,20 @@ export class Model {
   /** The versions that serve an app. */
   answers(app: string): Set<number> {
     const running = [...this.containers.values()].filter(
-      (one) =>
-        one.isRunning &&
-        one.place.startsWith(`${app}-`) &&
-        this.directed.includes(one.volumes.length > 0 ? one.place : one.container),
+      (container) =>
+        container.isRunning &&
+        container.place.startsWith(`${app}-`) &&
+        this.directed.includes(
+          container.volumes.length > 0 ? container.place : container.container,
+        ),
     );
     return new Set(running.map(({ version }) => version));
   }
 
   /** Whether a client gets a response using a group's name, optionally only from a released container. */
   isReachable(group: string, isReleaseNeeded = false): boolean {
-    const routed = (this.routes.get(group) ?? []).map((one) => this.containers.get(one));
-    return routed.some((one) => one?.isRunning && (one.isReleased || !isReleaseNeeded));
+    const routed = (this.routes.get(group) ?? []).map((item) => this.containers.get(item));
+    return routed.some((item) => item?.isRunning && (item.isReleased || !isReleaseNeeded));
   }
 
   /** Creates the containers that differ, as Pulumi does before the release. */
@@ -94,7 +96,7 @@ export class Model {
 
   #make(place: string, { version, behaviour, hasVolumes }: App): Container {
     const container = `c${(this.#made += 1)}`;
-    const made: Container = {
+    const created: Container = {
       container,
       place,
       version,
@@ -107,9 +109,9 @@ export class Model {
       hasAnswered: false,
       wasStarted: false,
     };
-    this.containers.set(container, made);
+    this.containers.set(container, created);
     this.recorded.set(place, container);
-    return made;
+    return created;
   }
 
   /** Deletes what the state does not have, as Pulumi does after the release. */
@@ -121,7 +123,7 @@ export class Model {
   }
 
   restartHost(): void {
-    for (const one of this.containers.values()) one.isRunning = one.isReleased;
+    for (const container of this.containers.values()) container.isRunning = container.isReleased;
     this.onChange();
   }
 
@@ -142,7 +144,8 @@ export class Model {
     const the = (container: string) => this.containers.get(container)!;
     const prepared = new Set<string>();
     return {
-      containers: () => Promise.resolve([...this.containers.values()].map((one) => ({ ...one }))),
+      containers: () =>
+        Promise.resolve([...this.containers.values()].map((container) => ({ ...container }))),
       prepare: (group) =>
         act(() => {
           expect(prepared.has(group), `${group} was prepared`).toBe(false);
@@ -167,9 +170,11 @@ export class Model {
       stop: (one) => act(() => (the(one).isRunning = false)),
       setReleased: (released) =>
         act(() => {
-          for (const one of this.containers.values()) {
-            one.isReleased = released.includes(one.container);
-            expect(one.hasAnswered || !one.isReleased, "released without a check").toBe(true);
+          for (const container of this.containers.values()) {
+            container.isReleased = released.includes(container.container);
+            expect(container.hasAnswered || !container.isReleased, "released without a check").toBe(
+              true,
+            );
           }
         }),
       checkCandidates: async (container, signal): Promise<Refusal | undefined> => {
@@ -195,13 +200,15 @@ export class Model {
       switchOver: () =>
         act(() => {
           this.directed = apps.flatMap(({ instances }) =>
-            instances.map((one) => (one.volumes.length > 0 ? one.place : one.container)),
+            instances.map((instance) =>
+              instance.volumes.length > 0 ? instance.place : instance.container,
+            ),
           );
         }),
       drain: () => act(() => undefined),
       restoreFiles: (candidates) =>
         act(() => {
-          const running = candidates.filter((one) => the(one).isRunning);
+          const running = candidates.filter((candidate) => the(candidate).isRunning);
           expect(running, "files are restored under a running candidate").toEqual([]);
         }),
       record: (groups) =>
@@ -217,13 +224,15 @@ export class Model {
       route: (group, serving, standby) =>
         act(() => {
           const containers = [...serving, ...standby];
-          const unchecked = containers.filter((one) => !the(one).hasAnswered);
+          const unchecked = containers.filter((container) => !the(container).hasAnswered);
           expect(unchecked, `${group} leads to instances without a check`).toEqual([]);
           this.routes.set(group, containers);
         }),
       findUnhealthy: (containers) =>
         Promise.resolve(
-          containers.filter((one) => !the(one).isRunning).map((one) => `${one} is down`),
+          containers
+            .filter((container) => !the(container).isRunning)
+            .map((container) => `${container} is down`),
         ),
     };
   }

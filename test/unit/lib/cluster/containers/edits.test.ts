@@ -25,7 +25,7 @@ const madeOf = (container: AgentContainer) =>
   JSON.parse(
     JSON.stringify(containerArgs(container.name, describeContainer(container), {})),
   ) as ContainerInputs;
-const made = madeOf(seed);
+const created = madeOf(seed);
 
 /** The engine's description of a container that was created from this. */
 const found: InspectedContainer = {
@@ -101,7 +101,7 @@ const withNetworks = (
 ): InspectedContainer => ({ ...found, NetworkSettings: { Networks } });
 
 test("an unchanged container has no edits", () => {
-  expect(findContainerDrift(made, found)).toEqual([]);
+  expect(findContainerDrift(created, found)).toEqual([]);
 });
 
 test("neither a port that Docker chooses nor the host's network is an edit", () => {
@@ -142,5 +142,5 @@ test.each<[string, InspectedContainer, string, string]>([
   ["image", withConfig({ Image: "x" }), "serf-test:1", "x"],
   ["command", withConfig({ Cmd: null }), found.Config.Cmd!.join(" "), ""],
 ])("a changed %s is an edit", (what, inspected, before, now) => {
-  expect(findContainerDrift(made, inspected)).toEqual([{ what, expected: before, found: now }]);
+  expect(findContainerDrift(created, inspected)).toEqual([{ what, expected: before, found: now }]);
 });

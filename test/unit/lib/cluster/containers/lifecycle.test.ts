@@ -47,7 +47,8 @@ function engineOf(version: string, containers: readonly FoundContainer[]): void 
   };
 }
 
-const told = (what: string) => fake.asked.filter(({ request }) => request.includes(what)).length;
+const received = (what: string) =>
+  fake.asked.filter(({ request }) => request.includes(what)).length;
 
 test.each([
   ["20.10.24", 9],
@@ -61,10 +62,10 @@ test.each([
     const many = running(9);
     engineOf(version, many);
     await removeContainers(many);
-    expect(told("signal=SIGUSR1")).toBe(9);
-    expect(told("/disconnect")).toBe(out);
-    expect(told("/stop")).toBe(9);
-    expect(told("DELETE")).toBe(9);
+    expect(received("signal=SIGUSR1")).toBe(9);
+    expect(received("/disconnect")).toBe(out);
+    expect(received("/stop")).toBe(9);
+    expect(received("DELETE")).toBe(9);
   },
 );
 

@@ -15,8 +15,8 @@ const expected = ["a", "b", "c", "d", "e"].map((name) => ({
 test("a view is correct when exactly the expected members are alive at their addresses", () => {
   const alive = expected.map(({ name }) => member(name));
   expect(compareMembers(expected, alive)).toEqual([]);
-  const former = [member("old", "left"), member("x", "failed")];
-  expect(compareMembers(expected, [...alive, ...former])).toEqual([]);
+  const previous = [member("old", "left"), member("x", "failed")];
+  expect(compareMembers(expected, [...alive, ...previous])).toEqual([]);
 });
 
 test("every discrepancy in a view is reported", () => {

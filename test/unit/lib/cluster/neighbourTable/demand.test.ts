@@ -83,13 +83,13 @@ const command =
   "net.ipv4.neigh.default.gc_thresh3=131072";
 
 test("the refusal has the numbers and the commands", () => {
-  const said = tableTooSmallError(102, 20, defaultLimits, false);
-  expect(said).toContain(
+  const output = tableTooSmallError(102, 20, defaultLimits, false);
+  expect(output).toContain(
     "the kernel's neighbour table holds 1024 entries, but the 102 agents on this host need 10302, " +
       "in addition to the 20 of its other stacks; without them packets are dropped, and members flap.",
   );
-  expect(said).toContain("pulumi config set tuneKernel true");
-  expect(said.split("\n").map((line) => line.trim())).toEqual(
+  expect(output).toContain("pulumi config set tuneKernel true");
+  expect(output.split("\n").map((line) => line.trim())).toEqual(
     expect.arrayContaining([
       command,
       `${command} | sudo tee /etc/sysctl.d/60-serf-neighbours.conf`,
@@ -99,15 +99,15 @@ test("the refusal has the numbers and the commands", () => {
 });
 
 test("the refusal says so if tuneKernel is set without root", () => {
-  const said = tableTooSmallError(102, 0, defaultLimits, true);
-  expect(said).toContain("tuneKernel is true, but only root can enlarge it");
-  expect(said).toContain(command);
+  const output = tableTooSmallError(102, 0, defaultLimits, true);
+  expect(output).toContain("tuneKernel is true, but only root can enlarge it");
+  expect(output).toContain(command);
 });
 
 test("for another machine only the defaults are known", () => {
-  const said = tableSizeWarning(102);
-  expect(said).toContain("which holds 1024 by default");
-  expect(said).toContain(command);
+  const output = tableSizeWarning(102);
+  expect(output).toContain("which holds 1024 by default");
+  expect(output).toContain(command);
 });
 
 describe.each([false, true])("in a preview: %s", (preview) => {

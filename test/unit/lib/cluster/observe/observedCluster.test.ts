@@ -140,7 +140,10 @@ describe("what members share", () => {
     new Generations(recorded, {
       inventory: {
         ...inventory,
-        containers: containers.map((one) => ({ ...one, isRunning: !stopped.includes(one.name) })),
+        containers: containers.map((container) => ({
+          ...container,
+          isRunning: !stopped.includes(container.name),
+        })),
       },
       ...whole,
       ...changes,

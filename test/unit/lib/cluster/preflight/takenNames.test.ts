@@ -26,7 +26,7 @@ function settingsErrorsOf(
     {
       wantedImages: choices.map((choice) => imageRef(names.prefix, choice)),
       foreign: { ...nothing, ...foreign },
-      networks: networks.map((one) => ({ ...one, id: "1", subnets: [] })),
+      networks: networks.map((network) => ({ ...network, id: "1", subnets: [] })),
     },
   );
 }

@@ -189,9 +189,9 @@ test("a state has resources once one is created, and as long as one is pending d
   const provider = { urn: "a::default-engine", type: types.provider, id: "own" };
   expect(readRecordedState([provider])).toMatchObject({ hasResources: false, identity: "own" });
   expect(readRecordedState([provider, { urn: "b", type: types.command }]).hasResources).toBe(true);
-  const former = { type: types.container, outputs: { name: "x", labels: labels("1") } };
+  const previous = { type: types.container, outputs: { name: "x", labels: labels("1") } };
   const { hasResources, ids, containers } = readRecordedState([
-    { ...former, urn: "c", id: "1", delete: true },
+    { ...previous, urn: "c", id: "1", delete: true },
   ]);
   expect({ hasResources, ids, containers }).toEqual({
     hasResources: true,

@@ -67,7 +67,7 @@ function swarm(
     created: 0,
     ...(update && name === web.name && { update }),
   }));
-  return { services, tasks: tasks.map((one) => taskFrom(one, services, on, network)), nodes: on };
+  return { services, tasks: tasks.map((task) => taskFrom(task, services, on, network)), nodes: on };
 }
 
 const both = [task("t1"), task("t2", { Slot: 2, NodeID: "n2" })];

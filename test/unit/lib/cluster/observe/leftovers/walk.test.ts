@@ -98,7 +98,7 @@ class World {
     const command = this.history.at(-1)!;
     this.removals++;
     const isAppData = name.endsWith("-files");
-    const isOthers = engine.of("network").some((one) => one.maker.backend !== backend);
+    const isOthers = engine.of("network").some((item) => item.maker.backend !== backend);
     const isOwn = isAppData ? !isOthers : maker.backend === backend;
     const isKept =
       protect ||

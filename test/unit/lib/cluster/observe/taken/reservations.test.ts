@@ -27,12 +27,12 @@ function file(pid: number): string {
 
 /** The reserved addresses that the next caller sees. */
 async function reserved(): Promise<UsedAddresses> {
-  let told = noUsedAddresses;
+  let received = noUsedAddresses;
   await reserve((others) => {
-    told = others;
+    received = others;
     return Promise.resolve(choice);
   }, folder);
-  return told;
+  return received;
 }
 
 test("a choice is reserved while its process runs", async () => {

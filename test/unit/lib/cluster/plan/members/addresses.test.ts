@@ -86,7 +86,7 @@ describe("a random walk over configurations", () => {
       const names = thatFit(configuration(random), deployed);
       const wanted = assignAddresses(names, subnet, deployed.recorded);
       expect(new Set(wanted.values()).size).toBe(names.length);
-      for (const name of names.filter((one) => before.has(one))) {
+      for (const name of names.filter((name) => before.has(name))) {
         expect(wanted.get(name), name).toBe(before.get(name));
       }
       deployed.up(wanted, random(4) === 0 ? random(5) : Infinity);
@@ -118,7 +118,7 @@ describe("a random walk over configurations", () => {
       deployed.recorded = new Map([...deployed.recorded, ...stuck]);
       const names = configuration(random).slice(0, 8);
       const wanted = assignAddresses(names, subnet, deployed.recorded);
-      for (const name of running.filter((one) => names.includes(one))) {
+      for (const name of running.filter((name) => names.includes(name))) {
         expect(wanted.get(name)).toBe(deployed.recorded.get(name));
       }
       deployed.up(wanted, Infinity);

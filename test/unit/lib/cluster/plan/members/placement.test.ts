@@ -66,8 +66,8 @@ describe("joiners stay", () => {
 });
 
 describe("joiners stay on an engine", () => {
-  const stay = (former: { name?: string; host?: string }, among: typeof engines) =>
-    spread([group("db", 1)], among, new Map([["db-1", former]])).get("db-1");
+  const stay = (previous: { name?: string; host?: string }, among: typeof engines) =>
+    spread([group("db", 1)], among, new Map([["db-1", previous]])).get("db-1");
 
   test("that has another address", () => {
     const moved = { ...engine("b"), host: "ssh://root@b.example" };
@@ -77,8 +77,8 @@ describe("joiners stay on an engine", () => {
   test("that was the only one, wherever it is in the list and whatever its address was then", () => {
     const { host } = engine("c");
     expect(stay({ host }, engines)).toBe("c");
-    const former = { host: "unix:///var/run/docker.sock" };
-    const all = ["db-1", "db-2"].map((joiner) => [joiner, former] as const);
+    const previous = { host: "unix:///var/run/docker.sock" };
+    const all = ["db-1", "db-2"].map((joiner) => [joiner, previous] as const);
     expect([...spread([group("db", 2)], engines, new Map(all)).values()]).toEqual(["a", "a"]);
   });
 });

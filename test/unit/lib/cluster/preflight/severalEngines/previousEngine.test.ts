@@ -18,19 +18,19 @@ const found = (id: string) => ({ id, name: "serf-dev", labels: {}, subnets: [] }
 const ids = new Set(["own"]);
 const nothingThere = { containers: [], networks: [], volumes: [] };
 
-let former: FakeEngine;
+let previous: FakeEngine;
 let host: string;
 
 beforeEach(async () => {
-  former = await FakeEngine.start();
+  previous = await FakeEngine.start();
   host = process.env["DOCKER_HOST"]!;
   process.env["DOCKER_HOST"] = "unix:///present.sock";
 });
 
-afterEach(() => former.stop());
+afterEach(() => previous.stop());
 
 function previousEngineHas(...networks: readonly string[]): void {
-  former.answers = {
+  previous.answers = {
     "GET /v1.41/version": json({ Version: "29.0.0" }),
     "GET /v1.41/networks": json(networks.map(network)),
   };
@@ -55,7 +55,7 @@ test("it is deployed if nothing is left there, or if both addresses point to the
   expect(await checkPreviousEngine({ engineHost, ids }, { ...nothingThere, networks })).toEqual(
     nothing,
   );
-  expect(former.asked.map(({ request }) => request)).toEqual([
+  expect(previous.asked.map(({ request }) => request)).toEqual([
     "GET /v1.41/version",
     "GET /v1.41/networks",
   ]);
@@ -92,7 +92,7 @@ describe("one of several engines", () => {
   const runs = (Id: string) => {
     const container = { Id, Names: ["/x"], State: "running", Labels: {}, Ports: [], Created: 0 };
     const all = `/v1.41/containers/json?${query({ all: "1", filters: { label: [] } })}`;
-    former.answers = {
+    previous.answers = {
       "GET /v1.41/version": json({ Version: "29.0.0" }),
       [`GET ${all}`]: json([{ ...container, NetworkSettings: { Networks: {} } }]),
     };
@@ -122,11 +122,11 @@ describe("one of several engines", () => {
   });
 
   test("has to have another name if it is another machine", async () => {
-    const former = { name: "b", host };
+    const previous = { name: "b", host };
     const recorded = {
       engineHost: a!,
-      engineHosts: [a!, former],
-      engines: new Map([["db-1", former]]),
+      engineHosts: [a!, previous],
+      engines: new Map([["db-1", previous]]),
       ids,
     };
     runs("own");
