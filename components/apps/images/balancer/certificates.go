@@ -37,7 +37,7 @@ type authority struct {
 	Hosts []string `json:"hosts"`
 }
 
-var storage = &certmagic.FileStorage{Path: certificateFolder}
+var storage = newSharedStorage(certificateFolder)
 
 // hosts returns the hosts that the user's own certificate does not cover.
 func (a authority) hosts() []string {
