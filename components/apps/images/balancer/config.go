@@ -143,9 +143,10 @@ func (c config) render(servers []server, addressOf func(instance) netip.Addr) (s
 		}
 		text = text[:bounds[1]] + strings.Join(lines, "\n") + text[bounds[1]:]
 	}
-	// HAProxy requires nbthread to come first. By default it would start a thread for each of the host's CPUs,
-	// regardless of the container's limit.
+	// HAProxy requires nbthread to come first. By default it ignores the container's CPU limit, which GOMAXPROCS has.
+	// Threads beyond the host's CPUs only compete with each other.
+	threads := min(runtime.GOMAXPROCS(0), runtime.NumCPU())
 	global := fmt.Sprintf("global\n    nbthread %d\n    server-state-file %s\n    stats socket %s level admin\n\n",
-		runtime.GOMAXPROCS(0), stateFile, workerSocket)
+		threads, stateFile, workerSocket)
 	return global + text, nil
 }
