@@ -45,7 +45,7 @@ export async function measureContender(
 async function timeReleases(contender: AppContender): Promise<number[]> {
   await prepare(contender, [web(1, "first")]);
   const seconds: number[] = [];
-  for (const version of ["second", "first", "second"] as const) {
+  for (const version of ["second", "first", "second", "first", "second"] as const) {
     const start = Date.now();
     await contender.deploy(web(1, version));
     seconds.push((Date.now() - start) / 1000);

@@ -38,7 +38,7 @@ export function renderApps(results: AppResults): string {
     byScenario(({ longestGap }) => String(longestGap)),
     "## Seconds until the tool reports completion, or the failure is over",
     byScenario(({ seconds }) => seconds.toFixed(1)),
-    "## Speed, as the median of three rounds",
+    "## Speed, as medians",
     markdownTable([
       heading,
       row("seconds for a release of 1 instance without load", ({ idleReleases }) =>

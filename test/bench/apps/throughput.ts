@@ -9,12 +9,12 @@ import { balancerPort, plainPort, prefix, webPort } from "./names.ts";
 import type { ThroughputRound } from "./result.ts";
 import { firstOf } from "./scenarios.ts";
 
-const rounds = 3;
-const seconds = 4;
+/** Many short rounds, because the speed of a shared machine changes within seconds. */
+const rounds = 15;
+const seconds = 1;
 
 /**
- * Compares a contender's balancer with a plain forwarding HAProxy in front of the same instances. The runs alternate,
- * since a machine's speed changes from minute to minute.
+ * Compares a contender's balancer with a plain forwarding HAProxy in front of the same instances. The runs alternate.
  *
  * @returns nothing if `wrk` is not installed.
  */
