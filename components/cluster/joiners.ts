@@ -3,6 +3,7 @@ import type { MemberPreparationInput } from "../../lib/cluster/containers/prepar
 import type { GracefulLeaveInput } from "../../lib/cluster/membership/convergence.ts";
 import { leaveResourceName, preparationName } from "../../lib/naming/names.ts";
 import type { GroupSettings } from "../../lib/serf/config.ts";
+import { sourcesOf } from "../stack/outputValues.ts";
 import { runScript } from "../stack/runScript.ts";
 import { environmentOf, type StackEngines, writeJoinConfig } from "./engines.ts";
 import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
@@ -54,8 +55,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
       const gracefulLeave = this.#declareGracefulLeave(joiner);
       return declareMember(joiner, {
         parent: this,
-        // Through the output, so that the state records the dependency on the address's source as well.
-        dependsOn: pulumi.output(joinAddress).apply(() => needed),
+        dependsOn: [...needed, sourcesOf(joinAddress)],
         ...(gracefulLeave && { deletedWith: gracefulLeave }),
       });
     });

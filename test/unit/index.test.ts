@@ -248,3 +248,27 @@ describe("the provider gets the engine's address", () => {
     expect(await provider()).toEqual({ host, certPath, context: "" });
   });
 });
+
+test.each([
+  ["joiners", (count: number) => ({ joiners: String(count) })],
+  [
+    "instances of an app",
+    (count: number) => ({
+      groups: JSON.stringify({ web: { count, app: { build: "examples/web", port: 8000 } } }),
+      subnet: "172.30.0.0/16",
+    }),
+  ],
+])(
+  "the CPU time to declare %s grows linearly with their number",
+  { timeout: 120_000 },
+  async (_, configFor) => {
+    const cpuTime = async (count: number) => {
+      const start = process.threadCpuUsage();
+      await deploy({ config: configFor(count) });
+      return process.threadCpuUsage(start).user;
+    };
+    await cpuTime(10);
+    // Linear growth would be a factor of at most 8, and quadratic growth up to 64.
+    expect((await cpuTime(80)) / (await cpuTime(10))).toBeLessThan(16);
+  },
+);
