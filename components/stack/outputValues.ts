@@ -26,7 +26,7 @@ export async function knownValue<T>(output: pulumi.Output<T>): Promise<T | undef
  * Do not return resources from an `apply` instead. The SDK searches the value of every output for unknowns, and each
  * resource refers to all others, so 100 such outputs take half a minute.
  */
-export function sourcesOf(input: pulumi.Input<unknown>): pulumi.Input<pulumi.Resource> {
+export function sourcesOf(input: pulumi.Input<string>): pulumi.Input<pulumi.Resource> {
   // The SDK flattens nested lists, and adds an output's own dependencies. Only its types do not allow it.
   return pulumi.output(input).apply(() => []) as unknown as pulumi.Output<pulumi.Resource>;
 }
