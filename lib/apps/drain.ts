@@ -30,16 +30,17 @@ export async function drain(
 ): Promise<number> {
   const deadline = Date.now() + seconds * 1000;
   for (;;) {
-    // A client that connected before a reload may send its first request now, and the previous HAProxy process routes
-    // it.
-    const justSwitched = Date.now() < switchedAt + requestTime ? balancers : [];
-    const [oldWorkers, ...peers] = await Promise.all([
-      queryRunning(justSwitched, hasOldWorker),
+    const peers = await Promise.all([
       queryRunning(balancers, peersOf),
       queryRunning(proxies, proxiedPeers),
     ]);
     const open = peers.flat(2).filter((peer) => peer === address).length;
-    if (Date.now() >= deadline || (open === 0 && !oldWorkers.includes(true))) return open;
+    // A client that connected before the switch may send its first request now, and the previous HAProxy process routes
+    // it.
+    const mayGetMore = async () =>
+      Date.now() < switchedAt + requestTime &&
+      (await queryRunning(balancers, hasOldWorker)).includes(true);
+    if (Date.now() >= deadline || (open === 0 && !(await mayGetMore()))) return open;
     await pause(pollInterval);
   }
 }

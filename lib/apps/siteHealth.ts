@@ -19,25 +19,24 @@ export async function findUnhealthy(
 ): Promise<string[]> {
   const failures = new Map<CheckedInstance, string>();
   const healthy = new Set<string>();
-  const instanceChecks = forEachParallel(instances, parallelChecks, async (instance) => {
+  await forEachParallel(instances, parallelChecks, async (instance) => {
     const failure = await awaitHealthy(instance);
     if (failure !== undefined) failures.set(instance, await describeFailure(instance, failure));
     else healthy.add(instance.id);
   });
   const balancerChecks = balancers.map(({ container, engine }) =>
-    onEngine(engine, async () => {
-      // HAProxy starts with the first release that succeeds.
-      if (await isUnconfigured(container)) return [];
-      await instanceChecks;
-      return await balancerFailures(container, healthy);
-    }),
+    onEngine(engine, () => balancerFailures(container, healthy)),
   );
-  const [, ...ofBalancers] = await Promise.all([instanceChecks, ...balancerChecks]);
-  return [...instances.flatMap((instance) => failures.get(instance) ?? []), ...ofBalancers.flat()];
+  return [
+    ...instances.flatMap((instance) => failures.get(instance) ?? []),
+    ...(await Promise.all(balancerChecks)).flat(),
+  ];
 }
 
 /** @param healthy the instances that should get its requests, for example `web-1`. */
 async function balancerFailures(balancer: string, healthy: ReadonlySet<string>): Promise<string[]> {
+  // HAProxy starts with the first release that succeeds.
+  if (await isUnconfigured(balancer)) return [];
   const isLeftOut = ({ member, status }: BalancedServer) =>
     status === "down" && healthy.has(member);
   const servers = await pollUntil(
