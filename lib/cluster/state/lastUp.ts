@@ -17,7 +17,7 @@ import type { ContainerInputs } from "../containers/args.ts";
 import type { HostAgentInput } from "../hostAgent/hostAgent.ts";
 import type { ConfigurationsInput, Secrets } from "../membership/configurations.ts";
 import type { ConvergenceInput } from "../membership/convergence.ts";
-import { decodeSecret } from "./recorded.ts";
+import { decodeSecret } from "./secrets.ts";
 
 interface RecordedObject {
   readonly id: string;

@@ -44,6 +44,7 @@ import type { RecordedAllocation } from "../../settings/allocate.ts";
 import type { HostAgentKind } from "../../settings/types.ts";
 import type { SwarmFormationInput } from "../swarm/convergence.ts";
 import { addressesIn, allocationIn, type Container } from "./addresses.ts";
+import { decodeSecret } from "./secrets.ts";
 
 /** The name prefix of a provider in a stack with several Docker engines; the engine's name follows. */
 export const engineProvider = "engine-";
@@ -245,18 +246,6 @@ function namedResource(resource: RecordedResource): NamedResource {
   const outputs = Object.fromEntries(knownEntries) as Outputs;
   return { ...resource, outputs, name: nameFromUrn(resource.urn) };
 }
-
-/**
- * An exported state wraps a secret in an object, with either its plaintext or its ciphertext. Ciphertext yields null.
- */
-export function decodeSecret(value: unknown): unknown {
-  const { [signatureKey]: signature, plaintext = "null" } = (value ?? {}) as Outputs;
-  return signature === secretSignature ? (JSON.parse(String(plaintext)) as unknown) : value;
-}
-
-// Source: https://github.com/pulumi/pulumi/blob/v3.276.0/sdk/nodejs/runtime/rpc.ts
-const signatureKey = "4dabf18193072939515e22adb298388d";
-const secretSignature = "1b47061264138c4ac30d75fd1eb44270";
 
 /** A provider is in the state as long as a resource of its engine is. */
 function engineIn({ type, name, outputs }: NamedResource): NamedEngine[] {
