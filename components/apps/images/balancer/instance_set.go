@@ -33,8 +33,7 @@ func (s *instanceSet) switchTo(next []instance) error {
 		if rows[inst.String()] != nil {
 			continue
 		}
-		// The server starts in maintenance.
-		add := fmt.Sprintf("add server %s %s:%s%s %s", inst, s.addressOf(inst), inst.Port, inst.Defaults, inst.Options)
+		add := addCommand(inst.String(), fmt.Sprintf("%s:%s", s.addressOf(inst), inst.Port), inst.Defaults+" "+inst.Options)
 		if output, err := runBatch([]string{add}); output != "New server registered." {
 			return errors.Join(fmt.Errorf("%s is not added: %s", inst, output), err)
 		}

@@ -60,12 +60,21 @@ func (w worker) expect(expected string, commands ...string) error {
 	return err
 }
 
+// The defaults of a configured server. HAProxy 2.6 leaves them at zero for an added one, and so opens a connection for
+// each request.
+const poolOptions = "pool-max-conn -1 pool-purge-delay 5s"
+
+// addCommand returns the command that creates a server in maintenance. The name is BACKEND/NAME.
+func addCommand(name, address, options string) string {
+	return fmt.Sprintf("add server %s %s %s %s", name, address, poolOptions, options)
+}
+
 // add creates a server that gets requests once its health check has passed. HAProxy treats a server that leaves
 // maintenance as up until a check fails (srv_update_status in its server.c), and `init-state` requires 3.1. So the
 // server leaves maintenance as drained, is marked down, and only then becomes ready.
 func (w worker) add(target server, options string) error {
-	return w.expect("New server registered.",
-		append([]string{fmt.Sprintf("add server %s %s %s", target, target.Address, options)}, admission(target)...)...)
+	add := addCommand(target.String(), target.Address.String(), options)
+	return w.expect("New server registered.", append([]string{add}, admission(target)...)...)
 }
 
 // admit is add for an existing server in maintenance.

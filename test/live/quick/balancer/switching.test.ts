@@ -23,14 +23,14 @@ let chat: BalancedInstance;
 /** The example handshake of RFC 6455. */
 const [key, accept] = ["dGhlIHNhbXBsZSBub25jZQ==", "s3pPLMBiTxaQ9kYGzzhZRbK+xOo="];
 
-/** Starts a server that keeps its connections, responds with its name, and echoes on a WebSocket. */
+/** Starts a server that has a process for each connection, responds with its name, and echoes on a WebSocket. */
 async function startSite(site: string, host: number, alias = site): Promise<BalancedInstance> {
   const serve = String.raw`#!/bin/sh
 while read -r method path _; do
   while read -r line && test "$line" != "$(printf '\r')"; do :; done
   test "$path" = /chat && printf 'HTTP/1.1 101 OK\r\nconnection: upgrade\r\nupgrade: websocket\r\nsec-websocket-accept: ${accept}\r\n\r\n' && exec cat
   test "$path" = /slow && sleep 3
-  printf 'HTTP/1.1 200 OK\r\ncontent-length: ${site.length}\r\n\r\n${site}'
+  printf 'HTTP/1.1 200 OK\r\nx-process: %s\r\ncontent-length: ${site.length}\r\n\r\n${site}' $$
 done`;
   const script = `cat > /tmp/serve << 'END'\n${serve}\nEND\nchmod +x /tmp/serve; exec nc -ll -p 8080 -e /tmp/serve`;
   await bed.startApp(alias, site, host, script);
@@ -50,6 +50,14 @@ async function send(socket: Socket, text: string): Promise<string> {
   return String(await once(socket, "data", { signal: AbortSignal.timeout(10_000) }));
 }
 
+async function openWebsocket(): Promise<Socket> {
+  const socket = connect(port, "127.0.0.1");
+  const upgrade = `connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-key: ${key}`;
+  const response = await send(socket, `GET /chat HTTP/1.1\r\nhost: a\r\n${upgrade}\r\n\r\n`);
+  expect(response).toContain(" 101 ");
+  return socket;
+}
+
 beforeAll(async () => {
   await bed.build();
   await bed.startBalancer(settings, []);
@@ -59,11 +67,7 @@ beforeAll(async () => {
 }, 600_000);
 
 test("after each of ten random releases exactly its instances respond, and no connection is closed", async () => {
-  const [websocket, kept] = [connect(port, "127.0.0.1"), connect(port, "127.0.0.1")];
-  const upgrade = `connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-key: ${key}`;
-  expect(await send(websocket, `GET /chat HTTP/1.1\r\nhost: a\r\n${upgrade}\r\n\r\n`)).toContain(
-    " 101 ",
-  );
+  const [websocket, kept] = [await openWebsocket(), connect(port, "127.0.0.1")];
   const before = await processes();
   const random = randomNumbers(1);
   const load = new Load(`http://127.0.0.1:${port}/`, 4, 10);
@@ -103,6 +107,18 @@ test("an outgoing instance finishes its request, and is then disconnected and re
   await expect.poll(outgoing, { timeout: 2500 }).toEqual([]);
   const members = async () => (await balancedServers(bed.balancer)).map((server) => server.member);
   await expect.poll(members, { timeout: 5000 }).toEqual(["web-3", "web-4", "chat"]);
+});
+
+test("HAProxy reuses its connections to the instance of a release", async () => {
+  await serve([sites[0]!]);
+  const client = connect(port, "127.0.0.1");
+  const connections = new Set<string>();
+  for (let request = 0; request < 20; request++) {
+    const response = await send(client, "GET / HTTP/1.1\r\nhost: a\r\n\r\n");
+    connections.add(/^x-process: (\d+)/m.exec(response)![1]!);
+  }
+  client.destroy();
+  expect(connections.size).toBeLessThan(5);
 });
 
 test("a release of 200 instances switches them all", async () => {
