@@ -45,7 +45,7 @@ type config struct {
 	// The ACME server that issues certificates for the apps' host names.
 	Authority authority `json:"authority"`
 	// Seconds that requests may take when the container stops. Only set if another balancer takes the new ones.
-	StopTimeout int `json:"stopTimeout"`
+	StopTimeout *int `json:"stopTimeout"`
 	// Server options by backend, from older deployments that wrote neither networks nor guests.
 	LegacyBackends map[string]string `json:"backends"`
 }

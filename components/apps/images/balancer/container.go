@@ -16,31 +16,35 @@ const (
 	taskFolder = "/serf"
 	// Docker kills a container 10 s after the stop signal, and the agent takes up to 3 s of that to leave.
 	defaultStopTimeout = 4 * time.Second
-	// After a crash, restarting quickly matters more than finishing requests.
-	crashStopTimeout = time.Second
+	// After a crash, or without a second balancer, the site is down while the last requests finish.
+	shortStopTimeout = time.Second
 	// How often to retry if HAProxy failed to start.
 	retryInterval = 10 * time.Second
 )
 
-// stopTimeout returns how long requests may take once the agent has left.
-func stopTimeout() time.Duration {
+// configuredStopTimeout returns how long the requests of a container may take once its agent has left.
+func configuredStopTimeout() time.Duration {
 	// Without a configuration there are no requests.
 	cfg, _ := readConfig()
-	return max(defaultStopTimeout, time.Duration(cfg.StopTimeout)*time.Second)
+	if cfg.StopTimeout == nil {
+		return shortStopTimeout
+	}
+	return max(defaultStopTimeout, time.Duration(*cfg.StopTimeout)*time.Second)
 }
 
 // runTask is runContainer for a Swarm task.
 func runTask(arguments []string) int {
 	// The same value that docker/task gives the agent.
 	os.Setenv("SERF_DATA", taskFolder+"/data")
-	return runContainer(taskPath, arguments)
+	// The balancers of the other nodes serve meanwhile.
+	return runContainer(taskPath, arguments, func() time.Duration { return defaultStopTimeout })
 }
 
 // runContainer runs the agent and HAProxy until one of them exits, and returns the container's exit code.
 //
 // The signals are those of docker/agent: SIGTERM stops both, SIGUSR1 makes the agent leave while HAProxy keeps running,
 // and SIGUSR2 reloads both. SIGHUP is for `balancer switch`.
-func runContainer(agentPath string, arguments []string) int {
+func runContainer(agentPath string, arguments []string, stopTimeout func() time.Duration) int {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGHUP)
 	log.SetPrefix("balancer: ")
@@ -81,7 +85,7 @@ func runContainer(agentPath string, arguments []string) int {
 		case code := <-agent.exited:
 			log.Printf("the agent exited with code %d", code)
 			markStopping()
-			balancing.stop(crashStopTimeout)
+			balancing.stop(shortStopTimeout)
 			return code
 		case code := <-balancing.exited():
 			// A graceful leave would add seconds of downtime. The agent restarts before other members miss it.

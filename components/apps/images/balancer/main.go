@@ -26,7 +26,7 @@ func main() {
 		os.Exit(runTask(arguments))
 	}
 	if !isCommand {
-		os.Exit(runContainer(agentPath, os.Args[1:]))
+		os.Exit(runContainer(agentPath, os.Args[1:], configuredStopTimeout))
 	}
 	if err := command(arguments); err != nil {
 		fail(err)

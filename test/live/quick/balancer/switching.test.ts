@@ -169,3 +169,16 @@ test("HAProxy reloads if a custom line keeps it from adding a server, and no app
   expect([(await ask(port)).text, (await ask(port, "/api")).text]).toEqual(["web-3", "web-4"]);
   expect((await load.end()).failures).toEqual({});
 });
+
+// Last, because the balancer stays stopped.
+test("an open WebSocket does not prolong the downtime of a single balancer that stops", async () => {
+  await serve([sites[0]!]);
+  const websocket = await openWebsocket();
+  const cut = once(websocket, "close");
+  const stopped = docker(["stop", bed.balancer], 20_000);
+  await expect.poll(() => ask(port).catch(() => "down"), { timeout: 10_000 }).toBe("down");
+  const downSince = Date.now();
+  await cut;
+  expect(Date.now() - downSince).toBeLessThan(2500);
+  await stopped;
+});
