@@ -110,7 +110,7 @@ const topics: readonly Topic[] = [
   {
     title: "Balancer",
     note:
-      "Replacing the balancer's container causes a second or two of downtime. The container is also replaced when " +
+      "Replacing the balancer's container causes a few seconds of downtime. The container is also replaced when " +
       "`tls` or `tls.email` is added or removed, and when the agent image changes. " +
       "[On a Swarm](apps.md#on-a-swarm), every change replaces the balancers node by node.",
     settings: [

@@ -176,11 +176,11 @@ function balancerNotes(changes: readonly InstanceChange[]): string[] {
   const areReplaced = (candidates: readonly InstanceChange[]) =>
     candidates.some(({ action }) => action === "replace" || action === "renew");
   const notes = areReplaced(portProxies)
-    ? ["The ports of the balancers are reopened: requests fail for a second or two."]
+    ? ["The ports of the balancers are reopened: requests fail for a few seconds."]
     : [];
   if (!areReplaced(balancerChanges.filter((change) => !portProxies.includes(change)))) return notes;
   if (portProxies.length === 0) {
-    return ["The balancer is replaced: for a second or two it takes no requests."];
+    return ["The balancer is replaced: for a few seconds it takes no requests."];
   }
   return [
     ...notes,

@@ -44,7 +44,7 @@ test("an app has a sentence with its instances and its version", () => {
 
 test("a new balancer interrupts all requests", () => {
   expect(appNotes([step("replace", "balancer-1", "balancer", "", "")])).toEqual([
-    "The balancer is replaced: for a second or two it takes no requests.",
+    "The balancer is replaced: for a few seconds it takes no requests.",
   ]);
 });
 
@@ -52,7 +52,7 @@ test.each([
   ["replace", "same", "The balancers are replaced one after the other, and no request fails."],
   ["replace", "create", /change hands, .* for up to ten seconds it takes no requests/],
   ["replace", "delete", /change hands, .* for up to ten seconds it takes no requests/],
-  ["same", "replace", /are reopened: requests fail for a second or two/],
+  ["same", "replace", /are reopened: requests fail for a few seconds/],
 ])("of several balancers: %s, with ports: %s", (balancer, port, expected) => {
   const held = state({ "serf.role": "port", "serf.group": "balancer" });
   const ofPort = { op: port, urn: `urn:pulumi:dev::serf::${container}::balancer-port-80` };
