@@ -1,6 +1,7 @@
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { renderApps } from "../../../bench/apps/report.ts";
-import type { AppMeasurement, Outcome } from "../../../bench/apps/result.ts";
+import type { AppMeasurement, AppResults, Outcome } from "../../../bench/apps/result.ts";
 
 const outcome: Outcome = {
   name: "a release of 1 instance",
@@ -47,4 +48,28 @@ test("the report says what went wrong, and has a dash for what was not measured"
   expect(text).toContain("`examples/web`, relative to HAProxy alone | – |");
   expect(text).toContain("- Compose, a release of 1 instance: It came back late\n");
   expect(text).toContain("- Compose was not measured to the end: no space left\n");
+});
+
+const published = readFileSync("test/bench/results/apps.md", "utf8");
+
+test("the published report matches the published figures", () => {
+  const results = JSON.parse(readFileSync("test/bench/results/apps.json", "utf8")) as AppResults;
+  expect(renderApps(results)).toBe(published);
+});
+
+test("the README's table quotes the published report", () => {
+  const rowsOf = (text: string) =>
+    text.split("\n").map((line) =>
+      line
+        .split("|")
+        .slice(1, -1)
+        .map((cell) => cell.trim()),
+    );
+  const [, table = ""] = /our benchmark.*?\n\n(.*?)\n\n/s.exec(readFileSync("README.md", "utf8"))!;
+  const quoted = rowsOf(table.replaceAll("failed requests: ", "")).slice(2);
+  // The failed requests are the first table with these titles.
+  const rows = rowsOf(published.replaceAll(/(\d) of \d+ \|/g, "$1 |"));
+  const sources = quoted.map(([title]) => rows.find(([name]) => name === title)?.slice(0, 5));
+  expect(quoted).not.toHaveLength(0);
+  expect(quoted).toEqual(sources);
 });
