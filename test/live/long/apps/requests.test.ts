@@ -151,11 +151,15 @@ describe("a failure", () => {
   });
 
   test("the balancer is restarted, and rediscovers all instances", async () => {
+    const balancer = member("balancer-1");
     const served = await underLoad(async () => {
-      await docker(["restart", member("balancer-1")], 60_000);
+      await docker(["restart", balancer], 60_000);
       await allUp(3);
     });
-    expect(served.longestGap).toBeLessThan(2000);
+    // A busy engine alone can take two seconds from a container's exit to its next start.
+    const timeOf = async (field: string) => Date.parse(await fieldOf(balancer, `State.${field}`));
+    const engineTime = (await timeOf("StartedAt")) - (await timeOf("FinishedAt"));
+    expect(served.longestGap - engineTime).toBeLessThan(1500);
   });
 });
 
