@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { docker } from "../../../../lib/host/run.ts";
-import { containersWith } from "../../support/project.ts";
+import { containersWith, fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // Preconditions for starting an app: its dependencies are ready, a command has finished, the previous instance is gone.
@@ -148,7 +148,12 @@ test("after a host restart each app waits for its dependencies", async () => {
 });
 
 test("a one-off container has all of the app's settings, and is removed afterwards", async () => {
-  const before = await docker(["ps", "--all", "--quiet"]);
+  const [web = ""] = await instances("web");
+  // By image, because the containers of other tests come and go.
+  const filter = `--filter=ancestor=${await fieldOf(web, "Image")}`;
+  const containers = () => docker(["ps", "--all", "--quiet", filter]);
+  const before = await containers();
+  expect(before).not.toBe("");
   const run = (...command: string[]) =>
     project.run("shell", "--stack", stack, "--new", "web", ...command);
   expect((await run(...print)).output).toBe(secret);
@@ -158,7 +163,7 @@ test("a one-off container has all of the app's settings, and is removed afterwar
     code: 4,
     output: "1000\nmigrated-v1\n",
   });
-  await expect.poll(() => docker(["ps", "--all", "--quiet"])).toBe(before);
+  await expect.poll(containers).toBe(before);
 });
 
 test("neither scaling up nor removing the command runs it again", async () => {
