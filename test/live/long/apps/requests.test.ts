@@ -156,7 +156,7 @@ describe("a failure", () => {
       await docker(["restart", balancer], 60_000);
       await allUp(3);
     });
-    // A busy engine alone can take two seconds from a container's exit to its next start.
+    // The time from the container's exit to its next start depends on the engine, not on the balancer.
     const timeOf = async (field: string) => Date.parse(await fieldOf(balancer, `State.${field}`));
     const engineTime = (await timeOf("StartedAt")) - (await timeOf("FinishedAt"));
     expect(served.longestGap - engineTime).toBeLessThan(1500);

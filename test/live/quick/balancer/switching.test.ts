@@ -171,7 +171,7 @@ test("HAProxy reloads if a custom line keeps it from adding a server, and no app
 });
 
 // Last, because the balancer stays stopped.
-test("an open WebSocket does not prolong the downtime of a single balancer that stops", async () => {
+test("a single balancer that stops waits only briefly for an open WebSocket", async () => {
   await serve([sites[0]!]);
   const websocket = await openWebsocket();
   const cut = once(websocket, "close");
