@@ -121,7 +121,13 @@ function failurePart({ failures }: Results): string[] {
     String(joiners),
     String(round),
     step,
-    reason.split("\n")[0]!.slice(0, 300),
+    summaryOf(reason),
   ]);
   return ["## Failures", markdownTable([["contender", "N", "round", "step", "reason"], ...rows])];
+}
+
+/** The first line says what failed; the last line of a command's output usually says why. */
+function summaryOf(reason: string): string {
+  const [first, ...rest] = reason.trim().split("\n");
+  return [first, ...rest.slice(-1)].join(" ").slice(0, 300);
 }

@@ -1,4 +1,5 @@
 import { execFile, type ExecFileException } from "node:child_process";
+import { basename } from "node:path";
 import { promisify } from "node:util";
 import { interrupted } from "./run.ts";
 
@@ -38,7 +39,9 @@ export async function runChild(
     const { code, signal, stdout = "" } = error as ExecFileException;
     const isLate = code === 124 || signal === "SIGKILL";
     const reason = isLate ? "did not end in time" : `exited with ${String(code)}`;
-    throw new Error(`${command.join(" ")} ${reason}:\n${workIn(stdout).output.slice(-2000)}`);
+    // Without paths, because failures are published with the results.
+    const program = basename(command[0]!);
+    throw new Error(`${program} ${reason}:\n${workIn(stdout).output.slice(-2000)}`);
   } finally {
     interrupted.removeEventListener("abort", end);
   }

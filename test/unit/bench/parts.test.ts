@@ -55,8 +55,8 @@ describe("a contender's command", () => {
     expect(output).toBe("a b\n");
     expect(cpu).toBeGreaterThan(0);
     const failing = runChild([process.execPath, "-e", "console.error('why'); process.exit(3)"]);
-    await expect(failing).rejects.toThrow(/exited with 3:\nwhy/);
-    await expect(runChild(["/no/such/program"])).rejects.toThrow(/exited with 127/);
+    await expect(failing).rejects.toThrow(/^node exited with 3:\nwhy/);
+    await expect(runChild(["/no/such/program"])).rejects.toThrow(/^program exited with 127/);
   });
 });
 

@@ -14,18 +14,18 @@ test("the published reports match the published figures", () => {
 });
 
 describe("a report also has", () => {
-  test("contenders that are missing, and failures with the first line of their reason", () => {
+  test("contenders that are missing, and failures with the first and last line of their reason", () => {
     const failure = {
       contender: "ours",
       joiners: 3,
       round: 2,
       step: "up",
-      reason: "a|b\nc",
+      reason: "a|b\nc\nd\n",
     } as const;
     const missing = { compose: "it was not built" };
     const text = renderMarkdown({ ...results, missing, failures: [failure] });
     expect(text).toContain("**compose is missing**: it was not built");
-    expect(text).toContain("| ours | 3 | 2 | up | a\\|b |");
+    expect(text).toContain("| ours | 3 | 2 | up | a\\|b d |");
   });
 
   test("how the limit's parallelism was set, if it was a contender", () => {
