@@ -186,7 +186,9 @@ test("a host without a certificate does not redirect to HTTPS", async () => {
   await start();
   await renewed(www, "", 150_000);
   const place = { host: "127.0.0.1", port: tlsPort };
-  expect((await askSecurely(www, place, authority)).text).toBe("Hello from away-1");
+  // The other balancer loads the new certificate a moment later.
+  const page = async () => (await askSecurely(www, place, authority)).text;
+  await expect.poll(page, { timeout: 10_000 }).toBe("Hello from away-1");
 });
 
 test("`npm start` retries failed orders immediately", async () => {
