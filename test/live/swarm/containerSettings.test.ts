@@ -7,7 +7,7 @@ import { stackOnBed } from "./bedStack.ts";
 
 // The container settings that are not refused on several hosts; test/live/long/apps has them on one.
 
-const stack = "e2e-containers";
+const stack = "e2e-host-settings";
 
 describeUnless(whyHostsUnavailable(), "container settings on two hosts", () => {
   const { bed, project, onBed } = stackOnBed(stack, { engines: 2, managers: 1 });
