@@ -139,3 +139,6 @@ config:
       providers:
         docker:
           pattern: ${project}-${stack}-${name}-${hex(7)}
+          resources:
+            docker:index/service:Service:
+              pattern: ${name}-${hex(7)}

@@ -1,5 +1,6 @@
 /** The files that are wholly or partly generated from the table of settings. */
 import { stringify } from "yaml";
+import { serviceType } from "../../lib/naming/resourceTypes.ts";
 import { appSettings } from "../../lib/settings/apps/app.ts";
 import { balancerSettings, tlsSettings } from "../../lib/settings/apps/balancer.ts";
 import { buildSettings } from "../../lib/settings/apps/build.ts";
@@ -20,7 +21,15 @@ export const settingsFiles: Readonly<Record<string, (text: string) => string>> =
 /** How Pulumi names the containers of apps: with the stack's name, since several stacks can share an engine. */
 const naming = {
   "pulumi:autonaming": {
-    value: { providers: { docker: { pattern: "${project}-${stack}-${name}-${hex(7)}" } } },
+    value: {
+      providers: {
+        docker: {
+          pattern: "${project}-${stack}-${name}-${hex(7)}",
+          // A service's resource name already has the stack's name, and Swarm allows only 63 characters.
+          resources: { [serviceType]: { pattern: "${name}-${hex(7)}" } },
+        },
+      },
+    },
   },
 };
 

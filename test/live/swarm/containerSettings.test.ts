@@ -1,5 +1,6 @@
 import { chmodSync, mkdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
+import { serviceType } from "../../../lib/naming/resourceTypes.ts";
 import { idle, scriptedGroup, ScriptedStack } from "../long/apps/scripted.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
@@ -7,6 +8,7 @@ import { stackOnBed } from "./bedStack.ts";
 
 // The container settings that are not refused on several hosts; test/live/long/apps has them on one.
 
+/** Long enough to exceed Swarm's limit of 63 characters if a service's name contained it twice. */
 const stack = "e2e-host-settings";
 
 describeUnless(whyHostsUnavailable(), "container settings on two hosts", () => {
@@ -49,6 +51,17 @@ describeUnless(whyHostsUnavailable(), "container settings on two hosts", () => {
     project.configure(stack, { ...bed.serviceSettings, joiners: 0, groups });
     await site.start();
     expect(await inInstances(report)).toEqual([reported, reported]);
+    await onBed.expectNoChange();
+    // Version 0.2.0 named services with this pattern. A change of the pattern must not replace a running service.
+    const pattern = `pulumi:autonaming.providers.docker.resources["${serviceType}"].pattern`;
+    await run(
+      "pulumi",
+      "config",
+      "set",
+      "--path",
+      pattern,
+      "${project}-${stack}-${name}-${hex(7)}",
+    );
     await onBed.expectNoChange();
     await run("stop", "--yes");
   });
