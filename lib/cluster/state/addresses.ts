@@ -2,7 +2,7 @@
 import type { types } from "@pulumi/docker";
 import { gossipPort } from "../../serf/config.ts";
 import type { RecordedAllocation } from "../../settings/allocate.ts";
-import { appRole, roleLabel, stackLabel } from "../../naming/labels.ts";
+import { appRole, portsLabel, roleLabel, stackLabel } from "../../naming/labels.ts";
 import {
   containerType,
   hostAgentType,
@@ -10,6 +10,7 @@ import {
   networkType,
   type Outputs,
   serviceType,
+  volumeType,
 } from "../../naming/resourceTypes.ts";
 import { rpcPortIn } from "../containers/description.ts";
 
@@ -58,10 +59,22 @@ export function allocationIn(ofType: (type: string) => readonly Outputs[]): Reco
     .find(({ internal, external }) => internal === gossipPort && external);
   return {
     subnet: ipamConfigs?.[0]?.subnet ?? ofType(serviceType).map(subnetOfTasks).find(Boolean),
-    gossipPort: published?.external,
+    gossipPort: published?.external ?? unpublishedGossipPort(ofType),
     rpcPort:
       containers.map(({ envs = [] }) => rpcPortIn(envs)).find(Boolean) ?? hostProcess?.rpcPort,
   };
+}
+
+/**
+ * With several engines the seed publishes no port, but the ownership record still has one, which must not change.
+ * Without a seed, the recorded port may be the reason why the first `up` failed, so it is chosen again.
+ */
+function unpublishedGossipPort(ofType: (type: string) => readonly Outputs[]): number | undefined {
+  const hasSeed = ofType(containerType).some((outputs) => labelIn(outputs, roleLabel) === "seed");
+  const ports = ofType(volumeType)
+    .map((outputs) => labelIn(outputs, portsLabel))
+    .find(Boolean);
+  return hasSeed && ports !== undefined ? Number(ports.split(",")[0]) : undefined;
 }
 
 /** The subnet of a service's tasks, which is passed to each agent; see `describeTask`. Undefined for an app. */

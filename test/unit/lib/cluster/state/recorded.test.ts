@@ -223,6 +223,15 @@ test("the RPC port of a host's agent in a container is in its environment", () =
   expect(allocation).toEqual({ subnet: undefined, gossipPort: undefined, rpcPort: 24007 });
 });
 
+test("the gossip port of a seed that publishes none is in the ownership record", () => {
+  const labelled = (label: string, value: string) => ({ name: "x", labels: [{ label, value }] });
+  const lease = [types.volume, "lease", labelled("serf.ports", "23007,24007")] as const;
+  const seed = [types.container, "seed", labelled("serf.role", "seed")] as const;
+  expect(readRecordedState(stateOf([lease, seed])).allocation.gossipPort).toBe(23007);
+  // The first `up` may have failed because the port was taken.
+  expect(readRecordedState(stateOf([lease])).allocation.gossipPort).toBeUndefined();
+});
+
 test.each([
   ["no labels", { name: "x" }, [["x", ""]]],
   ["labels of others", { name: "x", labels: [{ label: "a", value: "b" }] }, [["x", ""]]],
