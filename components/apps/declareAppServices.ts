@@ -1,8 +1,9 @@
 import { certificateFile } from "../../lib/apps/balancer/config.ts";
 import { planAppImage } from "../../lib/apps/plan/images.ts";
 import { planAppServices } from "../../lib/apps/plan/services.ts";
+import { usedSecrets } from "../../lib/apps/plan/swarmObjects.ts";
 import { taskFile } from "../../lib/cluster/swarm/description.ts";
-import { secretsOf } from "../../lib/settings/apps/app.ts";
+import { appServiceName } from "../../lib/naming/names.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { optionsAfter } from "../stack/stackPlan.ts";
 import type { SwarmBase, SwarmLayer } from "../swarm/declareServices.ts";
@@ -24,7 +25,7 @@ export function declareAppServices(
   const apps = new Map<string, AppService>();
   for (const service of planAppServices(settings.groups)) {
     const { group, app } = service;
-    const resource = `${names.prefix}-${group}-app`;
+    const resource = appServiceName(names.prefix, group);
     const args = {
       service,
       image: planAppImage(plan, service),
@@ -68,12 +69,10 @@ export function declareAppServices(
 }
 
 function declareUserSecrets(plan: AppsPlan): UserSecrets | undefined {
-  const { groups, balancer, secrets } = plan.settings;
+  const { secrets } = plan.settings;
   if (Object.keys(secrets).length === 0) return undefined;
-  const appSecrets = groups.flatMap(({ app }) => (app ? secretsOf(app) : []));
-  const used = [...appSecrets, balancer?.tls?.certificate].filter((name) => name !== undefined);
   const args = {
-    secrets: new Map(used.map((name) => [name, secrets[name]!])),
+    secrets: new Map(usedSecrets(plan.settings).map((name) => [name, secrets[name]!])),
     labels: plan.labels,
   };
   return new UserSecrets(plan.nameOf("app-secrets"), args, optionsAfter(plan));

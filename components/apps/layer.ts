@@ -7,6 +7,7 @@ import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
 import { planExtension } from "../../lib/apps/plan/extension.ts";
 import { planApps } from "../../lib/apps/plan/groupApps.ts";
 import { findDataLosses } from "../../lib/apps/plan/instanceData.ts";
+import { appObjects } from "../../lib/apps/plan/swarmObjects.ts";
 import type { DesiredApps } from "../../lib/apps/preflight.ts";
 import { recordedApps, type RecordedApps } from "../../lib/apps/recorded.ts";
 import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
@@ -15,6 +16,7 @@ import type { ResolvedTag } from "../../lib/apps/tags.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import type { Agents } from "../../lib/cluster/plan/agents.ts";
 import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
+import type { SwarmObject } from "../../lib/cluster/swarm/nameLimits.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
 import { printable } from "../../lib/host/printable.ts";
 import { wantedPorts } from "../../lib/settings/apps/ports.ts";
@@ -71,6 +73,11 @@ class AppsLayer implements Layer<AppsPlan> {
     this.#input = input;
     this.#balancer = balancer;
     this.#recordedApps = recordedApps(input.recorded.resources);
+  }
+
+  listSwarmObjects(): SwarmObject[] {
+    const { settings, names, nameOf } = this.#input;
+    return appObjects(settings, names, nameOf);
   }
 
   findCapabilityErrors(agents: Agents): Promise<string[]> {

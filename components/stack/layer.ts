@@ -3,6 +3,7 @@ import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.
 import type { Agents, MemberPlanInput } from "../../lib/cluster/plan/agents.ts";
 import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
+import type { SwarmObject } from "../../lib/cluster/swarm/nameLimits.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
 import type { Owner } from "../../lib/naming/labels.ts";
 import type { Settings } from "../../lib/settings/types.ts";
@@ -18,11 +19,13 @@ export interface LayerInput extends Omit<MemberPlanInput, "extension"> {
   readonly isReachable: boolean;
 }
 
-/** `planStack` calls the methods in this order. Without an engine it calls only the last one. */
+/** `planStack` calls the methods in this order. Without an engine it calls only the first and the last. */
 export interface Layer<Plan> {
   readonly extension: ClusterExtension;
   /** Whether the layer runs the docker client. */
   readonly needsDockerClient: boolean;
+  /** Lists the services, configs and secrets that the layer declares with `swarm: services`. */
+  listSwarmObjects(): SwarmObject[];
   /** Lists what this docker client or this kind of engine cannot do for the layer. */
   findCapabilityErrors(agents: Agents): Promise<string[]>;
   /** The layer's part of `reconcile`. Unless `mayChange` is true, it only reads and reports. */

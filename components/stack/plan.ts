@@ -10,6 +10,7 @@ import {
 } from "../../lib/cluster/plan/members.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import { recordedOwner } from "../../lib/cluster/state/recorded.ts";
+import { clusterObjects } from "../../lib/cluster/swarm/nameLimits.ts";
 import { planServices } from "../../lib/cluster/swarm/plan.ts";
 import type { FoundVolume } from "../../lib/docker/found.ts";
 import { currentUser } from "../../lib/host/backend.ts";
@@ -27,6 +28,7 @@ import { checkConflicts, checkEngines } from "./preflight.ts";
 import { reconcile, reserveAddresses } from "./reconcile.ts";
 import { isReadOnlyRun } from "./runMode.ts";
 import type { StackPlan } from "./stackPlan.ts";
+import { checkSwarmNames } from "./swarmNames.ts";
 
 export interface Plans<LayerPlan> {
   readonly cluster: StackPlan;
@@ -63,6 +65,10 @@ export async function planStack<LayerPlan>(
   const layer = await createLayer(input);
   const volumes = isReachable ? await listAllVolumes(settings.engines) : [];
   const wanted = planMembers(input, layer.extension, volumes);
+  if (settings.swarm === "services") {
+    const ofCluster = clusterObjects(wanted.services, wanted.nameOf);
+    await checkSwarmNames([...ofCluster, ...layer.listSwarmObjects()]);
+  }
 
   const observed = isReachable
     ? await reconcileAndObserve(cluster, wanted, choice, layer)

@@ -96,6 +96,11 @@ export function serviceName(prefix: string, group: string): string {
   return `${prefix}-${group}`;
 }
 
+/** The resource name of the Swarm service whose tasks are the instances of a group's app. */
+export function appServiceName(prefix: string, group: string): string {
+  return `${prefix}-${group}-app`;
+}
+
 /** The name of a task's member and container. docker/task builds the same name. */
 export function taskName(service: string, slotOrNode: string | number, task: string): string {
   return `${service}.${slotOrNode}.${task}`;

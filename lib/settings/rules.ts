@@ -1,6 +1,12 @@
 import { defaultHost } from "../docker/host.ts";
 import { prefixFor } from "../docker/subnet.ts";
 import { assignment, byUsage, configCommand, setAdvice } from "../host/advice.ts";
+import {
+  dockerNamingPath,
+  hasRandomPart,
+  type NamingRule,
+  namingRuleOf,
+} from "../naming/autonaming.ts";
 import { allowedStackNames, isStackName } from "../naming/names.ts";
 import {
   containerType,
@@ -110,14 +116,6 @@ export function otherPortAdvice(setting: string, port: number): string {
   return `choose another, for example ${assignment(setting, other)}`;
 }
 
-/** Pulumi's own setting `pulumi:autonaming`; more specific levels take precedence. */
-interface Naming {
-  readonly mode?: string;
-  readonly pattern?: string;
-  readonly providers?: Readonly<Record<string, Naming>>;
-  readonly resources?: Readonly<Record<string, Naming>>;
-}
-
 /**
  * Rejects names without a random part for resources that must coexist with their replacement. Pulumi would delete such
  * a resource first, even if it has an explicit name:
@@ -125,35 +123,23 @@ interface Naming {
  *
  * @param json the setting's value. Default: Pulumi's own names, which are random.
  */
-function autonamingErrors({ swarm, groups }: Settings, json = "{}"): string[] {
-  const naming = JSON.parse(json) as Naming;
+function autonamingErrors({ swarm, groups }: Settings, json: string | undefined): string[] {
   const hasApps = groups.some(({ app }) => app && hasInstances(app));
   const containerTypes = hasApps ? [containerType] : [];
   const replacedTypes =
     swarm === "services" ? [serviceType, serviceConfigType, secretType] : containerTypes;
-  return [...new Set(replacedTypes.flatMap((type) => namingError(type, naming) ?? []))];
+  return [...new Set(replacedTypes.flatMap((type) => namingError(namingRuleOf(type, json)) ?? []))];
 }
 
-function namingError(type: string, naming: Naming): string | undefined {
-  const docker = naming.providers?.["docker"];
-  const dockerPath = ".providers.docker";
-  const levels: readonly (readonly [string, Naming | undefined])[] = [
-    [`${dockerPath}.resources["${type}"]`, docker?.resources?.[type]],
-    [dockerPath, docker],
-    ["", naming],
-  ];
-  const randomPart = /\$\{(uuid|(hex|alphanum|string|num)\(\d+\))\}/;
-  for (const [path, { mode, pattern } = {}] of levels) {
-    const value = mode ?? pattern;
-    if (value === undefined) continue;
-    if (mode === "default" || randomPart.test(pattern ?? "")) return undefined;
-    const [key, suggestion] =
-      mode === undefined ? ["pattern", `'${value}-\${hex(7)}'`] : ["mode", "default"];
-    return (
-      `pulumi:autonaming${path}.${key} is ${value}, allowed are names with a random part, since Pulumi would otherwise ` +
-      "remove what runs before its successor does; run " +
-      `\`${configCommand("set", `--path 'pulumi:autonaming${path || dockerPath}.${key}' ${suggestion}`)}\`, which renames nothing that exists`
-    );
-  }
-  return undefined;
+function namingError(rule: NamingRule | undefined): string | undefined {
+  if (rule === undefined || hasRandomPart(rule)) return undefined;
+  const { path, mode, pattern } = rule;
+  const value = mode ?? pattern;
+  const [key, suggestion] =
+    mode === undefined ? ["pattern", `'${value}-\${hex(7)}'`] : ["mode", "default"];
+  return (
+    `pulumi:autonaming${path}.${key} is ${value}, allowed are names with a random part, since Pulumi would otherwise ` +
+    "remove what runs before its successor does; run " +
+    `\`${configCommand("set", `--path 'pulumi:autonaming${path || dockerNamingPath}.${key}' ${suggestion}`)}\`, which renames nothing that exists`
+  );
 }

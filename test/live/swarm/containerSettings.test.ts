@@ -66,6 +66,28 @@ describeUnless(whyHostsUnavailable(), "container settings on two hosts", () => {
     await run("stop", "--yes");
   });
 
+  test("a name that is too long for Swarm is refused before anything is created, and the longest allowed one works", async () => {
+    const useSecret = async (key: string) => {
+      const groups = { worker: scriptedGroup(idle, { secrets: [key], startTimeout: 60 }) };
+      project.configure(stack, { ...bed.serviceSettings, joiners: 0, groups });
+      await run("pulumi", "config", "set", "--secret", "--path", `secrets.${key}`, "value");
+    };
+    const secretsInSwarm = () => bed.engines[0]!.docker(["secret", "ls", "--format={{.Name}}"]);
+    const longest = "k".repeat(64 - `serf-${stack}-app-secrets--1234567`.length);
+
+    await useSecret(`${longest}k`);
+    expect(
+      await project.refuse("pulumi", "up", "--yes", "--skip-preview", "--stack", stack),
+    ).toContain("would have 65 characters, allowed are 64");
+    expect(await secretsInSwarm()).toBe("");
+
+    await useSecret(longest);
+    await site.start();
+    const name = (await secretsInSwarm()).split("\n").find((name) => name.includes(longest));
+    expect(name).toHaveLength(64);
+    await run("stop", "--yes");
+  });
+
   test("work on several engines, where a backup needs all volumes on one", async () => {
     const app = {
       ...everywhere,

@@ -73,6 +73,8 @@ export interface Mode {
   readonly stack?: string;
   /** The configuration, without the project's namespace. Default: empty. */
   readonly config?: Readonly<Record<string, string>>;
+  /** The value of `pulumi:autonaming`. Default: not set. */
+  readonly autonaming?: object | undefined;
   /** The state of the last deployment. Default: empty. */
   readonly state?: readonly RecordedResource[];
   /** The outputs that Docker reports for containers, by the names of their resources. Default: none. */
@@ -91,7 +93,7 @@ const stateCall = "pulumi:pulumi:readStackResourceOutputs";
  */
 export async function declare<T>(
   program: () => T | Promise<T>,
-  { preview = false, stack = "test", config = {}, state = [], reports = {} }: Mode = {},
+  { preview = false, stack = "test", config = {}, autonaming, state = [], reports = {} }: Mode = {},
   declared: Declared[] = [],
 ): Promise<{ declared: Declared[]; returned: unknown }> {
   await pulumi.runtime.setMocks(
@@ -127,7 +129,10 @@ export async function declare<T>(
     "organization",
   );
   pulumi.runtime.setAllConfig(
-    Object.fromEntries(Object.entries(config).map(([key, value]) => [`serf:${key}`, value])),
+    {
+      ...Object.fromEntries(Object.entries(config).map(([key, value]) => [`serf:${key}`, value])),
+      ...(autonaming && { "pulumi:autonaming": JSON.stringify(autonaming) }),
+    },
     [],
   );
   const read = reader(await program());

@@ -1,0 +1,26 @@
+import * as pulumi from "@pulumi/pulumi";
+import { describePreflightErrors } from "../../lib/cluster/preflight/singleEngine.ts";
+import { nameLengthErrors, type SwarmObject } from "../../lib/cluster/swarm/nameLimits.ts";
+import { readResources } from "./identity.ts";
+import { isRefreshOrDestroy } from "./runMode.ts";
+
+/**
+ * Refuses names that are too long for Swarm. It needs no engine, so a preview without one also reports them.
+ *
+ * @throws pulumi.RunError
+ */
+export async function checkSwarmNames(objects: readonly SwarmObject[]): Promise<void> {
+  const context = {
+    autonaming: pulumi.runtime.allConfig()["pulumi:autonaming"],
+    organization: pulumi.getOrganization(),
+    project: pulumi.getProject(),
+    stack: pulumi.getStack(),
+  };
+  if (isRefreshOrDestroy() || nameLengthErrors(objects, context).length === 0) return;
+  // An existing resource keeps its name when the naming pattern changes.
+  const existing = await readResources();
+  const isNew = ({ type, resource }: SwarmObject) =>
+    !existing.some(({ urn }) => urn.endsWith(`${type}::${resource}`));
+  const errors = nameLengthErrors(objects.filter(isNew), context);
+  if (errors.length > 0) throw new pulumi.RunError(describePreflightErrors(errors));
+}
