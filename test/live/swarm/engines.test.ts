@@ -89,6 +89,14 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
     await onBed.expectNothingDiffers();
   });
 
+  test("the recorded gossip port stays, although the seed does not publish it", async () => {
+    // Outside the automatic range, so choosing again would be a change.
+    configure({ gossipPort: 22999 });
+    await project.succeed("start", "--stack", stack);
+    configure({});
+    await onBed.expectNoChange();
+  });
+
   test("outputs, events and queries are as on one engine", async () => {
     const printed = await project.succeed("pulumi", "stack", "output", "--json", "--stack", stack);
     const outputs = JSON.parse(printed) as Record<string, unknown>;
