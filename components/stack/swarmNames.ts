@@ -12,7 +12,6 @@ import { isRefreshOrDestroy } from "./runMode.ts";
 export async function checkSwarmNames(objects: readonly SwarmObject[]): Promise<void> {
   const context = {
     autonaming: pulumi.runtime.allConfig()["pulumi:autonaming"],
-    organization: pulumi.getOrganization(),
     project: pulumi.getProject(),
     stack: pulumi.getStack(),
   };

@@ -20,7 +20,6 @@ export interface NamingRule extends Pick<Naming, "mode" | "pattern"> {
 export interface NamingContext {
   /** The value of `pulumi:autonaming` as JSON; undefined if it is not set. */
   readonly autonaming: string | undefined;
-  readonly organization: string;
   readonly project: string;
   readonly stack: string;
 }
@@ -49,13 +48,13 @@ export function hasRandomPart({ mode, pattern = "" }: NamingRule): boolean {
 }
 
 /**
- * The name that Pulumi would give a resource, with `x` for each random character. Placeholders that refer to the
- * configuration are left out, so the real name is never shorter.
+ * The name that Pulumi would give a resource, with `x` for each random character. Placeholders for the organization
+ * and the configuration are left out, so the real name is never shorter.
  */
 export function automaticName(type: string, resource: string, context: NamingContext): string {
-  const { autonaming, organization, project, stack } = context;
+  const { autonaming, project, stack } = context;
   const pattern = namingRuleOf(type, autonaming)?.pattern ?? "${name}-${hex(7)}";
-  const values = new Map(Object.entries({ name: resource, organization, project, stack }));
+  const values = new Map(Object.entries({ name: resource, project, stack }));
   return pattern.replace(placeholder, (_, expression: string) => {
     const random = randomPart.exec(expression);
     return random ? "x".repeat(Number(random[1] ?? uuidLength)) : (values.get(expression) ?? "");

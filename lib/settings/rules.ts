@@ -134,7 +134,7 @@ function autonamingErrors({ swarm, groups }: Settings, json: string | undefined)
 function namingError(rule: NamingRule | undefined): string | undefined {
   if (rule === undefined || hasRandomPart(rule)) return undefined;
   const { path, mode, pattern } = rule;
-  const value = mode ?? pattern;
+  const value = mode ?? pattern!;
   const [key, suggestion] =
     mode === undefined ? ["pattern", `'${value}-\${hex(7)}'`] : ["mode", "default"];
   return (

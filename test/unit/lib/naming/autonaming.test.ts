@@ -4,7 +4,7 @@ import { secretType, serviceType } from "../../../../lib/naming/resourceTypes.ts
 
 function nameWith(naming?: object, type: string = secretType) {
   const autonaming = naming && JSON.stringify(naming);
-  const context = { autonaming, organization: "acme", project: "shop", stack: "dev" };
+  const context = { autonaming, project: "shop", stack: "dev" };
   return automaticName(type, "key", context);
 }
 
@@ -16,13 +16,15 @@ test("without a pattern, a name has Pulumi's random suffix", () => {
 
 test("the most specific pattern is filled in", () => {
   const docker = {
-    pattern: "${organization}-${project}-${stack}-${name}-${num(2)}",
+    pattern: "${project}-${stack}-${name}-${num(2)}",
     resources: { [serviceType]: { pattern: "${uuid}" } },
   };
-  expect(nameWith({ providers: { docker } })).toBe("acme-shop-dev-key-xx");
+  expect(nameWith({ providers: { docker } })).toBe("shop-dev-key-xx");
   expect(nameWith({ providers: { docker } }, serviceType)).toBe("x".repeat(36));
 });
 
 test("a placeholder whose value is unknown does not make the name longer", () => {
-  expect(nameWith({ pattern: "${config.region}${constructor}${name}${hex(1)}" })).toBe("keyx");
+  expect(
+    nameWith({ pattern: "${organization}${config.region}${constructor}${name}${hex(1)}" }),
+  ).toBe("keyx");
 });
