@@ -1,4 +1,5 @@
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { portsLabel } from "../../../lib/naming/labels.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
@@ -89,11 +90,13 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
     await onBed.expectNothingDiffers();
   });
 
-  test("the recorded gossip port stays, although the seed does not publish it", async () => {
-    // Outside the automatic range, so choosing again would be a change.
-    configure({ gossipPort: 22999 });
-    await project.succeed("start", "--stack", stack);
-    configure({});
+  test("the recorded gossip port stays when another stack records the same one", async () => {
+    const manager = bed.engines[0]!;
+    const list = ["volume", "ls", `--filter=label=${portsLabel}`];
+    const ports = await manager.docker([...list, `--format={{.Label "${portsLabel}"}}`]);
+    expect(ports).toMatch(/^\d+,\d+\n$/);
+    await manager.docker(["volume", "create", `--label=${portsLabel}=${ports.trim()}`, "other"]);
+    onTestFinished(async () => void (await manager.docker(["volume", "rm", "other"])));
     await onBed.expectNoChange();
   });
 
