@@ -57,24 +57,27 @@ export function allocationIn(ofType: (type: string) => readonly Outputs[]): Reco
   const published = containers
     .flatMap(({ ports = [] }) => ports)
     .find(({ internal, external }) => internal === gossipPort && external);
+  const [unusedGossipPort, unusedRpcPort] = published ? [] : unusedPorts(ofType);
   return {
     subnet: ipamConfigs?.[0]?.subnet ?? ofType(serviceType).map(subnetOfTasks).find(Boolean),
-    gossipPort: published?.external ?? unpublishedGossipPort(ofType),
+    gossipPort: published?.external ?? unusedGossipPort,
     rpcPort:
-      containers.map(({ envs = [] }) => rpcPortIn(envs)).find(Boolean) ?? hostProcess?.rpcPort,
+      containers.map(({ envs = [] }) => rpcPortIn(envs)).find(Boolean) ??
+      hostProcess?.rpcPort ??
+      unusedRpcPort,
   };
 }
 
 /**
- * With several engines the seed publishes no port, but the ownership record still has one, which must not change.
- * Without a seed, the recorded port may be the reason why the first `up` failed, so it is chosen again.
+ * A stack on several engines uses no port of a host, but its ownership record still has them, and must not change.
+ * Without a seed, a recorded port may be the reason why the first `up` failed, so they are chosen again.
  */
-function unpublishedGossipPort(ofType: (type: string) => readonly Outputs[]): number | undefined {
+function unusedPorts(ofType: (type: string) => readonly Outputs[]): number[] {
   const hasSeed = ofType(containerType).some((outputs) => labelIn(outputs, roleLabel) === "seed");
   const ports = ofType(volumeType)
     .map((outputs) => labelIn(outputs, portsLabel))
     .find(Boolean);
-  return hasSeed && ports !== undefined ? Number(ports.split(",")[0]) : undefined;
+  return hasSeed && ports !== undefined ? ports.split(",").map(Number) : [];
 }
 
 /** The subnet of a service's tasks, which is passed to each agent; see `describeTask`. Undefined for an app. */

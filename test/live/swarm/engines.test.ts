@@ -90,7 +90,7 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
     await onBed.expectNothingDiffers();
   });
 
-  test("the recorded gossip port stays when another stack records the same one", async () => {
+  test("the recorded ports stay when another stack records the same ones", async () => {
     const manager = bed.engines[0]!;
     const list = ["volume", "ls", `--filter=label=${portsLabel}`];
     const ports = await manager.docker([...list, `--format={{.Label "${portsLabel}"}}`]);

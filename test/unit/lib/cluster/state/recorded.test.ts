@@ -223,13 +223,19 @@ test("the RPC port of a host's agent in a container is in its environment", () =
   expect(allocation).toEqual({ subnet: undefined, gossipPort: undefined, rpcPort: 24007 });
 });
 
-test("the gossip port of a seed that publishes none is in the ownership record", () => {
+test("the ports of a stack whose seed publishes none are in the ownership record", () => {
   const labelled = (label: string, value: string) => ({ name: "x", labels: [{ label, value }] });
   const lease = [types.volume, "lease", labelled("serf.ports", "23007,24007")] as const;
   const seed = [types.container, "seed", labelled("serf.role", "seed")] as const;
-  expect(readRecordedState(stateOf([lease, seed])).allocation.gossipPort).toBe(23007);
+  expect(readRecordedState(stateOf([lease, seed])).allocation).toEqual({
+    gossipPort: 23007,
+    rpcPort: 24007,
+  });
   // The first `up` may have failed because the port was taken.
-  expect(readRecordedState(stateOf([lease])).allocation.gossipPort).toBeUndefined();
+  expect(readRecordedState(stateOf([lease])).allocation).toEqual({});
+  const publishing = { ...seed[2], ports: [{ internal: 7946, external: 23007 }] };
+  const { allocation } = readRecordedState(stateOf([lease, [types.container, "seed", publishing]]));
+  expect(allocation).toEqual({ gossipPort: 23007 });
 });
 
 test.each([
