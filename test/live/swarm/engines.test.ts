@@ -96,7 +96,9 @@ describeUnless(whyHostsUnavailable(), "a stack of containers on three engines", 
     const ports = await manager.docker([...list, `--format={{.Label "${portsLabel}"}}`]);
     expect(ports).toMatch(/^\d+,\d+\n$/);
     await manager.docker(["volume", "create", `--label=${portsLabel}=${ports.trim()}`, "other"]);
-    onTestFinished(async () => void (await manager.docker(["volume", "rm", "other"])));
+    onTestFinished(async () => {
+      await manager.docker(["volume", "rm", "other"]);
+    });
     await onBed.expectNoChange();
   });
 
