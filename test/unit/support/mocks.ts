@@ -1,12 +1,15 @@
 import * as pulumi from "@pulumi/pulumi";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
-import { vi } from "vitest";
+import { afterAll, vi } from "vitest";
 import { skipPromiseStacks } from "../../../lib/host/sdkPatches.mjs";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import type { ConfigurationsInput } from "../../../lib/cluster/membership/configurations.ts";
 
 // Vitest translates each stack with source maps, which would be half of the time of the tests that declare a whole stack.
 skipPromiseStacks();
+
+// The SDK keeps the configuration for the next file in this process.
+afterAll(() => pulumi.runtime.setAllConfig({}));
 
 // These mocks stand for a real deployment; test/unit/components/package/program.test.ts has those of a user.
 vi.mock("../../../components/stack/runMode.ts", () => ({
