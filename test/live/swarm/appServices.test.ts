@@ -67,6 +67,22 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
     }
   }
 
+  /** The containers of the app's service. Those of a removed service may still be stopping when `up` returns. */
+  async function instances() {
+    const services = ["service", "ls", "--format", "{{.Name}}", "--filter", "label=serf.role=app"];
+    const name = (await bed.manager.docker(services)).trim();
+    const list = ["ps", "--quiet", "--filter", `label=com.docker.swarm.service.name=${name}`];
+    const found = await Promise.all(
+      bed.engines.map(async (engine) =>
+        (await engine.docker(list))
+          .split("\n")
+          .filter(Boolean)
+          .map((id) => ({ engine, id })),
+      ),
+    );
+    return found.flat();
+  }
+
   const helloFrom = (greeting: string, count: number) =>
     Array.from({ length: count }, (_, index) => `${greeting} from web-${index + 1}`);
   const onAll = (texts: readonly string[]) => bed.engines.map(() => texts);
@@ -114,11 +130,7 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
     configure(3, { files: { "/etc/own/Dockerfile": "examples/web/Dockerfile" } });
     await start();
     const files = await Promise.all(
-      bed.engines.map(async (engine) => {
-        const list = ["ps", "--quiet", "--filter", "label=serf.role=app"];
-        const [container = ""] = (await engine.docker(list)).split("\n");
-        return await engine.docker(["exec", container, "cat", "/etc/own/Dockerfile"]);
-      }),
+      (await instances()).map(({ engine, id }) => engine.docker(["exec", id, "cat", "/etc/own/Dockerfile"])),
     );
     expect(files).toEqual(bed.engines.map(() => project.read("examples/web/Dockerfile")));
     await onBed.expectNoChange();
@@ -149,13 +161,9 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
   });
 
   test("an `up` without a change fails while the app is down", async () => {
-    const inEach = (...command: string[]) =>
-      Promise.all(
-        bed.engines.map(async (engine) => {
-          const list = await engine.docker(["ps", "--quiet", "--filter", "label=serf.role=app"]);
-          for (const id of list.split("\n").filter(Boolean)) await engine.docker([...command, id]);
-        }),
-      );
+    const running = await instances();
+    const inEach = (command: string) =>
+      Promise.all(running.map(({ engine, id }) => engine.docker([command, id])));
     await inEach("pause");
     try {
       expect(await project.refuse("start", "--stack", stack)).toMatch(
