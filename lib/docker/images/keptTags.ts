@@ -1,6 +1,7 @@
 /**
- * containerd's image store deletes an image as soon as a build takes its only tag. So an image that the user has built
- * gets a tag of the stack's as well, for as long as a rollback may need it.
+ * containerd's image store deletes an image as soon as a build takes its only tag. So an image that no registry has
+ * gets a second tag, for as long as a rollback may need it. That includes the stack's own builds: when a folder returns
+ * to earlier content, the build takes the tag of the earlier image.
  */
 import { type Labels, projectLabel, stackLabel, stateLabel } from "../../naming/labels.ts";
 import { imageName, namesOf } from "../../naming/names.ts";
@@ -9,7 +10,7 @@ import { requestIgnoringGone } from "../requests.ts";
 import { imageNames } from "./fallbackImages.ts";
 import { findImage } from "./pull.ts";
 
-/** The prefix of the kept tags. Includes the state's ID, since the image has none of the stack's labels. */
+/** The prefix of the kept tags. Includes the state's ID, since a user's image has none of the stack's labels. */
 function namePrefix(labels: Labels): string {
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
   return imageName(prefix, `kept.${labels[stateLabel] ?? ""}.`);
@@ -23,8 +24,7 @@ function nameFor(labels: Labels, id: string): string {
 export async function addKeptTags(labels: Labels, ids: readonly string[]): Promise<void> {
   for (const id of ids) {
     const image = await findImage(id);
-    if (image?.Descriptor === undefined || image.Config.Labels?.[stackLabel] !== undefined)
-      continue;
+    if (image?.Descriptor === undefined) continue;
     const [repo, tag] = nameFor(labels, id).split(":");
     await engine({ method: "POST", path: `/images/${id}/tag?${query({ repo, tag })}` });
   }

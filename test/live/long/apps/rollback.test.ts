@@ -1,4 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
+import { docker } from "../../../../lib/host/run.ts";
 import { containersWith, fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
@@ -60,8 +61,16 @@ test("a database goes back if it is named, and the others stay as they run", asy
   expect(await versions()).toBe("web1 api1 db1 web1");
 });
 
-test("with --write the next start does not bring the newer version back", async () => {
+// With containerd's image store, even a cached build makes a new image, which takes the tag of the earlier one.
+test("every kept version still has its images after a start has built the newer version again", async () => {
   await site.start();
+  const rows = (await rollBack("--list")).matchAll(/^(?:now|\d) +\w+ +(\S+)$/gm);
+  const images = [...rows].map(([, image]) => image!);
+  expect(images).toHaveLength(3 * apps.length);
+  await docker(["image", "inspect", "--format", "{{.Id}}", ...images], 60_000);
+});
+
+test("with --write the next start does not bring the newer version back", async () => {
   await rollBack("web", "--write");
   expect(await versions()).toBe("web1 api2 db2 web1");
   expect(project.read(`Pulumi.${stack}.yaml`)).toContain('rolled back from build: "./web"');
