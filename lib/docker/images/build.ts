@@ -44,6 +44,8 @@ export async function buildImage(build: ImageBuild): Promise<void> {
   const env = {
     ...clientEnvironment(process.env),
     BUILDX_BUILDER: "default",
+    // In containerd's image store an attestation gives even a cached build a new ID, which would count as a new version.
+    BUILDX_NO_DEFAULT_ATTESTATIONS: "1",
     DOCKER_BUILDKIT: builder.usesBuildKit ? "1" : "0",
   };
   const scratch = mkdtempSync(join(tmpdir(), "serf-image-"));

@@ -1,4 +1,5 @@
-import { beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { containersWith, fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -13,6 +14,18 @@ const rollBack = (...args: string[]) => project.succeed("rollback", ...args, "--
 const refuse = (...args: string[]) => project.refuse("rollback", ...args, "--stack", stack);
 
 const apps = ["web", "api", "db"];
+
+/** The database's base image. Each version keeps a tag of its own, so that all can be removed. */
+const base = `${stack}-base`;
+
+async function buildBase(version: number): Promise<void> {
+  const from = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
+  site.writeImage("base", `ENV BASE=${version}`);
+  const options = [`--tag=${base}`, `--tag=${base}:${version}`, `--build-arg=RUNTIME_IMAGE=${from}`];
+  await docker(["build", "--quiet", ...options, project.path("base")], 60_000);
+}
+
+afterAll(() => docker(["image", "rm", "--force", base, `${base}:1`, `${base}:2`]));
 
 async function release(version: number): Promise<void> {
   for (const app of apps) site.writeImage(app, `ENV VERSION=${app}${version}`);
@@ -32,9 +45,10 @@ beforeAll(async () => {
   site.declare({
     web: group("web"),
     api: group("api"),
-    db: group("db", { minUptime: 0, volumes: { data: "/data" } }),
+    db: group("db", { build: { context: "./db", args: { RUNTIME_IMAGE: base } }, minUptime: 0, volumes: { data: "/data" } }),
     report: group("web", { schedule: "@yearly" }),
   });
+  await buildBase(1);
   await release(1);
   await release(2);
 });
@@ -61,9 +75,10 @@ test("a database goes back if it is named, and the others stay as they run", asy
   expect(await versions()).toBe("web1 api1 db1 web1");
 });
 
-// With containerd's image store, even a cached build makes a new image, which takes the tag of the earlier one.
-test("every kept version still has its images after a start has built the newer version again", async () => {
+test("every kept version still has its images after a build has taken the tag of one", async () => {
+  await buildBase(2);
   await site.start();
+  expect(await site.exec("db", "echo $BASE")).toBe("2");
   const rows = (await rollBack("--list")).matchAll(/^(?:now|\d) +\w+ +(\S+)$/gm);
   const images = [...rows].map(([, image]) => image!);
   expect(images).toHaveLength(3 * apps.length);
