@@ -180,7 +180,7 @@ describe("`npm run rollback`", () => {
     // By ID, since an image in containerd's store has a second tag.
     const images = await docker(["image", "ls", "--quiet", `serf-${stack}:api-*`]);
     // Docker refuses to remove the one that is in use.
-    await docker(["image", "rm", ...images.trim().split("\n")]).catch(() => undefined);
+    await docker(["image", "rm", "--force", ...images.trim().split("\n")]).catch(() => undefined);
     expect((await rollback()).output).toMatch(/The previous image of api, \S+, has been removed/);
   });
 });
