@@ -130,7 +130,9 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
     configure(3, { files: { "/etc/own/Dockerfile": "examples/web/Dockerfile" } });
     await start();
     const files = await Promise.all(
-      (await instances()).map(({ engine, id }) => engine.docker(["exec", id, "cat", "/etc/own/Dockerfile"])),
+      (await instances()).map(({ engine, id }) =>
+        engine.docker(["exec", id, "cat", "/etc/own/Dockerfile"]),
+      ),
     );
     expect(files).toEqual(bed.engines.map(() => project.read("examples/web/Dockerfile")));
     await onBed.expectNoChange();

@@ -21,7 +21,11 @@ const base = `${stack}-base`;
 async function buildBase(version: number): Promise<void> {
   const from = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
   site.writeImage("base", `ENV BASE=${version}`);
-  const options = [`--tag=${base}`, `--tag=${base}:${version}`, `--build-arg=RUNTIME_IMAGE=${from}`];
+  const options = [
+    `--tag=${base}`,
+    `--tag=${base}:${version}`,
+    `--build-arg=RUNTIME_IMAGE=${from}`,
+  ];
   await docker(["build", "--quiet", ...options, project.path("base")], 60_000);
 }
 
@@ -45,7 +49,11 @@ beforeAll(async () => {
   site.declare({
     web: group("web"),
     api: group("api"),
-    db: group("db", { build: { context: "./db", args: { RUNTIME_IMAGE: base } }, minUptime: 0, volumes: { data: "/data" } }),
+    db: group("db", {
+      build: { context: "./db", args: { RUNTIME_IMAGE: base } },
+      minUptime: 0,
+      volumes: { data: "/data" },
+    }),
     report: group("web", { schedule: "@yearly" }),
   });
   await buildBase(1);
