@@ -43,7 +43,7 @@ export interface RecordedApps {
   readonly releases: ReadonlyMap<string, RecordedInstance>;
   /** The arguments of the apps that are Swarm services, by the names of their resources. */
   readonly appArguments: ReadonlyMap<string, readonly string[]>;
-  /** The images of apps that were pulled, by the names of their resources. */
+  /** The built and pulled images of apps, by the names of their resources. */
   readonly appImages: ReadonlyMap<string, RecordedImage>;
   /** The volumes of instances, which may have been removed since, by the names of their resources. */
   readonly appVolumes: ReadonlyMap<string, RecordedVolume>;
@@ -180,7 +180,6 @@ export interface RecordedImage {
   readonly triggers: readonly string[];
 }
 
-/** The image of an app that was pulled. */
 export function recordedImage(outputs: Readonly<Record<string, unknown>>): RecordedImage {
   const { name, repoDigest = "", imageId, pullTriggers } = outputs;
   return {

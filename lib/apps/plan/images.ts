@@ -155,12 +155,13 @@ function isDeployedAs(
   source: AppSource,
 ): boolean {
   const { image, build } = source.app;
-  const recorded = [...context.recordedApps.appImages.values()].filter(
-    (other) => other.name === name,
-  );
-  if (recorded.length === 0) return false;
-  // The name of a built image has a hash of its content.
-  if (build !== undefined) return name === builtImage(context, source, build).ref;
+  const configured = build === undefined ? image : builtImage(context, source, build).ref;
+  if (name !== configured) return false;
+  // The name alone is not enough: a tag can move, and a folder that is built again can yield another image.
+  const recorded = [...context.recordedApps.appImages.values()];
   const wanted = reference.split("@").at(-1);
-  return name === image && recorded.every(({ digest, id }) => [digest, id].includes(wanted));
+  // With several engines, only the pulled copies of a built image have its digest.
+  const wantedIds = recorded.flatMap(({ digest, id }) => ([digest, id].includes(wanted) ? id : []));
+  const named = recorded.filter((other) => other.name === name);
+  return named.length > 0 && named.every(({ id }) => wantedIds.includes(id));
 }

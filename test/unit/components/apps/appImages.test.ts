@@ -57,3 +57,28 @@ test("an app whose image is that of the previous version stays declared as it is
   // A failed `up` has followed the tag to another image.
   expect(await nameWithRecorded("db@sha256:e")).toBe("db@sha256:d");
 });
+
+test("a built app stays declared as it is in a rollback only if its tag still names the wanted image", async () => {
+  const config = {
+    groups: JSON.stringify({ web: { count: 1, app: { build: "./examples/web" } } }),
+  };
+  const first = await deploy({ preview: true, config });
+  const name = ofType(first.declared, types.image)["web-app"]!.inputs["name"];
+  const state = Object.entries({
+    "web-app": { name, imageId: "sha256:2" },
+    "web-app-pulled": { name: "site@sha256:b", repoDigest: "site@sha256:b", imageId: "sha256:2" },
+  }).map(([resource, outputs]) => ({
+    urn: `urn:pulumi:test::serf::serf:cluster:App$${types.image}::${resource}`,
+    type: types.image,
+    outputs,
+  }));
+  const nameAfterRollbackTo = async (reference: string) => {
+    vi.stubEnv("SERF_ROLLBACK", JSON.stringify({ web: { name, reference, isPulled: false } }));
+    const { declared } = await deploy({ preview: true, config, state });
+    return ofType(declared, types.image)["web-app"]!.inputs["name"];
+  };
+  expect(await nameAfterRollbackTo("sha256:2")).toBe(name);
+  expect(await nameAfterRollbackTo("site@sha256:b")).toBe(name);
+  expect(await nameAfterRollbackTo("sha256:1")).toBe("sha256:1");
+  expect(await nameAfterRollbackTo("site@sha256:a")).toBe("site@sha256:a");
+});
