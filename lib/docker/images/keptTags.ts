@@ -1,14 +1,14 @@
 /**
- * containerd's image store deletes an image as soon as a build takes its only tag. So an image that no registry has
- * gets a second tag, for as long as a rollback may need it. That includes the stack's own builds: when a folder returns
- * to earlier content, the build takes the tag of the earlier image.
+ * An image that no registry has gets a second tag, for as long as a rollback may need it. A later build can take its
+ * first tag, even a build of the stack's own, when a folder returns to earlier content. containerd's image store then
+ * deletes the image at once, and `removeImage` deletes the stack's untagged images in any store.
  */
 import { type Labels, projectLabel, stackLabel, stateLabel } from "../../naming/labels.ts";
 import { imageName, namesOf } from "../../naming/names.ts";
 import { engine, query } from "../api.ts";
 import { requestIgnoringGone } from "../requests.ts";
 import { imageNames } from "./fallbackImages.ts";
-import { findImage } from "./pull.ts";
+import { type EngineImage, findImage } from "./pull.ts";
 
 /** The prefix of the kept tags. Includes the state's ID, since a user's image has none of the stack's labels. */
 function namePrefix(labels: Labels): string {
@@ -20,11 +20,16 @@ function nameFor(labels: Labels, id: string): string {
   return namePrefix(labels) + id.replace("sha256:", "").slice(0, 12);
 }
 
+function isDeletedWhenUntagged({ Descriptor, Config }: EngineImage): boolean {
+  const isInContainerdStore = Descriptor !== undefined;
+  return isInContainerdStore || Config.Labels?.[stackLabel] !== undefined;
+}
+
 /** Tags the images that would otherwise be deleted. */
 export async function addKeptTags(labels: Labels, ids: readonly string[]): Promise<void> {
   for (const id of ids) {
     const image = await findImage(id);
-    if (image?.Descriptor === undefined) continue;
+    if (image === undefined || !isDeletedWhenUntagged(image)) continue;
     const [repo, tag] = nameFor(labels, id).split(":");
     await engine({ method: "POST", path: `/images/${id}/tag?${query({ repo, tag })}` });
   }

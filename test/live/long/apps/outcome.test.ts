@@ -177,7 +177,7 @@ describe("`npm run rollback`", () => {
   });
 
   test("says when the previous image has been pruned", async () => {
-    // By ID, since an image in containerd's store has a second tag.
+    // By ID, since a kept image has a second tag.
     const images = await docker(["image", "ls", "--quiet", `serf-${stack}:api-*`]);
     // Docker refuses to remove the one that is in use.
     await docker(["image", "rm", "--force", ...images.trim().split("\n")]).catch(() => undefined);
