@@ -227,11 +227,13 @@ async function throwNotConverged(
 
 /** The log tails of failed tasks, to append to an error. */
 async function logsOf(failures: readonly ServiceFailure[]): Promise<string> {
-  // If many fail, it is usually for the same reason.
-  const failed = failures.filter(({ task }) => task !== undefined).slice(0, 2);
+  // All logs are read, because a task that Docker could not start has none.
+  const failed = failures.filter(({ task }) => task !== undefined);
   const logs = failed.map(async ({ service, task }) => {
     const log = await taskLog(task!, 10);
     return log === "" ? "" : `\nThe log of a failed task of ${service} ends:\n${quoted(log)}`;
   });
-  return (await Promise.all(logs)).join("");
+  const nonEmpty = (await Promise.all(logs)).filter((log) => log !== "");
+  // If many fail, it is usually for the same reason.
+  return nonEmpty.slice(0, 2).join("");
 }

@@ -1,4 +1,4 @@
-import { beforeAll, expect, test, vi } from "vitest";
+import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
@@ -163,6 +163,8 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
   ])("%s is rolled back, and the next good one is deployed", async (_, file, text, bad) => {
     const before = (await onBed.members()).length;
     const good = project.read(file);
+    // A failure here must not break the later tests too.
+    onTestFinished(() => project.write(file, good));
     project.write(file, good.replace(text, bad));
     const output = await project.refuse("start", "--stack", stack);
     expect(output).toContain("Swarm has refused the change");
