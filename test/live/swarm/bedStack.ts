@@ -104,9 +104,12 @@ export class BedStack {
     let fewest = Infinity;
     const watched = (async () => {
       while (!until.signal.aborted) {
-        const listed = (await this.members()).filter(
-          ({ tags }) => role === undefined || tags["role"] === role,
-        );
+        const members = await this.members().catch((error: unknown) => {
+          // Swarm updates the services side by side, so the manager's node can briefly have no agent to ask.
+          if (role !== undefined && /No (agent|container) of stack/.test(String(error))) return [];
+          throw error;
+        });
+        const listed = members.filter(({ tags }) => role === undefined || tags["role"] === role);
         // An agent that has started and not joined yet knows none; one that has joined also lists those that are down.
         if (role !== undefined && listed.length === 0) continue;
         const alive = listed.filter(({ status }) => status === "alive");
