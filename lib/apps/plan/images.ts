@@ -154,14 +154,15 @@ function isDeployedAs(
   context: ImageContext,
   source: AppSource,
 ): boolean {
+  const recorded = [...context.recordedApps.appImages.values()];
+  const named = recorded.filter((other) => other.name === name);
+  if (named.length === 0) return false;
   const { image, build } = source.app;
   const configured = build === undefined ? image : builtImage(context, source, build).ref;
   if (name !== configured) return false;
   // The name alone is not enough: a tag can move, and a folder that is built again can yield another image.
-  const recorded = [...context.recordedApps.appImages.values()];
   const wanted = reference.split("@").at(-1);
   // With several engines, only the pulled copies of a built image have its digest.
   const wantedIds = recorded.flatMap(({ digest, id }) => ([digest, id].includes(wanted) ? id : []));
-  const named = recorded.filter((other) => other.name === name);
-  return named.length > 0 && named.every(({ id }) => wantedIds.includes(id));
+  return named.every(({ id }) => wantedIds.includes(id));
 }
