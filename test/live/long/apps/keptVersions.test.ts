@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { findImage } from "../../../../lib/docker/images/pull.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { randomNumbers } from "../../../support/random.ts";
@@ -29,12 +28,9 @@ async function checkKeptImages(): Promise<void> {
 }
 
 async function updateBaseImage(): Promise<void> {
-  const from = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
-  const tag = `${base}:${baseTags.length}`;
-  baseTags.push(tag);
-  site.writeImage("base", `ENV BASE=${tag}`);
-  const options = [`--tag=${base}`, `--tag=${tag}`, `--build-arg=RUNTIME_IMAGE=${from}`];
-  await docker(["build", "--quiet", ...options, project.path("base")], 60_000);
+  const version = baseTags.length;
+  baseTags.push(`${base}:${version}`);
+  await site.buildBaseImage(base, version);
 }
 
 async function release(content: string): Promise<void> {

@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { containersWith, fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -17,17 +16,6 @@ const apps = ["web", "api", "db"];
 
 /** The database's base image. Each version keeps a tag of its own, so that all can be removed. */
 const base = `${stack}-base`;
-
-async function buildBase(version: number): Promise<void> {
-  const from = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
-  site.writeImage("base", `ENV BASE=${version}`);
-  const options = [
-    `--tag=${base}`,
-    `--tag=${base}:${version}`,
-    `--build-arg=RUNTIME_IMAGE=${from}`,
-  ];
-  await docker(["build", "--quiet", ...options, project.path("base")], 60_000);
-}
 
 afterAll(() => docker(["image", "rm", "--force", base, `${base}:1`, `${base}:2`]));
 
@@ -56,7 +44,7 @@ beforeAll(async () => {
     }),
     report: group("web", { schedule: "@yearly" }),
   });
-  await buildBase(1);
+  await site.buildBaseImage(base, 1);
   await release(1);
   await release(2);
 });
@@ -84,7 +72,7 @@ test("a database goes back if it is named, and the others stay as they run", asy
 });
 
 test("every kept version still has its images after a build has taken the tag of one", async () => {
-  await buildBase(2);
+  await site.buildBaseImage(base, 2);
   await site.start();
   expect(await site.exec("db", "echo $BASE")).toBe("2");
   const rows = (await rollBack("--list")).matchAll(/^(?:now|\d) +\w+ +(\S+)$/gm);

@@ -1,3 +1,4 @@
+import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
 import { containersWith, type Project } from "../../support/project.ts";
@@ -40,6 +41,18 @@ export class ScriptedStack {
 
   writeImage(folder: string, ...steps: readonly string[]): void {
     this.#project.writeImage(folder, steps);
+  }
+
+  /** Builds a version of a base image outside the stack, tagged `NAME:VERSION` and `NAME`. */
+  async buildBaseImage(name: string, version: number): Promise<void> {
+    const from = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
+    this.writeImage("base", `ENV BASE=${version}`);
+    const options = [
+      `--tag=${name}`,
+      `--tag=${name}:${version}`,
+      `--build-arg=RUNTIME_IMAGE=${from}`,
+    ];
+    await docker(["build", "--quiet", ...options, this.#project.path("base")], 60_000);
   }
 
   declare(groups: object, others: object = {}): void {
