@@ -10,7 +10,7 @@ import type { Result } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
 
 const stack = "e2e-events";
-const config = { subnet: "172.31.246.0/24", gossipPort: 17976, rpcPort: 17403, joiners: 2 };
+const config = { subnet: "172.31.162.0/24", gossipPort: 17976, rpcPort: 17403, joiners: 2 };
 const seed = "serf-e2e-events-seed";
 const host = "serf-e2e-events-host";
 const joiner = (index: number) => `serf-e2e-events-joiner-${index}`;
@@ -221,7 +221,7 @@ test("monitor sees a member leave, come back and fail", async () => {
   const monitor = await Monitor.start();
   await docker(["stop", joiner(2)], 30_000);
   expect((await monitor.sees("member-leave", joiner(2))).members).toEqual([
-    { name: joiner(2), address: "172.31.246.4", tags: { role: "joiner" } },
+    { name: joiner(2), address: "172.31.162.4", tags: { role: "joiner" } },
   ]);
   await docker(["start", joiner(2)]);
   await monitor.sees("member-join", joiner(2));

@@ -25,7 +25,7 @@ const scripts = {
   windows: "#!/bin/sh\r\necho from Windows\r\n",
 };
 
-const agents = new Agents("serf-e2e-handlers", "172.31.247");
+const agents = new Agents("serf-e2e-handlers", "172.31.163");
 let a: string;
 
 beforeAll(async () => {
@@ -122,12 +122,12 @@ describe("hosts", () => {
       })
       .toBe([...header, ...lines, ""].join("\n"));
   const byHand = "SERF_EVENT=member-join SERF_SELF_NAME=a handle hosts 20";
-  const line = { a: "172.31.247.2\ta", b: "172.31.247.3\tb" };
+  const line = { a: "172.31.163.2\ta", b: "172.31.163.3\tb" };
 
   test("follows members that join, leave, fail and return", async () => {
     await expectHosts(line.a);
     // Tags that look like fields of a member do not confuse it.
-    const b = await agents.start("b", 3, [], { name: "c", addr: "172.31.247.9:7946" });
+    const b = await agents.start("b", 3, [], { name: "c", addr: "172.31.163.9:7946" });
     await expectHosts(line.a, line.b);
     await docker(["stop", b], 20_000);
     await expectHosts(line.a);
@@ -165,7 +165,7 @@ describe("hosts", () => {
   });
 
   test("member-address looks a member up", async () => {
-    expect(await inA("member-address", "b")).toBe("172.31.247.3\n");
+    expect(await inA("member-address", "b")).toBe("172.31.163.3\n");
     await expect(inA("member-address", "c")).rejects.toThrow("there is no live member named c");
     await expect(inA("member-address", "")).rejects.toThrow("there is no live member named");
     await expect(inA("member-address")).rejects.toThrow("Usage: member-address NAME");

@@ -9,7 +9,7 @@ import { projectWith } from "../../support/stack.ts";
 // Two balancers, at least one of which is always up. The tests run in order.
 
 const stack = "e2e-balancers";
-const [port, tcpPort] = [18_150, 18_151];
+const [port, tcpPort] = [18_608, 18_609];
 const url = `http://127.0.0.1:${port}/`;
 const enough = 10_000;
 const otherImage = `serf-${stack}-haproxy:other`;

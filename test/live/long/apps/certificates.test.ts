@@ -13,7 +13,7 @@ import { projectWith, temporaryFolder } from "../../support/stack.ts";
 // The tests run in order.
 
 const stack = "e2e-certificates";
-const [port, tlsPort] = [18_140, 18_141];
+const [port, tlsPort] = [18_604, 18_605];
 const pebble = "e2e-certificates-pebble";
 const balancer = `serf-${stack}-balancer-1`;
 /** In seconds. A certificate is renewed when a third of its lifetime is left. */

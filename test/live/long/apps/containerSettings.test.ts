@@ -14,7 +14,7 @@ const site = new ScriptedStack(project, stack);
 const run = (name: string, ...args: string[]) => project.succeed(name, ...args, "--stack", stack);
 
 describe("an app with all container settings", () => {
-  const [tcpPort, udpPort] = [18_181, 18_182];
+  const [tcpPort, udpPort] = [18_612, 18_182];
   const hostFolder = temporaryFolder();
 
   function declare(version: string): void {

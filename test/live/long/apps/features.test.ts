@@ -12,7 +12,7 @@ import { projectWith, temporaryFolder } from "../../support/stack.ts";
 // App features, and what the balancer forwards to an app.
 
 const stack = "e2e-features";
-const [port, tlsPort, tcpPort] = [18_120, 18_121, 18_123];
+const [port, tlsPort, tcpPort] = [18_602, 18_603, 18_123];
 const site = "shop.example";
 const password = "correct-horse-battery-staple";
 

@@ -7,7 +7,7 @@ import { projectWith } from "../../support/stack.ts";
 // Operator tasks on running apps and on missing containers. The tests run in order.
 
 const stack = "e2e-operation";
-const port = 18_140;
+const port = 18_606;
 const named = (part: string) => `serf-${stack}-${part}`;
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 

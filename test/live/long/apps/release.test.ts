@@ -9,7 +9,7 @@ import { projectWith } from "../../support/stack.ts";
 // Several apps change in one `up` under constant load: either all of them change, or none. The tests run in order.
 
 const stack = "e2e-release";
-const port = 18_140;
+const port = 18_607;
 const url = `http://127.0.0.1:${port}/`;
 const enough = 10_000;
 

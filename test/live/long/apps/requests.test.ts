@@ -10,7 +10,7 @@ import { describeUnless } from "../../support/describeUnless.ts";
 // At least 10,000 requests in each case. The tests run in order.
 
 const stack = "e2e-requests";
-const port = 18_110;
+const port = 18_601;
 const url = `http://127.0.0.1:${port}/`;
 const enough = 10_000;
 const connections = 10;

@@ -14,7 +14,7 @@ import { describeUnless } from "../../support/describeUnless.ts";
 // A stack on an engine on another host, with each way to name the engine.
 
 const stack = "e2e-remote";
-const config = { subnet: "172.31.236.0/24", gossipPort: 18046, rpcPort: 18047, joiners: 2 };
+const config = { subnet: "172.31.161.0/24", gossipPort: 18046, rpcPort: 18047, joiners: 2 };
 const names = ["host", "joiner-1", "joiner-2", "seed"].map((part) => `serf-${stack}-${part}`);
 
 /** Forwards a socket on this machine to the engine's, over SSH. */

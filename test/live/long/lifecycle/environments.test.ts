@@ -10,11 +10,16 @@ import { projectWith } from "../../support/stack.ts";
 const environments = ["dev", "staging", "prod"] as const;
 type Environment = (typeof environments)[number];
 
-/** Names, a subnet and ports that nothing else uses; everything else is as in the file. */
+// Names, subnets and ports that nothing else uses; everything else is as in the files.
 const stacks: Readonly<Record<Environment, string>> = {
   dev: "env-dev",
   staging: "env-staging",
   prod: "env-prod",
+};
+const addresses = {
+  dev: { subnet: "172.31.165.0/24", gossipPort: 17986, rpcPort: 17336 },
+  staging: { subnet: "172.31.166.0/24", gossipPort: 17987, rpcPort: 17337 },
+  prod: { subnet: "172.31.167.0/24", gossipPort: 17988, rpcPort: 17338 },
 };
 
 function configOf(environment: Environment) {
@@ -24,13 +29,7 @@ function configOf(environment: Environment) {
   const plain = Object.fromEntries(
     Object.entries(config).map(([key, value]) => [key.replace("serf:", ""), value]),
   );
-  const index = environments.indexOf(environment);
-  const place = {
-    subnet: `172.31.${236 + index}.0/24`,
-    gossipPort: 17986 + index,
-    rpcPort: 17336 + index,
-  };
-  return { ...plain, ...place };
+  return { ...plain, ...addresses[environment] };
 }
 
 const seed = `serf-${stacks.prod}-seed`;
@@ -83,7 +82,7 @@ test("with retainData the agents' data is kept when the stack is destroyed, and 
   const snapshot = ["exec", joiner, "cat", `/var/lib/serf/${joiner}/snapshot`];
   // Serf holds lines back until it writes one half a second later (appendLine in its snapshot.go).
   await project.succeed("event", "deploy", "--stack", stacks.prod);
-  await expect.poll(() => docker(snapshot)).toContain(`alive: ${seed} 172.31.238.2:7946`);
+  await expect.poll(() => docker(snapshot)).toContain(`alive: ${seed} 172.31.167.2:7946`);
   await docker(["exec", joiner, "sh", "-c", "echo kept > $SERF_DATA/mark"]);
   await setInProd("protect", "false");
   await project.succeed("start", "--stack", stacks.prod);

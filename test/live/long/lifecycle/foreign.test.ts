@@ -90,7 +90,7 @@ test("a container on the network is reported before members are removed, and is 
     expect(withStatus(await membersIn(`${network}-seed`), "alive")).toHaveLength(3);
   };
   await expectRefusal("stop");
-  project.configure(stack, { ...config, subnet: "172.31.230.0/24" });
+  project.configure(stack, { ...config, subnet: "172.31.164.0/24" });
   await expectRefusal("start");
   project.configure(stack, config);
   await project.succeed("start", "--stack", stack);

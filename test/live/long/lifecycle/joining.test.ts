@@ -12,7 +12,7 @@ import { projectWith } from "../../support/stack.ts";
 const stack = "e2e-join";
 const config = {
   subnet: "172.31.244.0/24",
-  gossipPort: 17936,
+  gossipPort: 17937,
   rpcPort: 17363,
   joiners: 1,
   groups: { web: { count: 1, tags: { rack: "a7" } } },

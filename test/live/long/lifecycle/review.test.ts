@@ -9,8 +9,8 @@ import { projectWith } from "../../support/stack.ts";
 const stack = "e2e-review";
 const config = {
   subnet: "172.31.216.0/24",
-  gossipPort: 18160,
-  rpcPort: 18170,
+  gossipPort: 18610,
+  rpcPort: 18611,
   joiners: 3,
   convergenceTimeout: 120,
 };

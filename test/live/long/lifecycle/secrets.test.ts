@@ -10,7 +10,7 @@ import { projectWith } from "../../support/stack.ts";
 
 const stack = "e2e-secrets";
 const joiners = 19;
-const config = { subnet: "172.31.234.0/24", gossipPort: 17966, rpcPort: 17346, joiners };
+const config = { subnet: "172.31.234.0/24", gossipPort: 17967, rpcPort: 17346, joiners };
 const named = (part: string) => `serf-${stack}-${part}`;
 const seed = named("seed");
 const last = named(`joiner-${joiners}`);

@@ -16,7 +16,7 @@ const joiners = [1, 2, 3, 4].map((index) => part(`joiner-${index}`));
 const members = [host, ...joiners, seed];
 
 const rpcPort = 18210;
-const base = { subnet: "172.31.220.0/24", gossipPort: 18200, rpcPort, joiners: 4 };
+const base = { subnet: "172.31.160.0/24", gossipPort: 18200, rpcPort, joiners: 4 };
 /** As in prod, but with a shorter timeout for members that do not come up. */
 let config: typeof base & Record<string, unknown> = {
   ...base,
@@ -233,7 +233,7 @@ test("surplus joiners leave one at a time", async () => {
 test("a changed subnet is refused, since it would take all members down", async () => {
   project.configure(stack, { ...config, subnet: "172.31.221.0/24" });
   expect(await refusal()).toMatch(
-    /subnet is 172\.31\.221\.0\/24, but the cluster runs in 172\.31\.220\.0\/24, .* maxUnavailable is 1; /,
+    /subnet is 172\.31\.221\.0\/24, but the cluster runs in 172\.31\.160\.0\/24, .* maxUnavailable is 1; /,
   );
   await expectAllAlive();
   project.configure(stack, config);
