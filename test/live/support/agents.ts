@@ -15,6 +15,7 @@ import {
 import { keyringFile } from "../../../lib/serf/keyring.ts";
 import { defaultSerfVersion, serfChecksums } from "../../../lib/serf/image.ts";
 import { describeContainer } from "../../../lib/cluster/containers/description.ts";
+import { buildImage } from "../../../lib/docker/images/build.ts";
 import { docker } from "../../../lib/host/run.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { temporaryFolder } from "./stack.ts";
@@ -61,20 +62,24 @@ export class Agents {
       BUILDER_IMAGE: env["SERF_BUILDER_IMAGE"],
       RUNTIME_IMAGE: env["SERF_RUNTIME_IMAGE"],
     };
-    await this.buildImage(this.name, context, args, 240_000);
+    await this.buildImage(this.name, context, args);
     await docker(["network", "create", "--subnet", `${this.subnet}.0/24`, this.name]);
   }
 
-  /** @param args for the build; those that are undefined are left out. */
+  /**
+   * Builds as the project does, with BuildKit. The legacy builder caches in intermediate images, so it fails if another
+   * test file removes its own image, and with it a shared parent, during the build.
+   *
+   * @param args for the build; those that are undefined are left out.
+   */
   protected async buildImage(
-    tag: string,
+    image: string,
     context: string,
     args: Readonly<Record<string, string | undefined>>,
-    timeout: number,
   ): Promise<void> {
-    const set = Object.entries(args).filter(([, value]) => value !== undefined);
-    const options = set.flatMap(([key, value]) => ["--build-arg", `${key}=${value!}`]);
-    await docker(["build", "--quiet", "--tag", tag, ...options, context], timeout);
+    const defined = Object.entries(args).filter(([, value]) => value !== undefined);
+    const buildArgs = Object.fromEntries(defined) as Record<string, string>;
+    await buildImage({ image, context, buildArgs, labels: {} });
   }
 
   /**

@@ -89,7 +89,7 @@ export class Bed extends Agents {
     const tested = dockerfile.replace(/^RUN go build /m, "RUN go test . && go build ");
     expect(tested).not.toBe(dockerfile);
     writeFileSync(join(folder, "Dockerfile"), tested);
-    await this.buildImage(this.#image, folder, args, 500_000);
+    await this.buildImage(this.#image, folder, args);
   }
 
   /** Gives the running balancer another configuration, as a deployment does. */
