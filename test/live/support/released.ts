@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { run } from "../../../lib/host/run.ts";
-import type { Project } from "./project.ts";
+import { Project } from "./project.ts";
 
 /** The released versions: what they deployed must keep working with every later version. */
 const releasedCommit = "18215cae2e0f774c8db2ebcdb2963a15006b64c5";
@@ -14,6 +14,23 @@ export const releasedWithApps = "8a5b90c";
 export const releasedWithReleases = "bf534496";
 
 const root = resolve(import.meta.dirname, "../../..");
+
+/** Milliseconds for {@link installReleasedTools}. */
+export const installTimeout = 1_800_000;
+
+/**
+ * Installs the Pulumi version that a released version pins. Where it cannot be downloaded it is compiled, once, which
+ * takes longer than a test may.
+ */
+export async function installReleasedTools(commit = releasedCommit): Promise<void> {
+  const clone = new Project(installTimeout);
+  try {
+    await checkOutReleased(clone, commit);
+    await clone.succeed("setup");
+  } finally {
+    await clone.remove();
+  }
+}
 
 /**
  * Puts the released version's code into a clone, as `git checkout` does. The state and the configuration stay.

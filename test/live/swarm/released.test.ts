@@ -2,13 +2,20 @@ import { beforeAll, expect, test } from "vitest";
 import { onSwarm } from "../quick/released/stacks.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
-import { checkOutReleased, update } from "../support/released.ts";
+import {
+  checkOutReleased,
+  installReleasedTools,
+  installTimeout,
+  update,
+} from "../support/released.ts";
 import { stackOnBed } from "./bedStack.ts";
 
 // A stack deployed by the released version keeps working with the current version, in the same clone. quick/released
 // has its previews. The tests run in order.
 
 const stacks = ["released-engines", "released-services"] as const;
+
+beforeAll(() => installReleasedTools(), installTimeout);
 
 for (const stack of stacks)
   describeUnless(whyHostsUnavailable(), stack, () => {

@@ -3,7 +3,13 @@ import { docker } from "../../../../lib/host/run.ts";
 import { servedDuring } from "../../support/load.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
 import { containersOf, containersWith } from "../../support/project.ts";
-import { checkOutReleased, releasedWithApps, update } from "../../support/released.ts";
+import {
+  checkOutReleased,
+  installReleasedTools,
+  installTimeout,
+  releasedWithApps,
+  update,
+} from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // Two apps and a database deployed by the released version keep running with the current version. The tests run in
@@ -57,6 +63,8 @@ async function startAsReleased(): Promise<void> {
   await update(project, releasedWithApps);
   writeDatabase();
 }
+
+beforeAll(() => installReleasedTools(releasedWithApps), installTimeout);
 
 beforeAll(startAsReleased);
 

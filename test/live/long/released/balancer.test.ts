@@ -4,7 +4,13 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { docker } from "../../../../lib/host/run.ts";
 import { Load } from "../../support/load.ts";
 import { containersOf, fieldOf } from "../../support/project.ts";
-import { checkOutReleased, releasedWithApps, update } from "../../support/released.ts";
+import {
+  checkOutReleased,
+  installReleasedTools,
+  installTimeout,
+  releasedWithApps,
+  update,
+} from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // A balancer deployed by the released version is replaced if it discovers containers from what members report, or uses
@@ -19,6 +25,8 @@ const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const start = () => project.succeed("start", "--stack", stack);
 const inMember = (command: string) =>
   docker(["exec", `serf-${stack}-own-1`, "sh", "-c", command]).catch(() => "");
+
+beforeAll(() => installReleasedTools(releasedWithApps), installTimeout);
 
 beforeAll(async () => {
   await checkOutReleased(project, releasedWithApps);

@@ -1,11 +1,18 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { onOneEngine } from "../../quick/released/stacks.ts";
 import { containersOf, remainsOf } from "../../support/project.ts";
-import { checkOutReleased, update } from "../../support/released.ts";
+import {
+  checkOutReleased,
+  installReleasedTools,
+  installTimeout,
+  update,
+} from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // A stack deployed by the released version keeps working with the current version, in the same clone. quick/released
 // has its previews. The tests run in order.
+
+beforeAll(() => installReleasedTools(), installTimeout);
 
 describe.each(Object.entries(onOneEngine))("%s", (stack, config) => {
   const project = projectWith({ [stack]: config }, { isUp: false, timeout: 600_000 });

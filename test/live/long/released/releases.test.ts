@@ -3,7 +3,13 @@ import { docker } from "../../../../lib/host/run.ts";
 import { servedDuring } from "../../support/load.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
 import { containersOf, containersWith, remainsOf } from "../../support/project.ts";
-import { checkOutReleased, releasedWithReleases, update } from "../../support/released.ts";
+import {
+  checkOutReleased,
+  installReleasedTools,
+  installTimeout,
+  releasedWithReleases,
+  update,
+} from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 import { groups, Site } from "../plainPulumi/site.ts";
 
@@ -24,6 +30,8 @@ async function asReleased(work: () => Promise<unknown>): Promise<void> {
   writeImages();
   await site.pulumi.select();
 }
+
+beforeAll(() => installReleasedTools(releasedWithReleases), installTimeout);
 
 beforeAll(() =>
   asReleased(() => {
