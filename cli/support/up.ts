@@ -27,6 +27,7 @@ import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { throughAgent } from "./agents.ts";
 import { queryContainers } from "./drift/health.ts";
 import { applyPlan } from "./plan.ts";
+import { announceMissedLeaves } from "./removedMembers.ts";
 import { begin, finish } from "./stack/recovery.ts";
 import { deploy } from "./stack/stack.ts";
 import { editDeployment, type Stack } from "./stack/state.ts";
@@ -38,8 +39,12 @@ export async function bringUp(target: Stack, plan?: string): Promise<number> {
   const code = await (plan === undefined ? deployUp(target) : applyPlan(target, plan));
   if (code !== 0) return code;
   await finish(stack);
+  const members = await throughAgent(stack, async ({ rpc }) => {
+    await announceMissedLeaves(target, rpc);
+    return await rpc.members();
+  });
   print("");
-  print(formatMembers(await throughAgent(stack, ({ rpc }) => rpc.members())));
+  print(formatMembers(members));
   await finishSite(target);
   return 0;
 }

@@ -70,6 +70,11 @@ export class SerfRpc extends RpcConnection {
     return (answer as { readonly Num: number }).Num;
   }
 
+  /** Announces a leave on behalf of a member that is gone. The cluster then lists it as left. */
+  async forceLeave(name: string): Promise<void> {
+    await this.request("force-leave", { Node: name, Prune: false });
+  }
+
   /** Removes a member that has failed or left from the cluster's member list. */
   async forget(name: string): Promise<void> {
     await this.request("force-leave", { Node: name, Prune: true });

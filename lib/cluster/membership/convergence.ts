@@ -102,7 +102,12 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
     const isFormed = hasFormed(states);
     if (isFormed && isSynchronized) {
       const [state] = states as [ViewState];
-      await forgetFailedMembers(state, expected);
+      // The states omit undeclared members. One that has failed cannot leave when Pulumi deletes it.
+      const withUndeclared =
+        undeclared.length === 0
+          ? state
+          : await viewStateOf(seed, expected, viewTimeout, input.guests);
+      await forgetFailedMembers(withUndeclared, expected);
       return state.members.filter(({ status }) => status === "alive");
     }
     const now = Date.now();

@@ -14,9 +14,6 @@ const noChange = /Resources:\s+\d+ unchanged/;
 const ways = ["services", "engines"] as const;
 type Way = (typeof ways)[number];
 
-/** Seconds between an agent's full state syncs in a cluster of 65 to 128 members (`pushPullScale` in memberlist). */
-const stateSyncInterval = 90;
-
 describeUnless(whyHostsUnavailable(), "many members on three engines", () => {
   const bed = bedOf({ engines: 3, managers: 1, entries: 16_384 });
   const project = projectWith({}, { timeout: 900_000 });
@@ -49,10 +46,8 @@ describeUnless(whyHostsUnavailable(), "many members on three engines", () => {
     const onBed = new BedStack(project, nameOf(way));
     const up = async () => {
       const output = await project.succeed("start", "--stack", nameOf(way));
-      // The last removed members may still be leaving. And when many leave at once, an agent can miss a leave message,
-      // and lists that member as failed until its next state sync.
-      const seconds = 30 + (key === "from100To10" ? stateSyncInterval : 0);
-      await onBed.becomes({ seed: 1, host: 3, joiner: joiners }, seconds);
+      // The last removed members may still be leaving.
+      await onBed.becomes({ seed: 1, host: 3, joiner: joiners }, 30);
       return output;
     };
     return await (key === undefined ? up() : timed(way, key, up));

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { docker } from "../../../../lib/host/run.ts";
 import { startTimeOf } from "../../../../lib/host/startTime.mjs";
 import { containersOf, fieldOf, membersIn, withStatus } from "../../support/project.ts";
@@ -46,6 +46,37 @@ test("all joiners leave, and as many come back", async () => {
   expect(withStatus(await membersIn(seed), "left")).toEqual(
     expect.arrayContaining(joiners.map(named)),
   );
+  await project.expectNoChange(stack);
+  await start({ joiners: 3 });
+  await expectCluster(joiners);
+});
+
+test("a removed joiner that cannot announce its leave is listed as left", async () => {
+  const silent = named("joiner-3");
+  // This stops only the container's first process: the agent stays alive, never gets SIGTERM, and is killed.
+  await docker(["kill", "--signal", "STOP", silent]);
+  await start({ joiners: 2 });
+  for (const viewer of [seed, named("joiner-1")]) {
+    const hasLeft = async () =>
+      expect(withStatus(await membersIn(viewer), "left")).toContain(silent);
+    await vi.waitFor(hasLeft, { timeout: 30_000, interval: 500 });
+  }
+  await project.expectNoChange(stack);
+  await start({ joiners: 3 });
+  await expectCluster(joiners);
+});
+
+test("a failed joiner that plain Pulumi removes is no longer listed as failed", async () => {
+  const killed = named("joiner-3");
+  const failed = async () => withStatus(await membersIn(seed), "failed");
+  await docker(["kill", killed]);
+  await vi.waitFor(async () => expect(await failed()).toEqual([killed]), {
+    timeout: 30_000,
+    interval: 500,
+  });
+  project.configure(stack, { ...config, joiners: 2 });
+  await project.succeed("pulumi", "up", "--stack", stack, "--yes", "--skip-preview");
+  expect(await failed()).toEqual([]);
   await project.expectNoChange(stack);
   await start({ joiners: 3 });
   await expectCluster(joiners);

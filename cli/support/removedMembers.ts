@@ -1,0 +1,35 @@
+import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
+import { listContainers } from "../../lib/docker/inventory.ts";
+import { onEach } from "../../lib/docker/scope.ts";
+import { labelsOf } from "../../lib/naming/labels.ts";
+import { namesOf, project } from "../../lib/naming/names.ts";
+import type { Member } from "../../lib/serf/members.ts";
+import type { SerfRpc } from "../../lib/serf/rpc.ts";
+import type { Stack } from "./stack/state.ts";
+
+/**
+ * Announces the leave of each member that an `up` removed and that the agent did not see leave.
+ *
+ * An agent has 3 s to gossip its leave. If dozens leave at once, the message may reach only other leaving agents, and
+ * the cluster then lists the member as failed. No resource can correct that in the same `up`, because Pulumi deletes
+ * containers last.
+ *
+ * @param previous the stack as it was before the `up`.
+ */
+export async function announceMissedLeaves(previous: Stack, rpc: SerfRpc): Promise<void> {
+  const { stack, settings, resources } = previous;
+  const recorded = readRecordedState(resources).containers;
+  if (recorded.size === 0) return;
+  const containers = await onEach(settings.engines, () => listContainers(labelsOf(project, stack)));
+  // The host agent may now run as a process, under the name of its former container.
+  const remaining = new Set([
+    namesOf(project, stack).host,
+    ...containers.flat().map(({ name }) => name),
+  ]);
+  const isMissed = ({ name, status }: Member) =>
+    recorded.has(name) && !remaining.has(name) && (status === "alive" || status === "failed");
+  for (const { name } of (await rpc.members()).filter(isMissed)) {
+    // Serf reports an error if the broadcast is slow, but still sends it.
+    await rpc.forceLeave(name).catch(() => undefined);
+  }
+}
