@@ -15,11 +15,11 @@ export const scaleRows = {
   from10To100: { what: "`up` from 10 to 100 joiners" },
   from100To10: { what: "`up` from 100 to 10 joiners, all others have left" },
   destroy: { what: "`destroy` of 30 joiners, with nothing left on any engine" },
-  processor: { what: "an idle agent beside 103 others: of a processor", unit: "%" },
-  sent: { what: "the same: what it sends each second", unit: "kB" },
-  memory: { what: "the same: its memory", unit: "MiB" },
-  half: { what: "until a query has reached half of 104 members" },
-  all: { what: "until it has reached all" },
+  processor: { what: "one of 104 idle agents: CPU, as a share of one core", unit: "%" },
+  sent: { what: "one of 104 idle agents: data sent per second", unit: "kB" },
+  memory: { what: "one of 104 idle agents: memory", unit: "MiB" },
+  half: { what: "time for a query to reach half of 104 members" },
+  all: { what: "time for a query to reach all 104 members" },
 } as const satisfies Readonly<Record<string, ScaleRow>>;
 
 export type ScaleKey = keyof typeof scaleRows;

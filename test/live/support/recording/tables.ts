@@ -29,7 +29,7 @@ export const tables = {
 
 function recoveryTimes(all: Readonly<Record<string, Fault>>) {
   return {
-    heading: ["fault", "action needed", "recovery time"],
+    heading: ["failure", "action needed", "recovery time"],
     rows: Object.entries(all).map(([measure, { what, takesUp }]) => [
       what,
       takesUp ? "one `up`" : "none",
