@@ -15,7 +15,7 @@ const random = randomNumbers(randomSeed);
 const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)]!;
 
 const stack = "e2e-scaling";
-const config = { subnet: "172.31.237.0/24", gossipPort: 17997, rpcPort: 17424, joiners: 4 };
+const config = { subnet: "172.31.227.0/24", gossipPort: 17997, rpcPort: 17424, joiners: 4 };
 const project = projectWith({ [stack]: config });
 const [seed, host] = [`serf-${stack}-seed`, `serf-${stack}-host`];
 const joinerNames = (count: number) =>
@@ -40,7 +40,7 @@ const commands: Readonly<Record<string, (broken: string) => Promise<unknown>>> =
 };
 
 /** @param healthy the IDs of the containers that were healthy before the `up`, by name. */
-async function expectInvariants(joiners: number, healthy: Record<string, string>): Promise<void> {
+async function expectInvariants(joiners: number, healthy: Map<string, string>): Promise<void> {
   const declared = [seed, ...joinerNames(joiners)].sort();
   const containers = await containersOf(stack);
   expect(Object.keys(containers).sort()).toEqual(declared);
@@ -48,7 +48,7 @@ async function expectInvariants(joiners: number, healthy: Record<string, string>
     await expect
       .poll(() => viewOf(name), { ...gossipWait, message: `as seen by ${name}` })
       .toEqual({ alive: [host, ...declared].sort(), failed: [] });
-    if (name in healthy) expect(containers[name], name).toBe(healthy[name]);
+    if (healthy.has(name)) expect(containers[name], name).toBe(healthy.get(name));
   }
   await project.expectNoChange(stack);
 }
@@ -64,10 +64,12 @@ test(
       const failure = pick(failures);
       const [command, up] = pick(Object.entries(commands));
       joiners = pick([1, 2, 3, 4, 5]);
-      console.log(`${step}: docker ${failure[0]} ${broken}, ${command} with ${joiners} joiners`);
+      console.log(
+        `${step}: docker ${failure.join(" ")} ${broken}, ${command} with ${joiners} joiners`,
+      );
 
-      const healthy = await containersOf(stack);
-      delete healthy[broken];
+      const healthy = new Map(Object.entries(await containersOf(stack)));
+      healthy.delete(broken);
       await docker([...failure, broken]);
       project.configure(stack, { ...config, joiners });
       await up(broken);
