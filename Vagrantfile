@@ -10,7 +10,7 @@ Vagrant.configure("2") do |config|
   config.vm.network "private_network", ip: "172.20.20.10"
 
   # A copy, not a shared folder: each side needs its own node_modules, which depends on the operating
-  # system and processor, and its own .serf, the state of the clusters on that host.
+  # system and CPU, and its own .serf, the state of the clusters on that host.
   config.vm.synced_folder ".", "/vagrant", type: "rsync",
     rsync__exclude: ["/.git", "/.serf", "/node_modules"]
 

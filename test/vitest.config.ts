@@ -15,7 +15,7 @@ const long = { fileParallelism: false, testTimeout: 900_000, hookTimeout: 600_00
 export default defineConfig({
   test: {
     silent: "passed-only",
-    // By default one processor is left free, which is half of a small machine.
+    // By default one core is left free, which is half of a small machine.
     maxWorkers: "100%",
     projects: [
       {

@@ -233,7 +233,7 @@ async function expectKey(keys: readonly string[]): Promise<void> {
 
 describe("the key rotates", () => {
   test("while no member joins, leaves or fails, and events arrive", async () => {
-    const [former] = await keyring();
+    const [oldKey] = await keyring();
     let sent = 0;
     const heard = await heardBy(last, async () => {
       const rotation = project.start("rotateKey", "--stack", stack);
@@ -250,13 +250,13 @@ describe("the key rotates", () => {
     expect(new Set(ticks)).toEqual(new Set(expected));
     expect(heard.filter(({ type }) => type.startsWith("member"))).toEqual([]);
     const [current] = await keyring();
-    expect(current).not.toBe(former);
+    expect(current).not.toBe(oldKey);
     await expectKey([current!]);
     await project.expectNoChange(stack);
   });
 
   test("only if all members respond: otherwise both keys stay, and the next run continues", async () => {
-    const [former] = await keyring();
+    const [oldKey] = await keyring();
     // The stack's file may be from before the last rotation.
     project.configure(stack, config);
     const agent = await agentPid(last);
@@ -266,20 +266,20 @@ describe("the key rotates", () => {
     });
     expect(output).toContain("The gossip key was not rotated");
     expect(output).toContain(last);
-    expect(await keyring(seed, "/etc/serf/config/keyring")).toContain(former);
+    expect(await keyring(seed, "/etc/serf/config/keyring")).toContain(oldKey);
     const alive = async () => withStatus(await membersIn(seed), "alive");
     await expect.poll(alive, { timeout: 60_000, interval: 500 }).toHaveLength(21);
     // An agent that starts in between has the keys that it needs as well.
     await docker(["restart", named("joiner-3")], 30_000);
     await project.succeed("rotateKey", "--stack", stack);
     const [current] = await keyring();
-    expect(current).not.toBe(former);
+    expect(current).not.toBe(oldKey);
     await expectKey([current!]);
     expect(withStatus(await membersIn(seed), "alive")).toHaveLength(21);
   });
 
   test("even while containers are restarted and killed", async () => {
-    const [former] = await keyring();
+    const [oldKey] = await keyring();
     const rotation = project.start("rotateKey", "--stack", stack);
     for (let index = 1; rotation.child.exitCode === null; index = (index % 9) + 1) {
       const joiner = named(`joiner-${index}`);
@@ -293,7 +293,7 @@ describe("the key rotates", () => {
     if (code !== 0) expect(output).toMatch(safeFailure);
     await project.succeed("start", "--stack", stack);
     const [current] = await keyring();
-    expect(current).not.toBe(former);
+    expect(current).not.toBe(oldKey);
     await expectKey([current!]);
     await project.expectNoChange(stack);
   });

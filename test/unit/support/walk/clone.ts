@@ -130,15 +130,15 @@ export class Clone {
 
   /** As the documents say: imports the state into another backend, brings the stack up there, and forgets it here. */
   async moveState(backend: string): Promise<void> {
-    const [former, { state }] = [this.backend, this];
+    const [previous, { state }] = [this.backend, this];
     if (state === undefined || this.states.has(backend)) return;
     this.#useBackend(state, backend);
     // A rejected `up`, including one on another engine, aborts the move.
     const isDone = await this.up({ kind: "done", made: 0 });
-    if (!isDone) this.#useBackend(state, former);
-    this.states.delete(isDone ? former : backend);
+    if (!isDone) this.#useBackend(state, previous);
+    this.states.delete(isDone ? previous : backend);
     // In the next terminal the variable is missing.
-    this.backend = former;
+    this.backend = previous;
   }
 
   #useBackend(state: State, backend: string): void {
