@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { docker, pause } from "../../../../lib/host/run.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
-import { containersWith } from "../../support/project.ts";
+import { containersWith, fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 
@@ -131,8 +131,10 @@ test("a worker that exits late is refused, and a crash loop is never healthy", a
     worker: scriptedGroup(`[ ! -e /crash ] || { sleep 4; exit 3; }; ${idle}`, { minUptime: 1 }),
   });
   await site.start();
-  await site.exec("worker", "touch /crash; kill 1");
-  await pause(1000);
+  const [worker] = await site.running("worker");
+  // Detached, because the shell is killed with its container and may not get to exit.
+  await docker(["exec", "--detach", worker!, "sh", "-c", "touch /crash; kill 1"]);
+  await expect.poll(() => fieldOf(worker!, "RestartCount"), { timeout: 15_000 }).not.toBe("0");
   for (let round = 0; round < 6; round++) {
     expect(await project.exit(1, "status", "--stack", stack)).toMatch(
       /RESTARTS\n\S+-worker-1 +[1-9]/,
