@@ -1,6 +1,6 @@
 /** The Docker implementation of {@link Site}: a stack's app containers and the routing to them. */
 import { isDeepStrictEqual } from "node:util";
-import { engine } from "../docker/api.ts";
+import { setRestartPolicy } from "../docker/containerChanges.ts";
 import { agentsAmong, type FoundContainer } from "../docker/found.ts";
 import { inspect } from "../docker/inventory.ts";
 import { stopContainer } from "../docker/requests.ts";
@@ -165,11 +165,10 @@ export class DockerSite implements Site {
   }
 
   async #setRestartPolicy(ids: readonly string[], restartsAlways: boolean): Promise<void> {
-    const body = { RestartPolicy: { Name: restartsAlways ? "always" : "no" } };
+    const policy = restartsAlways ? "always" : "no";
     const differing = ids.filter((id) => this.#restartsAlways.get(id) !== restartsAlways);
     await forEachParallel(differing, parallelUpdates, async (id) => {
-      const update = () => engine({ method: "POST", path: `/containers/${id}/update`, body });
-      await onEngine(this.#found.get(id)!.engine, update);
+      await onEngine(this.#found.get(id)!.engine, () => setRestartPolicy(id, policy));
       this.#restartsAlways.set(id, restartsAlways);
     });
   }

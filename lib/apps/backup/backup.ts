@@ -3,10 +3,9 @@ import { createWriteStream } from "node:fs";
 import { rename, rm, writeFile } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
-import { engine } from "../../docker/api.ts";
 import { putFiles } from "../../docker/archive.ts";
+import { pauseContainer, unpauseContainer } from "../../docker/containerChanges.ts";
 import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
-import { inspect } from "../../docker/inventory.ts";
 import { jobRole, pathLabel, roleLabel, schedulerRole } from "../../naming/labels.ts";
 import { type Manifest, manifestFile, rootFolder, verifyArchive } from "./archive.ts";
 import { copy, withVolumes } from "./transfer.ts";
@@ -81,15 +80,9 @@ async function whilePaused(
   work: () => Promise<void>,
 ): Promise<void> {
   try {
-    for (const { id } of containers)
-      await engine({ method: "POST", path: `/containers/${id}/pause` });
+    for (const { id } of containers) await pauseContainer(id);
     await work();
   } finally {
-    await Promise.all(containers.map(({ id }) => unpause(id)));
+    await Promise.all(containers.map(({ id }) => unpauseContainer(id)));
   }
-}
-
-async function unpause(container: string): Promise<void> {
-  if ((await inspect(container)).State.Status !== "paused") return;
-  await engine({ method: "POST", path: `/containers/${container}/unpause` });
 }

@@ -1,0 +1,49 @@
+/** Changes to containers that may exit by themselves at any moment, such as a crashing app or a job. */
+import { pause } from "../host/run.ts";
+import { engine, EngineError } from "./api.ts";
+import { inspect } from "./inventory.ts";
+
+/** Milliseconds. Enough for a busy engine to notice that a container has exited. */
+const retryTimeout = 5000;
+const retryInterval = 100;
+
+export function setRestartPolicy(container: string, policy: "always" | "no"): Promise<void> {
+  const body = { RestartPolicy: { Name: policy } };
+  return retryWhileExiting(async () => {
+    await engine({ method: "POST", path: `/containers/${container}/update`, body });
+  });
+}
+
+/** Does nothing if the container has exited and Docker does not restart it. */
+export function pauseContainer(container: string): Promise<void> {
+  return retryWhileExiting(async () => {
+    if (!(await inspect(container)).State.Running) return;
+    await engine({ method: "POST", path: `/containers/${container}/pause` });
+  });
+}
+
+/** Does nothing if the container is not paused. */
+export function unpauseContainer(container: string): Promise<void> {
+  return retryWhileExiting(async () => {
+    if ((await inspect(container)).State.Status !== "paused") return;
+    await engine({ method: "POST", path: `/containers/${container}/unpause` });
+  });
+}
+
+/**
+ * Until the engine has noticed that a container's process has exited, it passes changes on to the runtime, which rejects
+ * them (500). The state can also change between two requests (409). The messages vary, so only the status is checked.
+ */
+async function retryWhileExiting(change: () => Promise<void>): Promise<void> {
+  const deadline = Date.now() + retryTimeout;
+  for (;;) {
+    try {
+      await change();
+      return;
+    } catch (error) {
+      const mayBeExiting = error instanceof EngineError && [409, 500].includes(error.status ?? 0);
+      if (!mayBeExiting || Date.now() > deadline) throw error;
+      await pause(retryInterval);
+    }
+  }
+}
