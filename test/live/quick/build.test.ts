@@ -5,7 +5,7 @@ import { apiVersion } from "../../../lib/docker/api.ts";
 import { docker, run } from "../../../lib/host/run.ts";
 import { buildImage, type ImageBuild, secretVariable } from "../../../lib/docker/images/build.ts";
 import { registryDigest } from "../../../lib/docker/images/registry.ts";
-import { toolchain } from "../../../cli/setup/toolchain.ts";
+import { busyboxImage } from "../support/baseImages.ts";
 import { temporaryFolder } from "../support/stack.ts";
 
 // Dockerfiles that need BuildKit, with this machine's client and engine.
@@ -21,7 +21,7 @@ async function build(
   more: Partial<ImageBuild> = {},
   directive = "",
 ): Promise<string> {
-  const base = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
+  const base = await busyboxImage();
   writeFileSync(join(context, "Dockerfile"), `${directive}FROM ${base}\n${steps}\n`);
   await buildImage({ image, context, buildArgs: {}, labels: {}, ...more });
   return await docker(["run", "--rm", "--network=none", image, "/result"], 60_000);

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { engine } from "../../../lib/docker/api.ts";
 import {
   pauseContainer,
@@ -8,6 +7,7 @@ import {
 } from "../../../lib/docker/containerChanges.ts";
 import { inspect } from "../../../lib/docker/inventory.ts";
 import { docker, pause } from "../../../lib/host/run.ts";
+import { busyboxImage } from "../support/baseImages.ts";
 import { randomNumbers } from "../../support/random.ts";
 
 // A change to a container succeeds and takes effect, at whatever moment the container exits.
@@ -21,7 +21,7 @@ const statusOf = async (id: string) => (await inspect(id)).State.Status;
 
 /** Runs `work` with a container that exits 30 ms after SIGUSR1. */
 async function withRunningContainer(work: (id: string) => Promise<void>): Promise<void> {
-  const image = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
+  const image = await busyboxImage();
   const command = ["sh", "-c", "trap 'sleep 0.03; exit' USR1; echo ready; sleep 300 & wait"];
   const run = ["run", "--detach", "--network=none", image, ...command];
   const id = (await docker(run, 60_000)).trim();

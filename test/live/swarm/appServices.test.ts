@@ -1,6 +1,6 @@
 import type { Status } from "../../../cli/support/status/screen.ts";
 import { beforeAll, expect, test } from "vitest";
-import { toolchain } from "../../../cli/setup/toolchain.ts";
+import { busyboxImage } from "../support/baseImages.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { Load } from "../support/load.ts";
@@ -187,8 +187,7 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
   });
 
   test("a user-managed container gets requests from each node", async () => {
-    const { env } = await toolchain();
-    const image = await bed.publish(env["SERF_RUNTIME_IMAGE"] ?? "busybox", "own");
+    const image = await bed.publish(await busyboxImage(), "own");
     configure(2, {}, { own: { count: 1, app: { container: "own", port: 80, path: "/hostname" } } });
     await start();
     const network = ["--network", `serf-${stack}`, "--network-alias", "own"];

@@ -1,8 +1,7 @@
 import { resolve } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { run } from "../../../lib/host/run.ts";
-import { pinnedImage } from "../../../cli/setup/parts/baseImages.ts";
-import { toolchain } from "../../../cli/setup/toolchain.ts";
+import { busyboxImage } from "../support/baseImages.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { processesIn, processesNaming, tracesOf } from "../support/hosts/traces.ts";
@@ -27,8 +26,7 @@ describeUnless(whyHostsUnavailable(), "a bed", () => {
   afterAll(() => bed.stop());
 
   test("leaves nothing behind when it is stopped", async () => {
-    const { env } = await toolchain();
-    const base = env["SERF_RUNTIME_IMAGE"] ?? pinnedImage("docker", "RUNTIME_IMAGE");
+    const base = await busyboxImage();
     const image = await bed.publish(base, "base");
     await bed.manager.docker(["run", "--detach", image, "sleep", "1000"]);
     const namespace = (await bed.manager.host.run("readlink", ["/proc/self/ns/pid"])).trim();

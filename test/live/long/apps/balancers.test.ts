@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { docker, run } from "../../../../lib/host/run.ts";
-import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { ask } from "../../support/ask.ts";
+import { busyboxImage, haproxyImage } from "../../support/baseImages.ts";
 import { servedDuring } from "../../support/load.ts";
 import { fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -24,8 +24,7 @@ const start = () => project.succeed("start", "--stack", stack);
 const underLoad = (work: () => Promise<unknown>) => servedDuring(url, enough, work);
 
 beforeAll(async () => {
-  const { env } = await toolchain({ haproxy: true });
-  await docker(["tag", env["SERF_HAPROXY_IMAGE"]!, otherImage]);
+  await docker(["tag", await haproxyImage(), otherImage]);
 });
 
 afterAll(() => docker(["image", "rm", otherImage]));
@@ -99,9 +98,8 @@ test("a killed balancer drops only its in-flight requests, and restarts", async 
 });
 
 test("a balancer that fails to start does not affect the other", async () => {
-  const { env } = await toolchain();
   // It has no HAProxy.
-  const image = env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
+  const image = await busyboxImage();
   project.configure(stack, { ...settings, balancer: { ...more, image }, groups: tcp });
   const before = await fieldOf(balancer(2), "Id");
   const served = await underLoad(async () => {

@@ -1,7 +1,7 @@
 import { appendFileSync } from "node:fs";
 import { afterAll, expect, test } from "vitest";
 import { docker } from "../../../../lib/host/run.ts";
-import { toolchain } from "../../../../cli/setup/toolchain.ts";
+import { busyboxImage } from "../../support/baseImages.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
 import { remainsOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -65,7 +65,7 @@ test("a build gets a secret, which is hidden in the state and replaces nothing w
 });
 
 test("an image that the user has built is not pulled, and can be rolled back to", async () => {
-  const base = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
+  const base = await busyboxImage();
   site.declare({
     web: { count: 1, app: { image: own, command: ["sh", "-c", idle], minUptime: 1 } },
   });

@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { provideProgram } from "../../../bench/support/goProgram.ts";
 import { docker, run } from "../../../../lib/host/run.ts";
-import { toolchain } from "../../../../cli/setup/toolchain.ts";
+import { busyboxImage } from "../../support/baseImages.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { pack, programFor } from "../../support/installedProgram.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
@@ -106,7 +106,7 @@ async function moveIndex(beginning: string): Promise<void> {
 
 /** Moves the tag to a new image in the registry only, and returns the image's ID. */
 async function push(greeting: string): Promise<string> {
-  const base = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
+  const base = await busyboxImage();
   const command = ["busybox", "nc", "-ll", "-p", "80", "-e", "echo", greeting];
   writeFileSync(join(folder, "Dockerfile"), `FROM ${base}\nCMD ${JSON.stringify(command)}\n`);
   const pushed = `${repository}:pushed`;

@@ -1,5 +1,5 @@
-import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { docker } from "../../../../lib/host/run.ts";
+import { busyboxImage } from "../../support/baseImages.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
 import { containersWith, type Project } from "../../support/project.ts";
 
@@ -45,7 +45,7 @@ export class ScriptedStack {
 
   /** Builds a version of a base image outside the stack, tagged `NAME:VERSION` and `NAME`. */
   async buildBaseImage(name: string, version: number): Promise<void> {
-    const from = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
+    const from = await busyboxImage();
     this.writeImage("base", `ENV BASE=${version}`);
     const options = [
       `--tag=${name}`,

@@ -2,7 +2,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { docker } from "../../../../lib/host/run.ts";
-import { toolchain } from "../../../../cli/setup/toolchain.ts";
+import { busyboxImage } from "../../support/baseImages.ts";
 import { fieldOf, membersIn, remainsOf, withStatus } from "../../support/project.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 
@@ -35,7 +35,7 @@ test("names that are taken are refused before anything is created", async () => 
   await docker(["volume", "create", settings]);
   await restore(data);
   const container = `${network}-joiner-1`;
-  const image = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
+  const image = await busyboxImage();
   await docker(["create", "--name", container, "--network", "none", image, "true"], 60_000);
   const output = await project.refuse("start", "--stack", stack);
   expect(output).toContain(`a container named ${container} that does not belong to this stack`);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { docker, run } from "../../../../lib/host/run.ts";
 import { provideProgram } from "../../../bench/support/goProgram.ts";
-import { toolchain } from "../../../../cli/setup/toolchain.ts";
+import { busyboxImage } from "../baseImages.ts";
 import { eventually } from "../hosts/eventually.ts";
 import { addressesOf } from "../project.ts";
 
@@ -54,7 +54,7 @@ export async function startPebble(options: PebbleOptions): Promise<Pebble> {
     profiles: { default: { description: "short", validityPeriod: validity } },
   };
   writeFileSync(join(folder, "pebble.json"), JSON.stringify({ pebble: settings }));
-  const image = (await toolchain()).env["SERF_RUNTIME_IMAGE"] ?? "busybox:1.37";
+  const image = await busyboxImage();
   await docker([
     ...["run", "--detach", "--name", name, "--network", network],
     ...(address === undefined ? [] : ["--ip", address]),
