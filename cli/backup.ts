@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { isVolumeOf } from "../lib/apps/backup/archive.ts";
-import { type BackupSource, writeBackup, writersOf } from "../lib/apps/backup/backup.ts";
+import { type BackupSource, writeBackup } from "../lib/apps/backup/backup.ts";
 import { isAnonymous, isTemporary } from "../lib/apps/instances.ts";
 import { withReleaseLock } from "../lib/apps/releaseLock.ts";
 import { readInventories } from "../lib/docker/inventory.ts";
@@ -36,8 +36,6 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...ta
   // A release would start containers that are not paused.
   await withReleaseLock(ownerOf(target).labels, async () => {
     const source = await findSource(target, group);
-    const paused = writersOf(source).map(({ name }) => name);
-    if (paused.length > 0) print(`Pausing ${paused.join(", ")} until the copy is complete.`);
     await onEngine(source.volumes[0]!.engine, () =>
       interruptible((signal) => writeBackup(source, file, signal)),
     );

@@ -4,11 +4,11 @@ import { rename, rm, writeFile } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 import { putFiles } from "../../docker/archive.ts";
-import { pauseContainer, unpauseContainer } from "../../docker/containerChanges.ts";
 import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
-import { jobRole, pathLabel, roleLabel, schedulerRole } from "../../naming/labels.ts";
+import { pathLabel } from "../../naming/labels.ts";
 import { type Manifest, manifestFile, rootFolder, verifyArchive } from "./archive.ts";
 import { copy, withVolumes } from "./transfer.ts";
+import { whilePaused, writersOf } from "./writers.ts";
 
 export interface BackupSource {
   readonly group: string;
@@ -26,7 +26,7 @@ export async function writeBackup(
   file: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const { group, prefix, volumes } = source;
+  const { group, prefix, volumes, containers } = source;
   const shortName = (name: string) => name.slice(prefix.length + 1);
   const manifest: Manifest = {
     format: 1,
@@ -45,7 +45,7 @@ export async function writeBackup(
         await putFiles(container, "/", [
           { path: manifestFile, content: Buffer.from(JSON.stringify(manifest)) },
         ]);
-        await whilePaused(writersOf(source), () =>
+        await whilePaused(writersOf(volumes, containers), () =>
           copy([`${container}:/${rootFolder}`, "-"], ({ stdout }) => {
             const output = createWriteStream(partial, { mode: 0o600, flush: true });
             // The fastest level, since the app is paused meanwhile.
@@ -60,29 +60,5 @@ export async function writeBackup(
     await rename(partial, file);
   } finally {
     await rm(partial, { force: true });
-  }
-}
-
-/** The running containers that have one of the volumes, and the scheduler if it could start a job that has one. */
-export function writersOf({ volumes, containers }: BackupSource): FoundContainer[] {
-  const users = containers.filter((container) =>
-    volumes.some(({ name }) => Object.values(container.volumes ?? {}).includes(name)),
-  );
-  const hasJob = users.some(({ labels }) => labels[roleLabel] === jobRole);
-  const schedulers = containers.filter(
-    ({ labels }) => hasJob && labels[roleLabel] === schedulerRole,
-  );
-  return [...schedulers, ...users].filter(({ state }) => state === "running");
-}
-
-async function whilePaused(
-  containers: readonly FoundContainer[],
-  work: () => Promise<void>,
-): Promise<void> {
-  try {
-    for (const { id } of containers) await pauseContainer(id);
-    await work();
-  } finally {
-    await Promise.all(containers.map(({ id }) => unpauseContainer(id)));
   }
 }
