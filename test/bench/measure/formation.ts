@@ -2,11 +2,11 @@ import type { ClientRequest } from "node:http";
 import { createInterface } from "node:readline";
 import { engine, query, negotiateVersion } from "../../../lib/docker/api.ts";
 import { connectEngine } from "../../../lib/docker/connection.ts";
-import { execute } from "../../../lib/docker/exec.ts";
+import { openInContainer } from "../../../lib/serf/open.ts";
 import type { Steps } from "../support/contender.ts";
 import { benchLabel, type Cluster } from "../support/place.ts";
 import { rest } from "../support/run.ts";
-import { parseMembers } from "../support/serfMembers.ts";
+import { SeedObserver } from "./seedObserver.ts";
 
 /** Milliseconds that a cluster may take to form after all containers were started. */
 const formTimeout = 300_000;
@@ -28,12 +28,14 @@ export async function measureUp(
   const members = joiners + 1;
   const starts: Starts = new Map();
   const events = await listenForStarts(label, starts);
+  const observer = new SeedObserver(() => openInContainer(seed));
   let deadline = Infinity;
   const form = async () => {
     let alive = 0;
     while (Date.now() < deadline) {
-      // Not before the last container has started, since each poll costs the engine time.
-      if (starts.size >= members) alive = await countAlive(seed);
+      // Polls use CPU time, so they begin after the last start. The connection should be open by then.
+      if (starts.size >= members) alive = await observer.countAlive();
+      else if (starts.size > 0) await observer.connect();
       if (alive === members) return Date.now();
       await rest(100);
     }
@@ -42,7 +44,7 @@ export async function measureUp(
         `${starts.size} of ${members} containers started, ${alive} alive.`,
     );
   };
-  const forming = form();
+  const forming = form().finally(() => observer.close());
   // Avoids an unhandled rejection: it is awaited only after the contender's command.
   forming.catch(() => undefined);
   try {
@@ -64,18 +66,10 @@ export async function measureUp(
 
 /** @throws Error unless that many members are alive as the agent in a container sees them. */
 export async function assertAlive(seed: string, members: number): Promise<void> {
-  const alive = await countAlive(seed);
+  const observer = new SeedObserver(() => openInContainer(seed));
+  const alive = await observer.countAlive();
+  await observer.close();
   if (alive !== members) throw new Error(`${seed} sees ${alive} alive, expected ${members}`);
-}
-
-/** None while the agent does not respond. */
-async function countAlive(container: string): Promise<number> {
-  try {
-    const text = await execute(container, ["serf", "members", "-status=alive", "-format=json"]);
-    return parseMembers(text).length;
-  } catch {
-    return 0;
-  }
 }
 
 /**
