@@ -12,7 +12,7 @@ import {
 } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { parseMembers } from "../../bench/support/serfMembers.ts";
+import { parseMembers } from "./serfMembers.ts";
 import { terminateAgent } from "../../../lib/serf/process.ts";
 import { runningAgents } from "../../../lib/serf/stackAgent.ts";
 import { labelFilters, labelsOf } from "../../../lib/naming/labels.ts";

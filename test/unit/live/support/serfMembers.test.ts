@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseMembers } from "../../../bench/support/serfMembers.ts";
+import { parseMembers } from "../../../live/support/serfMembers.ts";
 
 const serfOutput = JSON.stringify({
   members: [
