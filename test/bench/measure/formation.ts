@@ -2,11 +2,11 @@ import type { ClientRequest } from "node:http";
 import { createInterface } from "node:readline";
 import { engine, query, negotiateVersion } from "../../../lib/docker/api.ts";
 import { connectEngine } from "../../../lib/docker/connection.ts";
-import { openInContainer } from "../../../lib/serf/open.ts";
+import { closeViews, containerView } from "../../../lib/cluster/membership/views.ts";
 import type { Steps } from "../support/contender.ts";
 import { benchLabel, type Cluster } from "../support/place.ts";
 import { rest } from "../support/run.ts";
-import { SeedObserver } from "./seedObserver.ts";
+import { countAlive, tryToConnect } from "./seedObserver.ts";
 
 /** Milliseconds that a cluster may take to form after all containers were started. */
 const formTimeout = 300_000;
@@ -28,14 +28,14 @@ export async function measureUp(
   const members = joiners + 1;
   const starts: Starts = new Map();
   const events = await listenForStarts(label, starts);
-  const observer = new SeedObserver(() => openInContainer(seed));
+  const view = containerView({ name: seed });
   let deadline = Infinity;
   const form = async () => {
     let alive = 0;
     while (Date.now() < deadline) {
       // Polls use CPU time, so they begin after the last start. The connection should be open by then.
-      if (starts.size >= members) alive = await observer.countAlive();
-      else if (starts.size > 0) await observer.connect();
+      if (starts.size >= members) alive = await countAlive(view);
+      else if (starts.size > 0) await tryToConnect(view);
       if (alive === members) return Date.now();
       await rest(100);
     }
@@ -44,7 +44,7 @@ export async function measureUp(
         `${starts.size} of ${members} containers started, ${alive} alive.`,
     );
   };
-  const forming = form().finally(() => observer.close());
+  const forming = form();
   // Avoids an unhandled rejection: it is awaited only after the contender's command.
   forming.catch(() => undefined);
   try {
@@ -61,14 +61,13 @@ export async function measureUp(
   } finally {
     deadline = 0;
     events.destroy();
+    await closeViews();
   }
 }
 
 /** @throws Error unless that many members are alive as the agent in a container sees them. */
 export async function assertAlive(seed: string, members: number): Promise<void> {
-  const observer = new SeedObserver(() => openInContainer(seed));
-  const alive = await observer.countAlive();
-  await observer.close();
+  const alive = await countAlive(containerView({ name: seed }));
   if (alive !== members) throw new Error(`${seed} sees ${alive} alive, expected ${members}`);
 }
 

@@ -1,3 +1,4 @@
+import { closeViews } from "../../../lib/cluster/membership/views.ts";
 import type { Profile } from "../../../lib/serf/config.ts";
 import { formatSeconds } from "../report/figures.ts";
 import type { Contender } from "../support/contender.ts";
@@ -81,7 +82,7 @@ async function once(
       step = "resize";
       await own.resize(joiners + 1);
       await time("grow", up);
-      await assertAlive(own.seed, joiners + 2);
+      await assertAlive(own.seed, joiners + 2).finally(closeViews);
       step = "resize";
       await own.resize(joiners);
       await time("shrink", up);
@@ -89,7 +90,7 @@ async function once(
         step = "touch";
         await own.touch();
         await time("rebuild", up);
-        await assertAlive(own.seed, joiners + 1);
+        await assertAlive(own.seed, joiners + 1).finally(closeViews);
       }
     }
     await time("destroy", destroy);

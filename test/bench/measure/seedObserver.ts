@@ -1,31 +1,16 @@
-import type { SerfRpc } from "../../../lib/serf/rpc.ts";
-
 /**
- * Asks the seed for its members over one connection. A `docker exec` for each poll can take seconds on a busy Docker
- * engine, which would count as time that the cluster takes to form.
+ * Observes the seed over its view's connection, which stays open until `closeViews`. A `docker exec` for each poll can
+ * take seconds on a busy Docker engine, which would count as time that the cluster takes to form.
  */
-export class SeedObserver {
-  readonly #open: () => Promise<SerfRpc>;
-  #rpc: SerfRpc | undefined;
+import { ask, membersSeenBy, type View } from "../../../lib/cluster/membership/views.ts";
 
-  constructor(open: () => Promise<SerfRpc>) {
-    this.#open = open;
-  }
+/** A failure is not an error, because the seed may not have started yet. */
+export async function tryToConnect(seed: View): Promise<void> {
+  await ask(seed, () => Promise.resolve()).catch(() => undefined);
+}
 
-  /** Connects unless a connection is open. A failure is not an error, because the seed may not have started yet. */
-  async connect(): Promise<void> {
-    if (this.#rpc && !this.#rpc.isOver) return;
-    this.#rpc = await this.#open().catch(() => undefined);
-  }
-
-  /** Zero while the seed does not respond. */
-  async countAlive(): Promise<number> {
-    await this.connect();
-    const members = (await this.#rpc?.members().catch(() => undefined)) ?? [];
-    return members.filter(({ status }) => status === "alive").length;
-  }
-
-  async close(): Promise<void> {
-    await this.#rpc?.close();
-  }
+/** Zero while the seed does not respond. */
+export async function countAlive(seed: View): Promise<number> {
+  const members = await membersSeenBy(seed).catch(() => []);
+  return members.filter(({ status }) => status === "alive").length;
 }

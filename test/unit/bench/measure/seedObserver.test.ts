@@ -1,13 +1,16 @@
-import { expect, onTestFinished, test, vi } from "vitest";
-import { connectToHostAgent } from "../../../../lib/serf/open.ts";
-import { SerfRpc } from "../../../../lib/serf/rpc.ts";
-import { SeedObserver } from "../../../bench/measure/seedObserver.ts";
+import { writeFileSync } from "node:fs";
+import { expect, onTestFinished, test } from "vitest";
+import { closeViews } from "../../../../lib/cluster/membership/views.ts";
+import { agentFiles } from "../../../../lib/serf/process.ts";
+import { countAlive, tryToConnect } from "../../../bench/measure/seedObserver.ts";
 import { FakeAgent } from "../../support/fakeAgent.ts";
+import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 async function observeSeed() {
   const seed = await FakeAgent.start();
   onTestFinished(() => seed.stop());
-  const open = vi.fn(() => SerfRpc.open(connectToHostAgent(seed.port), { name: "seed" }));
+  const view = { kind: "host", name: "seed", dir: temporaryFolder(), rpcPort: seed.port } as const;
+  writeFileSync(agentFiles(view.dir).token, "token");
   const setStatuses = (...statuses: string[]) => {
     const Members = statuses.map((Status, index) => ({
       Name: `member-${index}`,
@@ -17,34 +20,35 @@ async function observeSeed() {
     }));
     seed.on["members-filtered"] = ({ answer }) => answer("", { Members });
   };
-  return { seed, open, setStatuses, observer: new SeedObserver(open) };
+  return { seed, setStatuses, view };
 }
 
 test("counts the alive members over one connection, and closes it", async () => {
-  const { seed, open, setStatuses, observer } = await observeSeed();
-  await observer.connect();
-  expect(seed.commands).toEqual(["handshake"]);
+  const { seed, setStatuses, view } = await observeSeed();
+  await tryToConnect(view);
+  expect(seed.commands).toEqual(["handshake", "auth"]);
   setStatuses("alive", "failed", "left");
-  expect(await observer.countAlive()).toBe(1);
+  expect(await countAlive(view)).toBe(1);
   setStatuses("alive", "alive", "alive");
-  expect(await observer.countAlive()).toBe(3);
-  expect(open).toHaveBeenCalledOnce();
-  await observer.close();
+  expect(await countAlive(view)).toBe(3);
+  expect(seed.commands.filter((command) => command === "handshake")).toHaveLength(1);
+  await closeViews();
   await expect.poll(() => seed.connections).toBe(0);
 });
 
 test("counts zero until the seed has started", async () => {
-  const { open, setStatuses, observer } = await observeSeed();
+  const { seed, setStatuses, view } = await observeSeed();
   setStatuses("alive");
-  open.mockRejectedValueOnce(new Error("connection refused"));
-  expect(await observer.countAlive()).toBe(0);
-  expect(await observer.countAlive()).toBe(1);
+  seed.on["handshake"] = () => seed.disconnect();
+  expect(await countAlive(view)).toBe(0);
+  delete seed.on["handshake"];
+  expect(await countAlive(view)).toBe(1);
 });
 
 test("reconnects after the seed closes the connection", async () => {
-  const { seed, setStatuses, observer } = await observeSeed();
+  const { seed, setStatuses, view } = await observeSeed();
   seed.on["members-filtered"] = () => seed.disconnect();
-  expect(await observer.countAlive()).toBe(0);
+  expect(await countAlive(view)).toBe(0);
   setStatuses("alive");
-  expect(await observer.countAlive()).toBe(1);
+  expect(await countAlive(view)).toBe(1);
 });
