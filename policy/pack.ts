@@ -110,7 +110,9 @@ export function noted(urn: string): Declared {
  */
 function unwrap(value: unknown, path: string, secrets: string[]): unknown {
   if (typeof value !== "object" || value === null) return value;
-  const entries = Object.keys(value).map((key) => {
+  // The Docker provider adds `__defaults` to every map, to remember which values it has filled in.
+  const keys = Object.keys(value).filter((key) => key !== "__defaults");
+  const entries = keys.map((key) => {
     const childPath = path === "" ? key : `${path}.${key}`;
     const isSecret = Object.getOwnPropertyDescriptor(value, key)?.value instanceof Secret;
     if (isSecret) secrets.push(childPath);

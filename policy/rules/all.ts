@@ -2,11 +2,12 @@
 import { encryption } from "./encryption.ts";
 import { hardening } from "./hardening.ts";
 import { images } from "./images.ts";
+import { isolation } from "./isolation.ts";
 import { labels } from "./rule.ts";
 import { protection, memberLimit, neighbourTable } from "./stack.ts";
 import { derivedSecrets, plainSecrets } from "./secrets.ts";
 
-export const resourceRules = [...hardening, plainSecrets, labels];
+export const resourceRules = [...hardening, ...isolation, plainSecrets, labels];
 
 export const stackRules = [
   ...[images, derivedSecrets, encryption, memberLimit, neighbourTable, protection],

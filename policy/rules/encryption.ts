@@ -96,15 +96,19 @@ function keyViolations(
     ? parseJson(Buffer.from(String(value), "base64").toString())
     : [jsonIn(value)["gossipKey"] || undefined];
   if (!isStringArray(keys) || keys.length === 0) {
-    const noKeysMessage = "data has no gossip keys, allowed is a list of them in JSON, in base64.";
+    const noKeysMessage = "data must be a JSON list of gossip keys in base64, but has no keys.";
     return [{ urn, message: isKeyring ? noKeysMessage : "stdin has no gossipKey." }];
   }
   const lengths = keys.map((key) => Buffer.from(key, "base64").length);
   const invalidLength = lengths.find((length) => !keyLengths.includes(length));
   if (invalidLength === undefined) return [];
   const subject = isKeyring ? "A key in data" : "The gossipKey in stdin";
-  const allowed = `allowed are ${keyLengths.join(", ")}, in base64`;
-  return [{ urn, message: `${subject} has ${invalidLength} bytes, ${allowed}.` }];
+  return [
+    {
+      urn,
+      message: `${subject} must have 16, 24 or 32 bytes in base64, but has ${invalidLength}.`,
+    },
+  ];
 }
 
 function isStringArray(value: unknown): value is readonly string[] {

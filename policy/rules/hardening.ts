@@ -1,16 +1,12 @@
-/** Requires least privilege and minimal network exposure for containers. */
+/**
+ * Requires least privilege for containers. The rules list the values that are known to be safe, because Docker has many
+ * spellings for the unsafe ones.
+ */
 import { isDeepStrictEqual } from "node:util";
-import {
-  schedulerRole,
-  groupLabel,
-  isWorkloadRole,
-  proxyRole,
-  roleLabel,
-} from "../../lib/naming/labels.ts";
+import { isMap } from "../../lib/host/json.ts";
+import { proxyRole, roleLabel } from "../../lib/naming/labels.ts";
+import { allowOnly, checkEach, requireEmpty } from "./allow.ts";
 import { containerRule, type Findings, found, labelsIn, listIn, mapIn } from "./rule.ts";
-
-/** The wildcard addresses of a host. The first is the provider's default. */
-const allAddresses: readonly unknown[] = ["0.0.0.0", "::", "", undefined];
 
 /** Source: https://docs.docker.com/engine/containers/run/#runtime-privilege-and-linux-capabilities */
 const defaultCapabilities = [
@@ -18,11 +14,13 @@ const defaultCapabilities = [
   ...["NET_BIND_SERVICE", "NET_RAW", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"],
 ];
 
-/** A rootless engine's socket has another path on the host, but always the default one in the container. */
-function isEngineSocket(mount: unknown): boolean {
-  const { source, target } = mapIn(mount);
-  return String(source).endsWith(".sock") && target === "/var/run/docker.sock";
-}
+/** Docker's default runtime, and gVisor's. Others can add devices, as `nvidia` does. */
+const safeRuntimes = [undefined, "", "runc", "runsc"];
+
+const noNewPrivileges = ["no-new-privileges", "no-new-privileges=true", "no-new-privileges:true"];
+
+/** A preview cannot tell what any other profile or label permits. */
+const defaultProfiles = ["apparmor=docker-default", "apparmor:docker-default", "seccomp=builtin"];
 
 export const hardening = [
   // Services cannot be privileged.
@@ -30,7 +28,7 @@ export const hardening = [
     name: "not-privileged",
     description: "No container is privileged.",
     container: ({ privileged }) => [
-      privileged !== undefined && privileged !== false && found("privileged", privileged, "false"),
+      allowOnly("privileged", privileged, [undefined, false], "false"),
     ],
   }),
 
@@ -67,47 +65,54 @@ export const hardening = [
     },
   }),
 
-  // The service of an app has no such options.
   containerRule({
     name: "app-privileges",
     description:
-      "No container gets a device of the host, and no app a capability beyond those that Docker grants by default.",
-    container: (inputs) => {
-      const { adds } = mapIn(inputs["capabilities"]);
-      const isApp = isWorkloadRole(String(labelsIn(inputs).get(roleLabel)));
-      const extra = listIn(adds).filter(
-        (name) => !defaultCapabilities.includes(String(name).replace(/^CAP_/i, "").toUpperCase()),
-      );
-      const devices = listIn(inputs["devices"]).map((device) => mapIn(device)["hostPath"]);
+      "No container gets a device of the host or an unknown runtime, and no app a capability beyond those that Docker " +
+      "grants by default.",
+    // `no-capabilities` covers the capabilities of all other containers.
+    container: (inputs, isApp) => {
+      const { capabilities, gpus, runtime } = inputs;
+      const adds = typeof capabilities === "symbol" ? capabilities : mapIn(capabilities)["adds"];
       return [
-        isApp &&
-          extra.length > 0 &&
-          found("capabilities.adds", extra, "those that Docker grants by default"),
-        devices.length > 0 && found("devices", devices, "none"),
+        ...(isApp ? extraCapabilities("capabilities.adds", adds) : []),
+        ...["devices", "deviceRequests", "deviceCgroupRules"].map((input) =>
+          requireEmpty(input, inputs[input]),
+        ),
+        allowOnly("gpus", gpus, [undefined, ""], "unset"),
+        allowOnly("runtime", runtime, safeRuntimes, "unset, runc or runsc"),
       ];
     },
+    // A service cannot have devices. Its runtime `plugin` would install a plugin on the nodes.
+    service: ({ capAdds }, { taskSpec }, isApp) => [
+      ...(isApp ? extraCapabilities("taskSpec.containerSpec.capAdds", capAdds) : []),
+      allowOnly(
+        "taskSpec.runtime",
+        mapIn(taskSpec)["runtime"],
+        [undefined, "", "container"],
+        "container",
+      ),
+    ],
   }),
 
   containerRule({
     name: "no-new-privileges",
     description:
-      "No program in a container gains privileges that its parent lacks, and no security profile is off.",
+      "No program in a container gains privileges that its parent lacks, and the security profiles are Docker's own.",
     container: ({ securityOpts }) => {
-      const options = listIn(securityOpts).map(String);
-      const isSet = options.some((option) => /^no-new-privileges([=:]true)?$/.test(option));
-      const isOff = options.some((option) => /^no-new-privileges[=:]false$/.test(option));
-      const unconfined = options.filter((option) => /[=:]unconfined$/.test(option));
+      const options = listIn(securityOpts);
+      const safe = [...noNewPrivileges, ...defaultProfiles];
+      const allowed = "no-new-privileges=true, apparmor=docker-default or seccomp=builtin";
       return [
-        (!isSet || isOff) && found("securityOpts", securityOpts, '["no-new-privileges=true"]'),
-        unconfined.length > 0 && found("securityOpts", unconfined, "a profile, or Docker's own"),
+        !noNewPrivileges.some((option) => options.includes(option)) &&
+          found("securityOpts", securityOpts, 'a list with "no-new-privileges=true"'),
+        ...options.map((option, index) =>
+          allowOnly(`securityOpts[${index}]`, option, safe, allowed),
+        ),
       ];
     },
     // This is the provider's only equivalent of securityOpts for services.
-    service: ({ privileges }) => {
-      const { disable } = mapIn(mapIn(privileges)["seLinuxContext"]);
-      const input = "taskSpec.containerSpec.privileges.seLinuxContext.disable";
-      return [disable !== undefined && disable !== false && found(input, disable, "false")];
-    },
+    service: ({ privileges }) => changedPrivileges("taskSpec.containerSpec.privileges", privileges),
   }),
 
   containerRule({
@@ -137,79 +142,6 @@ export const hardening = [
       ];
     },
   }),
-
-  containerRule({
-    name: "no-host-folders",
-    description:
-      "No folder of the engine's host is mounted into a container, and its socket only into the scheduler without a network.",
-    container: (inputs) => {
-      // The scheduler needs the socket to start jobs, and is unreachable without a network.
-      const isScheduler =
-        labelsIn(inputs).get(roleLabel) === schedulerRole && inputs["networkMode"] === "none";
-      const paths = listIn(inputs["volumes"]).map((volume) => mapIn(volume)["hostPath"]);
-      const mounts = listIn(inputs["mounts"]).filter(
-        (mount) => !isScheduler || !isEngineSocket(mount),
-      );
-      return [
-        ...paths.map(
-          (path) => path !== undefined && found("volumes.hostPath", path, "volumes.volumeName"),
-        ),
-        ...mountViolations("mounts", mounts),
-      ];
-    },
-    service: ({ mounts }) => mountViolations("taskSpec.containerSpec.mounts", mounts),
-  }),
-
-  containerRule({
-    name: "no-open-ports",
-    description:
-      "No port but the balancer's is published on all addresses of the engine's host, and no other of a service.",
-    container: (inputs) => [
-      ...listIn(inputs["ports"]).map((port) => {
-        const { ip, internal } = mapIn(port);
-        // A wildcard `balancer.address` is the user's explicit choice.
-        if (labelsIn(inputs).get(groupLabel) === "balancer") return false;
-        const where = `ports.ip of port ${String(internal)}`;
-        return allAddresses.includes(ip) && found(where, ip, "one address, such as 127.0.0.1");
-      }),
-      inputs["publishAllPorts"] === true && found("publishAllPorts", true, "false"),
-    ],
-    service: (spec, { endpointSpec }) => {
-      if (labelsIn(spec).get(groupLabel) === "balancer") return [];
-      const { ports = [] } = mapIn(endpointSpec);
-      if (Array.isArray(ports) && ports.length === 0) return [];
-      const shown = Array.isArray(ports) ? ports.map((port) => mapIn(port)["targetPort"]) : ports;
-      const allowed = "none, since Swarm publishes a port on all addresses of its nodes";
-      return [found("endpointSpec.ports", shown, allowed)];
-    },
-  }),
-
-  containerRule({
-    name: "host-namespaces",
-    description:
-      "Only the host's agent is on the network of the engine's host, if it is no service, and no container sees its " +
-      "processes.",
-    container: (inputs) => {
-      const { networkMode, pidMode, ipcMode, usernsMode } = inputs;
-      const isHostAgent = labelsIn(inputs).get(roleLabel) === "host";
-      return [
-        networkMode === "host" &&
-          !isHostAgent &&
-          found("networkMode", networkMode, "bridge, for any but the host's agent"),
-        ...Object.entries({ pidMode, ipcMode, usernsMode }).map(
-          ([input, mode]) => mode === "host" && found(input, mode, "the container's own"),
-        ),
-      ];
-    },
-    service: (_, { taskSpec }) =>
-      listIn(mapIn(taskSpec)["networksAdvanceds"]).flatMap((network) =>
-        ["id", "name"].map((key) => {
-          const value = mapIn(network)[key];
-          const input = `taskSpec.networksAdvanceds.${key}`;
-          return value === "host" && found(input, value, "an overlay network");
-        }),
-      ),
-  }),
 ];
 
 /** Validates the dropped and added capabilities. The input names are used in the messages. */
@@ -220,29 +152,24 @@ function capabilityViolations(
   adds: unknown,
 ) {
   const dropsAll = listIn(drops).some((name) => /^(CAP_)?ALL$/i.test(String(name)));
-  const addsNone = adds === undefined || (Array.isArray(adds) && adds.length === 0);
-  return [
-    !dropsAll && found(dropsInput, drops, '["ALL"]'),
-    !addsNone && found(addsInput, adds, "none"),
-  ];
+  return [!dropsAll && found(dropsInput, drops, '["ALL"]'), requireEmpty(addsInput, adds)];
 }
 
 function isPositive(value: unknown): boolean {
   return typeof value !== "symbol" && Number(value) > 0;
 }
 
-/** @param input the name of the input that holds the mounts. */
-function mountViolations(input: string, mounts: unknown): Findings {
-  return listIn(mounts).flatMap((mount) => {
-    const { type, source, volumeOptions } = mapIn(mount);
-    // Docker's own volume driver mounts the folder that is named by this option.
-    const { device } = mapIn(mapIn(volumeOptions)["driverOptions"]);
-    return [
-      type !== "volume" &&
-        type !== "tmpfs" &&
-        found(`${input}.source`, source, "type volume or tmpfs"),
-      String(device).startsWith("/") &&
-        found(`${input}.volumeOptions.driverOptions.device`, device, "no path of a host"),
-    ];
-  });
+function extraCapabilities(input: string, adds: unknown): Findings {
+  return checkEach(input, adds, (name) => [
+    !defaultCapabilities.includes(String(name).replace(/^CAP_/i, "").toUpperCase()) &&
+      found(`each of ${input}`, name, "a capability that Docker grants by default"),
+  ]);
+}
+
+/** Every field that is set, at any depth. Even an SELinux type can lift the confinement, as `spc_t` does. */
+function changedPrivileges(input: string, value: unknown): Findings {
+  if (!isMap(value)) return [allowOnly(input, value, [undefined, "", false], "unset")];
+  return Object.entries(value).flatMap(([key, field]) =>
+    changedPrivileges(`${input}.${key}`, field),
+  );
 }

@@ -12,6 +12,7 @@ import {
   found,
   inputDependsOn,
   belongsToApp,
+  isImageBuild,
   jsonIn,
   type StackResource,
   type StackRule,
@@ -81,11 +82,16 @@ function isBuilt(
   resources: readonly StackResource[],
 ): boolean {
   if (inputs["build"] !== undefined) return true;
-  return resources.some(({ urn, type, inputs: { create, stdin } }) => {
+  return resources.some((resource) => {
+    const {
+      urn,
+      type,
+      inputs: { stdin },
+    } = resource;
     if (!dependencies.includes(urn)) return false;
     if (type !== commandType) return type === registryImageType;
     // In the preview of a new stack the image labels are unknown, which makes the helper script's whole stdin unknown.
-    if (stdin === unknownValue) return /[/ ]imageBuild(\.ts)?$/.test(String(create));
+    if (stdin === unknownValue) return isImageBuild(resource);
     const { image, context } = jsonIn(stdin);
     return image === inputs["name"] && typeof context === "string";
   });

@@ -1,6 +1,13 @@
 /** The types of rules and of their inputs. */
 import { isAgentRole, projectLabel, roleLabel, stackLabel } from "../../lib/naming/labels.ts";
-import { containerType, imageType, serviceType } from "../../lib/naming/resourceTypes.ts";
+import {
+  commandType,
+  containerType,
+  imageType,
+  networkType,
+  serviceType,
+  volumeType,
+} from "../../lib/naming/resourceTypes.ts";
 import { isMap, parseJson } from "../../lib/host/json.ts";
 
 /** A resource as the program declares it. */
@@ -62,23 +69,33 @@ export type Findings = readonly (string | false)[];
 interface ContainerRule extends Omit<ResourceRule, "types" | "check"> {
   /** Whether the rule also applies to app containers. Default: true. */
   readonly ofApps?: boolean;
-  readonly container: (inputs: Inputs) => Findings;
+  readonly container: (inputs: Inputs, isApp: boolean) => Findings;
   /** Receives a service's container spec and all its inputs. Default: services cannot violate the rule. */
-  readonly service?: (spec: Inputs, inputs: Inputs) => Findings;
+  readonly service?: (spec: Inputs, inputs: Inputs, isApp: boolean) => Findings;
+  /** Default: the rule does not concern volumes. */
+  readonly volume?: (volume: Declared) => Findings;
+  /** Default: the rule does not concern networks. */
+  readonly network?: (network: Declared) => Findings;
 }
 
-/** A rule about containers, also those of services. */
+/** A rule about containers, also those of services, and about the volumes and networks that they use. */
 export function containerRule(rule: ContainerRule): ResourceRule {
-  const { ofApps = true, container, service, ...metadata } = rule;
+  const { ofApps = true, container, service, volume, network, ...metadata } = rule;
+  const checks: Readonly<Record<string, (resource: Declared, isApp: boolean) => Findings>> = {
+    [containerType]: ({ inputs }, isApp) => container(inputs, isApp),
+    ...(service && {
+      [serviceType]: ({ inputs }, isApp) => service(containerSpecIn(inputs), inputs, isApp),
+    }),
+    ...(volume && { [volumeType]: volume }),
+    ...(network && { [networkType]: network }),
+  };
   return {
     ...metadata,
-    types: [containerType, ...(service ? [serviceType] : [])],
+    types: Object.keys(checks),
     check: (resource) => {
-      if (!ofApps && belongsToApp(resource)) return [];
-      const { type, inputs } = resource;
-      const findings =
-        type === serviceType ? service!(containerSpecIn(inputs), inputs) : container(inputs);
-      return findings.filter((finding) => finding !== false);
+      const isApp = belongsToApp(resource);
+      if (isApp && !ofApps) return [];
+      return checks[resource.type]!(resource, isApp).filter((finding) => finding !== false);
     },
   };
 }
@@ -86,6 +103,11 @@ export function containerRule(rule: ContainerRule): ResourceRule {
 /** Users decide how their apps run: ordinary images expect to start as root and write to their root file system. */
 export function belongsToApp({ urn }: Pick<Declared, "urn">): boolean {
   return /serf:(cluster:App|swarm:AppService)\$/.test(urn);
+}
+
+/** Whether the resource is the command that builds an image with the docker client. */
+export function isImageBuild({ type, inputs }: Declared): boolean {
+  return type === commandType && /[/ ]imageBuild(\.ts)?$/.test(String(inputs["create"]));
 }
 
 /** Whether an input depends on one of these resources. */
@@ -102,7 +124,7 @@ export function containerSpecIn(service: Inputs): Inputs {
 }
 
 export function found(input: string, value: unknown, allowed: string): string {
-  return `${input} is ${formatValue(value)}, allowed is ${allowed}.`;
+  return `${input} must be ${allowed}, but is ${formatValue(value)}.`;
 }
 
 function formatValue(value: unknown): string {

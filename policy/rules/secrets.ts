@@ -12,6 +12,7 @@ import {
   type Declared,
   inputDependsOn,
   belongsToApp,
+  isImageBuild,
   jsonIn,
   listIn,
   mapIn,
@@ -38,20 +39,46 @@ export const plainSecrets: ResourceRule = {
   name: "no-secret-in-environment",
   description:
     "No secret is in the environment or in the command line of a container or a command, or in the configuration of a " +
-    "service. What apps have there in plain text is their users' choice.",
+    "service. What apps have there in plain text is their users' choice, and an image build gets its secrets there.",
   types: Object.keys(exposed),
-  check: (resource) => {
+  check: (declared) => {
+    const resource = withoutBuildSecrets(declared);
     const inputs = exposed[resource.type]!;
     const allowed = allowedFor(resource.type);
     const marked = resource.secretInputs.filter((path) => inputs.includes(path.split(".")[0]!));
     return [
-      ...marked.map((path) => `${path} is a secret, allowed is ${allowed}.`),
+      ...marked.map((path) => `${path} is a secret, which must be passed as ${allowed}.`),
       ...namedSecrets(resource).map(
-        (name) => `${name} has a value and is named like a secret, allowed is ${allowed}.`,
+        (name) =>
+          `${name} has a value and is named like a secret, which must be passed as ${allowed}.`,
       ),
     ];
   },
 };
+
+/**
+ * Leaves out an app's `build.secrets`. The docker client reads a build secret from a variable or from a file, and a
+ * variable leaves nothing on the disk. Only variables that the state stores encrypted are exempt.
+ */
+function withoutBuildSecrets(resource: Declared): Declared {
+  if (!isImageBuild(resource)) return resource;
+  const { inputs, secretInputs } = resource;
+  // Pulumi marks the whole map as secret if the program has added the engine's variables to it.
+  const isEncrypted = (name: string) =>
+    secretInputs.includes("environment") || secretInputs.includes(`environment.${name}`);
+  const variables = Object.entries(mapIn(inputs["environment"]));
+  const exempt = variables
+    .map(([name]) => name)
+    .filter((name) => /^SERF_BUILD_SECRET_\d+$/.test(name) && isEncrypted(name));
+  if (exempt.length === 0) return resource;
+  const exemptPaths = ["environment", ...exempt.map((name) => `environment.${name}`)];
+  const environment = Object.fromEntries(variables.filter(([name]) => !exempt.includes(name)));
+  return {
+    ...resource,
+    inputs: { ...inputs, environment },
+    secretInputs: secretInputs.filter((path) => !exemptPaths.includes(path)),
+  };
+}
 
 export const derivedSecrets: StackRule = {
   name: "no-secret-from-output",
@@ -78,7 +105,10 @@ export const derivedSecrets: StackRule = {
           ...possiblyDerivedInputs.map(
             (input) => `${input} may be made from a secret that is not known yet`,
           ),
-        ].map((problem) => ({ urn, message: `${problem}, allowed is ${allowedFor(type)}.` }));
+        ].map((problem) => ({
+          urn,
+          message: `${problem}; a secret must be passed as ${allowedFor(type)}.`,
+        }));
       });
   },
 };

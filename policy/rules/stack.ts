@@ -21,7 +21,7 @@ export const memberLimit: StackRule = {
     const counts = resources.map((resource) => (isMember(resource) ? 1 : countTasks(resource)));
     const members = counts.reduce((sum, count) => sum + count, 0);
     if (members <= maxMembers) return [];
-    return [{ message: `The stack has ${members} members, allowed are ${maxMembers}.` }];
+    return [{ message: `The stack must have at most ${maxMembers} members, but has ${members}.` }];
   },
 };
 
@@ -81,6 +81,6 @@ export const protection: StackRule = {
     const isProtected = resources.some(
       ({ type, isProtected }) => type === protectionType && isProtected,
     );
-    return isProtected ? [] : [{ message: "protect is false, allowed is true." }];
+    return isProtected ? [] : [{ message: "protect must be true, but is false." }];
   },
 };

@@ -1,11 +1,13 @@
 import { mkdirSync } from "node:fs";
 import { beforeAll, describe, expect, test } from "vitest";
+import { deadEnd } from "../support/deadEnd.ts";
 import type { Config } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
 
 // Real previews of programs that violate policies. They need no engine.
 
 const stack = "e2e-policies";
+const appStack = "e2e-policies-apps";
 const config = {
   subnet: "172.31.220.0/24",
   gossipPort: 18220,
@@ -81,6 +83,37 @@ describe("a stack as the program declares it", () => {
   });
 });
 
+test("an app's options pass only if they are known to be safe, and so do its build secrets", async () => {
+  project.writeImage("site", []);
+  const withOptions = (containerOptions: object) => ({
+    count: 1,
+    app: { image: "site:1", containerOptions },
+  });
+  const groups = {
+    built: { count: 1, app: { build: { context: "./site", secrets: ["npm"] } } },
+    pid: withOptions({ pidMode: `container:serf-${appStack}-seed` }),
+    label: withOptions({ securityOpts: ["no-new-privileges=true", "label:disable"] }),
+    safe: withOptions({ ipcMode: "private", securityOpts: ["no-new-privileges:true"] }),
+  };
+  project.configure(appStack, { ...config, groups });
+  const set = (...args: string[]) =>
+    project.succeed("pulumi", "config", "set", "--stack", appStack, ...args);
+  await project.succeed("pulumi", "stack", "init", appStack);
+  await set("--secret", "--path", "secrets.npm", '{"token":"hunter2"}');
+  const expectViolations = async () => {
+    const output = await project.exit(1, "preview", "--offline", "--summary", "--stack", appStack);
+    expect(refusedIn(output)).toEqual([
+      expect.stringMatching(/^host-namespaces \(pid-1-app\): pidMode .*"container:/),
+      expect.stringMatching(/^no-new-privileges \(label-1-app\): securityOpts.*"label:disable"/),
+    ]);
+  };
+  await expectViolations();
+  // The engine's variables make the build's whole environment a secret.
+  await set("dockerHost", `ssh://nobody@${await deadEnd()}`);
+  await expectViolations();
+  project.configure(appStack, config);
+});
+
 test("each policy rejects its violations, and nothing else", async () => {
   settle({ "neighbour-table": "advisory", "member-limit": { maxMembers: 20 } });
   project.configure(stack, { ...config, joiners: 31 });
@@ -105,28 +138,28 @@ test("each policy rejects its violations, and nothing else", async () => {
   });
   const file = project.path("review.md");
   const output = await preview(1, "--summary", "--markdown", file);
-  const where = "allowed is stdin of a command, or a file that only the agent reads.";
+  const where = "stdin of a command, or a file that only the agent reads.";
   const pinned = "a name with a digest, an image ID, or an image that this stack builds";
   expect(refusedIn(output)).toEqual([
     "encrypted-gossip (storage): stdin has no gossipKey.",
-    'host-namespaces (joiner-9): networkMode is "host", allowed is bridge, for any but the host\'s agent.',
-    "labelled (network): the label serf.stack is not set, allowed is e2e-policies.",
-    "limits (joiner-5): memory is not set, allowed is a number of MiB.",
-    "limits (joiner-6): cpuQuota is not set, allowed is a time in each cpuPeriod, or set cpus.",
-    "member-limit: The stack has 33 members, allowed are 20.",
-    'no-capabilities (joiner-3): capabilities.adds is ["NET_ADMIN"], allowed is none.',
-    'no-host-folders (joiner-7): volumes.hostPath is "/etc", allowed is volumes.volumeName.',
-    'no-new-privileges (joiner-4): securityOpts is not set, allowed is ["no-new-privileges=true"].',
-    'no-open-ports (joiner-8): ports.ip of port 7946 is "0.0.0.0", allowed is one address, such as 127.0.0.1.',
-    `no-secret-from-output (joiner-12): command is made from a secret, ${where}`,
-    `no-secret-in-environment (convergence): environment.NOTE is a secret, ${where}`,
-    `no-secret-in-environment (joiner-10): RPC_TOKEN has a value and is named like a secret, ${where}`,
-    `no-secret-in-environment (joiner-11): envs is a secret, ${where}`,
-    `no-secret-in-environment (joiner-12): command is a secret, ${where}`,
-    "not-privileged (joiner-1): privileged is true, allowed is false.",
-    `pinned-images (joiner-13): image is "busybox:latest", allowed is ${pinned}.`,
-    "protected: protect is false, allowed is true.",
-    "read-only-root (joiner-2): readOnly is false, allowed is true.",
+    'host-namespaces (joiner-9): networkMode must be bridge or none, but is "host".',
+    "labelled (network): the label serf.stack must be e2e-policies, but is not set.",
+    "limits (joiner-5): memory must be a number of MiB, but is not set.",
+    "limits (joiner-6): cpuQuota must be a time in each cpuPeriod, or set cpus, but is not set.",
+    "member-limit: The stack must have at most 20 members, but has 33.",
+    'no-capabilities (joiner-3): capabilities.adds must be empty, but is ["NET_ADMIN"].',
+    'no-host-folders (joiner-7): volumes.hostPath must be unset, but is "/etc".',
+    'no-new-privileges (joiner-4): securityOpts must be a list with "no-new-privileges=true", but is not set.',
+    'no-open-ports (joiner-8): ports.ip of port 7946 must be one address, such as 127.0.0.1, but is "0.0.0.0".',
+    `no-secret-from-output (joiner-12): command is made from a secret; a secret must be passed as ${where}`,
+    `no-secret-in-environment (convergence): environment.NOTE is a secret, which must be passed as ${where}`,
+    `no-secret-in-environment (joiner-10): RPC_TOKEN has a value and is named like a secret, which must be passed as ${where}`,
+    `no-secret-in-environment (joiner-11): envs is a secret, which must be passed as ${where}`,
+    `no-secret-in-environment (joiner-12): command is a secret, which must be passed as ${where}`,
+    "not-privileged (joiner-1): privileged must be false, but is true.",
+    `pinned-images (joiner-13): image must be ${pinned}, but is "busybox:latest".`,
+    "protected: protect must be true, but is false.",
+    "read-only-root (joiner-2): readOnly must be true, but is false.",
   ]);
   expect(advisedIn(output)).toEqual([
     expect.stringMatching(/^neighbour-table: The stack has 33 members, which need 1056 entries/),
@@ -134,7 +167,7 @@ test("each policy rejects its violations, and nothing else", async () => {
   expect(output).toMatch(/^Refused by policy: encrypted-gossip, host-namespaces, .* 33 members/m);
   const review = project.read("review.md");
   expect(review).toMatch(/^\*\*Refused by policy: encrypted-gossip/m);
-  expect(review).toContain("> [!CAUTION]\n> not-privileged (joiner-1): privileged is true");
+  expect(review).toContain("> [!CAUTION]\n> not-privileged (joiner-1): privileged must be false");
   expect(output + review).not.toContain("hunter2");
 });
 
@@ -178,19 +211,19 @@ describe("a stack of services", () => {
     const spec = "taskSpec.containerSpec";
     expect(refusedIn(output)).toEqual([
       `encrypted-gossip (key): ${spec}.secrets has no docker.Secret of this stack as /etc/serf/config/keyring.`,
-      "encrypted-gossip (swarm-secrets-keyring): A key in data has 5 bytes, allowed are 16, 24, 32, in base64.",
-      `host-namespaces (shared): taskSpec.networksAdvanceds.name is "host", allowed is an overlay network.`,
-      "labelled (network, swarm-secrets-rpc-token): the label serf.project is not set, allowed is serf.",
-      `labelled (stack, swarm-secrets-rpc-token): the label serf.stack is not set, allowed is ${stack}.`,
-      "limits (memory): taskSpec.resources.limits.memoryBytes is not set, allowed is a number of bytes.",
-      "member-limit: The stack has 22 members, allowed are 20.",
-      `no-capabilities (added): ${spec}.capAdds is ["CAP_NET_ADMIN"], allowed is none.`,
-      `no-host-folders (folder): ${spec}.mounts.source is "/etc", allowed is type volume or tmpfs.`,
-      `no-new-privileges (profile): ${spec}.privileges.seLinuxContext.disable is true, allowed is false.`,
-      "no-open-ports (port): endpointSpec.ports is [7946], allowed is none, since Swarm publishes a port on all addresses of its nodes.",
-      `pinned-images (image): ${spec}.image is "registry.example:5000/serf:latest", allowed is a name in a registry with its digest.`,
-      "protected: protect is false, allowed is true.",
-      `read-only-root (root): ${spec}.readOnly is false, allowed is true.`,
+      "encrypted-gossip (swarm-secrets-keyring): A key in data must have 16, 24 or 32 bytes in base64, but has 5.",
+      `host-namespaces (shared): taskSpec.networksAdvanceds.name must be unset, but is "host".`,
+      "labelled (network, swarm-secrets-rpc-token): the label serf.project must be serf, but is not set.",
+      `labelled (stack, swarm-secrets-rpc-token): the label serf.stack must be ${stack}, but is not set.`,
+      "limits (memory): taskSpec.resources.limits.memoryBytes must be a number of bytes, but is not set.",
+      "member-limit: The stack must have at most 20 members, but has 22.",
+      `no-capabilities (added): ${spec}.capAdds must be empty, but is ["CAP_NET_ADMIN"].`,
+      `no-host-folders (folder): ${spec}.mounts.source must be a volume or a tmpfs, but is "/etc".`,
+      `no-new-privileges (profile): ${spec}.privileges.seLinuxContext.disable must be unset, but is true.`,
+      "no-open-ports (port): endpointSpec.ports must be empty, since Swarm publishes a port on all addresses of its nodes, but is 7946.",
+      `pinned-images (image): ${spec}.image must be a name in a registry with its digest, but is "registry.example:5000/serf:latest".`,
+      "protected: protect must be true, but is false.",
+      `read-only-root (root): ${spec}.readOnly must be true, but is false.`,
     ]);
     expect(advisedIn(output)).toEqual([]);
   });
@@ -208,18 +241,18 @@ describe("a stack of services", () => {
       "ServiceConfig config": "{ data: key.stdout }",
     });
     const output = await preview(1, "--summary");
-    const where = "allowed is a docker.Secret that the service's containers get as a file.";
-    const named = `has a value and is named like a secret, ${where}`;
+    const where = "a docker.Secret that the service's containers get as a file.";
+    const named = `has a value and is named like a secret, which must be passed as ${where}`;
     const spec = "taskSpec.containerSpec";
     expect(refusedIn(output)).toEqual([
-      `no-secret-from-output (config): data is made from a secret, ${where}`,
-      `no-secret-from-output (data): ${spec}.env may be made from a secret that is not known yet, ${where}`,
-      `no-secret-from-output (derived): taskSpec is made from a secret, ${where}`,
-      `no-secret-in-environment (config): data is a secret, ${where}`,
+      `no-secret-from-output (config): data is made from a secret; a secret must be passed as ${where}`,
+      `no-secret-from-output (data): ${spec}.env may be made from a secret that is not known yet; a secret must be passed as ${where}`,
+      `no-secret-from-output (derived): taskSpec is made from a secret; a secret must be passed as ${where}`,
+      `no-secret-in-environment (config): data is a secret, which must be passed as ${where}`,
       `no-secret-in-environment (content): rpc_auth ${named}`,
-      `no-secret-in-environment (data): ${spec}.env.NOTE is a secret, ${where}`,
-      `no-secret-in-environment (derived): ${spec}.args is a secret, ${where}`,
-      `no-secret-in-environment (marked): ${spec}.env.STATSD is a secret, ${where}`,
+      `no-secret-in-environment (data): ${spec}.env.NOTE is a secret, which must be passed as ${where}`,
+      `no-secret-in-environment (derived): ${spec}.args is a secret, which must be passed as ${where}`,
+      `no-secret-in-environment (marked): ${spec}.env.STATSD is a secret, which must be passed as ${where}`,
       `no-secret-in-environment (variable): RPC_TOKEN ${named}`,
     ]);
     expect(output).not.toContain("hunter2");
@@ -233,7 +266,7 @@ describe("with advisory settings", () => {
     declare({ "joiner-1": "{ privileged: true }" });
     const output = await preview(0, "--summary");
     expect(advisedIn(output)).toEqual([
-      "not-privileged (joiner-1): privileged is true, allowed is false.",
+      "not-privileged (joiner-1): privileged must be false, but is true.",
     ]);
   });
 

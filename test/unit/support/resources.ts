@@ -1,5 +1,7 @@
 /** Resources as policies see them, of a stack that breaks no rule. */
 import {
+  appServiceType,
+  appType,
   commandType,
   containerType,
   imageType,
@@ -113,6 +115,18 @@ export function service(
     },
     { sources: { taskSpec: [keyring().urn] }, ...more },
   );
+}
+
+/** An app's container that breaks no rule, with other inputs. */
+export function app(inputs: Readonly<Record<string, unknown>> = {}): StackResource {
+  const labels = labelled({ "serf.role": "app" });
+  const urn = urnOf(`${appType}$${containerType}`, "web-1-app");
+  return container({ labels, readOnly: undefined, capabilities: undefined, ...inputs }, { urn });
+}
+
+/** An app's service that breaks no rule, with other inputs. */
+export function appService(inputs: Parameters<typeof service>[0]): StackResource {
+  return service(inputs, { urn: urnOf(`${appServiceType}$${serviceType}`, "web-app") });
 }
 
 /** The secret that {@link service} gives to its containers, with one key. */

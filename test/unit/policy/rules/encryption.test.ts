@@ -33,7 +33,7 @@ describe.each([
     ["not JSON", "stdin has no gossipKey."],
     [
       '{"gossipKey":"c2hvcnQ="}',
-      "The gossipKey in stdin has 5 bytes, allowed are 16, 24, 32, in base64.",
+      "The gossipKey in stdin must have 16, 24 or 32 bytes in base64, but has 5.",
     ],
   ])("%s does not", (stdin, message) => {
     expect(messages(agent(stdin))).toEqual([message]);
@@ -81,7 +81,7 @@ test.each([[[16]], [[24]], [[32, 16]]])(
   },
 );
 
-const none = "data has no gossip keys, allowed is a list of them in JSON, in base64.";
+const none = "data must be a JSON list of gossip keys in base64, but has no keys.";
 
 test.each([
   [encoded("[]"), none],
@@ -89,7 +89,7 @@ test.each([
   [encoded("[1]"), none],
   [encoded("hunter2"), none],
   [undefined, none],
-  [keysOf(32, 5), "A key in data has 5 bytes, allowed are 16, 24, 32, in base64."],
+  [keysOf(32, 5), "A key in data must have 16, 24 or 32 bytes in base64, but has 5."],
 ])("the keyring %s does not", (data, message) => {
   const one = keyring({ data });
   const other = service({}, { urn: "other" });

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { broken, container, labelled, service } from "../../support/resources.ts";
+import { app, appService, broken, container, labelled, service } from "../../support/resources.ts";
+import type { ContainerOptions } from "../../../../lib/settings/apps/containerOptions.ts";
 import { type StackResource, unknownValue } from "../../../../policy/rules/rule.ts";
 
 test("a hardened container breaks no rule", () => {
@@ -14,11 +15,11 @@ test("a hardened service breaks no rule", () => {
 });
 
 const violations: Readonly<Record<string, StackResource>> = {
-  "not-privileged: privileged is true, allowed is false.": container({ privileged: true }),
-  'app-privileges: devices is ["/dev/net/tun"], allowed is none.': container({
+  "not-privileged: privileged must be false, but is true.": container({ privileged: true }),
+  'app-privileges: devices must be empty, but is [{"hostPath":"/dev/net/tun"}].': container({
     devices: [{ hostPath: "/dev/net/tun" }],
   }),
-  'app-privileges: capabilities.adds is ["CAP_SYS_ADMIN"], allowed is those that Docker grants by default.':
+  'app-privileges: each of capabilities.adds must be a capability that Docker grants by default, but is "CAP_SYS_ADMIN".':
     container(
       {
         labels: labelled({ "serf.role": "app" }),
@@ -26,62 +27,47 @@ const violations: Readonly<Record<string, StackResource>> = {
       },
       { urn: "urn:pulumi:dev::serf::serf:cluster:App$docker:index/container:Container::web-1-app" },
     ),
-  "read-only-root: readOnly is false, allowed is true.": container({ readOnly: false }),
-  "read-only-root: readOnly is not set, allowed is true.": container({ readOnly: undefined }),
-  "read-only-root: readOnly is not known before the change, allowed is true.": container({
+  "read-only-root: readOnly must be true, but is false.": container({ readOnly: false }),
+  "read-only-root: readOnly must be true, but is not set.": container({ readOnly: undefined }),
+  "read-only-root: readOnly must be true, but is not known before the change.": container({
     readOnly: unknownValue,
   }),
-  'no-capabilities: capabilities.drops is ["CHOWN"], allowed is ["ALL"].': container({
+  'no-capabilities: capabilities.drops must be ["ALL"], but is ["CHOWN"].': container({
     capabilities: { drops: ["CHOWN"] },
   }),
-  'no-capabilities: capabilities.drops is not set, allowed is ["ALL"].': container({
+  'no-capabilities: capabilities.drops must be ["ALL"], but is not set.': container({
     capabilities: undefined,
   }),
-  'no-capabilities: capabilities.adds is ["NET_ADMIN"], allowed is none.': container({
+  'no-capabilities: capabilities.adds must be empty, but is ["NET_ADMIN"].': container({
     capabilities: { drops: ["ALL"], adds: ["NET_ADMIN"] },
   }),
-  'no-new-privileges: securityOpts is not set, allowed is ["no-new-privileges=true"].': container({
-    securityOpts: undefined,
-  }),
-  'no-new-privileges: securityOpts is ["no-new-privileges=false"], allowed is ["no-new-privileges=true"].':
-    container({ securityOpts: ["no-new-privileges=false"] }),
-  'no-new-privileges: securityOpts is ["seccomp=unconfined"], allowed is a profile, or Docker\'s own.':
-    container({ securityOpts: ["no-new-privileges", "seccomp=unconfined"] }),
-  "limits: memory is not set, allowed is a number of MiB.": container({ memory: undefined }),
-  "limits: memory is 0, allowed is a number of MiB.": container({ memory: 0 }),
-  "limits: memorySwap is -1, allowed is that of memory.": container({ memorySwap: -1 }),
-  "limits: cpuQuota is not set, allowed is a time in each cpuPeriod, or set cpus.": container({
+  'no-new-privileges: securityOpts must be a list with "no-new-privileges=true", but is not set.':
+    container({
+      securityOpts: undefined,
+    }),
+  "limits: memory must be a number of MiB, but is not set.": container({ memory: undefined }),
+  "limits: memory must be a number of MiB, but is 0.": container({ memory: 0 }),
+  "limits: memorySwap must be that of memory, but is -1.": container({ memorySwap: -1 }),
+  "limits: cpuQuota must be a time in each cpuPeriod, or set cpus, but is not set.": container({
     cpuQuota: undefined,
   }),
-  "read-only-root: taskSpec.containerSpec.readOnly is false, allowed is true.": service({
+  "read-only-root: taskSpec.containerSpec.readOnly must be true, but is false.": service({
     spec: { readOnly: false },
   }),
-  "read-only-root: taskSpec.containerSpec.readOnly is not set, allowed is true.": service({
+  "read-only-root: taskSpec.containerSpec.readOnly must be true, but is not set.": service({
     spec: { readOnly: undefined },
   }),
-  'no-capabilities: taskSpec.containerSpec.capDrops is not set, allowed is ["ALL"].': service({
+  'no-capabilities: taskSpec.containerSpec.capDrops must be ["ALL"], but is not set.': service({
     spec: { capDrops: undefined },
   }),
-  'no-capabilities: taskSpec.containerSpec.capAdds is ["CAP_NET_ADMIN"], allowed is none.': service(
-    { spec: { capAdds: ["CAP_NET_ADMIN"] } },
-  ),
-  "no-new-privileges: taskSpec.containerSpec.privileges.seLinuxContext.disable is true, allowed is false.":
+  'no-capabilities: taskSpec.containerSpec.capAdds must be empty, but is ["CAP_NET_ADMIN"].':
+    service({ spec: { capAdds: ["CAP_NET_ADMIN"] } }),
+  "no-new-privileges: taskSpec.containerSpec.privileges.seLinuxContext.disable must be unset, but is true.":
     service({ spec: { privileges: { seLinuxContext: { disable: true } } } }),
-  "limits: taskSpec.resources.limits.memoryBytes is not set, allowed is a number of bytes.":
+  "limits: taskSpec.resources.limits.memoryBytes must be a number of bytes, but is not set.":
     service({ task: { resources: { limits: { nanoCpus: 1e9 } } } }),
-  "limits: taskSpec.resources.limits.nanoCpus is 0, allowed is a number, 1000000000 for one CPU.":
+  "limits: taskSpec.resources.limits.nanoCpus must be a number, 1000000000 for one CPU, but is 0.":
     service({ task: { resources: { limits: { memoryBytes: 2 ** 27, nanoCpus: 0 } } } }),
-  'no-host-folders: volumes.hostPath is "/run/a", allowed is volumes.volumeName.': container({
-    volumes: [{ hostPath: "/run/a", containerPath: "/a" }],
-  }),
-  'no-host-folders: mounts.source is "/etc", allowed is type volume or tmpfs.': container({
-    mounts: [{ type: "bind", source: "/etc", target: "/host" }],
-  }),
-  'no-host-folders: taskSpec.containerSpec.mounts.volumeOptions.driverOptions.device is "/etc", allowed is no path of a host.':
-    service({
-      spec: { mounts: [{ type: "volume", volumeOptions: { driverOptions: { device: "/etc" } } }] },
-    }),
-  "no-open-ports: publishAllPorts is true, allowed is false.": container({ publishAllPorts: true }),
 };
 
 test.each(Object.entries(violations))("%s", (violation, one) => {
@@ -92,89 +78,93 @@ test("a service without limits has neither limit", () => {
   expect(broken(service({ task: { resources: undefined } }))).toHaveLength(2);
 });
 
-test("volumes are not host folders", () => {
-  const driverOptions = { type: "nfs", device: ":/shared" };
-  const mounts = [
-    { type: "volume", source: "one", target: "/x", volumeOptions: { driverOptions } },
-  ];
-  expect(broken(container({ mounts }))).toEqual([]);
-  expect(broken(service({ spec: { mounts } }))).toEqual([]);
-});
+/** The names of the policies that a resource violates. */
+const policiesOf = (resource: StackResource) => [
+  ...new Set(broken(resource).map((violation) => violation.split(":")[0])),
+];
 
-test("only the scheduler mounts the engine's socket, and only without a network", () => {
-  const socket = { type: "bind", source: "/var/run/docker.sock", target: "/var/run/docker.sock" };
-  const labels = labelled({ "serf.role": "clock" });
-  const clock = { labels, networkMode: "none", mounts: [socket] };
-  const refused = (source: string) => [
-    `no-host-folders: mounts.source is "${source}", allowed is type volume or tmpfs.`,
-  ];
-  expect(broken(container(clock))).toEqual([]);
-  expect(broken(container({ ...clock, networkMode: "bridge" }))).toEqual(refused(socket.source));
-  expect(broken(container({ mounts: [socket] }))).toEqual(refused(socket.source));
-  const folder = { ...socket, source: "/var/run" };
-  expect(broken(container({ ...clock, mounts: [socket, folder] }))).toEqual(refused("/var/run"));
-  const rootless = { ...socket, source: "/run/user/1000/docker.sock" };
-  expect(broken(container({ ...clock, mounts: [rootless] }))).toEqual([]);
-  const other = { type: "bind", source: "/run/other.sock", target: "/run/other.sock" };
-  expect(broken(container({ ...clock, mounts: [socket, other] }))).toEqual(refused(other.source));
-});
-
-const port = (ip: string | undefined) => ({ ports: [{ internal: 7946, ip }] });
-
-test.each(["0.0.0.0", "::", "", undefined])("a port on %j is open to everybody", (ip) => {
-  const shown = ip === undefined ? "not set" : JSON.stringify(ip);
-  expect(broken(container(port(ip)))).toEqual([
-    `no-open-ports: ports.ip of port 7946 is ${shown}, allowed is one address, such as 127.0.0.1.`,
-  ]);
-});
-
-test.each(["127.0.0.1", "172.20.20.10"])("a port on %s is not open to everybody", (ip) => {
-  expect(broken(container(port(ip)))).toEqual([]);
-});
-
-test("only the host's agent is on its host's network", () => {
-  expect(broken(container({ networkMode: "host" }))).toEqual([
-    'host-namespaces: networkMode is "host", allowed is bridge, for any but the host\'s agent.',
-  ]);
-  const labels = labelled({ "serf.role": "host" });
-  expect(broken(container({ networkMode: "host", labels }))).toEqual([]);
-});
-
-test.each(["pidMode", "ipcMode", "usernsMode"])("not even the host's agent has its %s", (mode) => {
-  const labels = labelled({ "serf.role": "host" });
-  expect(broken(container({ [mode]: "host", labels }))).toEqual([
-    `host-namespaces: ${mode} is "host", allowed is the container's own.`,
-  ]);
-});
-
-test.each(["ingress", "host"])("a service's port is open to everybody, in mode %s", (mode) => {
-  const ports = [{ targetPort: 7946, publishedPort: 7946, publishMode: mode }];
-  expect(broken(service({ endpointSpec: { ports } }))).toEqual([
-    "no-open-ports: endpointSpec.ports is [7946], allowed is none, since Swarm publishes a port on all addresses of " +
-      "its nodes.",
-  ]);
-});
-
-test("the balancer's port may be open to everybody, also as a service", () => {
-  const ports = [{ targetPort: 8080, publishedPort: 80, publishMode: "host" }];
-  const labels = labelled({ "serf.group": "balancer" });
-  expect(broken(service({ spec: { labels }, endpointSpec: { ports } }))).toEqual([]);
-});
-
-test("a service without ports has no open ones; ports that are not known yet may be", () => {
-  for (const endpointSpec of [undefined, {}, { ports: [] }]) {
-    expect(broken(service({ endpointSpec }))).toEqual([]);
+test.each([
+  "no-new-privileges=false",
+  "no-new-privileges=0",
+  "no-new-privileges:F",
+  "seccomp=unconfined",
+  'seccomp={"defaultAction":"SCMP_ACT_ALLOW"}',
+  "apparmor=permissive",
+  "label:disable",
+  "label=type:spc_t",
+  "disable",
+  "writable-cgroups=true",
+  "an-option-of-a-later-docker",
+])("the security option %s is reported, wherever it stands", (option) => {
+  const safe = "no-new-privileges=true";
+  for (const securityOpts of [
+    [safe, option],
+    [option, safe],
+  ]) {
+    const input = `securityOpts[${securityOpts.indexOf(option)}]`;
+    const [violation, ...others] = broken(app({ securityOpts }));
+    expect(violation).toContain(`no-new-privileges: ${input} must be`);
+    expect(violation).toContain(JSON.stringify(option));
+    expect(others).toEqual([]);
   }
-  expect(broken(service({ endpointSpec: { ports: unknownValue } }))).toHaveLength(1);
+  expect(broken(app({ securityOpts: [option] }))).toHaveLength(2);
 });
 
-test.each(["id", "name"])(
-  "no service is on the hosts' network by its %s, not even that of their agents",
-  (key) => {
-    const labels = labelled({ "serf.role": "host" });
-    const networksAdvanceds = [{ id: unknownValue }, { [key]: "host" }];
-    expect(broken(service({ task: { networksAdvanceds }, spec: { labels } }))).toEqual([
-      `host-namespaces: taskSpec.networksAdvanceds.${key} is "host", allowed is an overlay network.`,
-    ]);
-  },
-);
+test("Docker's own profiles may be named, but do not replace no-new-privileges", () => {
+  const profiles = ["apparmor=docker-default", "seccomp=builtin"];
+  expect(broken(app({ securityOpts: ["no-new-privileges:true", ...profiles] }))).toEqual([]);
+  expect(policiesOf(app({ securityOpts: profiles }))).toEqual(["no-new-privileges"]);
+});
+
+/** The type requires a decision for each option that an app can set: the policy that checks it, or why none has to. */
+const appOptions: Record<keyof ContainerOptions, string | readonly [string, unknown]> = {
+  capabilities: ["app-privileges", { adds: ["ALL"] }],
+  devices: ["app-privileges", [{ hostPath: "/dev/kvm" }]],
+  gpus: ["app-privileges", "all"],
+  runtime: ["app-privileges", "nvidia"],
+  ipcMode: ["host-namespaces", "container:serf-dev-seed"],
+  pidMode: ["host-namespaces", "container:serf-dev-seed"],
+  privileged: ["not-privileged", true],
+  securityOpts: ["no-new-privileges", ["no-new-privileges", "label:disable"]],
+  sysctls: "the runtime accepts only parameters of the container's own namespaces",
+  groupAdds: "a group has rights only to what is mounted",
+  cpuSet: "a limit",
+  cpuShares: "a limit",
+  shmSize: "a limit",
+  ulimits: "a limit",
+  readOnly: "a limit",
+  dns: "only inside the container",
+  dnsOpts: "only inside the container",
+  dnsSearches: "only inside the container",
+  hosts: "only inside the container",
+  stopSignal: "only inside the container",
+  tmpfs: "only inside the container",
+  workingDir: "only inside the container",
+};
+
+test.each(
+  Object.entries(appOptions).flatMap(([option, check]) =>
+    typeof check === "string" ? [] : [[option, ...check] as const],
+  ),
+)("an app's %s is checked by %s, which passes no unknown value", (option, policy, unsafe) => {
+  for (const value of [unsafe, unknownValue]) {
+    expect(policiesOf(app({ [option]: value }))).toEqual([policy]);
+  }
+});
+
+test.each([
+  { deviceRequests: [{ driver: "nvidia", count: -1 }] },
+  { deviceCgroupRules: ["b *:* rwm"] },
+])("%j gives access to devices", (inputs) => {
+  expect(policiesOf(container(inputs))).toEqual(["app-privileges"]);
+});
+
+test("an app's service gets only Docker's default capabilities, runtime and SELinux context", () => {
+  expect(broken(appService({ spec: { capAdds: ["CAP_CHOWN"] } }))).toEqual([]);
+  const capAdds = ["CAP_SYS_ADMIN"];
+  expect(policiesOf(appService({ spec: { capAdds } }))).toEqual(["app-privileges"]);
+  expect(policiesOf(appService({ task: { runtime: "plugin" } }))).toEqual(["app-privileges"]);
+  for (const privileges of [{ seLinuxContext: { type: "spc_t" } }, unknownValue]) {
+    expect(policiesOf(appService({ spec: { privileges } }))).toEqual(["no-new-privileges"]);
+  }
+});

@@ -57,7 +57,7 @@ test.each(["busybox", "busybox:latest", "serf-dev:0123", `busybox@${digest.slice
     const one = container({ image: name });
     const allowed = "a name with a digest, an image ID, or an image that this stack builds";
     expect(check(one)).toEqual([
-      { urn: one.urn, message: `image is "${name}", allowed is ${allowed}.` },
+      { urn: one.urn, message: `image must be ${allowed}, but is "${name}".` },
     ]);
   },
 );
@@ -80,7 +80,7 @@ test.each(["serf-dev:0123", digest, "registry.example:5000/serf:1", undefined])(
   (name) => {
     const one = service({ spec: { image: name } });
     const shown = name === undefined ? "not set" : `"${name}"`;
-    const message = `taskSpec.containerSpec.image is ${shown}, allowed is a name in a registry with its digest.`;
+    const message = `taskSpec.containerSpec.image must be a name in a registry with its digest, but is ${shown}.`;
     expect(check(image(), one)).toEqual([{ urn: one.urn, message }]);
   },
 );

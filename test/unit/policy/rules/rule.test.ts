@@ -15,15 +15,15 @@ test.each(["docker:index/network:Network", volumeType, serviceConfigType])(
   (type) => {
     expect(broken(resource(type, "one", { labels: labelled() }))).toEqual([]);
     expect(broken(resource(type, "one"))).toEqual([
-      "labelled: the label serf.project is not set, allowed is serf.",
-      "labelled: the label serf.stack is not set, allowed is dev.",
+      "labelled: the label serf.project must be serf, but is not set.",
+      "labelled: the label serf.stack must be dev, but is not set.",
     ]);
   },
 );
 
 test("the labels name this project and stack", () => {
   expect(broken(container({ labels: labelled({ "serf.stack": "prod" }) }))).toEqual([
-    'labelled: the label serf.stack is "prod", allowed is dev.',
+    'labelled: the label serf.stack must be dev, but is "prod".',
   ]);
 });
 
@@ -41,10 +41,10 @@ test("a volume that was there before the stack is used as it is", () => {
 test("a service and its containers need them", () => {
   const labels = labelled({ "serf.stack": "prod" });
   expect(broken(service({ labels }))).toEqual([
-    'labelled: the label serf.stack is "prod", allowed is dev.',
+    'labelled: the label serf.stack must be dev, but is "prod".',
   ]);
   expect(broken(service({ spec: { labels } }))).toEqual([
-    'labelled: the label serf.stack of the containers is "prod", allowed is dev.',
+    'labelled: the label serf.stack of the containers must be dev, but is "prod".',
   ]);
 });
 

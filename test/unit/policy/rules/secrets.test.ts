@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { secretVariable } from "../../../../lib/docker/images/build.ts";
 import { serviceConfigType, serviceType } from "../../../../lib/naming/resourceTypes.ts";
 import { type StackResource, unknownValue } from "../../../../policy/rules/rule.ts";
 import { derivedSecrets } from "../../../../policy/rules/secrets.ts";
@@ -44,7 +45,7 @@ describe("a value that is named like a secret", () => {
     ["encrypt_key", configuration({ dataRaw: '{"encrypt_key":"hunter2"}' })],
   ])("%s is refused, and never printed", (name, one) => {
     expect(broken(one)).toEqual([
-      `no-secret-in-environment: ${name} has a value and is named like a secret, allowed is ${allowedFor(one)}`,
+      `no-secret-in-environment: ${name} has a value and is named like a secret, which must be passed as ${allowedFor(one)}`,
     ]);
   });
 
@@ -53,7 +54,7 @@ describe("a value that is named like a secret", () => {
     const urn = "urn:pulumi:dev::serf::serf:cluster:App$docker:index/container:Container::db-1-app";
     expect(broken(container({ envs }, { urn }))).toEqual([]);
     expect(broken(container({ envs }, { urn, secretInputs: ["envs"] }))).toEqual([
-      `no-secret-in-environment: envs is a secret, allowed is ${where}`,
+      `no-secret-in-environment: envs is a secret, which must be passed as ${where}`,
     ]);
   });
 
@@ -97,7 +98,7 @@ test.each<[string, (more: Partial<StackResource>) => StackResource, ...string[]]
       // The credentials for a service's registry, and what a command reads, are not.
       const one = created({ secretInputs: ["auth", "stdin", path] });
       expect(broken(one)).toEqual([
-        `no-secret-in-environment: ${path} is a secret, allowed is ${allowedFor(one)}`,
+        `no-secret-in-environment: ${path} is a secret, which must be passed as ${allowedFor(one)}`,
       ]);
     }
   },
@@ -112,7 +113,10 @@ describe("a secret output that is not known yet", () => {
     (input) => {
       const one = created(input);
       expect(derivedSecrets.check([key, one], {})).toEqual([
-        { urn: one.urn, message: `${input} is made from a secret, allowed is ${where}` },
+        {
+          urn: one.urn,
+          message: `${input} is made from a secret; a secret must be passed as ${where}`,
+        },
       ]);
     },
   );
@@ -128,8 +132,14 @@ describe("a secret output that is not known yet", () => {
     const task = service({}, { sources: { taskSpec: [key.urn] } });
     const config = configuration({}, { sources: { data: [key.urn] } });
     expect(derivedSecrets.check([key, task, config], {})).toEqual([
-      { urn: task.urn, message: `taskSpec is made from a secret, allowed is ${whereServices}` },
-      { urn: config.urn, message: `data is made from a secret, allowed is ${whereServices}` },
+      {
+        urn: task.urn,
+        message: `taskSpec is made from a secret; a secret must be passed as ${whereServices}`,
+      },
+      {
+        urn: config.urn,
+        message: `data is made from a secret; a secret must be passed as ${whereServices}`,
+      },
     ]);
   });
 
@@ -141,7 +151,7 @@ describe("a secret output that is not known yet", () => {
   ])("may be used for %s of a service that references it", (part, value) => {
     const secret = keyring({}, { secretOutputs: ["data"] });
     const one = service({ spec: { [part]: value } });
-    const message = `taskSpec.containerSpec.${part} may be made from a secret that is not known yet, allowed is ${whereServices}`;
+    const message = `taskSpec.containerSpec.${part} may be made from a secret that is not known yet; a secret must be passed as ${whereServices}`;
     expect(derivedSecrets.check([secret, one], {})).toEqual([{ urn: one.urn, message }]);
     expect(derivedSecrets.check([one], {})).toEqual([]);
   });
@@ -152,5 +162,30 @@ describe("a secret output that is not known yet", () => {
     const one = container({}, { sources: { envs: [secret.urn] } });
     const violations = derivedSecrets.check([secret, service(), config, one], {});
     expect(violations.map(({ urn }) => urn)).toEqual([config.urn, one.urn]);
+  });
+});
+
+describe("a build secret", () => {
+  // Composer's auth.json, for example, is JSON with a field that is named like a secret.
+  const environment = { [secretVariable(0)]: '{"token":"hunter2"}', DOCKER_HOST: "ssh://a" };
+  const path = `environment.${secretVariable(0)}`;
+
+  test.each([path, "environment"])("may be passed to the build if %s is encrypted", (secret) => {
+    expect(broken(command("imageBuild", { environment }, { secretInputs: [secret] }))).toEqual([]);
+  });
+
+  test("must be encrypted", () => {
+    expect(broken(command("imageBuild", { environment }))).toHaveLength(1);
+  });
+
+  test("exempts no other command, variable or input", () => {
+    expect(broken(command("other", { environment }, { secretInputs: [path] }))).toHaveLength(2);
+    const inputs = { environment: { ...environment, NOTE: "a", RPC_TOKEN: "b" } };
+    const secretInputs = [path, "environment.NOTE", "create"];
+    expect(broken(command("imageBuild", inputs, { secretInputs }))).toEqual(
+      ["environment.NOTE", "create", "RPC_TOKEN"].map((name): unknown =>
+        expect.stringContaining(name),
+      ),
+    );
   });
 });

@@ -14,7 +14,7 @@ function members(count: number) {
 test("as many members as allowed, in containers and as a process", () => {
   expect(memberLimit.check(members(5), { maxMembers: 5 })).toEqual([]);
   expect(memberLimit.check(members(6), { maxMembers: 5 })).toEqual([
-    { message: "The stack has 6 members, allowed are 5." },
+    { message: "The stack must have at most 5 members, but has 6." },
   ]);
 });
 
@@ -64,7 +64,7 @@ test("a service has as many members as replicas, one if that is not known", () =
   const services = modes.map((mode) => service({ mode }));
   expect(memberLimit.check(services, { maxMembers: 7 })).toEqual([]);
   expect(memberLimit.check(services, { maxMembers: 6 })).toEqual([
-    { message: "The stack has 7 members, allowed are 6." },
+    { message: "The stack must have at most 6 members, but has 7." },
   ]);
 });
 
@@ -78,6 +78,6 @@ test("a stack is protected if one of its resources is protected, and not otherwi
     resource("serf:cluster:Protection", "protection", {}, { isProtected });
   expect(protection.check([guard(true)], {})).toEqual([]);
   expect(protection.check([guard(false), container({}, { isProtected: true })], {})).toEqual([
-    { message: "protect is false, allowed is true." },
+    { message: "protect must be true, but is false." },
   ]);
 });
