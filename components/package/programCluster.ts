@@ -1,5 +1,6 @@
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
+import { maxDepth, nestingError } from "../../lib/host/json.ts";
 import { namePart } from "../../lib/naming/names.ts";
 import { containerType, unknownString } from "../../lib/naming/resourceTypes.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
@@ -166,6 +167,7 @@ export async function resolveArgs(args: Readonly<Record<string, unknown>>) {
       throw new pulumi.RunError(`${path.join(".")} is a resource, allowed is one of its outputs.`);
     }
     if (typeof value !== "object" || value === null) return value;
+    if (path.length > maxDepth) throw new pulumi.RunError(`${nestingError(path[0]!)}.`);
     const parts = Object.entries(value).map(
       async ([key, part]) => [key, await resolveValue(part, [...path, key])] as const,
     );

@@ -1,7 +1,9 @@
 /** Reads files on this machine that settings name. */
+import { constants } from "node:buffer";
 import { readdirSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { UserError } from "./errors.ts";
 import { yamlText } from "./projectFiles.ts";
 
 /** The state stores the path with `~`, so that the path is valid for every user. */
@@ -20,9 +22,11 @@ export function sizeOf(path: string): number | "folder" | undefined {
   }
 }
 
-/** A file's text; undefined if there is no such file, or it is in an unknown encoding. */
+/** A file's text; undefined if there is no such file, it is in an unknown encoding, or it is too long for a string. */
 export function readText(path: string): string | undefined {
-  return typeof sizeOf(path) === "number" ? yamlText(expandHome(path)) : undefined;
+  const size = sizeOf(path);
+  const isReadable = typeof size === "number" && size <= constants.MAX_STRING_LENGTH;
+  return isReadable ? yamlText(expandHome(path)) : undefined;
 }
 
 /**
@@ -30,6 +34,7 @@ export function readText(path: string): string | undefined {
  * sometimes follows links, even circular ones.
  *
  * @param skips whether to leave out a subfolder. Default: none is left out.
+ * @throws UserError if a folder cannot be read.
  */
 export function filesBelow(folder: string, skips?: (subfolder: string) => boolean): string[] {
   const list = (subfolder: string): string[] =>
@@ -38,5 +43,12 @@ export function filesBelow(folder: string, skips?: (subfolder: string) => boolea
       if (entry.isDirectory()) return skips?.(path) ? [] : list(`${path}/`);
       return entry.isFile() || entry.isSymbolicLink() ? [path] : [];
     });
-  return list("").sort();
+  try {
+    return list("").sort();
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    const reason =
+      code === "ENAMETOOLONG" ? "it is nested too deeply for the system's limit on paths" : message;
+    throw new UserError(`The folder ${folder} cannot be read: ${reason}.`, { cause: error });
+  }
 }

@@ -1,5 +1,6 @@
 /** Lets Docker Compose parse a project. */
 import { UserError } from "../../host/errors.ts";
+import { isNestedTooDeeply, nestingError } from "../../host/json.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { CommandError, run, runWithErrorOutput } from "../../host/run.ts";
 import type { ComposeProject } from "./model.ts";
@@ -66,6 +67,9 @@ function refuseUnsetVariables(warnings: string): void {
 
 /** Compose writes `$` as `$$`, so that its output is a Compose file again. */
 function parseProject(json: string): ComposeProject {
+  if (isNestedTooDeeply(JSON.parse(json))) {
+    throw new UserError(`${nestingError("The Compose file")}. Nothing was written.`);
+  }
   return JSON.parse(json, (_, value: unknown) =>
     typeof value === "string" ? value.replaceAll("$$", "$") : value,
   ) as ComposeProject;

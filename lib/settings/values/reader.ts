@@ -1,4 +1,4 @@
-import { isMap, parseJson } from "../../host/json.ts";
+import { isMap, isNestedTooDeeply, nestingError, parseJson } from "../../host/json.ts";
 
 /** The allowed values of a string, and its parser. */
 export interface Form<T> {
@@ -78,8 +78,12 @@ export class SettingsReader {
     const { [key]: given = {} } = this.values;
     const value = parseJson(asText(given));
     const name = `${this.prefix}${key}`;
-    const nested = new SettingsReader(isMap(value) ? value : {}, `${name}.`, this.report);
-    if (!isMap(value)) nested.report(`${name} is ${quote(asText(given))}, allowed is ${allowed}`);
+    const isTooDeep = isNestedTooDeeply(value);
+    const values = isMap(value) && !isTooDeep ? value : {};
+    const nested = new SettingsReader(values, `${name}.`, this.report);
+    if (isTooDeep) nested.report(nestingError(name));
+    else if (!isMap(value))
+      nested.report(`${name} is ${quote(asText(given))}, allowed is ${allowed}`);
     return nested;
   }
 
@@ -88,7 +92,10 @@ export class SettingsReader {
       const value = parseJson(text);
       return Array.isArray(value) ? (value as readonly unknown[]) : undefined;
     };
-    return this.read(key, [], { allowed: "a list", parse });
+    const list = this.read(key, [], { allowed: "a list", parse });
+    if (!isNestedTooDeeply(list)) return list;
+    this.report(nestingError(`${this.prefix}${key}`));
+    return [];
   }
 
   /** A reader for each map in a list. `names` lists the expected keys for the error message. */
