@@ -1,0 +1,53 @@
+import { parseEnv } from "node:util";
+import { expect, test } from "vitest";
+import { envFileWarnings } from "../../../../../lib/settings/apps/envFiles.ts";
+import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { place, settingsErrorsOf } from "../../../support/settings.ts";
+
+const valuesOf = (app: object = {}) => ({
+  groups: JSON.stringify({ web: { count: 1, app: { image: "site:1", envFile: ".env", ...app } } }),
+});
+
+const groupWith = (text: string, app?: object) =>
+  parseSettings(valuesOf(app), { ...place, readText: () => text }).groups[1]!;
+
+const errorsWith = (text: string) => settingsErrorsOf(valuesOf(), { readText: () => text });
+
+test("variables keep the order of Node.js's parser, with which running apps were deployed", () => {
+  const text = "b=1\nZ=2\né=3\nA_B=4\n10=5\nAB=6\n9=7\nA=8\n";
+  expect(Object.entries(groupWith(text).app!.environment)).toEqual(Object.entries(parseEnv(text)));
+});
+
+test("an error names the setting, the file and the line", () => {
+  expect(errorsWith("A=1\nsome words\n")).toEqual([
+    expect.stringMatching(/^groups.web.app.envFile has .env, .*line 2 must be NAME=value/),
+  ]);
+});
+
+test("the file and each variable must fit into a process", () => {
+  expect(errorsWith(`A=${"a".repeat(2 ** 17 - 3)}`)).toEqual([]);
+  expect(errorsWith(`A=${"a".repeat(2 ** 17 - 2)}`)).toEqual([
+    expect.stringMatching(/envFile has .env, .* A must be smaller than 128 kB.*files/),
+  ]);
+  expect(errorsWith("A=1\n".repeat(5 * 2 ** 20))).toEqual([
+    expect.stringMatching(/envFile has .env, .*20 MB.*at most 2 MB.*files/),
+  ]);
+});
+
+test("a file has at most 10,000 variables", () => {
+  const lines = Array.from({ length: 10_001 }, (_, index) => `V${index}=`);
+  expect(errorsWith(lines.slice(1).join("\n"))).toEqual([]);
+  expect(errorsWith(lines.join("\n"))).toEqual([
+    expect.stringMatching(/envFile has .env, .*10001 variables.*at most 10000/),
+  ]);
+});
+
+test("a warning names the variables that Compose would expand, unless the settings override them", () => {
+  const text = "URL=http://${HOST}\nQUOTED='$B'\nTOKEN\nSET=$B\n";
+  const warnings = envFileWarnings(groupWith(text, { environment: { SET: "1" } }), () => text);
+  expect(warnings).toEqual([
+    expect.stringMatching(/envFile has .env.* URL\. .*single quotes/),
+    expect.stringMatching(/envFile has .env.*name without a value/),
+  ]);
+  expect(envFileWarnings(groupWith("A=1"), () => "A=1")).toEqual([]);
+});
