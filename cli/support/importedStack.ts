@@ -3,11 +3,11 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { Document, isScalar, parse, visit } from "yaml";
 import type { ImportedStack } from "../../lib/apps/compose/convert.ts";
-import { filesBelow, sizeOf } from "../../lib/host/localFiles.ts";
 import { configFile, ownFolder, readYaml } from "../../lib/host/projectFiles.ts";
 import { project } from "../../lib/naming/names.ts";
 import { buildContext } from "../../lib/serf/image.ts";
 import { findHandlers } from "../../lib/settings/handlers.ts";
+import { localFileFacts } from "../../lib/settings/localSources.ts";
 import { parseSettings, SettingsError } from "../../lib/settings/settings.ts";
 import { replaceFile, withoutSalts } from "./stack/salt.ts";
 import { createStack, runPulumi } from "./stack/stack.ts";
@@ -85,8 +85,7 @@ export function findErrors(stack: string, { settings, secrets }: ImportedStack):
     stack,
     platform: process.platform,
     handlerFiles,
-    sizeOf,
-    filesBelow,
+    ...localFileFacts([]),
     isSecret: (key: string) => key === "secrets",
   };
   try {

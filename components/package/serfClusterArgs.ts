@@ -288,7 +288,7 @@ export interface SerfAppArgs {
   /** Entries of the top-level secrets setting to provide as files in /run/secrets: a list of names. Default: none. */
   readonly secrets?: readonly string[];
   /**
-   * Local files or folders to copy into the container, at most 10 MB in total: a map from absolute paths to paths
+   * Local files or folders to copy into the container, at most 96.5 MB in total: a map from absolute paths to paths
    * such as ./site.conf. Default: none.
    */
   readonly files?: Readonly<Record<string, string>>;

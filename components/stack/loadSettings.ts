@@ -3,14 +3,13 @@ import { join } from "node:path";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
 import { chosenEngine } from "../../lib/docker/context.ts";
 import { whyEngineIsRemote } from "../../lib/docker/engineInfo.ts";
-import { secretFileIn } from "../../lib/docker/images/buildContext.ts";
-import { expandHome, filesBelow, readText, sizeOf } from "../../lib/host/localFiles.ts";
 import { onEach } from "../../lib/docker/scope.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { buildContext } from "../../lib/serf/image.ts";
 import { type Allocation, auto, type UsedAddresses } from "../../lib/settings/allocate.ts";
 import type { Engine } from "../../lib/settings/engines.ts";
 import { findHandlers } from "../../lib/settings/handlers.ts";
+import { localFileFacts } from "../../lib/settings/localSources.ts";
 import { configuredEngines, parseSettings, SettingsError } from "../../lib/settings/settings.ts";
 import type { DeploymentFacts, Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
@@ -58,18 +57,11 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
   const engine = chosenEngine();
   const engines = configuredEngines(values);
   const isReachable = !isUnitTest() && (await areEnginesReachable(cluster, engines));
-  // The user's own files with the state's passphrase and the engines' TLS keys, if configured.
-  const passphrase = process.env["PULUMI_CONFIG_PASSPHRASE_FILE"];
-  const secretFiles = [
-    ...(passphrase ? [passphrase] : []),
-    ...[engine, cluster.engine, ...engines].flatMap((host) =>
-      host?.certPath ? [join(host.certPath, "key.pem")] : [],
-    ),
-  ];
-  const ownSecretFileIn = (folder: string, dockerfile?: string) =>
-    secretFileIn(expandHome(folder), secretFiles, dockerfile);
+  const tlsKeys = [engine, cluster.engine, ...engines].flatMap((host) =>
+    host?.certPath ? [join(host.certPath, "key.pem")] : [],
+  );
   const builtIn = join(buildContext, "handlers");
-  const scripts = findHandlers(builtIn, values["handlerFolder"], ownSecretFileIn);
+  const scripts = findHandlers(builtIn, values["handlerFolder"], () => undefined);
   const facts: DeploymentFacts = {
     stack: cluster.stack,
     platform: process.platform,
@@ -82,10 +74,7 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
     recorded: recorded.allocation,
     isSecret,
     autonaming: pulumi.runtime.allConfig()["pulumi:autonaming"],
-    sizeOf,
-    filesBelow,
-    readText,
-    secretFileIn: ownSecretFileIn,
+    ...localFileFacts(tlsKeys),
   };
   return { isReachable, facts };
 }

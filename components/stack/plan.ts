@@ -15,6 +15,7 @@ import { planServices } from "../../lib/cluster/swarm/plan.ts";
 import type { FoundVolume } from "../../lib/docker/found.ts";
 import { currentUser } from "../../lib/host/backend.ts";
 import { namesOf } from "../../lib/naming/names.ts";
+import { outsideSourceNotes } from "../../lib/settings/localSources.ts";
 import { planRollingChange } from "./rollingChange.ts";
 import { chooseBaseImages } from "./baseImages.ts";
 import type { Cluster } from "./cluster.ts";
@@ -50,6 +51,10 @@ export async function planStack<LayerPlan>(
   const source = await loadSettings(cluster, recorded);
   const settings = await reserveAddresses(source, recordedOwner(cluster, recorded));
   const { isReachable } = source;
+  // A review reads them from the preview.
+  if (pulumi.runtime.isDryRun()) {
+    for (const note of outsideSourceNotes(settings)) void pulumi.log.info(note);
+  }
 
   const { choice, provider } = chooseEngine(cluster, settings, recorded, isReachable);
   const input: LayerInput = {

@@ -4,6 +4,7 @@ import { unknownString } from "../naming/resourceTypes.ts";
 import { codeBlock, inertLine } from "../host/inert.ts";
 import { onOneLine } from "../host/printable.ts";
 import { formatTable, markdownTable, wrapCells } from "../host/table.ts";
+import { outsideSourcesIn } from "../settings/localSources.ts";
 import { appNotes, siteWarnings, stepsSinceRelease } from "./apps.ts";
 import {
   policySentences,
@@ -15,6 +16,7 @@ import {
   actionOf,
   changedProperties,
   isResource,
+  messagesOf,
   partsOf,
   type PreviewStep,
 } from "./preview.ts";
@@ -94,6 +96,7 @@ function reviewOf(
     notes: [
       ...summary.notes,
       ...appNotes(siteSteps),
+      ...outsideSourcesIn(messagesOf(preview)),
       ...advised.map((sentence) => `Advised by policy: ${sentence}`),
     ],
     table: summary.table,

@@ -19,6 +19,7 @@ import { hasInstances } from "./apps/app.ts";
 import { balancerGroup } from "./apps/groups.ts";
 import { appErrors } from "./apps/rules.ts";
 import { maxJoiners, defaultGroup } from "./groups.ts";
+import { secretSourceErrors } from "./localSources.ts";
 import { tagErrors } from "./readGroups.ts";
 import type { DeploymentFacts, Settings } from "./types.ts";
 import { quote } from "./values/reader.ts";
@@ -69,6 +70,7 @@ export function contradictions(
         `${groups.length > 1 ? "joiners and groups have" : "joiners is"} ${joiners}, but subnet ${subnet.cidr} ` +
           `has room for ${subnet.capacity - hosts}; choose a subnet of /${prefixFor(joiners + hosts)} or larger`,
     ...tagErrors(settings.tags, groups),
+    ...secretSourceErrors(settings, facts.secretFileIn),
     ...appErrors(settings, facts),
     ...autonamingErrors(settings, facts.autonaming),
     settings.join === "gateway" &&

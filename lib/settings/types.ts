@@ -3,6 +3,7 @@ import type { Allocation, RecordedAllocation, UsedAddresses } from "./allocate.t
 import type { AppGroup } from "./apps/groups.ts";
 import type { JoinerGroup } from "./groups.ts";
 import type { Handler, HandlerFile } from "./handlers.ts";
+import type { LocalSource } from "./localSources.ts";
 import type { table } from "./table.ts";
 import type { Values } from "./values/kinds.ts";
 
@@ -68,8 +69,8 @@ export interface DeploymentFacts {
   readonly filesBelow?: (folder: string) => readonly string[];
   /** A file's text; undefined if there is no such file, or it is not text. Default: assumes an empty file. */
   readonly readText?: (path: string) => string | undefined;
-  /** Finds a file with deployment secrets that could be copied into an image. Default: finds none. */
-  readonly secretFileIn?: (folder: string, dockerfile?: string) => string | undefined;
+  /** Finds a path with deployment secrets that a setting would read. Default: finds none. */
+  readonly secretFileIn?: (source: LocalSource) => string | undefined;
   /** Whether Pulumi stores a setting, or a part of it, encrypted. Default: only the gossip key. */
   readonly isSecret?: (key: string) => boolean;
 }

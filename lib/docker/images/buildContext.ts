@@ -1,10 +1,9 @@
 /** The files that an image is built from. */
 import dockerignore from "@balena/dockerignore";
 import { createHash } from "node:crypto";
-import { existsSync, lstatSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
-import { join, relative, sep } from "node:path";
+import { existsSync, lstatSync, readFileSync, readlinkSync } from "node:fs";
+import { join } from "node:path";
 import { filesBelow } from "../../host/localFiles.ts";
-import { ownFolder } from "../../host/projectFiles.ts";
 
 export interface ImageSource {
   /** The folder as the user wrote it; it may begin with `~/`. */
@@ -66,29 +65,4 @@ export function contextFiles(dir: string, dockerfile = "Dockerfile"): string[] {
   const skips = (folder: string) =>
     !hasExceptions && !dockerfile.startsWith(`${folder}/`) && isIgnored(folder);
   return filesBelow(dir, skips).filter((file) => file === dockerfile || !isIgnored(file));
-}
-
-/**
- * Finds a file with deployment secrets in a build context. Anyone with the image could read the file, and each `up`
- * would change the image.
- *
- * @param others files with secrets that the user keeps elsewhere, if they exist.
- * @returns the file's path relative to the folder, or undefined.
- */
-export function secretFileIn(
-  folder: string,
-  others: readonly string[],
-  dockerfile?: string,
-): string | undefined {
-  const contextDir = realpathSync(folder);
-  const project = realpathSync(".");
-  const secretFiles = new Set(others.filter(existsSync).map((file) => realpathSync(file)));
-  // This project's folder and that of Pulumi's local backends hold the state, the passphrase and the agents' files.
-  const secretFolders = [ownFolder, ".pulumi"];
-  return contextFiles(contextDir, dockerfile).find((file) => {
-    const path = join(contextDir, file);
-    // Relative to the project, so that the project's own location does not matter.
-    const parts = relative(project, path).split(sep);
-    return secretFiles.has(path) || parts.some((part) => secretFolders.includes(part));
-  });
 }

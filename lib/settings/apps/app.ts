@@ -60,13 +60,13 @@ const envFileSetting = json<readonly string[]>("array", {
 });
 
 /**
- * The total size limit of an app's `files`, in MB. Pulumi stores their content in the state, and needs about 60 times
- * as much memory.
+ * The total size limit of an app's `files`, in MB. Pulumi's SDK builds a resource's request in one array with an element
+ * for each byte, and Node.js cannot grow that array enough for more.
  */
-export const filesLimit = 10;
+export const filesLimit = 96.5;
 
 /** The provider uploads each file with a request of its own. */
-export const maxFiles = 500;
+export const maxFolderFiles = 500;
 
 export const appSettings = {
   image: optionalText({

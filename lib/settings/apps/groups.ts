@@ -85,7 +85,7 @@ const nonJobKeys = [
   "minUptime",
 ];
 
-function isAtOrBelow(path: string, folder: string): boolean {
+export function isAtOrBelow(path: string, folder: string): boolean {
   return normalize(`${path}/`).startsWith(normalize(`${folder}/`));
 }
 

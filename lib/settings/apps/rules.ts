@@ -45,12 +45,11 @@ function groupErrors(
   facts: DeploymentFacts,
 ): (string | false | undefined)[] {
   if (app === undefined) return [];
-  const { sizeOf = () => 0, secretFileIn } = facts;
+  const { sizeOf = () => 0 } = facts;
   const setting = `groups.${name}.app`;
   const { build, network, port } = app;
   const dockerfile = build && `${build.context}/${build.dockerfile ?? "Dockerfile"}`;
   const isMissing = dockerfile !== undefined && typeof sizeOf(dockerfile) !== "number";
-  const secretFile = build && !isMissing && secretFileIn?.(build.context, build.dockerfile);
   const isUnknown = (secret: string) => !Object.hasOwn(settings.secrets, secret);
   const known = Object.keys(settings.secrets).join(", ") || "there is none";
   // The message omits the value, because users put the secret itself there by mistake.
@@ -75,10 +74,7 @@ function groupErrors(
         `example with ${assignment("balancer.port", 8080)}`,
     isMissing &&
       `${setting}.build is ${build!.context}, but there is no file ${dockerfile}; name the folder that has one`,
-    secretFile &&
-      `${setting}.build is ${build.context}, and the image could get ${secretFile} from there, which holds secrets of this ` +
-        "deployment; name a folder with nothing but the app, for example ./web",
-    ...filesErrors(app, facts).map((error) => `${setting}.files ${error}`),
+    ...filesErrors(app, settings, facts).map((error) => `${setting}.${error}`),
     appTag in tags &&
       port !== undefined &&
       `groups.${name}.tags.${appTag} is ${JSON.stringify(tags[appTag])}, but the group has an app, whose port is in ` +

@@ -122,7 +122,7 @@ describe("the app of a group", () => {
     expect(settingsErrorsOf(app, { sizeOf: () => "folder" })).toEqual([]);
     expect(settingsErrorsOf(app, { sizeOf: () => 10 * 2 ** 20 })).toEqual([]);
     expect(settingsErrorsOf(app, { sizeOf: () => 200 * 2 ** 20 })).toEqual([
-      "groups.web.app.files has 200 MB, allowed are 10 MB together; copy ./site.conf into the image instead",
+      expect.stringMatching(/^groups.web.app.files has 200 MB.*copy .\/site.conf into the image/),
     ]);
   });
 
@@ -142,8 +142,7 @@ describe("the app of a group", () => {
   test("is not built from a folder with secrets of the deployment", () => {
     const app = configured({ build: "." });
     expect(settingsErrorsOf(app, { secretFileIn: () => ".serf/passphrase" })).toEqual([
-      "groups.web.app.build is ., and the image could get .serf/passphrase from there, which holds secrets of this " +
-        "deployment; name a folder with nothing but the app, for example ./web",
+      expect.stringMatching(/^groups.web.app.build reads \., .*\.serf\/passphrase.*\.dockerignore/),
     ]);
   });
 

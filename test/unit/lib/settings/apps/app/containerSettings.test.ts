@@ -100,20 +100,19 @@ describe("a folder in files", () => {
 
   test("counts with all of its files", () => {
     expect(errorsWith(["a", "b"], 2 ** 20)).toEqual([]);
-    expect(errorsWith(["a", "b"], 6 * 2 ** 20).join()).toContain("has 12 MB, allowed are 10 MB");
+    expect(errorsWith(["a", "b"], 60 * 2 ** 20).join()).toContain("has 120 MB");
     expect(
       errorsWith(
         Array.from({ length: 501 }, (_, index) => `${index}`),
         1,
       ).join(),
-    ).toContain("has 501 files, allowed are 500");
+    ).toMatch(/has 501 files.*at most 500/);
   });
 
-  test("must not have a broken link or the deployment's state", () => {
+  test("must not have a broken link", () => {
     expect(errorsWith(["link"], undefined).join()).toContain(
       "conf/link is a link that leads to no file",
     );
-    expect(errorsWith([".serf/passphrase"], 1).join()).toContain("this deployment's secrets");
   });
 });
 

@@ -1,0 +1,74 @@
+/** Recognises the files on this machine that hold a deployment's secrets, by whatever path they are reached. */
+import { realpathSync, statSync } from "node:fs";
+import { isAbsolute, join, relative, resolve, sep } from "node:path";
+import { pulumiHome } from "./backend.ts";
+import { ownFolder } from "./projectFiles.ts";
+
+/** In any project, these hold the state, the passphrase, Pulumi's logins and the agents' files. */
+const secretFolderNames = [ownFolder, ".pulumi"];
+
+/** The variables of a process, which may include the passphrase. */
+const processVariables = /^\/proc\/.+\/environ$/;
+
+/**
+ * @param others further files with secrets, such as TLS keys. They need not exist.
+ * @returns whether a path is, or leads to, such a file or folder.
+ */
+export function secretFileDetector(
+  others: readonly string[],
+  env: NodeJS.ProcessEnv = process.env,
+): (path: string) => boolean {
+  const project = realPath(".")!;
+  // Each of them may be a link to a place with another name.
+  const folders = [ownFolder, join(ownFolder, "state")].flatMap((folder) => realPath(folder) ?? []);
+  const files = [
+    join(ownFolder, "passphrase"),
+    env["PULUMI_CONFIG_PASSPHRASE_FILE"] ?? [],
+    join(pulumiHome(env), "credentials.json"),
+    others,
+  ].flat();
+  const identities = new Set(files.flatMap((file) => identityOf(file) ?? []));
+  // Relative to the project, so that the project's own location does not matter.
+  const hasSecretName = (path: string) =>
+    relative(project, path)
+      .split(sep)
+      .some((part) => secretFolderNames.includes(part));
+  return (path) => {
+    const real = realPath(path);
+    if (real === undefined) return false;
+    return (
+      [resolve(path), real].some(hasSecretName) ||
+      folders.some((folder) => isWithin(real, folder)) ||
+      processVariables.test(real) ||
+      identities.has(identityOf(real) ?? "")
+    );
+  };
+}
+
+/**
+ * The absolute path without links; undefined if it leads nowhere. Unlike Node.js's own function, the system's resolves
+ * `link/..` as a read does.
+ */
+export function realPath(path: string): string | undefined {
+  try {
+    return realpathSync.native(path);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether a path is a folder or lies below it. Both are absolute and have no links. */
+export function isWithin(path: string, folder: string): boolean {
+  const way = relative(folder, path);
+  return way.split(sep)[0] !== ".." && !isAbsolute(way);
+}
+
+/** The same for all hard links of a file. */
+function identityOf(path: string): string | undefined {
+  try {
+    const { dev, ino } = statSync(path, { bigint: true });
+    return `${dev}:${ino}`;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * The files and folders of this machine that settings read. Their content goes into the state, a saved plan or an image,
+ * so none may hold the deployment's own secrets, and a review names those outside the project.
+ *
+ * A new setting that reads local files only has to be added to {@link localSources}.
+ */
+import { join } from "node:path";
+import { contextFiles, type ImageSource } from "../docker/images/buildContext.ts";
+import { sshSource } from "../docker/images/builder.ts";
+import { expandHome, filesBelow, readText, sizeOf } from "../host/localFiles.ts";
+import { onOneLine } from "../host/printable.ts";
+import { projectFolder } from "../host/projectFiles.ts";
+import { isWithin, realPath, secretFileDetector } from "../host/secretFiles.ts";
+import type { AppGroup } from "./apps/groups.ts";
+
+export interface LocalSource {
+  /** The setting's full key. */
+  readonly setting: string;
+  /** As in the setting. */
+  readonly path: string;
+  /** `file`: only that file is read. `tree`: a file, or all files below a folder. `context`: what a build gets. */
+  readonly kind: "file" | "tree" | "context";
+  /** Of a context. Default: `Dockerfile`. */
+  readonly dockerfile?: string | undefined;
+}
+
+/** The settings that read local files. */
+interface Reading {
+  readonly handlerFolder?: string | undefined;
+  readonly groups: readonly AppGroup[];
+}
+
+function localSources({ handlerFolder, groups }: Reading): LocalSource[] {
+  const ofApps = groups.flatMap(({ name, app }) => {
+    if (app === undefined) return [];
+    const key = `groups.${name}.app`;
+    return [
+      ...sourcesOf(`${key}.files`, "tree", Object.values(app.files)),
+      ...sourcesOf(`${key}.envFile`, "file", app.envFile),
+      ...buildSources(`${key}.build`, app.build),
+    ];
+  });
+  return [...sourcesOf("handlerFolder", "context", [handlerFolder]), ...ofApps];
+}
+
+function buildSources(setting: string, build: ImageSource | undefined): LocalSource[] {
+  if (build === undefined) return [];
+  const { context: path, dockerfile, ssh = [] } = build;
+  const keys = ssh.map((entry) => sshSource(entry)[1]);
+  return [
+    { setting, path, kind: "context", dockerfile },
+    ...sourcesOf(`${setting}.ssh`, "file", keys),
+  ];
+}
+
+function sourcesOf(
+  setting: string,
+  kind: LocalSource["kind"],
+  paths: readonly (string | undefined)[],
+): LocalSource[] {
+  return paths.flatMap((path) => (path ? { setting, path, kind } : []));
+}
+
+const advice = {
+  file: "name another file",
+  tree: "name a file or folder without it, and put passwords in secrets",
+  context: "name a folder without it, or exclude it in the folder's .dockerignore",
+};
+
+export function secretSourceErrors(
+  settings: Reading,
+  secretFileIn?: (source: LocalSource) => string | undefined,
+): string[] {
+  return localSources(settings).flatMap((source) => {
+    const file = secretFileIn?.(source);
+    if (file === undefined) return [];
+    const { setting, path, kind } = source;
+    const which = file === expandHome(path) ? "which" : `in which ${onOneLine(file)}`;
+    return (
+      `${setting} reads ${path}, ${which} holds or leads to this deployment's secrets, such as its passphrase or state; ` +
+      advice[kind]
+    );
+  });
+}
+
+/** What the validation of settings reads from this machine. The parameters are those of {@link secretFileDetector}. */
+export function localFileFacts(otherSecretFiles: readonly string[], env?: NodeJS.ProcessEnv) {
+  const isSecretFile = secretFileDetector(otherSecretFiles, env);
+  return {
+    sizeOf,
+    filesBelow,
+    // An error about a secret file's content would take the place of the one that refuses the file.
+    readText: (path: string) => (isSecretFile(expandHome(path)) ? "" : readText(path)),
+    secretFileIn: (source: LocalSource) => findSecretFile(source, isSecretFile),
+  };
+}
+
+/** The first path of a source that holds secrets. A link in a build context counts too, although it is sent as a link. */
+function findSecretFile(
+  source: LocalSource,
+  isSecretFile: (path: string) => boolean,
+): string | undefined {
+  const { kind, dockerfile } = source;
+  const root = expandHome(source.path);
+  const found = readPaths(source).find(isSecretFile);
+  if (found !== undefined || kind !== "context" || sizeOf(root) !== "folder") return found;
+  return contextFiles(root, dockerfile)
+    .map((file) => join(root, file))
+    .find(isSecretFile);
+}
+
+/** The paths that are opened, so that links in them are followed. The first is the source itself. */
+function readPaths({ path, kind, dockerfile = "Dockerfile" }: LocalSource): string[] {
+  const root = expandHome(path);
+  if (kind === "file" || sizeOf(root) !== "folder") return [root];
+  const below = kind === "tree" ? filesBelow(root) : [dockerfile];
+  return [root, ...below.map((file) => join(root, file))];
+}
+
+const outsideEnding = ", which is outside the project.";
+
+/** A sentence for each source outside the project, and for each link that leads out of both the source and the project. */
+export function outsideSourceNotes(settings: Reading): string[] {
+  const here = realPath(".")!;
+  const project = projectFolder(here) ?? here;
+  return localSources(settings).flatMap((source) => {
+    const [root, ...below] = readPaths(source) as [string, ...string[]];
+    const realRoot = realPath(root);
+    if (realRoot === undefined) return [];
+    const links = below.flatMap((path) => {
+      const real = realPath(path);
+      return real === undefined || isWithin(real, realRoot) ? [] : { path, real };
+    });
+    return [{ path: source.path, real: realRoot }, ...links]
+      .filter(({ real }) => !isWithin(real, project))
+      .map(({ path, real }) => {
+        const place = path === real ? path : `${path} (${real})`;
+        return onOneLine(`${source.setting} reads ${place}${outsideEnding}`);
+      });
+  });
+}
+
+/** The notes of {@link outsideSourceNotes} among a preview's messages. */
+export function outsideSourcesIn(messages: readonly string[]): string[] {
+  const notes = messages.map((message) => message.trim());
+  return [...new Set(notes.filter((note) => note.endsWith(outsideEnding)))];
+}
