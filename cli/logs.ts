@@ -2,19 +2,20 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { createInterface } from "node:readline";
-import { stripVTControlCharacters } from "node:util";
 import { currentEnvironment, onEngine } from "../lib/docker/scope.ts";
 import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
+import type { Mask } from "../lib/host/masking.ts";
 import { print } from "../lib/host/printable.ts";
 import { pause } from "../lib/host/run.ts";
 import { namesOf } from "../lib/naming/names.ts";
 import { agentFiles } from "../lib/serf/process.ts";
+import { type LogLine, logLines } from "./support/logLines.ts";
+import { masksOf } from "./support/logMasks.ts";
 import { command } from "./support/stack/arguments.ts";
 import { type StackContainer, stackContainers } from "./support/stack/clusters.ts";
 import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";
-import { currentProject } from "./support/stack/state.ts";
+import { currentProject, type Stack } from "./support/stack/state.ts";
 
 /** Milliseconds between polls for new containers. */
 const pollInterval = 2000;
@@ -23,7 +24,7 @@ await command(
   {
     command: "npm run logs",
     purpose:
-      "Prints what the agents and the apps have logged, with the errors of event handlers. WHOSE is a group, such as web, " +
+      "Prints what the agents and the apps have logged, with the errors of event handlers, and with secrets masked. WHOSE is a group, such as web, " +
       "or a member, such as web-1.",
     positionals: ["[WHOSE]"],
     options: {
@@ -57,29 +58,34 @@ await command(
     }
     await warnIfForeignCluster(target);
     const flags = ["--tail", tail, ...(since ? ["--since", since] : [])];
-    if (follow) return await followLogs(listContainers, flags);
-    await printLogs(containers, flags);
+    if (follow) return await followLogs(target, listContainers, flags);
+    await printLogs(target, containers.filter(hasStarted), flags);
     return 0;
   },
 );
 
+/** Until then a container has no log to follow, and may not have its secrets yet. */
+function hasStarted({ state }: StackContainer): boolean {
+  return state !== "created";
+}
+
 async function printLogs(
+  target: Stack,
   containers: readonly StackContainer[],
   flags: readonly string[],
 ): Promise<void> {
   const width = Math.max(...containers.map(({ title }) => title.length));
+  const masks = await masksOf(target, containers);
   const logs = await Promise.all(
-    containers.map(async (container) => {
-      const lines: string[] = [];
-      const code = await readLogLines(container, ["--timestamps", ...flags], (line) =>
-        lines.push(line),
-      );
+    containers.map(async (container, index) => {
+      const lines: LogLine[] = [];
+      const code = await readLog(container, masks[index]!, flags, (line) => lines.push(line));
       // The Docker client's own error message is the last line.
-      if (code !== 0) throw new UserError(lines.at(-1) ?? `docker logs exited with ${code}.`);
-      return lines.map((line) => {
-        const [time = ""] = line.split(" ", 1);
-        return { time, text: `${container.title.padEnd(width)}  ${line.slice(time.length + 1)}` };
-      });
+      if (code !== 0) throw new UserError(lines.at(-1)?.text ?? `docker logs exited with ${code}.`);
+      return lines.map(({ time, text }) => ({
+        time,
+        text: `${container.title.padEnd(width)}  ${text}`,
+      }));
     }),
   );
   const all = logs.flat().sort((a, b) => (a.time < b.time ? -1 : 1));
@@ -88,38 +94,44 @@ async function printLogs(
 
 /** @param list returns the current containers. */
 async function followLogs(
+  target: Stack,
   list: () => Promise<readonly StackContainer[]>,
   flags: readonly string[],
 ): Promise<never> {
   const followedIds = new Set<string>();
   let width = 0;
   for (;;) {
-    const newContainers = (await list()).filter(({ id }) => !followedIds.has(id));
+    const newContainers = (await list())
+      .filter(hasStarted)
+      .filter(({ id }) => !followedIds.has(id));
+    const masks = await masksOf(target, newContainers);
     width = Math.max(width, ...newContainers.map(({ title }) => title.length));
-    for (const container of newContainers) {
+    for (const [index, container] of newContainers.entries()) {
       followedIds.add(container.id);
       const prefix = container.title.padEnd(width);
-      void readLogLines(container, ["--follow", ...flags], (line) => print(`${prefix}  ${line}`));
+      const printLine = ({ text }: LogLine) => print(`${prefix}  ${text}`);
+      void readLog(container, masks[index]!, ["--follow", ...flags], printLine);
     }
     await pause(pollInterval);
   }
 }
 
 /** Reads both streams of a container's log, and returns the docker client's exit code. */
-async function readLogLines(
+async function readLog(
   { id, engine }: StackContainer,
+  mask: Mask,
   flags: readonly string[],
-  onLine: (line: string) => void,
+  onLine: (line: LogLine) => void,
 ): Promise<number> {
   const client = onEngine(engine, () =>
-    spawn("docker", ["logs", ...flags, id], {
+    spawn("docker", ["logs", "--timestamps", ...flags, id], {
       stdio: ["ignore", "pipe", "pipe"],
       env: currentEnvironment(),
     }),
   );
-  for (const stream of [client.stdout, client.stderr]) {
-    createInterface({ input: stream }).on("line", (line) => onLine(stripVTControlCharacters(line)));
-  }
-  const [code] = (await once(client, "close")) as [number | null];
-  return code ?? 1;
+  const readers = [client.stdout, client.stderr].map(async (stream) => {
+    for await (const line of logLines(stream.setEncoding("utf8"), mask)) onLine(line);
+  });
+  await Promise.all([once(client, "close"), ...readers]);
+  return client.exitCode ?? 1;
 }

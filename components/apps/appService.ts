@@ -32,6 +32,10 @@ export interface AppServiceArgs {
   readonly network: { readonly id: pulumi.Input<string>; readonly name: string };
   /** The entries of the setting `secrets`, by name. */
   readonly secrets: ReadonlyMap<string, SwarmSecret>;
+  /** The values of the app's secrets, which are masked in its log. */
+  readonly secretValues: readonly string[];
+  /** The inputs of all readiness waits after the last `up`. */
+  readonly recordedWaits: readonly ServiceTraffic[];
   /** The login to the image's registry. Default: the provider's. */
   readonly auth?: docker.types.input.ServiceAuth | undefined;
   /** The service's arguments after the last `up`, for a preview without an engine. */
@@ -175,7 +179,11 @@ export class AppService extends pulumi.ComponentResource {
         stopTimeout: app.stopTimeout,
       }));
       const options = { parent: this, dependsOn: [service, dependency] };
-      return runScript(`${name}-${step}`, { create, input }, options);
+      return runScript(
+        `${name}-${step}`,
+        { create, input: input.apply((wait) => withSecrets(wait, args)) },
+        options,
+      );
     };
     const healthy = hasBalancer
       ? declareWait("trial", "apps try", false, running)
@@ -185,4 +193,13 @@ export class AppService extends pulumi.ComponentResource {
       hasBalancer ? declareWait("start", "apps serve", true, formation) : healthy;
     this.registerOutputs();
   }
+}
+
+/** A wait that an earlier version ran without the secrets gets them with its next change, so that an upgrade changes nothing. */
+function withSecrets(
+  wait: ServiceTraffic,
+  { secretValues: secrets, recordedWaits }: AppServiceArgs,
+): pulumi.Output<ServiceTraffic> {
+  const hasRun = recordedWaits.some((other) => JSON.stringify(other) === JSON.stringify(wait));
+  return secrets.length === 0 || hasRun ? pulumi.output(wait) : pulumi.secret({ ...wait, secrets });
 }

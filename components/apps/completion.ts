@@ -42,17 +42,19 @@ export async function verifyRelease(
  *
  * @param readinessWaits the last command of each app.
  * @param formed resolves when the cluster has formed.
+ * @param secrets the values to mask in logs. The waits of earlier versions do not have them.
  */
 export async function verifyServices(
   readinessWaits: readonly local.Command[],
   formed: pulumi.Output<unknown>,
+  secrets: readonly string[],
 ): Promise<void> {
   if (isReadOnlyRun() || (await knownValue(formed)) === undefined) return;
   const failures = readinessWaits.map(async ({ stdin }) => {
     const input = await knownValue(stdin);
     if (input === undefined) return [];
     const service = JSON.parse(input) as ServiceTraffic;
-    const failure = await findServiceFailure(service);
+    const failure = await findServiceFailure({ ...service, secrets });
     return failure === undefined ? [] : [`groups.${service.group}.app: ${failure}`];
   });
   refuseUnhealthy((await Promise.all(failures)).flat());

@@ -4,6 +4,7 @@ import { planAppServices } from "../../lib/apps/plan/services.ts";
 import { usedSecrets } from "../../lib/apps/plan/swarmObjects.ts";
 import { taskFile } from "../../lib/cluster/swarm/description.ts";
 import { appServiceName } from "../../lib/naming/names.ts";
+import { secretsOf } from "../../lib/settings/apps/app.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import { optionsAfter } from "../stack/stackPlan.ts";
 import type { SwarmBase, SwarmLayer } from "../swarm/declareServices.ts";
@@ -33,6 +34,8 @@ export function declareAppServices(
       resource,
       network: { id: network.id, name: names.network },
       secrets,
+      secretValues: secretsOf(app).map((name) => settings.secrets[name]!),
+      recordedWaits: recordedApps.serviceWaits,
       auth: serviceAuth(plan, resource, app.image),
       recordedArguments: recordedApps.appArguments.get(resource),
       running,
@@ -63,6 +66,7 @@ export function declareAppServices(
       isDone: verifyServices(
         services.map((app) => app.serve(formation)),
         formation.printed,
+        Object.values(settings.secrets),
       ),
     }),
   };

@@ -19,7 +19,8 @@ export class Release extends pulumi.ComponentResource {
     this.command = runScript(
       name,
       { create: "release", input: args.input, remembers: true },
-      { parent: this },
+      // Standard error has the output of the apps' `release` commands, with secrets that nobody could know to mask.
+      { parent: this, additionalSecretOutputs: ["stderr"] },
     );
     this.registerOutputs();
   }

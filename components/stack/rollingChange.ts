@@ -19,7 +19,7 @@ import {
   type ChangedMembers,
   rolloutSettings,
 } from "../../lib/cluster/changes/rolling.ts";
-import { containerLog } from "../../lib/docker/exec.ts";
+import { containerLog } from "../../lib/docker/logs.ts";
 import { stateOf } from "../../lib/docker/requests.ts";
 import { onEach } from "../../lib/docker/scope.ts";
 import type { Labels } from "../../lib/naming/labels.ts";

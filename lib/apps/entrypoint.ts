@@ -4,9 +4,9 @@
  */
 import { engine, EngineError } from "../docker/api.ts";
 import type { EngineImage } from "../docker/images/pull.ts";
+import { secretsFolder } from "../docker/secrets.ts";
 
-/** Where the secrets of an app are in its container, as with Docker Compose and Swarm. */
-export const secretsFolder = "/run/secrets";
+export { secretsFolder };
 
 /** The shell that the image must have. */
 export const shell = "/bin/sh";

@@ -2,10 +2,9 @@
  * Whether the instances of apps are healthy. Releases, the end of every `up`, `status` and `drift` share this
  * definition.
  */
-import { containerLog } from "../docker/exec.ts";
 import { engineTime } from "../docker/engineInfo.ts";
+import { describeLogTail } from "../docker/logs.ts";
 import { onEngine } from "../docker/scope.ts";
-import { quoted } from "../host/printable.ts";
 import { pause } from "../host/run.ts";
 import { runHealthCommand } from "./healthCommand.ts";
 import {
@@ -123,24 +122,4 @@ export async function describeFailure(
 ): Promise<string> {
   const log = await onEngine(engine, () => describeLogTail(container));
   return `groups.${group}.app: the instance ${id} ${what}. ${log}`;
-}
-
-/** How many lines of a log are read, so that some are left without the stack frames. */
-const searchedLines = 200;
-
-/** A sentence with the last lines of a container's log. */
-export async function describeLogTail(container: string, lines = 12): Promise<string> {
-  const log = withoutStackFrames(await containerLog(container, searchedLines));
-  const ending = log.split("\n").slice(-lines).join("\n");
-  return ending === "" ? "Its log is empty." : `Its log ends:\n${quoted(ending)}`;
-}
-
-/**
- * Keeps only the first frame of each stack trace of Node.js, Java, .NET and Ruby. Their error message comes before the
- * frames.
- */
-export function withoutStackFrames(log: string): string {
-  const isFrame = (line = "") => /^\s+(at|from) \S/.test(line);
-  const lines = log.split("\n");
-  return lines.filter((line, index) => !isFrame(line) || !isFrame(lines[index - 1])).join("\n");
 }

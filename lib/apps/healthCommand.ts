@@ -2,7 +2,8 @@
 import { EngineError } from "../docker/api.ts";
 import { execute } from "../docker/exec.ts";
 import type { InspectedContainer } from "../docker/found.ts";
-import { onOneLine } from "../host/printable.ts";
+import { containerMask } from "../docker/secrets.ts";
+import { onOneLine, shortened } from "../host/printable.ts";
 import { checkCommandLabel } from "../naming/labels.ts";
 import { secretsEntrypointIn, shell } from "./entrypoint.ts";
 
@@ -18,6 +19,9 @@ const defaultTimeout = 30_000;
 
 /** How many characters of a failed command's output are shown. */
 const shownLength = 300;
+
+/** How many bytes of its end are kept until secrets are masked. */
+const keptBytes = 65_536;
 
 /** Undefined if the container has no health check. */
 export function healthCommandOf(config: InspectedContainer["Config"]): HealthCommand | undefined {
@@ -46,11 +50,12 @@ export async function runHealthCommand(
 ): Promise<string | undefined> {
   if (health === undefined || (health.isFromImage && path !== undefined)) return undefined;
   try {
-    await execute(container, health.command, health.timeout);
+    await execute(container, health.command, health.timeout, keptBytes);
     return undefined;
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     const name = health.isFromImage ? "the HEALTHCHECK of its image" : "its checkCommand";
-    return `fails ${name} (${onOneLine(error.reason.slice(-shownLength))})`;
+    const mask = await containerMask(container);
+    return `fails ${name} (${onOneLine(shortened(mask(error.reason, true), shownLength))})`;
   }
 }

@@ -7,6 +7,7 @@ import type { App } from "../settings/apps/app.ts";
 import { mainHost } from "../settings/apps/routes.ts";
 import { anyHost } from "./balancer/backends.ts";
 import { type HealthCommand, healthCommandOf } from "./healthCommand.ts";
+import { describeStatus } from "./reasonPhrases.ts";
 
 /** An instance of an app and its container. */
 export interface InstanceContainer {
@@ -164,7 +165,7 @@ export async function probeApp(
 export function statusFailure(line: string): string | undefined {
   const [, status, reason] = /^HTTP\/\d\.\d (\d{3}) ?(.*?)\r?\n?$/.exec(line) ?? [];
   if (status === undefined) return "does not answer by HTTP";
-  return Number(status) < 400 ? undefined : `answers with ${`${status} ${reason!}`.trim()}`;
+  return Number(status) < 400 ? undefined : `answers with ${describeStatus(status, reason!)}`;
 }
 
 // The connections of a container, as the kernel lists them: also those of HAProxy's processes from before a reload.

@@ -1,15 +1,14 @@
 /** Runs an app's command `release`, such as the migration of its database. */
 import { dirname, join } from "node:path/posix";
 import { filesOfArchive, getArchive } from "../docker/archive.ts";
-import { containerLog } from "../docker/exec.ts";
 import { inspect, listOwnContainers } from "../docker/inventory.ts";
+import { containerLog, describeLogTail } from "../docker/logs.ts";
 import { stopContainer } from "../docker/requests.ts";
 import { onEach, onEngine } from "../docker/scope.ts";
 import { onOneLine, quoted, printNote } from "../host/printable.ts";
 import { pollUntil } from "../host/run.ts";
 import { groupLabel, type Labels, releaseRole, roleLabel } from "../naming/labels.ts";
 import { filesIn } from "./files.ts";
-import { describeLogTail } from "./health.ts";
 import {
   type InstanceContainer,
   type InstanceState,

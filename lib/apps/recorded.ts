@@ -29,6 +29,7 @@ import type { ServiceTraffic } from "./serviceTraffic.ts";
 export const releaseName = "release";
 
 const serviceStart = new RegExp(`${appServiceType}\\$${commandType}::.*-start$`);
+const serviceWait = new RegExp(`${appServiceType}\\$${commandType}::.*-(trial|start)$`);
 
 export interface RecordedVolume {
   /** The volume's name on the engine. */
@@ -53,6 +54,8 @@ export interface RecordedApps {
   readonly releasedContainers: ReadonlyMap<string, string>;
   /** The Swarm services of the apps, as the last `up` declared them. */
   readonly appServices: ServiceTraffic["services"];
+  /** The inputs of the readiness waits for those services. */
+  readonly serviceWaits: readonly ServiceTraffic[];
 }
 
 export function recordedApps(resources: readonly RecordedResource[]): RecordedApps {
@@ -99,6 +102,7 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
     appServices: (commandInputs(resources, serviceStart) as ServiceTraffic[]).flatMap(
       ({ services }) => services,
     ),
+    serviceWaits: commandInputs(resources, serviceWait) as ServiceTraffic[],
   };
 }
 

@@ -2,13 +2,15 @@
 import { execute } from "../docker/exec.ts";
 import { requestThroughTunnel, connectFrom } from "../docker/tunnel.ts";
 import { statusPort } from "../settings/apps/ports.ts";
+import { describeStatus, withoutCustomReasons } from "./reasonPhrases.ts";
 
 /** @param balancer the name of the balancer's container. */
 export async function balancedServers(balancer: string): Promise<BalancedServer[]> {
   const response = await readStatistics(balancer, "servers").catch(() => undefined);
   if (response !== undefined) return parseServers(response);
   // The balancer has an older version's configuration until the next `up`.
-  return JSON.parse(await execute(balancer, ["balancer", "servers"])) as BalancedServer[];
+  const servers = JSON.parse(await execute(balancer, ["balancer", "servers"])) as BalancedServer[];
+  return servers.map((server) => ({ ...server, check: withoutCustomReasons(server.check) }));
 }
 
 export async function openConnections(balancer: string): Promise<OpenConnections> {
@@ -199,6 +201,6 @@ function reasonOf(column: Row): string {
     return "its container does not run";
   }
   if (column("check_status") === "L7STS")
-    return `answered ${column("check_code")} ${lastCheck}`.trim();
+    return `answered ${describeStatus(column("check_code"), lastCheck)}`;
   return lastCheck === "" ? column("check_desc") : `${column("check_desc")}: ${lastCheck}`;
 }

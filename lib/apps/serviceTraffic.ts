@@ -5,13 +5,15 @@ import { type SwarmTasksInput, waitForTasks } from "../cluster/swarm/convergence
 import { localViews } from "../cluster/swarm/members.ts";
 import { engine, query } from "../docker/api.ts";
 import { execute } from "../docker/exec.ts";
-import { listSwarmObjects, readSwarm, type SwarmTask, taskLog } from "../docker/swarm.ts";
+import { taskLog } from "../docker/logs.ts";
+import { listSwarmObjects, readSwarm, type SwarmTask } from "../docker/swarm.ts";
 import { quoted } from "../host/printable.ts";
 import { pause } from "../host/run.ts";
 import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
 import { tokenPath } from "../serf/config.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
 import { type AppCheck, probeApp } from "./instances.ts";
+import { withoutCustomReasons } from "./reasonPhrases.ts";
 import type { AppRelease } from "./releaseInput.ts";
 
 export interface ServiceTraffic
@@ -28,7 +30,7 @@ const logLines = 10;
 
 /** Waits until all instances of a service are healthy, and otherwise says why not, with the end of a task's log. */
 export async function findServiceFailure(input: ServiceTraffic): Promise<string | undefined> {
-  const { group, isBalanced, check, startTimeout } = input;
+  const { group, isBalanced, check, startTimeout, secrets = [] } = input;
   const tasks = await waitForTasks(input).catch((error: unknown) => error as Error);
   if (tasks instanceof Error) return tasks.message;
   if (!isBalanced && check === undefined) return undefined;
@@ -42,7 +44,7 @@ export async function findServiceFailure(input: ServiceTraffic): Promise<string 
   const instance = (await runningInstances(input)).find(({ address }) =>
     addresses.includes(address!),
   );
-  const log = await taskLog(instance?.id ?? "", logLines);
+  const log = await taskLog(instance?.id ?? "", logLines, secrets);
   return (
     `${failure[0]} ${isBalanced ? "sends it no requests: " : ""}${failure[1]}. Fix the setting or the app, and run \`up\` again.` +
     (log === "" ? "" : ` The log of an instance ends:\n${quoted(log)}`)
@@ -161,7 +163,7 @@ async function commandBalancers(
         if (type !== "response") continue;
         missing.delete(from);
         const failure = Buffer.from(payload).toString();
-        if (failure !== "") failures.set(from, failure);
+        if (failure !== "") failures.set(from, withoutCustomReasons(failure));
         if (missing.size === 0) return;
       }
     });

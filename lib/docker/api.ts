@@ -28,6 +28,8 @@ export interface EngineRequest {
   readonly headers?: Readonly<Record<string, string>>;
   /** Timeout of the whole request in milliseconds, excluding time queued for an SSH connection. Default: 30,000. */
   readonly timeout?: number;
+  /** Receives a successful response as it arrives, which is then not returned. Default: it is collected. */
+  readonly onData?: (chunk: Buffer) => void;
 }
 
 const defaultTimeout = 30_000;
@@ -70,7 +72,7 @@ export async function upgrade(request: EngineRequest): Promise<EngineStream> {
 
 /** @param upgradeHeaders the headers that request a stream. Default: no upgrade. */
 async function send(
-  { method, path, body, headers: extraHeaders, timeout = defaultTimeout }: EngineRequest,
+  { method, path, body, headers: extraHeaders, timeout = defaultTimeout, onData }: EngineRequest,
   upgradeHeaders?: { readonly connection: string; readonly upgrade: string },
 ) {
   const name = `${method} ${path.replace(/\?.*/, "")}`;
@@ -84,7 +86,7 @@ async function send(
       const signal = AbortSignal.timeout(timeout);
       const version = await negotiateVersion(connection, signal);
       const options = { method, path: `/v${version}${path}`, signal, headers };
-      return await exchange(connection, options, content);
+      return await exchange(connection, options, content, onData);
     });
     const { status, data, stream } = response;
     if (status >= 400 || (upgradeHeaders && stream === undefined)) {

@@ -97,19 +97,26 @@ export interface Answer {
   readonly stream?: EngineStream;
 }
 
-/** Sends one request, with `content` as its body, and reads the response. */
+/**
+ * Sends one request, with `content` as its body, and reads the response.
+ *
+ * @param onData receives the body of a successful response, instead of `data`.
+ */
 export function exchange(
   { begin }: EngineConnection,
   options: RequestOptions,
   content?: Buffer,
+  onData?: (chunk: Buffer) => void,
 ): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const outgoing = begin(options, (response) => {
       const { statusCode: status = 0, headers } = response;
-      // The same as `buffer` of `node:stream/consumers`, without the blob that it creates first.
-      response.toArray().then((chunks) => {
-        resolve({ status, headers, data: Buffer.concat(chunks as Buffer[]) });
-      }, reject);
+      const chunks: Buffer[] = [];
+      const collect = (chunk: Buffer) => void chunks.push(chunk);
+      response
+        .on("data", status < 400 && onData ? onData : collect)
+        .once("end", () => resolve({ status, headers, data: Buffer.concat(chunks) }))
+        .once("error", reject);
     });
     outgoing.once("upgrade", ({ statusCode: status = 0, headers }, stream, data) => {
       stream.unshift(data);

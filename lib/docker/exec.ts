@@ -1,14 +1,22 @@
 import { Duplex } from "node:stream";
-import { engine, EngineError, upgrade } from "./api.ts";
+import { engine, EngineError, type EngineRequest, upgrade } from "./api.ts";
+import { frameReader, type Streams } from "./frames.ts";
 
-/** Runs a command in a container and returns its standard output. The timeout applies to each API request. */
+export { containerLog } from "./logs.ts";
+
+/**
+ * Runs a command in a container and returns its standard output. The timeout applies to each API request.
+ *
+ * @param maxBytes how much of the end of each stream is kept. Default: everything.
+ */
 export async function execute(
   container: string,
   command: readonly string[],
   timeout = 10_000,
+  maxBytes = Infinity,
 ): Promise<string> {
   const { id, start } = await createExec(container, { Cmd: command }, timeout);
-  const { stdout, stderr } = demultiplex((await engine(start)) as Buffer);
+  const { stdout, stderr } = await readOutput(start, maxBytes);
   const path = `/exec/${id}/json`;
   const { ExitCode: code } = (await engine({ method: "GET", path, timeout })) as {
     ExitCode: number | null;
@@ -16,6 +24,18 @@ export async function execute(
   if (code === 0) return stdout;
   const reason = (stderr || stdout).trim() || `exit code ${String(code)}`;
   throw new EngineError(`${command.join(" ")} in ${container}`, reason);
+}
+
+async function readOutput(start: EngineRequest, maxBytes: number): Promise<Streams<string>> {
+  const readFrames = frameReader();
+  const append = (kept: Buffer, more: Buffer) => Buffer.concat([kept, more]).subarray(-maxBytes);
+  let [stdout, stderr] = [Buffer.alloc(0), Buffer.alloc(0)];
+  const onData = (chunk: Buffer) => {
+    const frames = readFrames(chunk);
+    [stdout, stderr] = [append(stdout, frames.stdout), append(stderr, frames.stderr)];
+  };
+  await engine({ ...start, onData });
+  return { stdout: stdout.toString(), stderr: stderr.toString() };
 }
 
 /**
@@ -41,11 +61,10 @@ export async function containerStream(
       done(error);
     },
   });
-  let rest: Buffer = Buffer.alloc(0);
+  const readFrames = frameReader();
   let errorOutput = "";
   socket.on("data", (chunk: Buffer) => {
-    const frames = splitFrames(Buffer.concat([rest, chunk]));
-    rest = frames.rest;
+    const frames = readFrames(chunk);
     stream.push(frames.stdout);
     errorOutput += frames.stderr.toString();
   });
@@ -69,40 +88,4 @@ async function createExec(
   const body = { ...execOptions, AttachStdout: true, AttachStderr: true };
   const { Id: id } = (await engine({ ...post, path, body })) as { readonly Id: string };
   return { id, start: { ...post, path: `/exec/${id}/start`, body: { Detach: false, Tty: false } } };
-}
-
-/** The last lines of a container's output; empty if there are none or the container does not exist. */
-export async function containerLog(container: string, lines = 8): Promise<string> {
-  const path = `/containers/${container}/logs?stdout=1&stderr=1&tail=${lines}`;
-  try {
-    const { stdout, stderr } = demultiplex((await engine({ method: "GET", path })) as Buffer);
-    return (stdout + stderr).split("\n").filter(Boolean).join("\n");
-  } catch (error) {
-    if (error instanceof EngineError) return "";
-    throw error;
-  }
-}
-
-// The engine's format for the output of a program without a terminal: frames with a header of 8 bytes, of which the
-// first is the stream's number and the last four are the frame's length.
-// Source: https://docs.docker.com/reference/api/engine/version/v1.41/#tag/Container/operation/ContainerAttach
-
-/** Separates the streams in complete frames. `rest` is an incomplete frame at the end. */
-function splitFrames(bytes: Buffer) {
-  const contents = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
-  let offset = 0;
-  while (offset + 8 <= bytes.length) {
-    const end = offset + 8 + bytes.readUInt32BE(offset + 4);
-    if (end > bytes.length) break;
-    contents[bytes[offset] === 2 ? "stderr" : "stdout"].push(bytes.subarray(offset + 8, end));
-    offset = end;
-  }
-  const [stdout, stderr] = [Buffer.concat(contents.stdout), Buffer.concat(contents.stderr)];
-  return { stdout, stderr, rest: bytes.subarray(offset) };
-}
-
-/** Splits a command's complete output into its streams. Decoding comes last, since frames can split a character. */
-export function demultiplex(output: Buffer): { stdout: string; stderr: string } {
-  const { stdout, stderr } = splitFrames(output);
-  return { stdout: stdout.toString(), stderr: stderr.toString() };
 }

@@ -4,7 +4,6 @@ import { pause } from "../host/run.ts";
 import type { Labels } from "../naming/labels.ts";
 import { taskName } from "../naming/names.ts";
 import { engine, EngineError, query } from "./api.ts";
-import { demultiplex } from "./exec.ts";
 import type { FoundLabels } from "./found.ts";
 import { removeIfExists } from "./requests.ts";
 
@@ -171,15 +170,6 @@ export function taskFrom(
     error: Status.Err,
     since: Status.Timestamp ?? "",
   };
-}
-
-/** The last lines of a task's log; empty if it has none, or its node does not answer. */
-export async function taskLog(task: string, lines: number): Promise<string> {
-  const path = `/tasks/${task}/logs?${query({ stdout: "1", stderr: "1", tail: String(lines) })}`;
-  const log = await engine({ method: "GET", path, timeout: 5000 }).catch(() => undefined);
-  if (!Buffer.isBuffer(log)) return "";
-  const { stdout, stderr } = demultiplex(log);
-  return `${stdout}${stderr}`.trim();
 }
 
 /** An engine's Swarm membership, as reported by `GET /info`. */

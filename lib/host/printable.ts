@@ -2,7 +2,6 @@
  * Makes untrusted text safe to print: members choose their names and tags, and apps their responses and logs. Unicode
  * properties, which Node.js keeps up to date, identify the characters that control a terminal or are invisible.
  */
-import { stripVTControlCharacters } from "node:util";
 
 /** Control characters except tabs and newlines, bidirectional controls, Unicode line breaks and lone surrogates. */
 const controlCharacters = /(?![\n\t])\p{Cc}|\p{Bidi_Control}|\p{Zl}|\p{Zp}|\p{Cs}/gu;
@@ -20,9 +19,42 @@ export function onOneLine(text: string): string {
   return text.replaceAll(misleadingCharacters, escapeCharacter);
 }
 
-/** Indents the tail of a log or of a command's output, so that no line looks like one of this project's messages. */
+/**
+ * Sequences that select a colour, which GNU tools follow with "erase to the end of the line". Other sequences are
+ * escaped instead: removing them, as `util.stripVTControlCharacters` does, joins words and takes letters with it.
+ */
+// eslint-disable-next-line no-control-regex
+const colours = /\u001b\[[\d;:]*m(\u001b\[K)?/g;
+
+export function withoutColours(text: string): string {
+  return text.replaceAll(colours, "");
+}
+
+/** How many characters of a line are quoted, and how many bytes of all lines. */
+const [maxLineLength, maxQuoteSize] = [1000, 8192];
+
+/**
+ * Shortens and indents the tail of a log or of a command's output, so that no line looks like one of this project's
+ * messages. Mask secrets first; see masking.ts.
+ */
 export function quoted(log: string): string {
-  return printable(stripVTControlCharacters(log)).replaceAll(/^/gm, "  ");
+  const lines: string[] = [];
+  let size = 0;
+  for (const line of withoutColours(log).split(/\r?\n/).toReversed()) {
+    const shown = `  ${printable(shortened(line, maxLineLength))}`;
+    size += Buffer.byteLength(shown) + 1;
+    if (size > maxQuoteSize) break;
+    lines.unshift(shown);
+  }
+  return lines.join("\n");
+}
+
+/** Keeps `length` characters from both ends: a message begins with its subject, and a progress bar ends with its result. */
+export function shortened(text: string, length: number): string {
+  const omitted = text.length - length;
+  if (omitted <= 0) return text;
+  const half = Math.floor(length / 2);
+  return `${text.slice(0, half)} [${omitted} characters omitted] ${text.slice(half + omitted)}`;
 }
 
 function escapeCharacter(character: string): string {

@@ -15,7 +15,8 @@ import {
   type ViewState,
 } from "../membership/compare.ts";
 import { repairInterval, ask, membersSeenBy, type View } from "../membership/views.ts";
-import { readSwarm, type Swarm, type SwarmPart, taskLog } from "../../docker/swarm.ts";
+import { taskLog } from "../../docker/logs.ts";
+import { readSwarm, type Swarm, type SwarmPart } from "../../docker/swarm.ts";
 import {
   type SwarmComparison,
   compareSwarm,
@@ -31,6 +32,8 @@ export interface SwarmTasksInput extends SwarmPart {
   readonly services: readonly DeclaredService[];
   /** Seconds. */
   readonly timeout: number;
+  /** The values to mask in the logs of the tasks. Default: none. */
+  readonly secrets?: readonly string[];
 }
 
 export interface SwarmObservation extends SwarmComparison {
@@ -199,10 +202,10 @@ async function prune({ view, members }: ViewState, { expected }: SwarmObservatio
 
 /** Throws an error that explains why the Swarm has not converged. */
 async function throwNotConverged(
-  { timeout }: SwarmTasksInput,
+  { timeout, secrets = [] }: SwarmTasksInput,
   observation: SwarmObservation,
 ): Promise<never> {
-  const logs = await logsOf([...observation.refused, ...observation.pending]);
+  const logs = await logsOf([...observation.refused, ...observation.pending], secrets);
   const { refused, pending, views, error } = observation;
   if (refused.length > 0) {
     const rows = refused.map(({ service, problem }) => [service, problem]);
@@ -226,11 +229,14 @@ async function throwNotConverged(
 }
 
 /** The log tails of failed tasks, to append to an error. */
-async function logsOf(failures: readonly ServiceFailure[]): Promise<string> {
+async function logsOf(
+  failures: readonly ServiceFailure[],
+  secrets: readonly string[],
+): Promise<string> {
   // All logs are read, because a task that Docker could not start has none.
   const failed = failures.filter(({ task }) => task !== undefined);
   const logs = failed.map(async ({ service, task }) => {
-    const log = await taskLog(task!, 10);
+    const log = await taskLog(task!, 10, secrets);
     return log === "" ? "" : `\nThe log of a failed task of ${service} ends:\n${quoted(log)}`;
   });
   const nonEmpty = (await Promise.all(logs)).filter((log) => log !== "");

@@ -6,6 +6,7 @@ import type { ExecFileException } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { maskOf } from "../../host/masking.ts";
 import { quoted } from "../../host/printable.ts";
 import { proxyVariables } from "../../host/proxies.mjs";
 import { clientEnvironment, CommandError, run } from "../../host/run.ts";
@@ -59,16 +60,24 @@ export async function buildImage(build: ImageBuild): Promise<void> {
     if (!(error instanceof CommandError)) throw error;
     const { killed, message } = error.cause as ExecFileException;
     const reason = killed ? `, since that takes more than ${buildTimeout / 60_000} minutes` : "";
-    // The last steps say what has failed. The client prints them on standard output without BuildKit, else on standard
-    // error.
-    const lastLines = [error.stdout, error.stderr].join("\n").trim().split("\n").slice(-30);
+    const secrets = (build.secrets ?? []).map(
+      (_, index) => process.env[secretVariable(index)] ?? "",
+    );
     throw new Error(
-      `${subject} cannot be built${reason}. The output ends:\n${quoted(lastLines.join("\n") || message)}`,
+      `${subject} cannot be built${reason}. The output ends:\n${quoted(outputTail(error, secrets) || message)}`,
       { cause: error },
     );
   } finally {
     rmSync(scratch, { recursive: true });
   }
+}
+
+/** The last steps say what has failed. The client prints them on standard output without BuildKit, else on standard error. */
+function outputTail({ stdout, stderr }: CommandError, secrets: readonly string[]): string {
+  const lines = [stdout, stderr].join("\n").trim().split("\n");
+  // BuildKit clips a step's output at any byte, which may be within a secret.
+  const wholeLines = lines.filter((_, index) => !lines[index + 1]?.includes("[output clipped"));
+  return maskOf(secrets)(wholeLines.slice(-30).join("\n"));
 }
 
 /** The variable in which a build gets the value of one of its `secrets`. */

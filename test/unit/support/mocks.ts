@@ -195,8 +195,11 @@ export function stateOf(
 
 /** The standard input of a command's program. */
 export function told(declared: readonly Declared[], name: string): Record<string, unknown> {
-  const { stdin } = ofType(declared, types.command)[name]!.inputs as { stdin: string };
-  return JSON.parse(stdin) as Record<string, unknown>;
+  const { stdin } = ofType(declared, types.command)[name]!.inputs;
+  return JSON.parse(typeof stdin === "string" ? stdin : String(revealSecret(stdin))) as Record<
+    string,
+    unknown
+  >;
 }
 
 /** The input of a command that writes configurations; see components/cluster/storage.ts. */

@@ -5,7 +5,7 @@ import { parse } from "yaml";
 import { customLineErrors } from "../../../../lib/apps/balancer/deliver.ts";
 import { validateCustomLines } from "../../../../lib/apps/balancing.ts";
 import { haproxyLineErrors } from "../../../../lib/apps/preflight.ts";
-import { containerLog } from "../../../../lib/docker/exec.ts";
+import { containerLog } from "../../../../lib/docker/logs.ts";
 import { docker } from "../../../../lib/host/run.ts";
 import { groupLabel } from "../../../../lib/naming/labels.ts";
 import type { BalancedApp, BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";

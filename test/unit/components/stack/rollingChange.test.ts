@@ -8,7 +8,7 @@ import { stateOf } from "../../../../lib/docker/requests.ts";
 
 vi.mock("../../../../lib/cluster/membership/watch.ts", () => ({ watch: vi.fn() }));
 vi.mock("../../../../lib/docker/requests.ts", () => ({ stateOf: vi.fn() }));
-vi.mock("../../../../lib/docker/exec.ts", () => ({
+vi.mock("../../../../lib/docker/logs.ts", () => ({
   containerLog: (name: string) => Promise.resolve(`log of ${name}`),
 }));
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isCrashLooping, withoutStackFrames } from "../../../../lib/apps/health.ts";
+import { isCrashLooping } from "../../../../lib/apps/health.ts";
 import { isOverdue } from "../../../../lib/apps/servers.ts";
 
 test.each([
@@ -17,14 +17,6 @@ test.each([
     );
   },
 );
-
-test("a log's tail has the error, and only the first frame of its stack trace", () => {
-  const frames = Array.from({ length: 20 }, (_, index) => `    at f${index} (node:internal:1:2)`);
-  const log = ["Error: Cannot find module 'pg'", ...frames, "Node.js v24"].join("\n");
-  expect(withoutStackFrames(log)).toBe(
-    `Error: Cannot find module 'pg'\n${frames[0]!}\nNode.js v24`,
-  );
-});
 
 test.each([
   [90, 20, false],

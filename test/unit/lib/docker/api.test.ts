@@ -4,7 +4,8 @@ import type { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { engine, query } from "../../../../lib/docker/api.ts";
-import { containerStream, execute, demultiplex } from "../../../../lib/docker/exec.ts";
+import { containerStream, execute } from "../../../../lib/docker/exec.ts";
+import { demultiplex } from "../../../../lib/docker/frames.ts";
 import { openInContainer, openWithFiles } from "../../../../lib/serf/open.ts";
 import { FakeAgent } from "../../support/fakeAgent.ts";
 import { FakeEngine, frame } from "../../support/fakeEngine.ts";
@@ -92,6 +93,16 @@ test.each([
   };
   if (code === 0) expect(await execute("c", ["serf", "members"])).toBe("out");
   else await expect(execute("c", ["serf", "members"])).rejects.toThrow("serf members in c: err");
+});
+
+test("execute keeps only the end of an output that is longer than wanted", async () => {
+  const frames = Array.from({ length: 100 }, () => frame(1, Buffer.alloc(30_000, "x")));
+  fake.answers = {
+    "POST /v1.41/containers/c/exec": { body: '{"Id":"e"}' },
+    "POST /v1.41/exec/e/start": { body: Buffer.concat([...frames, frame(1, Buffer.from("end"))]) },
+    "GET /v1.41/exec/e/json": { body: '{"ExitCode":0}' },
+  };
+  expect(await execute("c", ["check"], 10_000, 5)).toBe("xxend");
 });
 
 describe("containerStream", () => {

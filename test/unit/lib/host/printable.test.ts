@@ -34,6 +34,24 @@ test("a log has no colours, and none of its lines looks like a message", () => {
   );
 });
 
+test("a quoted line of 50 MB keeps both of its ends, and the lines around it", () => {
+  const text = quoted(`before\nstart ${"x".repeat(50_000_000)}\rFATAL: disk full\nafter`);
+  expect(text).toMatch(
+    /^ {2}before\n {2}start x+ \[49999023 characters omitted\] x+\\rFATAL: disk full\n {2}after$/,
+  );
+  expect(text.length).toBeLessThan(1100);
+});
+
+test.each(["x", "日", "\0"])(
+  "a quote of many long lines of %j is at most 8 KiB, and ends with the last",
+  (fill) => {
+    const lines = Array.from({ length: 200 }, (_, index) => `${fill.repeat(2000)} ${index}`);
+    const text = quoted(lines.join("\n"));
+    expect(Buffer.byteLength(text)).toBeLessThanOrEqual(8192);
+    expect(text).toMatch(/ 199$/);
+  },
+);
+
 /** Characters that affect a terminal, a table or Markdown, mixed with plain ones. */
 const pieces = [
   ...Array.from(

@@ -1,0 +1,55 @@
+/** Finds the secrets that `logs` masks. */
+import { decodeSecret } from "../../lib/cluster/state/secrets.ts";
+import type { FoundContainer } from "../../lib/docker/found.ts";
+import { onEngine } from "../../lib/docker/scope.ts";
+import { secretsIn } from "../../lib/docker/secrets.ts";
+import { type Mask, maskOf } from "../../lib/host/masking.ts";
+import { printNote } from "../../lib/host/printable.ts";
+import { isInOtherProgram } from "../../lib/host/usage.ts";
+import { secretType } from "../../lib/naming/resourceTypes.ts";
+import { readProgramState, readState, type Stack } from "./stack/state.ts";
+
+/** Docker's label on the container of a Swarm's task. */
+const taskLabel = "com.docker.swarm.task.id";
+
+/**
+ * Returns the mask of each container. Where the secrets cannot be read, this only warns: logs are needed most when
+ * something is broken, and the user could read them with `docker logs`.
+ */
+export function masksOf(target: Stack, containers: readonly FoundContainer[]): Promise<Mask[]> {
+  let ofTasks: Promise<Mask> | undefined;
+  return Promise.all(
+    containers.map(({ id, name, engine, labels }) =>
+      taskLabel in labels
+        ? (ofTasks ??= maskOrWarn("services", swarmSecrets(target)))
+        : maskOrWarn(
+            name,
+            onEngine(engine, () => secretsIn(id)),
+          ),
+    ),
+  );
+}
+
+async function maskOrWarn(owner: string, secrets: Promise<readonly string[]>): Promise<Mask> {
+  try {
+    return maskOf(await secrets);
+  } catch (error) {
+    printNote(
+      `warning: secrets are not masked in the logs of ${owner}. ${(error as Error).message}`,
+    );
+    return maskOf([]);
+  }
+}
+
+/** Swarm does not reveal secrets, so they come from the state. */
+async function swarmSecrets({ stack, env }: Stack): Promise<string[]> {
+  const { resources, exists, stateError } = await (isInOtherProgram()
+    ? readProgramState(stack)
+    : readState(stack, env));
+  if (!exists) throw new Error(stateError ?? `Stack ${stack} has no state here.`);
+  return resources
+    .filter(({ type }) => type === secretType)
+    .map(({ outputs }) =>
+      Buffer.from(String(decodeSecret(outputs?.["data"])), "base64").toString(),
+    );
+}

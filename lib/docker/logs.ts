@@ -1,0 +1,63 @@
+/**
+ * The logs of containers and Swarm tasks, with their secrets masked. Only the last entries are requested, and Docker
+ * splits a long line into entries of 16 KiB, so a log of any size takes a few megabytes at most.
+ */
+import { type Mask, maskOf } from "../host/masking.ts";
+import { quoted } from "../host/printable.ts";
+import { engine, EngineError, query } from "./api.ts";
+import { demultiplex } from "./frames.ts";
+import { containerMask } from "./secrets.ts";
+
+/** How many entries of a log are read, so that some are left without the stack frames. */
+const searchedLines = 200;
+
+/** A sentence with the last lines of a container's log: masked, shortened and safe to print. */
+export async function describeLogTail(container: string, lines = 12): Promise<string> {
+  const log = withoutStackFrames(await containerLog(container, searchedLines));
+  const ending = log.split("\n").slice(-lines).join("\n");
+  return ending === "" ? "Its log is empty." : `Its log ends:\n${quoted(ending)}`;
+}
+
+/**
+ * Keeps only the first frame of each stack trace of Node.js, Java, .NET and Ruby. Their error message comes before the
+ * frames.
+ */
+export function withoutStackFrames(log: string): string {
+  const isFrame = (line = "") => /^\s+(at|from) \S/.test(line);
+  const lines = log.split("\n");
+  return lines.filter((line, index) => !isFrame(line) || !isFrame(lines[index - 1])).join("\n");
+}
+
+/** The last lines of a container's output, masked; empty if there are none or the container does not exist. */
+export async function containerLog(container: string, lines = 8): Promise<string> {
+  // First, because a container that is removed in between would seem to have no secrets.
+  const mask = await containerMask(container);
+  return await readLog(`/containers/${container}`, lines, mask);
+}
+
+/**
+ * The last lines of a task's log, masked; empty if it has none, or its node does not answer.
+ *
+ * @param secrets the values of the service's secrets, which Swarm does not reveal.
+ */
+export function taskLog(task: string, lines: number, secrets: readonly string[]): Promise<string> {
+  return readLog(`/tasks/${task}`, lines, maskOf(secrets), 5000);
+}
+
+async function readLog(
+  source: string,
+  lines: number,
+  mask: Mask,
+  timeout = 30_000,
+): Promise<string> {
+  const path = `${source}/logs?${query({ stdout: "1", stderr: "1", tail: String(lines) })}`;
+  const log = await engine({ method: "GET", path, timeout }).catch((error: unknown) => {
+    if (!(error instanceof EngineError)) throw error;
+  });
+  if (!Buffer.isBuffer(log)) return "";
+  const { stdout, stderr } = demultiplex(log);
+  return [stdout, stderr]
+    .flatMap((stream) => mask(stream, true).split("\n"))
+    .filter(Boolean)
+    .join("\n");
+}

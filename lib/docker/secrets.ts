@@ -1,0 +1,27 @@
+/** The secrets that a container was given, to mask them in its output. */
+import { type Mask, maskOf } from "../host/masking.ts";
+import { EngineError } from "./api.ts";
+import { filesOfArchive, getArchive } from "./archive.ts";
+
+/** Where the secrets of a container are, as with Docker Compose and Swarm. */
+export const secretsFolder = "/run/secrets";
+
+/**
+ * The values of a container's secrets, whether it runs or not. The configuration may have newer values, and most
+ * commands do not decrypt it. The engine does not return the secrets of a Swarm's task.
+ */
+export async function secretsIn(container: string): Promise<string[]> {
+  const files = await filesOfArchive(await getArchive(container, secretsFolder));
+  return files.map(({ content }) => content.toString());
+}
+
+/** Masks the secrets of a container. If they cannot be read, any output could be one, so the reason replaces it. */
+export async function containerMask(container: string): Promise<Mask> {
+  try {
+    return maskOf(await secretsIn(container));
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw error;
+    const reason = `[not shown, because the secrets to mask could not be read: ${error.reason}]`;
+    return (text) => text && reason;
+  }
+}
