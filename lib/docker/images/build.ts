@@ -75,8 +75,9 @@ export async function buildImage(build: ImageBuild): Promise<void> {
 /** The last steps say what has failed. The client prints them on standard output without BuildKit, else on standard error. */
 function outputTail({ stdout, stderr }: CommandError, secrets: readonly string[]): string {
   const lines = [stdout, stderr].join("\n").trim().split("\n");
-  // BuildKit clips a step's output at any byte, which may be within a secret.
-  const wholeLines = lines.filter((_, index) => !lines[index + 1]?.includes("[output clipped"));
+  // BuildKit clips a step's output, and resumes it, at any byte, which may be within a secret.
+  const isClip = (index: number) => lines[index]?.includes("[output clipped") ?? false;
+  const wholeLines = lines.filter((_, index) => !isClip(index - 1) && !isClip(index + 1));
   return maskOf(secrets)(wholeLines.slice(-30).join("\n"));
 }
 
