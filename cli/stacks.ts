@@ -3,7 +3,7 @@ import { UserError } from "../lib/host/errors.ts";
 import { keptVolumeNotes } from "../lib/cluster/observe/leftovers.ts";
 import { command } from "./support/stack/arguments.ts";
 import { requireEngine } from "./support/stack/engineOfStack.ts";
-import { prune, readStacks, tableOf } from "./support/stacks.ts";
+import { jsonOf, prune, readStacks, tableOf } from "./support/stacks.ts";
 import { print, printNote } from "../lib/host/printable.ts";
 
 const commandLine = {
@@ -28,7 +28,7 @@ await command(commandLine, async ({ options, env }) => {
   await requireEngine();
   const { stacks, kept } = await readStacks(env);
   if (isPruning) return await prune(stacks, env, yes, volumes);
-  print(json ? JSON.stringify(stacks, null, 2) : tableOf(stacks));
+  print(json ? jsonOf(stacks) : tableOf(stacks));
   // With --json, notes go to standard error, because another program parses the output.
   for (const note of keptVolumeNotes(kept)) (json ? printNote : print)(note);
   return 0;

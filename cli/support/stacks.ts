@@ -32,7 +32,7 @@ import { listSwarmOwnershipRecords } from "../../lib/cluster/swarm/inventory.ts"
 import { askAtTerminal } from "./stack/question.ts";
 import { keptVolumes, ownerOf, readStack, readState, stacksThatAreUp } from "./stack/state.ts";
 
-/** A stack as `--json` prints it. */
+/** A stack as the command lists it. */
 export type ListedStack = EngineStack & {
   /** Where the stack's state is: in this backend, in another backend, or in this backend but unreadable. */
   readonly state: "here" | "elsewhere" | "unreadable";
@@ -49,19 +49,25 @@ interface EngineStack {
   readonly owner: string | null;
   readonly ttl: string | null;
   /** Whether the TTL has expired. Always false for a stack without a TTL or of unknown age. */
-  readonly hasExited: boolean;
+  readonly hasEnded: boolean;
+}
+
+/** One release printed `hasEnded` as `hasExited`, so scripts read either key. */
+export function jsonOf(stacks: readonly ListedStack[]): string {
+  const rows = stacks.map((stack) => ({ ...stack, hasExited: stack.hasEnded }));
+  return JSON.stringify(rows, null, 2);
 }
 
 export function tableOf(stacks: readonly ListedStack[]): string {
   if (stacks.length === 0) return "The engine has no stacks.";
   return formatTable([
     ["STACK", "MEMBERS", "AGE", "OWNER", "TTL", "STATE"],
-    ...stacks.map(({ name, members, running, age, owner, ttl, hasExited, state }) => [
+    ...stacks.map(({ name, members, running, age, owner, ttl, hasEnded, state }) => [
       name,
       `${running}/${members}`,
       ageText(age),
       owner ?? "-",
-      (ttl ?? "-") + (hasExited ? ", ended" : ""),
+      (ttl ?? "-") + (hasEnded ? ", ended" : ""),
       state,
     ]),
   ]);
@@ -163,7 +169,7 @@ export function stacksIn(
       age,
       owner: recordLabels?.[ownerLabel] ?? null,
       ttl,
-      hasExited: age !== null && age >= (ttlSeconds(ttl ?? "") ?? Infinity),
+      hasEnded: age !== null && age >= (ttlSeconds(ttl ?? "") ?? Infinity),
     };
     // The IDs of the containers and networks identify the state that created them.
     return { stack, ids: new Set(objects.map(({ id }) => id)) };
@@ -182,7 +188,7 @@ function stackOf({ labels }: { readonly labels: FoundLabels }): string | undefin
  * cannot be destroyed because their state is unreadable.
  */
 export function planPruning(stacks: readonly ListedStack[]) {
-  const ended = stacks.filter(({ hasExited }) => hasExited);
+  const ended = stacks.filter(({ hasEnded }) => hasEnded);
   const from = (state: ListedStack["state"]) => ended.filter((stack) => stack.state === state);
   return {
     expired: from("here"),

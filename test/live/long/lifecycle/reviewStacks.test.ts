@@ -69,7 +69,7 @@ test("a second start changes nothing, and a preview without an engine shows the 
 test("all stacks of the engine are listed, with their owner and where their state is", async () => {
   other.configure(foreign, { joiners: 0, hostAgent: false, ttl: "1m", owner: "berta" });
   await other.succeed("start", "--stack", foreign);
-  const whole = { members: 5, running: 5, owner: currentUser(), ttl: null, hasExited: false };
+  const whole = { members: 5, running: 5, owner: currentUser(), ttl: null, hasEnded: false };
   const rows = await listed();
   expect(rows).toMatchObject([
     ...stacks.toSorted().map((name) => ({ name, ...whole, state: "here" })),
@@ -107,9 +107,9 @@ test("an owner and a ttl replace only the ownership record, whoever brings the s
     .poll(() => listed(), { timeout: 60_000, interval: 2000 })
     .toMatchObject([
       ...[
-        { name: first, owner: "anna", ttl: "1m", hasExited: true },
-        { name: second, owner: currentUser(), ttl: "1m", hasExited: true },
-        { name: third, owner: currentUser(), ttl: null, hasExited: false },
+        { name: first, owner: "anna", ttl: "1m", hasEnded: true },
+        { name: second, owner: currentUser(), ttl: "1m", hasEnded: true },
+        { name: third, owner: currentUser(), ttl: null, hasEnded: false },
       ].sort((a, b) => (a.name < b.name ? -1 : 1)),
       { name: foreign },
     ]);
@@ -128,7 +128,7 @@ test("without a terminal and --yes nothing is destroyed, and what would be is li
 test("stacks past their ttl are destroyed, except protected and foreign ones", async () => {
   // The newest stack. A fast machine gets here before its minute is up.
   const youngest = async () => (await listed()).find(({ name }) => name === foreign);
-  const ended = { hasExited: true };
+  const ended = { hasEnded: true, hasExited: true };
   await expect.poll(youngest, { timeout: 60_000, interval: 2000 }).toMatchObject(ended);
   const output = await project.exit(1, "stacks", "--prune", "--yes");
   expect(output).toMatch(

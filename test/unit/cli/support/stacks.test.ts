@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import {
   ageText,
+  jsonOf,
   type ListedStack,
   planPruning,
   describeExpiry,
@@ -18,12 +19,12 @@ const stack = (name: string, changes: Partial<ListedStack>): ListedStack => ({
   age: 9 * hour,
   owner: "anna",
   ttl: null,
-  hasExited: false,
+  hasEnded: false,
   state: "here",
   ...changes,
 });
 
-const ended = { ttl: "8h", hasExited: true };
+const ended = { ttl: "8h", hasEnded: true };
 const stacks = [
   stack("dev", { age: 60 * hour, owner: null }),
   stack("pr-12", { ...ended, running: 4 }),
@@ -87,4 +88,11 @@ test("stacks are destroyed one at a time, and a signal skips the rest", async ()
     left: ["three", "four"],
   });
   expect(await takeDown(["one"], run)).toEqual({ failed: [], left: [] });
+});
+
+test("the JSON says whether a ttl has expired under both released keys", () => {
+  expect(JSON.parse(jsonOf([stack("dev", {}), stack("pr-1", ended)]))).toMatchObject([
+    { name: "dev", hasEnded: false, hasExited: false },
+    { name: "pr-1", hasEnded: true, hasExited: true },
+  ]);
 });

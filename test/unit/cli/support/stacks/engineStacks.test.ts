@@ -63,9 +63,9 @@ test("stacks have members, of which some run, an owner and a ttl", () => {
     age: 32_395,
     owner: null,
     ttl: null,
-    hasExited: false,
+    hasEnded: false,
   };
-  const pr = { members: 2, created: "1970-01-01T00:00:03.000Z", age: 32_397, hasExited: true };
+  const pr = { members: 2, created: "1970-01-01T00:00:03.000Z", age: 32_397, hasEnded: true };
   // As it is printed, in this order.
   expect(JSON.stringify(found.map(({ stack }) => stack))).toBe(
     JSON.stringify([dev, { ...dev, name: "pr-2", ...pr, owner: "anna", ttl: "8h" }]),
@@ -81,7 +81,7 @@ test("stacks whose members are services have their owner and ttl in the Swarm", 
 
 test("a stack with only its ownership record left has an unknown age", () => {
   const volumes = [lease("pr-2", { "serf.ttl": "1m" })];
-  const unknown = { created: null, age: null, hasExited: false };
+  const unknown = { created: null, age: null, hasEnded: false };
   expect(stacksIn({ ...nothing, volumes }, 1e15)).toMatchObject([
     { stack: { name: "pr-2", members: 0, ttl: "1m", ...unknown } },
   ]);
@@ -91,14 +91,14 @@ const created = 1_000_000;
 const end = created + 90 * 60 * 1000;
 
 test.each([
-  ["90m", end - 1, { hasExited: false }],
-  ["90m", end, { hasExited: true, age: 5400 }],
+  ["90m", end - 1, { hasEnded: false }],
+  ["90m", end, { hasEnded: true, age: 5400 }],
   // The system clock was set back.
-  ["1m", 0, { hasExited: false, age: 0 }],
-  [undefined, 1e15, { hasExited: false }],
-  ["", 1e15, { hasExited: false }],
-  ["soon", 1e15, { hasExited: false }],
-  ["0m", 1e15, { hasExited: false }],
+  ["1m", 0, { hasEnded: false, age: 0 }],
+  [undefined, 1e15, { hasEnded: false }],
+  ["", 1e15, { hasEnded: false }],
+  ["soon", 1e15, { hasEnded: false }],
+  ["0m", 1e15, { hasEnded: false }],
 ])(
   "a ttl of %j expires when the stack reaches that age by the engine's clock: %i",
   (ttl, now, found) => {
