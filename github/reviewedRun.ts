@@ -9,6 +9,13 @@ const commandLine = {
   options: { commit: needed, workflow: needed },
 } as const;
 
+/** What the script prints. */
+interface ReviewedRun {
+  readonly pullRequest: number;
+  readonly headCommit: string;
+  readonly run: number;
+}
+
 await program(commandLine, async ({ values: { commit: commitOption, workflow } }) => {
   const commit = checked("commit", commitOption);
   if (!/^[\w.-]+\.ya?ml$/.test(workflow)) {
@@ -24,7 +31,7 @@ await program(commandLine, async ({ values: { commit: commitOption, workflow } }
 });
 
 /** @returns the run, or a message that explains why there is none. */
-async function findRun(commit: string, workflow: string): Promise<object | string> {
+async function findRun(commit: string, workflow: string): Promise<ReviewedRun | string> {
   const { octokit, place, name } = connect(process.env);
   const parameters = { ...place, commit_sha: commit, per_page: 100 };
   const pullRequests = await octokit
