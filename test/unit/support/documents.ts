@@ -10,6 +10,8 @@ interface Part {
   readonly type: string;
   readonly value?: string;
   readonly url?: string;
+  readonly lang?: string | null;
+  readonly position: { readonly start: { readonly line: number } };
   readonly children?: readonly Part[];
 }
 
@@ -30,6 +32,15 @@ function inlineCodeIn(markdown: string): string[] {
   const comments = partsOf(markdown, "html").flatMap(({ value }) => value!.match(/`[^`]+`/g) ?? []);
   const codes = [...partsOf(markdown, "inlineCode").map(({ value }) => value!), ...comments];
   return codes.map((code) => code.replaceAll("`", "").replaceAll(/\s+/g, " "));
+}
+
+/** The blocks of code, fenced or indented. */
+export function codeBlocksIn(markdown: string) {
+  return partsOf(markdown, "code").map(({ value = "", lang, position }) => ({
+    text: value,
+    language: lang ?? undefined,
+    line: position.start.line,
+  }));
 }
 
 /** All code, with continued lines joined. */
