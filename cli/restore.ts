@@ -1,15 +1,18 @@
 /** `npm run restore`: fills the volumes of an app from a backup. */
-import { verifyArchive } from "../lib/apps/backup/archive.ts";
+import { isNamedAfter, verifyArchive } from "../lib/apps/backup/archive.ts";
 import { restoreBackup } from "../lib/apps/backup/restore.ts";
+import { volumesToRestore } from "../lib/apps/backup/selection.ts";
 import { withReleaseLock } from "../lib/apps/releaseLock.ts";
+import { listContainers } from "../lib/docker/inventory.ts";
 import { onEngine } from "../lib/docker/scope.ts";
-import { upCommand } from "../lib/host/advice.ts";
+import { ownCommand, upCommand } from "../lib/host/advice.ts";
 import { backendName, currentUser } from "../lib/host/backend.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { sizeOf } from "../lib/host/localFiles.ts";
-import { print } from "../lib/host/printable.ts";
+import { print, printNote } from "../lib/host/printable.ts";
 import { labelsOf, originLabels } from "../lib/naming/labels.ts";
 import { namesOf, project } from "../lib/naming/names.ts";
+import { attributesImage } from "./support/attributesImage.ts";
 import { interruptible } from "./support/interruptible.ts";
 import { command, resolveUserPath } from "./support/stack/arguments.ts";
 import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
@@ -30,11 +33,11 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...in
     throw new UserError(`FILE is "${typed}", but there is no such file; name a backup.`);
   }
   const manifest = await verifyArchive(file);
-  if (manifest.group !== group) {
-    throw new UserError(
-      `APP is "${group}", but ${typed} is a backup of ${manifest.group}; name that app, or another file.`,
-    );
-  }
+  const otherApp = new UserError(
+    `APP is "${group}", but ${typed} is a backup of ${manifest.group}; name that app, or another file.`,
+  );
+  if (manifest.group !== group && !manifest.volumes.some(({ name }) => isNamedAfter(group, name)))
+    throw otherApp;
   if (settings.value("swarm") === "services") {
     throw new UserError(
       `Stack ${stack} has swarm: services, where apps have no volumes, so nothing was restored.`,
@@ -54,9 +57,26 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...in
   // Without a state's identity, like the volumes that an earlier state has left: the next `up` adopts them.
   const labels = { ...labelsOf(project, stack), ...origin };
   const { prefix } = namesOf(project, stack);
+  const containers = await onEngine(engine, () => listContainers(labelsOf(project, stack)));
+  const { part, others } = volumesToRestore(
+    { labels, groups: settings.groups },
+    containers,
+    manifest,
+    group,
+  );
+  if (part.volumes.length === 0 && manifest.group !== group) throw otherApp;
+  for (const [other, volumes] of Map.groupBy(others, (volume) => volume.group)) {
+    printNote(
+      `Left out, since they are the data of the group ${other}: ${volumes.map(({ name }) => name).join(", ")}. ` +
+        `${ownCommand("restore", `${other} ${typed} --stack ${stack}`)} would restore them.`,
+    );
+  }
+  if (part.volumes.length === 0)
+    throw new UserError(`${typed} has no volume of ${group}, so nothing was restored.`);
+  const restoreTarget = { prefix, labels, provideImage: () => attributesImage(invocation) };
   const restored = await withReleaseLock(ownerOf(target).labels, () =>
     onEngine(engine, () =>
-      interruptible((signal) => restoreBackup(file, manifest, { prefix, labels }, signal)),
+      interruptible((signal) => restoreBackup(file, part, restoreTarget, signal)),
     ),
   );
   print(`Restored ${restored.join(", ")}. ${upCommand(stack)} starts ${group} with this data.`);

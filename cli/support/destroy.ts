@@ -1,5 +1,6 @@
 /** Removes a stack's Docker objects: by its state, or by its labels if the state was lost. */
 import { migrateAnonymousVolumes } from "../../lib/apps/dataFolders.ts";
+import type { GroupVolume } from "../../lib/apps/groupVolumes.ts";
 import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
 import { preparedVariable } from "../../lib/apps/teardown.ts";
 import {
@@ -39,6 +40,7 @@ import { namesOf, project } from "../../lib/naming/names.ts";
 import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
 import { terminateAgent, readRunningAgent, type ProcessIdentity } from "../../lib/serf/process.ts";
 import { abandonedAgents } from "../../lib/serf/stackAgent.ts";
+import { unlabelledData } from "./data.ts";
 import { refuseGuests } from "./destroyChecks.ts";
 import { askAtTerminal } from "./stack/question.ts";
 import { deploy } from "./stack/stack.ts";
@@ -83,6 +85,7 @@ export async function destroy(
     [preparedVariable]: "yes",
     ...(mustRunProgram && { [destroyVariable]: "yes" }),
   };
+  const unlabelled = await unlabelledData(target);
   await keepAppData(owner.labels, engines, isKept);
   // Objects that Pulumi wrongly considers deleted are looked up on the Docker engine afterwards.
   const flags = await refreshOptions(resources);
@@ -92,7 +95,7 @@ export async function destroy(
   // The state is empty now, and a later state gets a new identity, so nobody can be using the leftovers.
   const leftovers = await ownObjects(owner, engines);
   await removeObjects(owner.labels, withoutVolumes(leftovers, isKept));
-  printKeptVolumes(leftovers, isKeptByChoice);
+  printKeptVolumes(leftovers, isKeptByChoice, unlabelled);
   const spared = foreignVolumes.filter(({ name }) => !isKeptByChoice(name));
   for (const state of statesOf(spared)) {
     const names = spared.filter(({ labels }) => labels[stateLabel] === state.identity);
@@ -104,8 +107,17 @@ export async function destroy(
   return 0;
 }
 
-function printKeptVolumes({ volumes }: DockerObjects, isKept: (volume: string) => boolean): void {
-  for (const note of keptVolumeNotes(volumes.filter(({ name }) => isKept(name)))) print(note);
+function printKeptVolumes(
+  { volumes }: DockerObjects,
+  isKept: (volume: string) => boolean,
+  unlabelled: readonly GroupVolume[],
+): void {
+  const spared = unlabelled.map(({ name }) => name).filter((name) => !isKept(name));
+  if (spared.length > 0) {
+    print(`Not removed, since the stack did not create them: ${spared.join(", ")}.`);
+  }
+  const kept = [...volumes.filter(({ name }) => isKept(name)), ...unlabelled];
+  for (const note of keptVolumeNotes(kept)) print(note);
 }
 
 /** If app data is kept, copies the data that Docker would delete together with the containers. */
@@ -205,9 +217,10 @@ export async function removeLost(
   const objects = withoutVolumes(all, isKept);
   const states = statesOfObjects(objects);
   const agents = ownAgents(stack);
+  const unlabelled = await unlabelledData(target);
   if (states.length + agents.length === 0 && stateError === undefined) {
     print(`Stack ${stack} does not exist here; there is nothing to remove.`);
-    printKeptVolumes(all, isKept);
+    printKeptVolumes(all, isKept, unlabelled);
     return [];
   }
   const summary = [
@@ -247,7 +260,7 @@ export async function removeLost(
   for (const stateLabels of removed)
     await onEach(settings.engines, () => removeKeptTags(stateLabels));
   for (const agent of agents) await terminateAgent(agent);
-  printKeptVolumes(await readObjects(labels, settings.engines), isKept);
+  printKeptVolumes(await readObjects(labels, settings.engines), isKept, unlabelled);
   return removed;
 }
 

@@ -12,10 +12,19 @@ export class AppVolumes {
     this.#inventory = inventory;
   }
 
-  /** The volumes of the stack that its engines have, also those that an earlier state has left. */
-  get stored(): readonly FoundVolume[] {
-    const { volumes = [], namesakes } = this.#inventory ?? {};
-    return [...volumes, ...(namesakes?.volumes ?? [])];
+  /**
+   * The volumes on the engines that are the stack's, also those that an earlier state has left, or no stack's. Undefined
+   * if the engines were not inspected.
+   */
+  get stored(): readonly FoundVolume[] | undefined {
+    if (this.#inventory === undefined) return undefined;
+    const { volumes, namesakes, foreign } = this.#inventory;
+    const labelled = new Set([
+      ...namesakes.volumes.map(({ name }) => name),
+      ...foreign.stackVolumes,
+    ]);
+    const unlabelled = foreign.volumes.filter((name) => !labelled.has(name));
+    return [...volumes, ...namesakes.volumes, ...unlabelled.map((name) => ({ name, labels: {} }))];
   }
 
   /** The state has the volumes that an app's settings declare, or once did. */

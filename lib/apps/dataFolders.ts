@@ -9,8 +9,15 @@ import { createVolume, stopContainer } from "../docker/requests.ts";
 import { destroyCommand, upCommand } from "../host/advice.ts";
 import { UserError } from "../host/errors.ts";
 import { docker } from "../host/run.ts";
-import { appRole, type Labels, memberLabel, roleLabel } from "../naming/labels.ts";
-import { dataLosses, entryOf, type InstanceData, type Mount } from "./dataGuard.ts";
+import { appRole, groupLabel, type Labels, memberLabel, roleLabel } from "../naming/labels.ts";
+import {
+  dataLosses,
+  entryOf,
+  type InstanceData,
+  leftBehindWarnings,
+  type Mount,
+} from "./dataGuard.ts";
+import { imageVolumeName } from "./groupVolumes.ts";
 import { isAnonymous, isTemporary } from "./instances.ts";
 import type { RecordedInstance } from "./recorded.ts";
 
@@ -48,7 +55,7 @@ export async function dataFolders(
     detached[entryOf(name, instance).key] === path || declared.some((mount) => mount.name === name);
   const continued = [...recorded, ...unnamed].filter((mount) => !isAbandoned(mount));
   // Another image may keep its data elsewhere: it must not start without the data that is there.
-  const isOfImage = ({ path, name }: Mount) => !folders || name === volumeOf(prefix, path);
+  const isOfImage = ({ path, name }: Mount) => !folders || name === imageVolumeName(prefix, path);
   const paths = new Set([
     ...(folders ?? []),
     ...continued.filter(isOfImage).map(({ path }) => path),
@@ -58,17 +65,20 @@ export async function dataFolders(
     .sort()
     .map((path) => {
       const name = continued.find((mount) => mount.path === path)?.name;
-      return { path, name: name ?? volumeOf(prefix, path) };
+      return { path, name: name ?? imageVolumeName(prefix, path) };
     });
   const losses = folders ? dataLosses({ ...instance, previous }, { folders, mounts }) : [];
   const unlisted = mounts.filter(
     ({ path, name }) =>
-      folders?.includes(path) && name !== volumeOf(prefix, path) && !isAnonymous(name),
+      folders?.includes(path) && name !== imageVolumeName(prefix, path) && !isAnonymous(name),
   );
   return {
     mounts,
     losses,
-    warnings: unlisted.map((mount) => unlistedWarning(mount, instance)),
+    warnings: [
+      ...unlisted.map((mount) => unlistedWarning(mount, instance)),
+      ...leftBehindWarnings(instance, mounts),
+    ],
   };
 }
 
@@ -85,10 +95,6 @@ function unlistedWarning({ path, name }: Mount, instance: InstanceData): string 
 export async function imageVolumePaths(image: string): Promise<string[] | undefined> {
   const found = await findImage(image).catch(ignoreEngineError);
   return found && Object.keys(found.Config.Volumes ?? {}).filter((path) => !isTemporary(path));
-}
-
-function volumeOf(prefix: string, path: string): string {
-  return `${prefix}${path.replaceAll(/[^a-zA-Z0-9]+/g, "-")}`;
 }
 
 /**
@@ -118,10 +124,10 @@ export async function migrateAnonymousVolumes(labels: Labels): Promise<void> {
     const { Image } = await inspect(agent.id);
     await stopContainer(instance.id, migrationTimeout);
     for (const [path, from] of unnamed) {
-      const name = volumeOf(instance.labels[memberLabel]!, path);
+      const name = imageVolumeName(instance.labels[memberLabel]!, path);
       // Where a newer container has that volume, it has the newer data.
       if ((await findContainers({ volume: [name] })).length > 0) continue;
-      await createVolume(name, labels);
+      await createVolume(name, { ...labels, [groupLabel]: instance.labels[groupLabel]! });
       const mounts = [`--volume=${from}:/from:ro`, `--volume=${name}:/to`];
       const options = ["--rm", "--user=0", "--network=none", "--entrypoint=sh", ...mounts];
       const copy = "find /to -mindepth 1 -maxdepth 1 -exec rm -rf {} \\; && cp -a /from/. /to";

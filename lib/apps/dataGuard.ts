@@ -5,6 +5,7 @@
  * folders in which the image keeps data, and are refused as soon as the image is known.
  */
 import type { App } from "../settings/apps/app.ts";
+import { type GroupVolume, imageVolumeName } from "./groupVolumes.ts";
 import { isAnonymous, isTemporary } from "./instances.ts";
 
 /** A folder of an instance, and the name of its volume on the engine. */
@@ -18,11 +19,17 @@ export interface PreviousMount extends Mount {
   readonly isDeclared: boolean;
 }
 
-/** An existing volume that is named after an instance. */
+/** An existing volume with the data of an instance. */
 interface StoredVolume {
   readonly name: string;
   /** The mount path when the volume was created. Undefined for an image's VOLUME, or if an older version created it. */
   readonly path: string | undefined;
+}
+
+/** A volume of a group that has no instances any more, and which may be the instance's group under its old name. */
+export interface OrphanedVolume extends Pick<GroupVolume, "name" | "group" | "path" | "isMounted"> {
+  /** Whether it is known without the image that the instance gets a new, empty volume at the same folder. */
+  readonly isReplaced: boolean;
 }
 
 export interface InstanceData {
@@ -33,6 +40,8 @@ export interface InstanceData {
   /** The mounts of the instance's last released container; undefined if there is none, as after a destroy. */
   readonly previous: readonly PreviousMount[] | undefined;
   readonly stored: readonly StoredVolume[];
+  /** Default: none. */
+  readonly orphaned?: readonly OrphanedVolume[];
   /** The names of other groups' shared volumes, by their keys such as `web/uploads`. Default: none. */
   readonly volumesOfOthers?: ReadonlyMap<string, string>;
   /** The engine that the instance is leaving. Default: it stays. */
@@ -53,7 +62,7 @@ export interface ImageData {
  * @param image default: not known yet.
  */
 export function dataLosses(instance: InstanceData, image?: ImageData): string[] {
-  const { detached, declared, leftEngine } = instance;
+  const { declared, leftEngine } = instance;
   const isLost = ({ path, name, isDeclared }: PreviousMount) => {
     if (leftEngine !== undefined) return true;
     if (image?.mounts.some((mount) => mount.path === path && mount.name === name)) return false;
@@ -64,12 +73,61 @@ export function dataLosses(instance: InstanceData, image?: ImageData): string[] 
     return hasMoved ? (image?.folders.includes(path) ?? false) : isDeclared;
   };
   const previous = instance.previous ?? mountsAsStored(instance);
-  const lost = [...previous.filter(isLost), ...(image ? unusedVolumes(instance, image) : [])];
-  const isConfirmed = ({ path, name }: Mount) =>
-    !isAnonymous(name) && detached[entryOf(name, instance).key] === path;
+  const lost = [
+    ...previous.filter(isLost),
+    ...(image ? unusedVolumes(instance, image) : []),
+    // A group that is removed while another gets an empty volume at the same folder has probably been renamed.
+    ...replacedOrphans(instance, image?.mounts ?? []).filter(({ isMounted }) => isMounted),
+  ];
   return lost
-    .filter((mount) => !isTemporary(mount.path) && !isConfirmed(mount))
+    .filter((mount) => !mayBeLost(mount, instance))
     .map((mount) => describeLoss(mount, instance));
+}
+
+/**
+ * Warns of each new, empty volume at a folder where a group that was removed earlier has left data. That group may have
+ * been renamed while the stack was stopped, but it may just as well be unrelated.
+ *
+ * @param imageMounts as in {@link ImageData}.
+ */
+export function leftBehindWarnings(
+  instance: InstanceData,
+  imageMounts: readonly Mount[],
+): string[] {
+  return replacedOrphans(instance, imageMounts)
+    .filter((orphan) => !orphan.isMounted && !mayBeLost(orphan, instance))
+    .map(
+      ({ path, name, group }) =>
+        `groups.${instance.group}.app starts with an empty ${path}. The volume ${name} has the data that the removed group ` +
+        `${group} had there; if you have renamed that group, copy the data as docs/apps.md#data shows.`,
+    );
+}
+
+function mayBeLost({ path, name }: Mount, instance: InstanceData): boolean {
+  const isConfirmed = !isAnonymous(name) && instance.detached[entryOf(name, instance).key] === path;
+  return isConfirmed || isTemporary(path);
+}
+
+/** The volumes of removed groups at whose folders a new instance gets an empty volume. */
+function replacedOrphans(instance: InstanceData, imageMounts: readonly Mount[]) {
+  const { previous, stored, orphaned = [] } = instance;
+  if (previous !== undefined) return [];
+  const empty = imageMounts.filter(({ name }) => !stored.some((volume) => volume.name === name));
+  return orphaned.flatMap((orphan) => {
+    const path = orphan.isReplaced
+      ? orphan.path
+      : empty.find((mount) => wasMountedAt(orphan, mount.path))?.path;
+    return path === undefined ? [] : [{ ...orphan, path }];
+  });
+}
+
+/** The volume for a folder of an image has no label with that folder, but is named after it. */
+export function wasMountedAt(
+  volume: Pick<GroupVolume, "name" | "group" | "path">,
+  folder: string,
+): boolean {
+  if (volume.path !== undefined) return volume.path === folder;
+  return `-${entryOf(volume.name, volume).key}` === imageVolumeName("", folder);
 }
 
 /** The last container's mounts, reconstructed from the volumes' labels. */
@@ -102,30 +160,35 @@ function unusedVolumes(instance: InstanceData, image: ImageData) {
  */
 export function entryOf(
   volume: string,
-  { group, volumesOfOthers = new Map() }: Pick<InstanceData, "group" | "volumesOfOthers">,
+  instance: Pick<InstanceData, "group" | "volumesOfOthers" | "orphaned">,
 ): { readonly key: string; readonly isShared: boolean } {
+  const { volumesOfOthers = new Map<string, string>(), orphaned } = instance;
   const [borrowedKey] = [...volumesOfOthers].find(([, name]) => name === volume) ?? [];
   if (borrowedKey !== undefined) return { key: borrowedKey, isShared: true };
-  // A key may have a number between dashes too. The volume of a renamed group has another group's name.
+  const { group } = orphaned?.find(({ name }) => name === volume) ?? instance;
+  // A key may have a number between dashes too. A volume that another group no longer shares has that group's name.
   const [, index, key = volume] =
     new RegExp(`-${group}-(\\d+)-(.+)$`).exec(volume) ?? /^.+-(\d+)-(.+)$/.exec(volume) ?? [];
   return { key, isShared: index === "0" };
 }
 
 function describeLoss({ path, name }: Mount, instance: InstanceData): string {
-  const { group, leftEngine } = instance;
+  const { group, leftEngine, orphaned } = instance;
   const loss = `groups.${group}.app would start without its data in ${path}, which is`;
+  const previousGroup = orphaned?.find((orphan) => orphan.name === name)?.group;
+  const keepName = previousGroup && `give the group ${previousGroup} its name back`;
   if (isAnonymous(name)) {
     return (
-      `${loss} in the unnamed volume ${name.slice(0, 12)}, and Docker deletes that with the container. To keep the data, take ` +
-      `${path} out of volumes. To start without it, remove the container with \`docker rm --force --volumes\`.`
+      `${loss} in the unnamed volume ${name.slice(0, 12)}, and Docker deletes that with the container. To keep the data, ` +
+      `${keepName ?? `take ${path} out of volumes`}. To start without it, remove the container with \`docker rm --force --volumes\`.`
     );
   }
   const { key, isShared } = entryOf(name, instance);
   const entry = `{ ${key}: ${path} }`;
+  const setEntry = `set \`${isShared ? "sharedVolumes" : "volumes"}: ${entry}\``;
   const keep =
     leftEngine === undefined
-      ? `in the volume ${name}. To keep the data, set \`${isShared ? "sharedVolumes" : "volumes"}: ${entry}\``
+      ? `in the volume ${name}. To keep the data, ${keepName ?? setEntry}`
       : `in the volume ${name} on the engine ${leftEngine}. To keep the data, leave the group there`;
   return (
     `${loss} ${keep}, or copy it as docs/apps.md#data shows. To start without it, add \`detachedVolumes: ${entry}\`; ` +

@@ -67,7 +67,10 @@ export const creatorLabel = "serf.creator";
 export const scheduleLabel = "serf.schedule";
 export const timeoutLabel = "serf.timeout";
 
-/** On an agent's container: the group whose configuration it reads; a group of joiners, `seed` or `host`. */
+/**
+ * On an agent's container: the group whose configuration it reads; a group of joiners, `seed` or `host`. On an app's
+ * container, and on a volume that was restored or is for a folder of an image: the app's group.
+ */
 export const groupLabel = "serf.group";
 
 /** On an agent's container, or the service of its task: a hash of its description. */

@@ -35,6 +35,7 @@ import { namesOf } from "../../../lib/naming/names.ts";
 import type { ExpectedMember, Member } from "../../../lib/serf/members.ts";
 import { balancerGroup } from "../../../lib/settings/apps/groups.ts";
 import { throughAgent } from "../agents.ts";
+import { unlabelledData } from "../data.ts";
 import { currentProject, keptVolumes, ownerOf, type Stack } from "../stack/state.ts";
 import { type DriftRow, engineRows, keyRows, membershipRows, stateRow, swarmRows } from "./rows.ts";
 
@@ -165,6 +166,9 @@ export async function unrecorded(target: Stack): Promise<{
     others: isLost
       ? statesOfObjects(leftovers).filter(({ identity }) => identity !== ownerLabels[stateLabel])
       : [],
-    kept: unknown.volumes.filter(({ name }) => isKept(name) && !inUse.has(name)),
+    kept: [
+      ...unknown.volumes.filter(({ name }) => isKept(name)),
+      ...(await unlabelledData(target)),
+    ].filter(({ name }) => !inUse.has(name)),
   };
 }

@@ -14,6 +14,7 @@ import { ignoreEngineError } from "../../../lib/docker/images/pull.ts";
 import { ownCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { roleLabel, schedulerRole } from "../../../lib/naming/labels.ts";
+import { stackData } from "../data.ts";
 import { queryContainers, restartedInstances, unhealthyInstances } from "../drift/health.ts";
 import {
   type DriftObservation,
@@ -24,19 +25,28 @@ import {
 import { notUpError, type Stack } from "../stack/state.ts";
 import { jobsOf } from "./jobs.ts";
 import { groupsOf, membersOf, measureReachability } from "./members.ts";
-import type { Status } from "./screen.ts";
+import type { Status, VolumeStatus } from "./screen.ts";
 
 /** @throws UserError if no `up` has completed. */
 export async function look(target: Stack): Promise<Status> {
   const { stack, stateError } = target;
   if (stateError !== undefined) throw new UserError(stateError);
   const { hasServices } = readRecordedState(target.resources);
-  if (isComplete(target)) return await statusOf(await inspectForDrift(target), hasServices);
+  if (isComplete(target)) {
+    const status = await statusOf(await inspectForDrift(target), hasServices);
+    // Swarm services have no volumes.
+    return hasServices ? status : { ...status, volumes: await volumesInUse(target) };
+  }
   const [otherState] = (await unrecorded(target)).others;
   if (otherState === undefined) throw notUpError(stack);
   throw new UserError(
     `The engine has ${whose(stack, otherState)}, which is not the current state. ${ownCommand("drift")} lists what it has.`,
   );
+}
+
+async function volumesInUse(target: Stack): Promise<VolumeStatus[]> {
+  const mounted = (await stackData(target)).filter(({ isMounted }) => isMounted);
+  return mounted.map(({ group, name, path }) => ({ group, name, path: path! }));
 }
 
 async function statusOf(observed: DriftObservation, hasServices: boolean): Promise<Status> {

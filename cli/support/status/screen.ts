@@ -15,6 +15,8 @@ import { groupRows, type GroupStatus, type MemberStatus } from "./members.ts";
 export interface Status {
   readonly groups: readonly GroupStatus[];
   readonly members: readonly MemberStatus[];
+  /** The volumes with the groups' data that containers mount. Default: none. */
+  readonly volumes?: readonly VolumeStatus[];
   /** Default: there are none. */
   readonly jobs?: readonly JobStatus[];
   /** Why a scheduler cannot list its jobs; a sentence each. Default: all can. */
@@ -35,6 +37,13 @@ export interface Status {
   readonly certificates?: readonly HostCertificate[] | undefined;
   /** What the next `up` would repair. */
   readonly faults: readonly DriftRow[];
+}
+
+export interface VolumeStatus {
+  readonly group: string;
+  readonly name: string;
+  /** Its folder in the containers. */
+  readonly path: string;
 }
 
 export const noStatus: Status = { groups: [], members: [], waiting: [], faults: [] };
@@ -151,12 +160,13 @@ export function formatHeadline(stack: string, status: Status): string {
 
 /** The status as text for people. {@link statusNotes} describes the last argument, which is false by default. */
 export function formatStatus(stack: string, status: Status, isUnderMaintenance = false): string {
-  const { groups, jobs = [], restarted = [] } = status;
+  const { groups, jobs = [], restarted = [], volumes = [] } = status;
   const parts = [formatHeadline(stack, status), formatTable(groupRows(groups))];
   if (restarted.length > 0) {
     const rows = restarted.map(({ member, restarts }) => [member, String(restarts)]);
     parts.push(formatTable([["APP OF", "RESTARTS"], ...rows]));
   }
+  if (volumes.length > 0) parts.push(formatTable(volumeRows(volumes)));
   if (jobs.length > 0) parts.push(formatTable(jobRows(jobs)));
   for (const { text, rows } of statusNotes(status, isUnderMaintenance)) {
     parts.push(text);
@@ -164,4 +174,14 @@ export function formatStatus(stack: string, status: Status, isUnderMaintenance =
       parts.push(formatTable(rows.map(([first = "", ...rest]) => [`  ${first}`, ...rest])));
   }
   return parts.join("\n\n");
+}
+
+/** A row for each folder of a group, since a group may have many instances. */
+function volumeRows(volumes: readonly VolumeStatus[]): string[][] {
+  const byFolder = Map.groupBy(volumes, ({ group, path }) => `${group} ${path}`);
+  const rows = [...byFolder.values()].map(([first, ...others]) => {
+    const { group, path, name } = first!;
+    return [group, path, others.length === 0 ? name : `${name} and ${others.length} more`];
+  });
+  return [["DATA OF", "FOLDER", "VOLUME"], ...rows];
 }

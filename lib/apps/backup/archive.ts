@@ -1,6 +1,7 @@
 /**
  * The format of a backup: a tar archive, compressed with gzip, of this folder:
  *
+ *     backup/attributes.json    if there are any; see attributes.ts
  *     backup/manifest.json
  *     backup/volumes/NAME/…
  */
@@ -12,6 +13,7 @@ import { createGunzip } from "node:zlib";
 import { extract } from "tar-stream";
 import { UserError } from "../../host/errors.ts";
 import { isMap, parseJson } from "../../host/json.ts";
+import type { IdMaps } from "./owners.ts";
 
 export interface Manifest {
   readonly format: 1;
@@ -19,6 +21,12 @@ export interface Manifest {
   /** The name of the volumes' engine. Default: the stack has one. */
   readonly engine?: string | undefined;
   readonly volumes: readonly ArchivedVolume[];
+  /** Whether the archive has {@link attributesFile}. Default: no. */
+  readonly hasAttributes?: boolean;
+  /** What the archive does not hold, as messages. Default: an earlier version wrote it, and did not check. */
+  readonly omissions?: readonly string[];
+  /** The user namespace of an engine with `userns-remap`. Default: none, or unknown. */
+  readonly idMaps?: IdMaps;
 }
 
 interface ArchivedVolume {
@@ -26,23 +34,30 @@ interface ArchivedVolume {
   readonly name: string;
   /** The folder for which the settings declared it. Default: only the image declares it. */
   readonly path?: string | undefined;
+  /** The group whose data it has. Default: an earlier version chose it by its name, so it may be another group's. */
+  readonly group?: string;
 }
 
 export const rootFolder = "backup";
 export const manifestFile = `${rootFolder}/manifest.json`;
+export const attributesFile = `${rootFolder}/attributes.json`;
 export const volumesFolder = `${rootFolder}/volumes`;
 
-/** Whether a name without the stack's prefix is that of a volume of this group. */
-export function isVolumeOf(group: string, name: string): boolean {
+/** Whether a name without the stack's prefix could be that of a volume of this group. */
+export function isNamedAfter(group: string, name: string): boolean {
   return name.startsWith(`${group}-`) && /^\d+-[\w-]+$/.test(name.slice(group.length + 1));
 }
 
 /**
  * Reads a whole archive, which verifies its checksum.
  *
+ * @param outcome the end of the error message.
  * @throws UserError if the file is damaged, or is not a backup.
  */
-export async function verifyArchive(file: string): Promise<Manifest> {
+export async function verifyArchive(
+  file: string,
+  outcome = "nothing was restored",
+): Promise<Manifest> {
   const entries = extract();
   let manifest: Manifest | undefined;
   const readEntries = async () => {
@@ -61,29 +76,56 @@ export async function verifyArchive(file: string): Promise<Manifest> {
   const failure = results.find((result) => result.status === "rejected");
   if (failure === undefined && manifest !== undefined) return manifest;
   const reason = (failure?.reason as Error | undefined)?.message ?? "it has no manifest";
-  throw new UserError(`${file} is not a complete backup (${reason}), so nothing was restored.`);
+  throw new UserError(`${file} is not a complete backup (${reason}), so ${outcome}.`);
 }
 
 function isExpected(path: string, manifest: Manifest | undefined): boolean {
   const isInVolume = ({ name }: ArchivedVolume) =>
     `${path}/`.startsWith(`${volumesFolder}/${name}/`);
   return (
-    [rootFolder, volumesFolder].includes(path) || (manifest?.volumes.some(isInVolume) ?? false)
+    [rootFolder, attributesFile, volumesFolder].includes(path) ||
+    (manifest?.volumes.some(isInVolume) ?? false)
   );
 }
 
-/** @throws Error unless the text is a manifest whose volumes all belong to its group. */
+/** @throws Error unless the text is a manifest whose volumes are all those of apps. */
 function parseManifest(json: string): Manifest {
   const parsed = parseJson(json);
-  const { format, group, engine, volumes } = isMap(parsed) ? parsed : {};
-  const isOptionalText = (value: unknown) => value === undefined || typeof value === "string";
-  const isVolume = (volume: unknown) =>
-    isMap(volume) &&
-    typeof group === "string" &&
-    typeof volume["name"] === "string" &&
-    isVolumeOf(group, volume["name"]) &&
-    isOptionalText(volume["path"]);
-  const hasVolumes = Array.isArray(volumes) && volumes.length > 0 && volumes.every(isVolume);
-  if (format === 1 && hasVolumes && isOptionalText(engine)) return parsed as Manifest;
+  const manifest = isMap(parsed) ? parsed : {};
+  const {
+    format,
+    group,
+    engine = "",
+    volumes,
+    hasAttributes = false,
+    omissions = [],
+    idMaps,
+  } = manifest;
+  const isText = (value: unknown) => typeof value === "string";
+  const isListOf = (value: unknown, isItem: (item: unknown) => boolean) =>
+    Array.isArray(value) && value.every(isItem);
+  const isVolume = (volume: unknown) => {
+    const { name, path = "", group: owner } = isMap(volume) ? volume : {};
+    if (!isText(group) || !isText(name) || !isText(path)) return false;
+    // A group can keep mounting a volume that is named after a removed one.
+    return owner === undefined
+      ? isNamedAfter(group, name)
+      : owner === group && /^[\w-]+-\d+-[\w-]+$/.test(name);
+  };
+  const isIdMap = (ranges: unknown) =>
+    isListOf(
+      ranges,
+      (range) =>
+        isListOf(range, (id) => Number.isSafeInteger(id)) && (range as unknown[]).length === 3,
+    );
+  const isValid =
+    format === 1 &&
+    isText(engine) &&
+    isListOf(volumes, isVolume) &&
+    (volumes as unknown[]).length > 0 &&
+    typeof hasAttributes === "boolean" &&
+    isListOf(omissions, isText) &&
+    (idMaps === undefined || (isMap(idMaps) && isIdMap(idMaps["uid"]) && isIdMap(idMaps["gid"])));
+  if (isValid) return parsed as Manifest;
   throw new Error("its manifest is invalid, or from a newer version");
 }

@@ -1,22 +1,27 @@
 /** Fills new or empty volumes from a backup. */
 import { createReadStream } from "node:fs";
+import { normalize } from "node:path/posix";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { extract } from "tar-stream";
-import { engine, query } from "../../docker/api.ts";
-import { listVolumes } from "../../docker/inventory.ts";
+import { findContainers, listVolumes } from "../../docker/inventory.ts";
 import { createVolume, removeIfExists } from "../../docker/requests.ts";
 import { destroyCommand } from "../../host/advice.ts";
 import { UserError } from "../../host/errors.ts";
+import { printNote } from "../../host/printable.ts";
 import {
   carries,
+  groupLabel,
   type Labels,
   labelsOf,
   pathLabel,
   projectLabel,
   stackLabel,
 } from "../../naming/labels.ts";
-import { type Manifest, volumesFolder } from "./archive.ts";
+import { attributesFile, type Manifest, manifestFile, volumesFolder } from "./archive.ts";
+import { describeFiles, type ProvideImage, runAttributes, withoutAcl } from "./attributes.ts";
+import { containerId, inferIdMaps, nobody } from "./owners.ts";
+import { editEntries, type FileOwner, type TarEntry } from "./tarEntries.ts";
 import { copy, withVolumes } from "./transfer.ts";
 
 export interface RestoreTarget {
@@ -24,57 +29,137 @@ export interface RestoreTarget {
   readonly prefix: string;
   /** The labels of new volumes. */
   readonly labels: Labels;
+  readonly provideImage: ProvideImage;
 }
 
 /**
  * Restores a verified archive on the current engine, and returns the names of the volumes. If that fails, the volumes
  * that it has created are removed.
+ *
+ * @param manifest with the group and the volumes to restore. The archive may have more.
  */
 export async function restoreBackup(
   file: string,
   manifest: Manifest,
-  { prefix, labels }: RestoreTarget,
+  { prefix, labels, provideImage }: RestoreTarget,
   signal: AbortSignal,
 ): Promise<string[]> {
   const volumes = new Map(manifest.volumes.map(({ name }) => [name, `${prefix}-${name}`]));
-  const existing = (await listVolumes()).filter(({ name }) => [...volumes.values()].includes(name));
-  for (const volume of existing) {
-    if (!carries(volume.labels, labelsOf(labels[projectLabel], labels[stackLabel]))) {
-      throw new UserError(
-        `The volume ${volume.name} does not belong to this stack, so nothing was restored; rename the group.`,
-      );
-    }
-    await refuseUnlessEmpty(volume.name);
-  }
-  const missing = manifest.volumes.filter(
-    ({ name }) => !existing.some((volume) => volume.name === volumes.get(name)),
-  );
+  const existing = await emptyVolumesAmong([...volumes.values()], labels);
+  const program = manifest.hasAttributes
+    ? { image: await provideImage().catch(refuseWithoutAttributes), action: "restore" as const }
+    : undefined;
+  const created: string[] = [];
   try {
-    for (const { name, path } of missing) {
-      await createVolume(volumes.get(name)!, {
+    for (const { name, path } of manifest.volumes) {
+      const volume = volumes.get(name)!;
+      if (existing.includes(volume)) continue;
+      created.push(volume);
+      await createVolume(volume, {
         ...labels,
+        [groupLabel]: manifest.group,
         ...(path !== undefined && { [pathLabel]: path }),
       });
     }
-    await withVolumes(volumes, (container) =>
-      copy(["-", `${container}:/`], ({ stdin }) =>
-        pipeline(createReadStream(file), createGunzip(), stdin, { signal }),
-      ),
-    );
+    const fill = async (container: string) => {
+      await unpack(file, manifest, container, signal);
+      if (program !== undefined) await restoreAttributes(container, signal);
+    };
+    await withVolumes(volumes, fill, program);
   } catch (error) {
-    for (const { name } of missing) await removeIfExists(`/volumes/${volumes.get(name)!}`);
-    if (existing.length === 0) throw error;
-    const names = existing.map(({ name }) => name).join(" ");
+    const incomplete = [...existing];
+    for (const name of created)
+      await removeIfExists(`/volumes/${name}`).catch(() => incomplete.push(name));
+    if (incomplete.length === 0) throw error;
     throw new UserError(
-      `${(error as Error).message}. These volumes may now have a part of the data; remove them before the app starts: ${names}`,
+      `${(error as Error).message}. These volumes may now have a part of the data; remove them before the app starts: ${incomplete.join(" ")}`,
     );
   }
+  for (const omission of manifest.omissions ?? [olderOmission]) printNote(omission);
   return [...volumes.values()];
 }
 
+const olderOmission = `The backup is from an earlier version, which did not save ACLs or extended attributes. ${withoutAcl}`;
+
+function refuseWithoutAttributes(error: unknown): never {
+  throw new UserError(
+    `The backup has ACLs or extended attributes, which cannot be set here, so nothing was restored: ${(error as Error).message}`,
+  );
+}
+
+/** Copies the manifest's volumes and the attributes into the container, with the owners that containers saw. */
+async function unpack(
+  file: string,
+  manifest: Manifest,
+  container: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const folders = manifest.volumes.map(({ name }) => `${volumesFolder}/${name}/`);
+  const unmapped = { count: 0, first: "" };
+  let { idMaps } = manifest;
+  const ownerOf = (entry: TarEntry): FileOwner | undefined => {
+    const path = normalize(entry.path);
+    if (path === attributesFile) return { uid: 0, gid: 0 };
+    // In a verified archive it comes before the volumes.
+    if (path === manifestFile) idMaps ??= inferIdMaps(entry);
+    if (!folders.some((folder) => `${path}/`.startsWith(folder))) return undefined;
+    const [uid, gid] = [containerId(idMaps!.uid, entry.uid), containerId(idMaps!.gid, entry.gid)];
+    if (uid === undefined || gid === undefined) {
+      unmapped.count++;
+      unmapped.first ||= Buffer.from(path.slice(volumesFolder.length + 1), "latin1").toString();
+    }
+    return { uid: uid ?? nobody, gid: gid ?? nobody };
+  };
+  await copy(["-", `${container}:/`], ({ stdin }) =>
+    pipeline(
+      createReadStream(file),
+      createGunzip(),
+      (archive: AsyncIterable<Buffer>) => editEntries(archive, ownerOf),
+      stdin,
+      { signal },
+    ),
+  );
+  if (unmapped.count === 0) return;
+  printNote(
+    `The owner or group of ${describeFiles(unmapped)} had no ID in containers, and is now ${nobody}, as containers saw it.`,
+  );
+}
+
+async function restoreAttributes(container: string, signal: AbortSignal): Promise<void> {
+  const { failed } = await runAttributes(container, signal).catch((error: unknown) => {
+    signal.throwIfAborted();
+    throw new UserError(`ACLs and extended attributes cannot be set: ${(error as Error).message}`);
+  });
+  if (failed.count === 0) return;
+  printNote(
+    `This engine has refused ACLs or extended attributes of ${describeFiles(failed)}. Only its owner has access to a file ` +
+      "whose ACL was refused.",
+  );
+}
+
+/**
+ * The volumes that exist already.
+ *
+ * @throws UserError if one is another stack's, is in use or has data.
+ */
+async function emptyVolumesAmong(names: readonly string[], labels: Labels): Promise<string[]> {
+  const existing = (await listVolumes()).filter(({ name }) => names.includes(name));
+  const stack = labelsOf(labels[projectLabel], labels[stackLabel]);
+  // The app would mount a volume without labels, so it counts as the stack's.
+  const foreign = existing.find(
+    (volume) => stackLabel in volume.labels && !carries(volume.labels, stack),
+  );
+  if (foreign !== undefined) {
+    throw new UserError(
+      `The volume ${foreign.name} does not belong to this stack, so nothing was restored; rename the group.`,
+    );
+  }
+  for (const { name } of existing) await refuseUnlessEmpty(name);
+  return existing.map(({ name }) => name);
+}
+
 async function refuseUnlessEmpty(volume: string): Promise<void> {
-  const path = `/containers/json?${query({ filters: { volume: [volume] } })}`;
-  const isInUse = ((await engine({ method: "GET", path })) as readonly unknown[]).length > 0;
+  const isInUse = (await findContainers({ volume: [volume] }, false)).length > 0;
   if (!isInUse && !(await hasData(volume))) return;
   throw new UserError(
     `The volume ${volume} ${isInUse ? "is in use" : "has data"}, so nothing was restored; to replace its data, run ` +

@@ -3,38 +3,66 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { requestIgnoringGone, withContainer } from "../../docker/requests.ts";
+import { engine } from "../../docker/api.ts";
+import { requestIgnoringGone } from "../../docker/requests.ts";
 import { currentEnvironment } from "../../docker/scope.ts";
 import { UserError } from "../../host/errors.ts";
+import { printNote } from "../../host/printable.ts";
 import { run } from "../../host/run.ts";
 import { volumesFolder } from "./archive.ts";
 
 /** A tar archive without entries. */
 const emptyArchive = "\0".repeat(1024);
 
+/** The program that copies attributes, and what it does when the container is started. */
+interface Program {
+  readonly image: string;
+  readonly action: "save" | "restore";
+}
+
 /**
- * Runs `work` with a container that has the volumes where a backup has them. The container never starts, so it has an
- * empty image: a stack that is down has none.
+ * Runs `work` with a container that has the volumes where a backup has them.
  *
  * @param volumes their names on the engine, by their names in the backup.
+ * @param program default: the container never starts, so it has an empty image. A stack that is down has none.
  */
 export async function withVolumes<T>(
   volumes: ReadonlyMap<string, string>,
   work: (container: string) => Promise<T>,
+  program?: Program,
 ): Promise<T> {
   const options = { env: currentEnvironment(), input: emptyArchive, timeout: 60_000 };
-  const image = (await run("docker", ["import", "-"], options)).trim();
+  const image = program?.image ?? (await run("docker", ["import", "-"], options)).trim();
   const mounts = [...volumes].map(([name, volume]) => ({
     Type: "volume",
     Source: volume,
     Target: `/${volumesFolder}/${name}`,
   }));
+  const body = {
+    Image: image,
+    Cmd: [program?.action ?? "-"],
+    HostConfig: { NetworkMode: "none", Mounts: mounts },
+  };
+  let container: string | undefined;
   try {
-    const spec = { Image: image, Cmd: ["-"], HostConfig: { NetworkMode: "none", Mounts: mounts } };
-    return await withContainer(spec, work);
+    const created = await engine({ method: "POST", path: "/containers/create", body });
+    container = (created as { readonly Id: string }).Id;
+    return await work(container);
   } finally {
-    await requestIgnoringGone({ method: "DELETE", path: `/images/${image}` });
+    if (container !== undefined) await cleanUp("container", container);
+    if (program === undefined) await cleanUp("image", image);
   }
+}
+
+/** An engine that has just copied a lot may be slow to answer. That must not undo the copy, or hide why it failed. */
+async function cleanUp(kind: "container" | "image", id: string): Promise<void> {
+  await requestIgnoringGone({ method: "DELETE", path: `/${kind}s/${id}?force=1` }).catch(
+    (error: unknown) => {
+      printNote(
+        `A temporary ${kind} may be left (${(error as Error).message}); \`docker ${kind} rm --force ${id}\` removes it.`,
+      );
+    },
+  );
 }
 
 /** Runs `docker cp`, where `-` stands for a tar archive on the streams that `work` gets. */

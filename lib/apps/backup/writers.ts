@@ -1,57 +1,104 @@
 /** Keeps containers from writing to volumes while they are copied. */
+import { EngineError } from "../../docker/api.ts";
 import { pauseContainer, unpauseContainer } from "../../docker/containerChanges.ts";
-import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
-import { inspect } from "../../docker/inventory.ts";
+import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
+import { findContainers, inspect, listContainers } from "../../docker/inventory.ts";
 import { UserError } from "../../host/errors.ts";
-import { print } from "../../host/printable.ts";
-import { jobRole, roleLabel, schedulerRole } from "../../naming/labels.ts";
+import { print, printNote } from "../../host/printable.ts";
+import {
+  jobRole,
+  labelsOf,
+  projectLabel,
+  roleLabel,
+  schedulerRole,
+  stackLabel,
+} from "../../naming/labels.ts";
 
-/** The containers that have one of the volumes, running or not. The scheduler comes first if it could start one. */
-export function writersOf(
-  volumes: readonly FoundVolume[],
-  containers: readonly FoundContainer[],
-): FoundContainer[] {
-  const users = containers.filter((container) =>
-    volumes.some(({ name }) => Object.values(container.volumes ?? {}).includes(name)),
-  );
-  const hasJob = users.some(({ labels }) => labels[roleLabel] === jobRole);
-  const schedulers = containers.filter(
-    ({ labels }) => hasJob && labels[roleLabel] === schedulerRole,
-  );
-  return [...schedulers, ...users];
-}
+type State = InspectedContainer["State"];
 
 /**
- * Pauses the running writers, in order, until `copy` has finished.
+ * Pauses every running container that can write to one of the volumes, until `copy` has finished.
  *
+ * @param copier the container through which they are copied.
+ * @returns whether all are running again.
  * @throws UserError if one ran anyway: Docker cannot pause a container that is stopped or waits for its restart.
  */
 export async function whilePaused(
-  writers: readonly FoundContainer[],
+  volumes: readonly string[],
+  copier: string,
   copy: () => Promise<void>,
-): Promise<void> {
-  const startTimes = new Map<string, string>();
-  const paused: string[] = [];
+): Promise<boolean> {
+  const paused: FoundContainer[] = [];
+  let resumed: boolean[];
   try {
-    for (const { id, name } of writers) {
+    const writers = await findWriters(volumes, copier);
+    const before = new Map<string, State | undefined>();
+    for (const writer of writers) {
       // The listed state may be out of date: jobs can start until the scheduler is paused.
-      const { State } = await inspect(id);
-      startTimes.set(id, State.StartedAt);
-      if (State.Status !== "running") continue;
-      print(`Pausing ${name} until the copy is complete.`);
-      paused.push(id);
-      await pauseContainer(id);
+      if ((await stateOf(writer))?.Status === "running") {
+        print(`Pausing ${writer.name} until the copy is complete.`);
+        paused.push(writer);
+        await pauseContainer(writer.id).catch(ignoreRemoved);
+      }
+      before.set(writer.id, await stateOf(writer));
     }
     await copy();
-    for (const { id, name } of writers) {
-      const { State } = await inspect(id);
-      if (State.Status === "running" || State.StartedAt !== startTimes.get(id)) {
-        throw new UserError(
-          `${name} ran during the copy, so no backup was written. Try again; if it keeps restarting, run \`docker stop ${name}\` first.`,
-        );
-      }
+    const added = (await findWriters(volumes, copier)).filter(({ id }) => !before.has(id));
+    for (const writer of [...writers, ...added]) {
+      if (!mayHaveRun(before.get(writer.id), await stateOf(writer))) continue;
+      throw new UserError(
+        `${writer.name} ran during the copy, so no backup was written. Try again; if it keeps restarting, run ` +
+          `\`docker stop ${writer.name}\` first.`,
+      );
     }
   } finally {
-    await Promise.all(paused.map(unpauseContainer));
+    resumed = await Promise.all(paused.map(resume));
   }
+  return resumed.every(Boolean);
+}
+
+/** The containers that can write to a volume, running or not. A scheduler that could start one comes first. */
+async function findWriters(volumes: readonly string[], copier: string): Promise<FoundContainer[]> {
+  const writers: FoundContainer[] = [];
+  for (const container of await findContainers({ volume: volumes })) {
+    const { Mounts = [] } = (await inspect(container.id).catch(ignoreRemoved)) ?? {};
+    const canWrite = Mounts.some(({ Name = "", RW }) => RW && volumes.includes(Name));
+    if (canWrite && container.id !== copier) writers.push(container);
+  }
+  const job = writers.find(({ labels }) => labels[roleLabel] === jobRole);
+  if (job === undefined) return writers;
+  const stack = labelsOf(job.labels[projectLabel]!, job.labels[stackLabel]!);
+  return [...(await listContainers({ ...stack, [roleLabel]: schedulerRole })), ...writers];
+}
+
+/** A state is undefined while the container does not exist. */
+function mayHaveRun(before: State | undefined, after: State | undefined): boolean {
+  // To stop a paused container, Docker resumes it.
+  if (before?.Status === "paused" && after?.Status !== "paused") return true;
+  // Pulumi removes the stopped containers of the previous version after the release, for which a backup may have waited.
+  if (after === undefined) return before?.Status === "running";
+  if (before === undefined) return after.Status !== "created";
+  return [before.Status, after.Status].includes("running") || after.StartedAt !== before.StartedAt;
+}
+
+async function stateOf({ id }: FoundContainer): Promise<State | undefined> {
+  return (await inspect(id).catch(ignoreRemoved))?.State;
+}
+
+/** A failure here must not cost the backup, which may be complete. */
+async function resume({ id, name }: FoundContainer): Promise<boolean> {
+  try {
+    await unpauseContainer(id).catch(ignoreRemoved);
+    return true;
+  } catch (error) {
+    printNote(
+      `${name} may still be paused (${(error as Error).message}); run \`docker unpause ${name}\`.`,
+    );
+    return false;
+  }
+}
+
+function ignoreRemoved(error: unknown): undefined {
+  if (error instanceof EngineError && error.status === 404) return undefined;
+  throw error;
 }

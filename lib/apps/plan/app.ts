@@ -1,6 +1,6 @@
 /** Plans the containers of one app. */
 import type { PlacedMember } from "../../cluster/plan/members.ts";
-import { type Labels, originLabels } from "../../naming/labels.ts";
+import { groupLabel, type Labels, originLabels } from "../../naming/labels.ts";
 import { preparationName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";
 import type { InstanceData, Mount } from "../dataGuard.ts";
@@ -90,7 +90,7 @@ export function planApp(context: AppContext, groupApp: GroupApp): AppPlan {
     app,
     image,
     labels,
-    volumeLabels: { ...labels, ...originLabels(ownership) },
+    volumeLabels: { ...labels, ...originLabels(ownership), [groupLabel]: group },
     secretFiles: secretFiles(context, app),
     sharedVolumes: sharedMounts(context, groupApp).map((mount) => planVolume(context, mount)),
     borrowedVolumes: borrowedMounts(context, groupApp),

@@ -9,6 +9,7 @@ import {
 } from "../../naming/labels.ts";
 import { AppVolumes } from "../appVolumes.ts";
 import type { Mount } from "../dataGuard.ts";
+import { type GroupVolume, groupVolumes, type StackGroups } from "../groupVolumes.ts";
 import type { RecordedApps } from "../recorded.ts";
 import { newerRecord } from "../releaseRecord.ts";
 
@@ -103,6 +104,23 @@ export class AppState {
       containers.find(({ id }) => id === this.recorded.releasedContainers.get(member));
     return (
       found && { engine: found.engine?.name, mounts: mountsOf(Object.entries(found.volumes ?? {})) }
+    );
+  }
+
+  /** The volumes with the groups' data. Without an engine, those that the state's containers mount. */
+  groupVolumes(stack: StackGroups): GroupVolume[] {
+    const recorded = [...this.recorded.apps.values()].map(({ labels, volumes }) => ({
+      labels: Object.fromEntries(labels),
+      volumes: Object.fromEntries(volumes),
+    }));
+    const containers = [...(this.#found.inventory?.containers ?? []), ...recorded];
+    const mounted = new Set(recorded.flatMap(({ volumes }) => Object.values(volumes)));
+    const volumes = this.volumes.stored ?? [...mounted].map((name) => ({ name, labels: {} }));
+    // The engine does not matter here, and is not known for all.
+    return groupVolumes(
+      stack,
+      containers,
+      volumes.map(({ name, labels }) => ({ name, labels })),
     );
   }
 

@@ -1,11 +1,19 @@
 /** Collects what the state and the engines know about an instance's data, for `lib/apps/dataGuard.ts` to check. */
 import type { PlacedMember } from "../../cluster/plan/members.ts";
-import { groupLabel, pathLabel } from "../../naming/labels.ts";
+import { appLabel, groupLabel, pathLabel } from "../../naming/labels.ts";
 import { joinerId } from "../../naming/names.ts";
 import { hostFoldersOf, sharedVolumesOf } from "../../settings/apps/mounts.ts";
-import { dataLosses, type InstanceData, type Mount, type PreviousMount } from "../dataGuard.ts";
+import {
+  dataLosses,
+  type InstanceData,
+  type Mount,
+  type OrphanedVolume,
+  wasMountedAt,
+} from "../dataGuard.ts";
+import { type GroupVolume, imageVolumeName } from "../groupVolumes.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
+import { imageRefOf } from "./images.ts";
 import { withSameSettings } from "./instanceSpec.ts";
 
 /** A volume that the settings of an instance name. */
@@ -72,7 +80,7 @@ export function instanceData(
   groupApp: GroupApp,
   instance: PlacedMember,
 ): InstanceData {
-  const { names, appState } = context;
+  const { labels, settings, nameOf, apps, appState } = context;
   const { group, app } = groupApp;
   const declared = [
     ...sharedMounts(context, groupApp),
@@ -80,17 +88,27 @@ export function instanceData(
     ...ownMounts(context, groupApp, instance),
     ...hostFoldersOf(app).map(({ path, source }) => ({ path, name: source })),
   ];
-  const owners = [instance.id, joinerId(group, 0)].map((id) => `${names.prefix}-${id}-`);
-  const stored = appState.volumes.stored
-    .filter(({ name }) => owners.some((owner) => name.startsWith(owner)))
+  const index = groupApp.instances.indexOf(instance) + 1;
+  const volumes = appState
+    .groupVolumes({ labels, groups: settings.groups, resourcePrefix: nameOf("") })
+    .filter((volume) => [0, index].includes(volume.index ?? index));
+  const stored = volumes
+    .filter((volume) => volume.group === group && volume.index !== undefined)
     .map(({ name, labels }) => ({ name, path: labels[pathLabel] }));
   const released = appState.releasedContainer(instance.name);
   const withOrigin = (mount: Mount) => ({
     ...mount,
     isDeclared: appState.volumes.recorded(mount.name) !== undefined,
   });
-  const isNew = (mount: Mount) => !appState.volumes.exists(mount.name);
-  const inherited = mountsOfRemovedGroups(context, declared.filter(isNew));
+  const orphaned = volumes
+    .filter((volume) => !apps.some((other) => other.group === volume.group))
+    .map((volume): OrphanedVolume => {
+      const successor =
+        declared.find(({ path }) => wasMountedAt(volume, path)) ??
+        successorFromSameImage(context, groupApp, instance, volume);
+      const isReplaced = successor !== undefined && !appState.volumes.exists(successor.name);
+      return { ...volume, path: successor?.path ?? volume.path, isReplaced };
+    });
   const hasMoved =
     released?.engine !== undefined &&
     instance.engine !== undefined &&
@@ -99,25 +117,31 @@ export function instanceData(
     group,
     detached: app.detachedVolumes,
     declared,
-    previous: released?.mounts.map(withOrigin) ?? (inherited.length > 0 ? inherited : undefined),
+    previous: released?.mounts.map(withOrigin),
     stored,
+    orphaned,
     volumesOfOthers: volumesOfOthers(context, groupApp),
     leftEngine: hasMoved ? released.engine : undefined,
   };
 }
 
-/** A group that is removed while a new group gets an empty volume at the same path has probably been renamed. */
-function mountsOfRemovedGroups(
-  { recordedApps, apps }: AppContext,
-  empty: readonly Mount[],
-): PreviousMount[] {
-  const removed = [...recordedApps.apps.values()].filter(
-    ({ labels }) => !apps.some(({ group }) => group === labels.get(groupLabel)),
+/**
+ * The volume that an instance gets for the folder of a removed group's volume, if both run the same image and that
+ * declares the folder. A renamed group is then refused before its image is built or pulled, and so by a preview too.
+ */
+function successorFromSameImage(
+  context: AppContext,
+  { app }: GroupApp,
+  { id }: PlacedMember,
+  { name, group, path, isMounted }: GroupVolume,
+): Mount | undefined {
+  const { names, recordedApps, appState } = context;
+  if (!isMounted || path === undefined || appState.volumes.recorded(name)) return undefined;
+  const previous = [...recordedApps.apps.values()].find(
+    ({ labels }) => labels.get(groupLabel) === group,
   );
-  return empty.flatMap(({ path }) => {
-    const name = removed.map(({ volumes }) => volumes.get(path)).find(Boolean);
-    return name === undefined ? [] : [{ path, name, isDeclared: true }];
-  });
+  if (previous?.labels.get(appLabel) !== imageRefOf(context, { group, app })) return undefined;
+  return { path, name: imageVolumeName(`${names.prefix}-${id}`, path) };
 }
 
 /** Returns a message for each case in which the settings would start an app without its data. */

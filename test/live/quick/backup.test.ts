@@ -1,9 +1,10 @@
 import { randomUUID } from "node:crypto";
-import { existsSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { verifyArchive } from "../../../lib/apps/backup/archive.ts";
 import { type BackupSource, writeBackup } from "../../../lib/apps/backup/backup.ts";
-import { inspect, listContainers } from "../../../lib/docker/inventory.ts";
+import { inspect } from "../../../lib/docker/inventory.ts";
 import { docker, pause, run } from "../../../lib/host/run.ts";
 import { randomNumbers } from "../../support/random.ts";
 import { busyboxImage } from "../support/baseImages.ts";
@@ -19,8 +20,37 @@ const volume = `${prefix}-db-1-data`;
 const folder = temporaryFolder();
 const file = join(folder, "db.tar.gz");
 
-/** Listed before the writer has ever started. */
-let source: BackupSource;
+const source: BackupSource = {
+  group: "db",
+  prefix,
+  volumes: [{ name: volume, labels: {} }],
+  // Compiling it takes too long here; test/live/long/apps/backupContent.test.ts covers the attributes.
+  provideImage: () => Promise.reject(new Error("not needed")),
+};
+
+/** Runs before each request to the engine. */
+const hooks = vi.hoisted((): { before?: ((request: string) => unknown) | undefined } => ({}));
+
+vi.mock("../../../lib/docker/api.ts", async (original) => {
+  const api = await original<typeof import("../../../lib/docker/api.ts")>();
+  const engine: typeof api.engine = async (request) => {
+    await hooks.before?.(`${request.method} ${request.path}`);
+    return await api.engine(request);
+  };
+  return { ...api, engine };
+});
+
+/** Runs `work` once, before the first request that matches. */
+function before(pattern: RegExp, work: () => unknown): void {
+  hooks.before = (request) => {
+    if (!pattern.test(request)) return undefined;
+    hooks.before = undefined;
+    return work();
+  };
+}
+
+/** The last request before the copy, when the writers are paused. */
+const beforeCopy = /^PUT .*\/archive/;
 
 beforeAll(async () => {
   const options = ["--network=none", `--volume=${volume}:/data`, "--workdir=/data"];
@@ -29,9 +59,7 @@ beforeAll(async () => {
   const fill = "echo 1000000 | tee first last; head -c 30000000 /dev/urandom > large";
   const count = `n=$(cat last); while :; do n=$((n + 1)); echo $n 1<>first; echo $n 1<>last; usleep 5000; done`;
   await docker(["run", "--rm", ...shell, fill], 60_000);
-  await docker(["create", `--name=${writer}`, `--label=test=${prefix}`, ...shell, count], 60_000);
-  const containers = await listContainers({ test: prefix });
-  source = { group: "db", prefix, volumes: [{ name: volume, labels: {} }], containers };
+  await docker(["create", `--name=${writer}`, ...shell, count], 60_000);
 });
 
 beforeEach(reset);
@@ -42,6 +70,7 @@ afterAll(async () => {
 });
 
 async function reset(): Promise<void> {
+  hooks.before = undefined;
   await docker(["stop", "-t", "0", writer], 60_000);
   rmSync(file, { force: true });
 }
@@ -58,7 +87,7 @@ async function expectConsistentBackup(): Promise<void> {
 }
 
 test("a container that has started since it was listed is paused for the copy", async () => {
-  await startWriter();
+  before(new RegExp(`^GET /containers/${(await inspect(writer)).Id}/json`), startWriter);
   await backUp();
   await expectConsistentBackup();
   expect(await writerStatus()).toBe("running");
@@ -88,4 +117,73 @@ test(`a start at any moment gives a consistent backup or none (SERF_RANDOM_SEED=
     expect(await writerStatus()).toBe("running");
     if (existsSync(file)) await expectConsistentBackup();
   }
+});
+
+/** Creates another container with the volume, for the current test. */
+async function createOther(): Promise<string> {
+  const args = [
+    "create",
+    "--network=none",
+    `--volume=${volume}:/data`,
+    await busyboxImage(),
+    "true",
+  ];
+  const id = (await docker(args, 60_000)).trim();
+  onTestFinished(async () => void (await docker(["rm", "--force", id], 60_000)));
+  return id;
+}
+
+test.each(["listed", "paused"])(
+  "a stopped container may be removed when the writers are %s, as after a release",
+  async (moment) => {
+    const previous = await createOther();
+    await startWriter();
+    before(moment === "listed" ? new RegExp(previous) : beforeCopy, () =>
+      docker(["rm", previous], 60_000),
+    );
+    await backUp();
+    expect(hooks.before).toBeUndefined();
+    await expectConsistentBackup();
+  },
+);
+
+test.each([
+  ["a paused container is stopped", () => docker(["stop", "-t", "0", writer], 60_000)],
+  ["a new container runs", async () => docker(["start", "--attach", await createOther()], 60_000)],
+])("there is no backup if %s during the copy", async (_, change) => {
+  await startWriter();
+  before(beforeCopy, change);
+  await expect(backUp()).rejects.toThrow("ran during the copy");
+  expect(readdirSync(folder)).toEqual([]);
+});
+
+test.each([
+  ["DELETE /containers/", true],
+  ["DELETE /images/", true],
+  ["POST .*/unpause", false],
+])(
+  "a complete backup is kept if %s times out, and the advice cleans up",
+  async (request, hasResumed) => {
+    const printed = vi.spyOn(console, "error");
+    onTestFinished(() => printed.mockRestore());
+    await startWriter();
+    before(new RegExp(`^${request}`), () => Promise.reject(new Error("did not answer in time")));
+    expect(await backUp()).toBe(hasResumed);
+    await expectConsistentBackup();
+    const advice = [...printed.mock.calls.join().matchAll(/`docker ([^`]+)`/g)].map(
+      ([, command]) => command!,
+    );
+    expect(advice).not.toEqual([]);
+    for (const command of advice) await docker(command.split(" "), 60_000);
+    expect(await writerStatus()).toBe("running");
+  },
+);
+
+test("a complete backup is kept if its name is taken meanwhile", async () => {
+  const partial = `${file}.${process.pid}.partial`;
+  onTestFinished(() => rmSync(partial));
+  before(beforeCopy, () => writeFileSync(file, "other"));
+  await expect(backUp()).rejects.toThrow(partial);
+  expect(readFileSync(file, "utf8")).toBe("other");
+  expect((await verifyArchive(partial)).group).toBe("db");
 });

@@ -57,9 +57,9 @@ test("a backup is a private file, and never overwrites one", async () => {
   );
   expect(await status()).toBe("running");
   expect(statSync(project.path("db.tar.gz")).mode & 0o777).toBe(0o600);
-  expect(await refuse("backup", "db", "db.tar.gz")).toContain("allowed is a new file");
-  expect(await refuse("backup", "web", "web.tar.gz")).toContain(
-    'APP is "web", allowed is a group that has volumes',
+  expect(await refuse("backup", "db", "db.tar.gz")).toContain("must be a new file");
+  expect(await refuse("backup", "web", "web.tar.gz")).toMatch(
+    /APP must be a group that has volumes.*"web"/,
   );
   expect(existsSync(project.path("web.tar.gz"))).toBe(false);
 });

@@ -3,6 +3,7 @@ import {
   dataLosses,
   entryOf,
   type InstanceData,
+  leftBehindWarnings,
   type Mount,
 } from "../../../../lib/apps/dataGuard.ts";
 import { randomNumbers } from "../../../support/random.ts";
@@ -47,6 +48,42 @@ test("after a stop, an older version's volume must not be skipped in favour of a
   expect(dataLosses({ ...stopped, detached: { db: "/data" } }, image)).toEqual([]);
   const named = { ...stopped, declared: mountsOf({ db: "/data", more: "/more" }) };
   expect(dataLosses(named, { ...image, mounts: [] })).toEqual([]);
+});
+
+const orphan = {
+  name: "serf-dev-db-2-1-data",
+  group: "db-2",
+  path: "/data",
+  isMounted: true,
+  isReplaced: false,
+};
+const keeping = { folders: ["/data"], mounts: mountsOf({ data: "/data" }) };
+
+test("a renamed group must not get an empty volume for a folder of its image", () => {
+  const renamed = { ...instance, orphaned: [orphan] };
+  expect(dataLosses(renamed, keeping).join()).toContain("`detachedVolumes: { data: /data }`");
+  expect(dataLosses(renamed, { folders: [], mounts: [] })).toEqual([]);
+  expect(dataLosses({ ...renamed, detached: { data: "/data" } }, keeping)).toEqual([]);
+  const copied = { ...renamed, stored: [{ name: nameOf("data"), path: undefined }] };
+  expect(dataLosses(copied, keeping)).toEqual([]);
+});
+
+test("a renamed group is told to take its name back, and not to set what it has", () => {
+  const renamed = {
+    ...instance,
+    declared: keeping.mounts,
+    orphaned: [{ ...orphan, isReplaced: true }],
+  };
+  expect(dataLosses(renamed)).toEqual([expect.stringContaining("the group db-2")]);
+  expect(dataLosses(renamed).join()).not.toContain("`volumes:");
+});
+
+test("the data of a group that was removed earlier gives a warning only", () => {
+  const later = { ...instance, orphaned: [{ ...orphan, path: undefined, isMounted: false }] };
+  expect(dataLosses(later, keeping)).toEqual([]);
+  expect(leftBehindWarnings(later, keeping.mounts)).toEqual([expect.stringContaining(orphan.name)]);
+  expect(leftBehindWarnings(later, mountsOf({ other: "/other" }))).toEqual([]);
+  expect(leftBehindWarnings({ ...later, previous: [] }, keeping.mounts)).toEqual([]);
 });
 
 test.each([

@@ -17,6 +17,8 @@ vi.mock("../../../../../cli/support/drift/inspect.ts", () => ({
     }),
 }));
 
+vi.mock("../../../../../cli/support/data.ts", () => ({ stackData: () => Promise.resolve([]) }));
+
 vi.mock("../../../../../lib/apps/servers.ts", async (original) => {
   const server = { backend: "web", member: "web-1", address: "10.0.0.9", port: 80, check: "" };
   const down = { ...server, status: "down", sessions: 0, rate: 2, failed: 0 };

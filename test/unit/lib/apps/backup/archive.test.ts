@@ -52,6 +52,10 @@ test.each([
   [{ ...manifest, format: 2 }, undefined],
   [{ ...manifest, volumes: [{ name: "config" }] }, undefined],
   [{ ...manifest, volumes: [{ name: "db-1-../x" }] }, undefined],
+  [{ ...manifest, volumes: [{ name: "config", group: "db" }] }, undefined],
+  [{ ...manifest, volumes: [{ name: "db-1-data", group: "web" }] }, undefined],
+  [{ ...manifest, omissions: "none" }, undefined],
+  [{ ...manifest, idMaps: { uid: [[0, 1]], gid: [] } }, undefined],
   [manifest, "backup/volumes/db-1-data/../../../etc/passwd"],
   [manifest, "backup/volumes/web-1-data/rows"],
 ])("an archive with the manifest %j and the entry %s is refused", async (content, path) => {

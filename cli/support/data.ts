@@ -1,0 +1,20 @@
+/** The volumes that hold the data of a stack's groups, for the commands. */
+import { type GroupVolume, readGroupVolumes } from "../../lib/apps/groupVolumes.ts";
+import { isAnonymous } from "../../lib/apps/instances.ts";
+import { stackLabel } from "../../lib/naming/labels.ts";
+import { ownerOf, type Stack } from "./stack/state.ts";
+
+export function stackData(target: Stack): Promise<GroupVolume[]> {
+  const { groups, engines } = target.settings;
+  return readGroupVolumes({ labels: ownerOf(target).labels, groups }, engines);
+}
+
+/**
+ * The volumes with data that the user has created, and which no search by labels finds. The stack never removes them.
+ * They are returned with the stack's labels, for messages that name the stack.
+ */
+export async function unlabelledData(target: Stack): Promise<GroupVolume[]> {
+  return (await stackData(target))
+    .filter(({ name, labels }) => labels[stackLabel] === undefined && !isAnonymous(name))
+    .map((volume) => ({ ...volume, labels: ownerOf(target).labels }));
+}

@@ -1,0 +1,3 @@
+module attributes
+
+go 1.26.0

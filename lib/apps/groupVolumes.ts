@@ -1,0 +1,190 @@
+/**
+ * Decides which volumes hold a group's data: those that its containers mount, or would mount by its settings.
+ *
+ * Neither labels nor names can decide that alone. A volume that the user has filled has no labels, and the name
+ * `PREFIX-GROUP-INDEX-KEY` is ambiguous, since groups and keys may have numbers between dashes. They only decide for a
+ * volume that nothing uses, such as that of a removed group.
+ */
+import type { FoundContainer, FoundVolume } from "../docker/found.ts";
+import { listContainers, listVolumes } from "../docker/inventory.ts";
+import { type NamedEngine, onEach } from "../docker/scope.ts";
+import {
+  appRole,
+  carries,
+  groupLabel,
+  jobRole,
+  type Labels,
+  labelsOf,
+  pathLabel,
+  projectLabel,
+  roleLabel,
+  stackLabel,
+} from "../naming/labels.ts";
+import { namesOf } from "../naming/names.ts";
+import type { App } from "../settings/apps/app.ts";
+import { isAnonymous, isTemporary } from "./instances.ts";
+
+export interface StackGroups {
+  /** The stack's labels. The state does not count: data outlives it. */
+  readonly labels: Labels;
+  /** The configured groups. */
+  readonly groups: readonly {
+    readonly name: string;
+    readonly app?: Pick<App, "volumes" | "sharedVolumes">;
+  }[];
+  /** In another program, the cluster's part of the names of its instances' volumes. Default: none. */
+  readonly resourcePrefix?: string;
+}
+
+export type MountingContainer = Pick<FoundContainer, "labels" | "volumes" | "engine">;
+
+export interface GroupVolume extends FoundVolume {
+  readonly group: string;
+  /** The index of its instance, 0 if it is shared; undefined if it is not named after the group. */
+  readonly index: number | undefined;
+  /** The folder at which the group mounts it, or would or once did; undefined if unknown. */
+  readonly path: string | undefined;
+  /** Whether a container of the group has it, running or not. */
+  readonly isMounted: boolean;
+  /** Whether the settings name it. */
+  readonly isDeclared: boolean;
+}
+
+/**
+ * The volumes with the data of a stack's groups. A shared volume belongs to the group that declares it, and not to
+ * those that mount it as `GROUP/NAME`.
+ *
+ * @param containers the stack's containers.
+ * @param volumes all volumes of the stack's engines, whatever their labels.
+ */
+export function groupVolumes(
+  stack: StackGroups,
+  containers: readonly MountingContainer[],
+  volumes: readonly FoundVolume[],
+): GroupVolume[] {
+  const instances = containers.filter(({ labels }) =>
+    [appRole, jobRole].includes(labels[roleLabel] ?? ""),
+  );
+  const mounts = Map.groupBy(instances.flatMap(dataMountsOf), ({ volume }) => volume);
+  const deployed = new Set(instances.map(({ labels }) => labels[groupLabel]!));
+  return volumes.flatMap((volume) => {
+    const readings = readingsOf(stack, volume.name);
+    const mountsHere = (mounts.get(volume.name) ?? []).filter(
+      ({ engine }) => volume.engine === undefined || engine === volume.engine.name,
+    );
+    const owners = ownersOf(stack, deployed, { volume, readings, mounts: mountsHere });
+    return [...new Set(owners)].map((group) => {
+      const reading = readings.find((candidate) => candidate.group === group);
+      const mount = mountsHere.find((candidate) => candidate.group === group);
+      return {
+        ...volume,
+        group,
+        index: reading?.index,
+        path: mount?.path ?? reading?.declaredPath ?? volume.labels[pathLabel],
+        isMounted: mount !== undefined,
+        isDeclared: reading?.declaredPath !== undefined,
+      };
+    });
+  });
+}
+
+/** {@link groupVolumes} for what the engines have now, sorted by name. */
+export async function readGroupVolumes(
+  stack: StackGroups,
+  engines: readonly NamedEngine[],
+): Promise<GroupVolume[]> {
+  const perEngine = await onEach(engines, async () =>
+    groupVolumes(stack, await listContainers(ofAnyState(stack.labels)), await listVolumes()),
+  );
+  return perEngine.flat().toSorted((a, b) => a.name.localeCompare(b.name));
+}
+
+/** The volume for a folder that only the image declares. `instance` is the name prefix of the instance's volumes. */
+export function imageVolumeName(instance: string, path: string): string {
+  return `${instance}${path.replaceAll(/[^a-zA-Z0-9]+/g, "-")}`;
+}
+
+interface DataMount {
+  readonly group: string;
+  readonly volume: string;
+  readonly path: string;
+  readonly engine: string | undefined;
+}
+
+function dataMountsOf({ labels, volumes = {}, engine }: MountingContainer): DataMount[] {
+  const isScratch = (path: string, volume: string) =>
+    isAnonymous(volume) && (isTemporary(path) || labels[roleLabel] === jobRole);
+  return Object.entries(volumes)
+    .filter(([path, volume]) => !isScratch(path, volume))
+    .map(([path, volume]) => ({ group: labels[groupLabel]!, volume, path, engine: engine?.name }));
+}
+
+/** One way to split a volume's name into `PREFIX-GROUP-INDEX-KEY`. */
+interface Reading {
+  readonly group: string;
+  readonly index: number;
+  readonly key: string;
+  /** The folder that the group's settings have for the key; undefined if they lack it. */
+  readonly declaredPath: string | undefined;
+}
+
+/** All readings of a name, the shortest group first. */
+function readingsOf({ labels, groups, resourcePrefix = "" }: StackGroups, name: string): Reading[] {
+  const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
+  const prefixes = [...new Set([`${prefix}-${resourcePrefix}`, `${prefix}-`])];
+  const rests = prefixes.flatMap((start) =>
+    name.startsWith(start) ? name.slice(start.length) : [],
+  );
+  return rests.flatMap((rest) =>
+    [...rest.matchAll(/(?<=.)-(\d+)(?=-(.+))/g)].map((match) => {
+      const [group, index, key] = [rest.slice(0, match.index), Number(match[1]), match[2]!];
+      const app = groups.find((candidate) => candidate.name === group)?.app;
+      // A volume that has become shared keeps the name of the first instance.
+      const entries = { ...(index <= 1 && app?.sharedVolumes), ...(index >= 1 && app?.volumes) };
+      const declaredPath = Object.hasOwn(entries, key) ? entries[key] : undefined;
+      return { group, index, key, declaredPath };
+    }),
+  );
+}
+
+interface Evidence {
+  readonly volume: FoundVolume;
+  readonly readings: readonly Reading[];
+  readonly mounts: readonly DataMount[];
+}
+
+/**
+ * The groups whose data a volume holds, by the strongest evidence there is.
+ *
+ * @param deployed the groups that have containers.
+ */
+function ownersOf(
+  stack: StackGroups,
+  deployed: ReadonlySet<string>,
+  { volume: { labels }, readings, mounts }: Evidence,
+): string[] {
+  const isOfStack = carries(labels, ofAnyState(stack.labels));
+  if (!isOfStack && labels[stackLabel] !== undefined && mounts.length === 0) return [];
+  const appOf = (group: string) => stack.groups.find(({ name }) => name === group)?.app;
+  const isBorrowedBy = (borrower: string) =>
+    readings.some(({ group, key }) => appOf(borrower)?.sharedVolumes[`${group}/${key}`]);
+  const mounters = mounts.map(({ group }) => group).filter((group) => !isBorrowedBy(group));
+  const users = readings.filter(
+    ({ group, declaredPath }) => declaredPath !== undefined || mounters.includes(group),
+  );
+  if (users.length > 0) return users.map(({ group }) => group);
+  if (isOfStack && labels[groupLabel] !== undefined) return [labels[groupLabel]];
+  // A key in the settings begins with a letter, and so do nearly all folders of images.
+  const likely = readings.filter(({ key }) => !/^\d/.test(key));
+  const isKnown = ({ group }: Reading) => appOf(group) !== undefined || deployed.has(group);
+  const namesake =
+    likely.findLast(isKnown) ?? (likely.length > 0 ? undefined : readings.find(isKnown));
+  if (mounts.length > 0) return namesake ? [namesake.group] : mounts.map(({ group }) => group);
+  if (isOfStack) return [(namesake ?? likely[0] ?? readings[0])?.group ?? []].flat();
+  // Without containers it is unknown which folders the image declares, so the group may well mount this volume.
+  return namesake && !deployed.has(namesake.group) ? [namesake.group] : [];
+}
+
+function ofAnyState(labels: Labels): Labels {
+  return labelsOf(labels[projectLabel], labels[stackLabel]);
+}

@@ -1,0 +1,7 @@
+import { provideAttributesImage } from "../../../lib/apps/backup/attributes.ts";
+import { toolchain } from "../../../cli/setup/toolchain.ts";
+
+/** The image that copies attributes, on this machine's engine. */
+export function attributesImage(): Promise<string> {
+  return provideAttributesImage(async () => (await toolchain()).env["SERF_BUILDER_IMAGE"]);
+}
