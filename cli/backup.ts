@@ -36,7 +36,7 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...ta
     const { taken: volumes, leftOut } = volumesToBackUp(
       target.stack,
       group,
-      await stackData(target),
+      await stackData(target, group),
     );
     for (const { name, engine } of leftOut) {
       printNote(`The backup lacks the unused volume ${name} on the engine ${engine!.name}.`);

@@ -4,9 +4,14 @@ import { isAnonymous } from "../../lib/apps/instances.ts";
 import { stackLabel } from "../../lib/naming/labels.ts";
 import { ownerOf, type Stack } from "./stack/state.ts";
 
-export function stackData(target: Stack): Promise<GroupVolume[]> {
+/** @param namedGroup a group that the user has named, which counts even if the settings no longer have it. */
+export function stackData(target: Stack, namedGroup?: string): Promise<GroupVolume[]> {
   const { groups, engines } = target.settings;
-  return readGroupVolumes({ labels: ownerOf(target).labels, groups }, engines);
+  const named = namedGroup === undefined ? [] : [{ name: namedGroup }];
+  return readGroupVolumes(
+    { labels: ownerOf(target).labels, groups: [...groups, ...named] },
+    engines,
+  );
 }
 
 /**
@@ -14,7 +19,8 @@ export function stackData(target: Stack): Promise<GroupVolume[]> {
  * They are returned with the stack's labels, for messages that name the stack.
  */
 export async function unlabelledData(target: Stack): Promise<GroupVolume[]> {
+  const { labels: stackLabels } = ownerOf(target);
   return (await stackData(target))
     .filter(({ name, labels }) => labels[stackLabel] === undefined && !isAnonymous(name))
-    .map((volume) => ({ ...volume, labels: ownerOf(target).labels }));
+    .map((volume) => ({ ...volume, labels: stackLabels }));
 }

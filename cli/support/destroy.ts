@@ -114,7 +114,7 @@ function printKeptVolumes(
 ): void {
   const spared = unlabelled.map(({ name }) => name).filter((name) => !isKept(name));
   if (spared.length > 0) {
-    print(`Not removed, since the stack did not create them: ${spared.join(", ")}.`);
+    print(`Not removed, since they do not have the labels of the stack: ${spared.join(", ")}.`);
   }
   const kept = [...volumes.filter(({ name }) => isKept(name)), ...unlabelled];
   for (const note of keptVolumeNotes(kept)) print(note);

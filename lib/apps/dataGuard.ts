@@ -4,6 +4,7 @@
  * Most cases follow from the settings alone, and are refused before anything is created. The others depend on the
  * folders in which the image keeps data, and are refused as soon as the image is known.
  */
+import { normalize } from "node:path/posix";
 import type { App } from "../settings/apps/app.ts";
 import { type GroupVolume, imageVolumeName } from "./groupVolumes.ts";
 import { isAnonymous, isTemporary } from "./instances.ts";
@@ -121,12 +122,13 @@ function replacedOrphans(instance: InstanceData, imageMounts: readonly Mount[]) 
   });
 }
 
-/** The volume for a folder of an image has no label with that folder, but is named after it. */
+/** Whether a volume had the data of a folder. An image's volume has no label with its folder, but is named after it. */
 export function wasMountedAt(
   volume: Pick<GroupVolume, "name" | "group" | "path">,
   folder: string,
 ): boolean {
-  if (volume.path !== undefined) return volume.path === folder;
+  // The engine reports a folder without the slash that a setting may have at its end.
+  if (volume.path !== undefined) return normalize(`${volume.path}/`) === normalize(`${folder}/`);
   return `-${entryOf(volume.name, volume).key}` === imageVolumeName("", folder);
 }
 

@@ -46,8 +46,6 @@ export interface GroupVolume extends FoundVolume {
   readonly path: string | undefined;
   /** Whether a container of the group has it, running or not. */
   readonly isMounted: boolean;
-  /** Whether the settings name it. */
-  readonly isDeclared: boolean;
 }
 
 /**
@@ -82,7 +80,6 @@ export function groupVolumes(
         index: reading?.index,
         path: mount?.path ?? reading?.declaredPath ?? volume.labels[pathLabel],
         isMounted: mount !== undefined,
-        isDeclared: reading?.declaredPath !== undefined,
       };
     });
   });
@@ -176,7 +173,8 @@ function ownersOf(
   if (isOfStack && labels[groupLabel] !== undefined) return [labels[groupLabel]];
   // A key in the settings begins with a letter, and so do nearly all folders of images.
   const likely = readings.filter(({ key }) => !/^\d/.test(key));
-  const isKnown = ({ group }: Reading) => appOf(group) !== undefined || deployed.has(group);
+  const isKnown = ({ group }: Reading) =>
+    deployed.has(group) || stack.groups.some(({ name }) => name === group);
   const namesake =
     likely.findLast(isKnown) ?? (likely.length > 0 ? undefined : readings.find(isKnown));
   if (mounts.length > 0) return namesake ? [namesake.group] : mounts.map(({ group }) => group);

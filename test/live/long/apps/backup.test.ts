@@ -64,6 +64,22 @@ test("a backup is a private file, and never overwrites one", async () => {
   expect(existsSync(project.path("web.tar.gz"))).toBe(false);
 });
 
+test("a backup waits for a release, after which Pulumi removes the previous container", async () => {
+  const [previous] = await site.running("db");
+  site.declare({
+    db: {
+      ...groups.db,
+      app: { ...groups.db.app, minUptime: 20, startTimeout: 60, environment: { VERSION: "2" } },
+    },
+  });
+  const up = site.start();
+  await expect.poll(() => site.running("db"), { timeout: 300_000 }).not.toContain(previous);
+  const [output] = await Promise.all([run("backup", "db", "waited.tar.gz"), up]);
+  expect(output).toContain("to waited.tar.gz");
+  expect(await status()).toBe("running");
+  site.declare(groups);
+});
+
 test("a restore refuses a volume that is in use or has data, another app's backup and a truncated one", async () => {
   expect(await refuse("restore", "db", "db.tar.gz")).toContain(
     "is in use, so nothing was restored",

@@ -190,7 +190,9 @@ test("where they cannot be read, the backup and the restore both say so", async 
   expect(notes.splice(0).join()).toMatch(/no registry.*no ACLs/);
   await restore("bare", "bare", noImage);
   expect(notes.join()).toMatch(/no ACLs.*more than before/);
-  expect((await observe("bare")).listing).toBe(original.listing);
+  const { listing, group } = await observe("bare");
+  expect(listing).toBe(original.listing);
+  expect(group).toContain("write report");
 });
 
 describeUnless(whyHostsUnavailable(), "an engine with userns-remap", () => {

@@ -63,6 +63,9 @@ test("a renamed group must not get an empty volume for a folder of its image", (
   const renamed = { ...instance, orphaned: [orphan] };
   expect(dataLosses(renamed, keeping).join()).toContain("`detachedVolumes: { data: /data }`");
   expect(dataLosses(renamed, { folders: [], mounts: [] })).toEqual([]);
+  expect(
+    dataLosses(renamed, { folders: ["/data/"], mounts: mountsOf({ data: "/data/" }) }),
+  ).toHaveLength(1);
   expect(dataLosses({ ...renamed, detached: { data: "/data" } }, keeping)).toEqual([]);
   const copied = { ...renamed, stored: [{ name: nameOf("data"), path: undefined }] };
   expect(dataLosses(copied, keeping)).toEqual([]);

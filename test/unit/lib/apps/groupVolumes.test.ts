@@ -191,6 +191,14 @@ test("a user's copy that the running app does not mount is not its data", () => 
   ).toEqual([]);
 });
 
+test("a volume without labels counts for a group of which only the name is known", () => {
+  const volumes = [{ name: "serf-dev-db-1-data", labels: {} }];
+  expect(owners({ labels, groups: [{ name: "db" }] }, [], volumes)).toEqual([
+    "db: serf-dev-db-1-data",
+  ]);
+  expect(owners({ labels, groups: [] }, [], volumes)).toEqual([]);
+});
+
 test("an unnamed volume counts only where an app keeps data in it", () => {
   const found = (path: string, role?: string) =>
     groupVolumes(
