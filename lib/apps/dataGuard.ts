@@ -15,7 +15,7 @@ export interface Mount {
   readonly name: string;
 }
 
-export interface PreviousMount extends Mount {
+interface PreviousMount extends Mount {
   /** Whether the settings declared the mount. Otherwise it comes from a VOLUME instruction of the image. */
   readonly isDeclared: boolean;
 }

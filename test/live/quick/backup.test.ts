@@ -129,7 +129,9 @@ async function createOther(): Promise<string> {
     "true",
   ];
   const id = (await docker(args, 60_000)).trim();
-  onTestFinished(async () => void (await docker(["rm", "--force", id], 60_000)));
+  onTestFinished(async () => {
+    await docker(["rm", "--force", id], 60_000);
+  });
   return id;
 }
 

@@ -108,12 +108,11 @@ async function fill(copy: string, rootId = 0): Promise<void> {
     "SCHILY.xattr.system.posix_acl_access": placeholder,
     "SCHILY.xattr.user.origin": "import",
   };
-  archive.entry({ name: "report", uid: 70, gid: 71, mode: 0o660, ...{ pax: access } }, "figures");
-  archive.entry({
-    name: "inbox",
-    type: "directory",
-    ...{ pax: { "SCHILY.xattr.system.posix_acl_default": placeholder } },
-  });
+  const inherited = { "SCHILY.xattr.system.posix_acl_default": placeholder };
+  const file = { name: "report", uid: 70, gid: 71, mode: 0o660, pax: access };
+  const inbox = { name: "inbox", type: "directory" as const, pax: inherited };
+  archive.entry(file, "figures");
+  archive.entry(inbox);
   archive.finalize();
   const bytes = await buffer(archive);
   while (bytes.includes(placeholder)) acl.copy(bytes, bytes.indexOf(placeholder));
@@ -245,6 +244,17 @@ describeUnless(whyHostsUnavailable(), "an engine with userns-remap", () => {
       await backUp("remapped", noImage, "unstated");
       await restore("unstated", "unstated");
       expect((await observe("unstated")).listing).toBe(original.listing);
+    });
+  });
+
+  test("a file whose ACL it refuses is left to its owner", async () => {
+    // The user in the ACL has no ID on that engine.
+    await fill("wide", 70_000);
+    await backUp("wide");
+    await remapped(async () => {
+      await restore("wide", "narrow");
+      expect(notes.join()).toMatch(/refused ACLs.* db-1-data\/inbox and 1 other file/);
+      expect(await inVolume("narrow", "stat -c %a report")).toBe("600\n");
     });
   });
 

@@ -34,7 +34,7 @@ async function filesIn(archive: Buffer): Promise<File[]> {
   const files: File[] = [];
   for await (const entry of entries) {
     const { name, uid, gid, pax } = entry.header as typeof entry.header & {
-      pax: Partial<File> | null;
+      pax: { uid?: string; gid?: string } | null;
     };
     const content = (await buffer(entry)).toString();
     files.push({ name, uid: Number(pax?.uid ?? uid), gid: Number(pax?.gid ?? gid), content });
