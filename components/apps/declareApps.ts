@@ -56,13 +56,14 @@ export function declareApps(
     return new App(nameOf(`${group}-app`), args, optionsAfter(plan, dependency));
   };
   const jobs = plan.apps.filter(({ app }) => app.schedule !== undefined);
-  const declareJobs = (dependency?: pulumi.Resource) => {
+  const declareJobs = (dependency: pulumi.Resource) => {
     const declared = jobs.map((job) => declare(job, dependency));
     return [...declared, declareScheduler(plan, jobs, engines, declared)];
   };
   const apps = plan.apps.filter((app) => !jobs.includes(app)).map((app) => declare(app));
   if (apps.length === 0 && balancer === undefined) {
-    return { resources: declareJobs(), isDone: Promise.resolve() };
+    // Obsolete files are removed from a job's volumes with the image of a member.
+    return { resources: declareJobs(formed), isDone: Promise.resolve() };
   }
 
   const input: pulumi.Output<ReleaseInput> = pulumi.output({

@@ -99,8 +99,10 @@ export function instanceArgs(
   const { schedule } = app;
   const aliases = [ownAlias(instance), hasProxy ? `instances.${group}` : group];
   // Jobs have no release to install staged files. An otherwise unchanged container is not replaced just to stage them.
+  const { hasSameSettings, recorded } = instance;
+  const isUnchanged = hasSameSettings && !recorded!.labels.has(scheduleLabel);
   const skipsStaging = (path: string) =>
-    schedule !== undefined || (instance.hasSameSettings && instance.recorded!.files.has(path));
+    schedule !== undefined || (isUnchanged && recorded!.files.has(path));
   // Not inside the `apply`, which a preview skips for a new image: a saved plan would lack the dependencies on the
   // volumes.
   const mounts = pulumi
@@ -165,17 +167,25 @@ export function releaseArgs(
   };
 }
 
+/** The provider takes an empty string for missing content. Its decoder skips line breaks, so this is an empty file. */
+const emptyInBase64 = "\n";
+
 /** @param pathOf returns the upload path for an entry of the setting `files`. */
 function uploadsOf({ app, secretFiles }: AppPlan, pathOf = (path: string) => path) {
   return [
     // Secrets are files, because anyone who can inspect the container can read its environment variables.
-    ...[...secretFiles].map(([file, text]) => ({ file, content: pulumi.secret(text) })),
-    ...readFiles(app).map(({ path, content: contentBase64, isExecutable: executable, mode }) => ({
+    ...[...secretFiles].map(([file, text]) => ({
+      file,
+      ...(text === ""
+        ? { contentBase64: pulumi.secret(emptyInBase64) }
+        : { content: pulumi.secret(text) }),
+    })),
+    ...readFiles(app).map(({ path, content, isExecutable: executable, mode }) => ({
       file: pathOf(path),
-      contentBase64,
+      contentBase64: content || emptyInBase64,
       ...(mode === undefined
         ? executable && { executable }
-        : { permissions: `0${mode.toString(8)}` }),
+        : { permissions: `0${mode.toString(8).padStart(3, "0")}` }),
     })),
   ];
 }

@@ -1,5 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { PlannedInstance } from "../../lib/apps/plan/app.ts";
+import { digestOf } from "../../lib/apps/fileList.ts";
+import { readFiles } from "../../lib/apps/files.ts";
+import type { JobFiles } from "../../lib/apps/jobFiles.ts";
+import type { AppPlan, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import type { AppPreparationInput, AppPreparationResult } from "../../lib/apps/preparation.ts";
 import { engineEnvironment } from "../../lib/docker/host.ts";
 import { perEngineName, preparationName } from "../../lib/naming/names.ts";
@@ -40,18 +43,22 @@ export function declarePreparation(
     Object.keys(app.secretEnvironment).length > 0 ||
     instances.some(({ instance }) => instance.others.length > 0);
   const folders = pulumi.all(instances.map(({ facts }) => facts.folders));
-  const input = pulumi.all([image, folders]).apply(([image, folders]): AppPreparationInput => ({
-    image,
-    labels,
-    volumes: [
-      ...declared.map(({ name, labels }) => ({ name, labels })),
-      ...folders.flat().map(({ name }) => ({ name, labels: volumeLabels })),
-    ],
-    needsShell,
-    revisions: instances.map(({ instance }) => `${instance.spec}.${instance.generation}`),
-  }));
-  const create = input.apply(({ volumes }) =>
-    needsShell || volumes.length > 0 ? "appPreparation" : undefined,
+  const jobs = app.schedule === undefined ? [] : jobFilesOf(plan, instances);
+  const input = pulumi
+    .all([image, folders, jobs])
+    .apply(([image, folders, jobs]): AppPreparationInput => ({
+      image,
+      labels,
+      volumes: [
+        ...declared.map(({ name, labels }) => ({ name, labels })),
+        ...folders.flat().map(({ name }) => ({ name, labels: volumeLabels })),
+      ],
+      needsShell,
+      ...(jobs.length > 0 && { jobs }),
+      revisions: instances.map(({ instance }) => `${instance.spec}.${instance.generation}`),
+    }));
+  const create = input.apply(({ volumes, jobs }) =>
+    needsShell || jobs || volumes.length > 0 ? "appPreparation" : undefined,
   );
   const volumes = instances
     .flatMap(({ volumes }) => volumes)
@@ -66,4 +73,22 @@ export function declarePreparation(
     return (JSON.parse(printed || "{}") as AppPreparationResult).hasShell ?? true;
   };
   return { commands: [command], hasShell };
+}
+
+function jobFilesOf(
+  { group, app }: AppPlan,
+  instances: readonly PreparedInstance[],
+): pulumi.Output<JobFiles[]> {
+  const digests = Object.fromEntries(
+    readFiles(app).map(({ path, content }) => [path, digestOf(Buffer.from(content, "base64"))]),
+  );
+  const jobs = instances.map(({ volumes, facts }) =>
+    pulumi
+      .all([pulumi.output(volumes.map(({ path, name }) => ({ path, name }))), facts.folders])
+      .apply((mounts): JobFiles[] => {
+        const named = mounts.flat().map(({ path, name }) => [path, name] as const);
+        return named.length === 0 ? [] : [{ group, digests, volumes: Object.fromEntries(named) }];
+      }),
+  );
+  return pulumi.all(jobs).apply((all) => all.flat());
 }

@@ -3,6 +3,7 @@ import { createVolume } from "../docker/requests.ts";
 import type { Labels } from "../naming/labels.ts";
 import { shell } from "./entrypoint.ts";
 import { filesIn } from "./files.ts";
+import { type JobFiles, prepareJobFiles } from "./jobFiles.ts";
 
 export interface AppPreparationInput {
   /** The image's ID. */
@@ -12,6 +13,8 @@ export interface AppPreparationInput {
   readonly volumes: readonly LabelledVolume[];
   /** Whether the app's settings need a shell in the image. */
   readonly needsShell: boolean;
+  /** The containers of a job that have volumes. Default: none. */
+  readonly jobs?: readonly JobFiles[];
   /** Not read: new containers make Pulumi run the preparation again. */
   readonly revisions: readonly string[];
 }
@@ -27,7 +30,8 @@ export interface AppPreparationResult {
 }
 
 export async function prepareApp(input: AppPreparationInput): Promise<AppPreparationResult> {
-  const { image, labels, volumes, needsShell } = input;
+  const { image, labels, volumes, needsShell, jobs = [] } = input;
   for (const volume of volumes) await createVolume(volume.name, volume.labels);
+  for (const job of jobs) await prepareJobFiles(job, image, labels);
   return needsShell ? { hasShell: (await filesIn(image, shell, labels)) !== undefined } : {};
 }

@@ -117,7 +117,8 @@ export class DockerSite implements Site {
     await onEngine(engine, async () => {
       const hasVolumes = details.volumes.length > 0 || this.#apps.get(group)?.sharedVolumes;
       if (hasVolumes && !isReleased && !this.#passed.has(id)) {
-        await this.#serializeByKey(group, () => installStagedFiles(id));
+        // One container at a time, since groups may share a volume.
+        await this.#serializeByKey(installStagedFiles, () => installStagedFiles(id));
       }
       await startContainer(id, `groups.${group}.app`);
     });

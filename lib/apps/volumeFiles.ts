@@ -2,14 +2,33 @@
  * Entries of the setting `files` that lie in a volume.
  *
  * Pulumi writes files when it creates a container, while the previous one still uses the volume. So these go into a
- * staging folder of the container's own. The release copies them into the volume just before the container starts, and
- * a rollback restores what was there. The backup is in the container too, so that it survives a release that is killed.
+ * staging folder of the container's own. Just before the container starts, the release copies them into the volume and
+ * removes those that the setting no longer has. A rollback restores what was there. The backup is in the container too,
+ * so that it survives a release that is killed.
  */
 import { basename, dirname, normalize } from "node:path/posix";
-import { engine } from "../docker/api.ts";
-import { filesOfArchive, getArchive, putArchive, putFiles } from "../docker/archive.ts";
-import { withContainer } from "../docker/requests.ts";
-import { type Labels, roleLabel } from "../naming/labels.ts";
+import { type ArchivedFile, filesOfArchive, getArchive, putArchive } from "../docker/archive.ts";
+import type { FoundContainer } from "../docker/found.ts";
+import { inspect, listOwnContainers } from "../docker/inventory.ts";
+import {
+  appRole,
+  groupLabel,
+  type Labels,
+  labelsOf,
+  projectLabel,
+  roleLabel,
+  stackLabel,
+  stateLabel,
+} from "../naming/labels.ts";
+import { digestOf, type ListedFile, planFileChanges } from "./fileList.ts";
+import {
+  readFile,
+  readPath,
+  removeFiles,
+  toolImageAmong,
+  volumePathOf,
+  writeFiles,
+} from "./volumePaths.ts";
 
 const stagingFolder = "/.serf/files";
 
@@ -26,56 +45,105 @@ export function stagedPath(path: string): string {
   return `${stagingFolder}${normalize(path)}`;
 }
 
-export async function installStagedFiles(container: string): Promise<void> {
-  const staged = await filesOfArchive(await getArchive(container, stagingFolder));
-  for (const { path: name, content, mode } of staged) {
-    const path = name.slice(basename(stagingFolder).length);
-    const existing = await getArchive(container, path);
-    const [file] = await filesOfArchive(existing);
+/** Makes the volumes of a container that has not run yet match its staged files. */
+export async function installStagedFiles(id: string): Promise<void> {
+  const own = (await inspect(id)).Config.Labels ?? {};
+  const labels = labelsOf(own[projectLabel]!, own[stackLabel]!, own[stateLabel]);
+  const containers = await listOwnContainers(labels);
+  const container = containers.find((found) => found.id === id)!;
+  const { volumes = {} } = container;
+  const staged = await stagedFilesOf(id);
+  const { obsolete, lists } = await planFileChanges({
+    container: id,
+    volumes,
+    group: own[groupLabel]!,
+    declared: listed(staged, container),
+    containers,
+    unlisted: () => stagedByPredecessors(container, containers),
+  });
+  const written: ArchivedFile[] = [];
+  for (const file of [...lists, ...staged]) {
+    const existing = await readFile(id, file.path);
     // Another instance may have put it into a shared volume, and be reading it now.
-    if (file?.content.equals(content) && file.mode === mode) continue;
-    // After an earlier attempt to start, the backup already has the original.
-    const replaced = { [path]: existing?.toString("base64") ?? null };
-    await writeBackup(container, { ...replaced, ...(await readBackup(container)) });
-    await putFiles(container, "/", [{ path: path.slice(1), content, mode }]);
+    if (!existing?.content.equals(file.content) || existing.mode !== file.mode) written.push(file);
   }
+  await addToBackup(id, [...obsolete, ...written.map(({ path }) => path)]);
+  if (obsolete.length > 0) {
+    await removeFiles(obsolete, volumes, await toolImageAmong(containers), labels);
+  }
+  await writeFiles(id, written);
 }
 
-/** @param toolImage an image with `rm`: the engine's API cannot remove a file. */
+/** @param toolImage as for {@link removeFiles}. */
 export async function restoreReplacedFiles(
   container: string,
   toolImage: string,
   labels: Labels,
 ): Promise<void> {
-  const backup = Object.entries(await readBackup(container));
-  if (backup.length === 0) return;
-  for (const [path, archive] of backup) {
-    if (archive !== null)
-      await putArchive(container, dirname(path), Buffer.from(archive, "base64"));
+  const backup = await readBackup(container);
+  // Sorted, so that a folder is back before its files.
+  const paths = Object.keys(backup).sort();
+  if (paths.length === 0) return;
+  const { volumes = {} } = (await listOwnContainers(labels)).find(({ id }) => id === container)!;
+  const added: string[] = [];
+  for (const path of paths.filter((path) => backup[path] === null)) {
+    // The app may have put a folder there, which is its data.
+    if (await readFile(container, path)) added.push(path);
   }
-  const added = backup.flatMap(([path, archive]) => (archive === null ? path : []));
-  if (added.length > 0) {
-    const remover = {
-      Image: toolImage,
-      Entrypoint: ["rm", "-f", "--", ...added],
-      User: "0",
-      Labels: { ...labels, [roleLabel]: "writer" },
-      HostConfig: { NetworkMode: "none", VolumesFrom: [container] },
-    };
-    await withContainer(remover, async (id) => {
-      await engine({ method: "POST", path: `/containers/${id}/start`, timeout: 60_000 });
-      await engine({ method: "POST", path: `/containers/${id}/wait`, timeout: 60_000 });
-    });
+  await removeFiles(added, volumes, toolImage, labels);
+  for (const path of paths) {
+    const archive = backup[path];
+    if (archive) await putArchive(container, dirname(path), Buffer.from(archive, "base64"));
   }
   await writeBackup(container, {});
 }
 
+/** With the paths that they get in the container. */
+export async function stagedFilesOf(container: string): Promise<ArchivedFile[]> {
+  const staged = await filesOfArchive(await getArchive(container, stagingFolder));
+  return staged.map((file) => ({ ...file, path: file.path.slice(basename(stagingFolder).length) }));
+}
+
+function listed(staged: readonly ArchivedFile[], { volumes = {} }: FoundContainer): ListedFile[] {
+  return staged.flatMap(({ path, content }) => {
+    const place = volumePathOf(path, volumes);
+    return place === undefined ? [] : { ...place, digest: digestOf(content) };
+  });
+}
+
+/** What the group's other instances have installed. Versions that kept no list in the volume have left only this trace. */
+async function stagedByPredecessors(
+  { id, labels }: FoundContainer,
+  containers: readonly FoundContainer[],
+): Promise<ListedFile[]> {
+  const predecessors = containers.filter(
+    (other) =>
+      other.id !== id &&
+      other.state !== "created" &&
+      other.labels[roleLabel] === appRole &&
+      other.labels[groupLabel] === labels[groupLabel],
+  );
+  const files: ListedFile[] = [];
+  for (const other of predecessors) files.push(...listed(await stagedFilesOf(other.id), other));
+  return files;
+}
+
+async function addToBackup(container: string, paths: readonly string[]): Promise<void> {
+  if (paths.length === 0) return;
+  const backup = { ...(await readBackup(container)) };
+  // After an earlier attempt to start, the backup already has the original.
+  for (const path of paths.filter((path) => !Object.hasOwn(backup, path))) {
+    backup[path] = (await readPath(container, path))?.toString("base64") ?? null;
+  }
+  await writeBackup(container, backup);
+}
+
 async function readBackup(container: string): Promise<Backup> {
-  const [file] = await filesOfArchive(await getArchive(container, backupFile));
+  const file = await readFile(container, backupFile);
   return file === undefined ? {} : (JSON.parse(file.content.toString()) as Backup);
 }
 
-async function writeBackup(container: string, backup: Backup): Promise<void> {
+function writeBackup(container: string, backup: Backup): Promise<void> {
   const content = Buffer.from(JSON.stringify(backup));
-  await putFiles(container, "/", [{ path: backupFile.slice(1), content, mode: 0o600 }]);
+  return writeFiles(container, [{ path: backupFile, content, mode: 0o600 }]);
 }
