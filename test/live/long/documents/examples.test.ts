@@ -33,7 +33,8 @@ beforeAll(async () => {
     await project.succeed("pulumi", ...set, "--", key, value);
   }
   base = parse(project.read(stackFile)) as typeof base;
-  project.write("site.conf", "server {}\n");
+  for (const file of ["site.conf", ".env", ".env.production"])
+    project.write(file, "# An example.\n");
   writeFileSync(project.path("docker/handlers/deploy"), "#!/bin/sh\n", { mode: 0o755 });
 });
 

@@ -55,7 +55,7 @@ function configOfCommands(text: string): Values | undefined {
   const commands = [...text.matchAll(/config set(?: --stack \S+| --path)* ([\w.]+) (\S+)/g)];
   if (commands.length === 0) return undefined;
   const config = new Document({});
-  for (const [, key, value] of commands) config.setIn(`serf:${key}`.split("."), parse(value!));
+  for (const [, key, value] of commands) config.setIn(`serf:${key!}`.split("."), parse(value!));
   return config.toJS() as Values;
 }
 
