@@ -33,9 +33,9 @@ export async function readCompose(files: readonly string[]): Promise<ParsedProje
     // An empty variable is a common cause of other errors.
     refuseUnsetVariables(error.stderr);
     const lines = error.stderr.split("\n").filter((line) => !/level=warning|^WARN/.test(line));
-    throw new UserError(
-      `Compose refuses the file, so nothing was written: ${onOneLine(lines.join(" ").trim())}`,
-    );
+    // After a timeout Compose has printed nothing.
+    const reason = lines.join(" ").trim() || error.message;
+    throw new UserError(`Compose refuses the file, so nothing was written: ${onOneLine(reason)}`);
   }
 }
 
