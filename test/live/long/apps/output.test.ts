@@ -1,0 +1,180 @@
+import { beforeAll, expect, test } from "vitest";
+import { docker } from "../../../../lib/host/run.ts";
+import {
+  filesWith,
+  marker,
+  printSecrets,
+  setSecrets,
+  withSecrets,
+} from "../../support/markedSecrets.ts";
+import { atOnce } from "../../support/plainPulumi.ts";
+import { containersWith, fieldOf } from "../../support/project.ts";
+import { projectWith } from "../../support/stack.ts";
+import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
+
+// Apps that print their secrets, control characters and far too much. The tests run in order.
+
+const stack = "e2e-output";
+const project = projectWith({ [stack]: {} }, { isUp: false });
+const site = new ScriptedStack(project, stack);
+
+/** A secret that an app makes up, so that nobody can mask it, and the script that prints it. */
+const [token, printToken] = ["token-4242", "echo token-$((42 * 101))"];
+
+const xs = (count: number) => `head -c ${count} /dev/zero | tr '\\0' x`;
+
+/** Docker splits this line within the password. */
+const printSplit = `{ ${xs(16_384 - 10)}; echo "$PASSWORD"; }`;
+
+const web = {
+  script: `${printSecrets}; ${printSplit}; printf '10%%\\rFATAL: disk full\\n\\033WARN\\n'; ${serve(8000)}`,
+  app: {
+    ...withSecrets,
+    port: 8000,
+    release: ["sh", "-c", `${printSecrets}; ${printToken}`],
+    checkCommand: `[ ! -e /broken ] || { ${printSecrets}; exit 1; }`,
+  },
+};
+
+async function declare(script: string, app: object = {}): Promise<void> {
+  const job = scriptedGroup(printSecrets, { ...withSecrets, schedule: "0 0 1 1 *" });
+  site.declare({ web: scriptedGroup(script, { ...web.app, ...app }), job });
+  await setSecrets(project, stack);
+}
+
+function expectMasked(output: string): void {
+  expect(output).toContain("key: [secret]");
+  expect(output).not.toContain(marker);
+}
+
+function expectNothingStored(): void {
+  const written = (text: string) => filesWith(project, text, "plan.json", "review.md", "Pulumi.*");
+  expect([...written(marker), ...written(token)]).toEqual([]);
+  // The search does reach the state, its history and its backups.
+  expect(written("secretEnvironment").join()).toMatch(
+    /(?=.*stacks\/)(?=.*history\/)(?=.*backups\/)/,
+  );
+}
+
+beforeAll(() => site.pulumi.select());
+
+test.each([
+  ["npm start", () => site.start()],
+  ["pulumi up", () => site.pulumi.succeed("up", "--yes", "--diff")],
+])("%s masks the output of a release command, and stores it encrypted", async (VERSION, up) => {
+  await declare(web.script, { environment: { VERSION } });
+  const output = await up();
+  expectMasked(output);
+  expect(output).toContain(token);
+  expectNothingStored();
+});
+
+test("a saved plan and a review have nothing that an app has printed", async () => {
+  await declare(web.script);
+  const plan = project.path("plan.json");
+  const files = ["--save-plan", plan, "--markdown", project.path("review.md")];
+  const output = await project.succeed("preview", "--stack", stack, ...files);
+  expect(output).not.toMatch(new RegExp(`${marker}|${token}`));
+  expect(filesWith(project, "web-1-app", "plan.json")).toContain("plan.json");
+  expectMasked(await project.succeed("start", "--stack", stack, "--plan", plan));
+  expectNothingStored();
+  await project.expectNoChange(stack);
+});
+
+test("`logs` masks the secrets of instances, release commands and jobs, and loses no word", async () => {
+  await docker(["start", "--attach", ...(await containersWith(stack, { role: "job" }, "--all"))]);
+  const log = await project.succeed("logs", "--stack", stack, "--apps");
+  const { child, ended } = project.start("logs", "web-1", "--stack", stack, "--follow");
+  let followed = "";
+  child.stdout!.on("data", (text: string) => (followed += text));
+  await expect
+    .poll(() => followed, { timeout: 30_000 })
+    .toMatch(/(?=.*WARN)(?=.*key:)/s)
+    .finally(() => child.kill());
+  await ended;
+
+  for (const source of ["web-1 app", "web release", "job-1 app"]) {
+    expect(log).toMatch(new RegExp(`^${source} +password: \\[secret\\]$`, "m"));
+  }
+  for (const output of [log, followed]) {
+    expectMasked(output);
+    expect(output).toMatch(/^web-1 app +x{16374}\[secret\]$/m);
+    expect(output).toMatch(/^web-1 app +10%\\rFATAL: disk full\nweb-1 app +\\u001bWARN$/m);
+  }
+});
+
+test("an instance that becomes unhealthy reveals nothing to `up`, `status` or `drift`", async () => {
+  const [instance = ""] = await site.running("web");
+  await site.exec("web", "touch /broken");
+  expectMasked(await site.pulumi.fail("up", ...atOnce));
+  const health = () => fieldOf(instance, "State.Health.Status");
+  await expect.poll(health, { timeout: 60_000, interval: 1000 }).toBe("unhealthy");
+  expectMasked(await project.refuse("status", "--stack", stack));
+  expect(await project.refuse("drift", "--stack", stack)).not.toContain(marker);
+  await site.exec("web", "rm /broken");
+});
+
+/** In lines that are shortened within the password, wherever that is. */
+const printMany = `for i in $(seq 999); do printf "%s." "$PASSWORD"; done; echo; ${printSecrets}`;
+
+test.each([
+  ["a release command", web.script, { release: ["sh", "-c", `${printMany}; exit 3`] }],
+  ["a new instance", `${printMany}; exit 3`, { release: [] }],
+  [
+    "a health check",
+    idle,
+    {
+      release: [],
+      port: undefined,
+      checkCommand: `{ ${xs(50_000_000)}; ${printMany}; } >&2; exit 1`,
+    },
+  ],
+])("the error of %s that fails has no secret", async (_, script, app) => {
+  await declare(script, app);
+  const output = await site.pulumi.fail("up", ...atOnce);
+  expectMasked(output);
+  expect(output).toContain("characters omitted");
+  expect(output.length).toBeLessThan(30_000);
+  expectNothingStored();
+});
+
+test("the error of a build has no secret, even where BuildKit clips the output", async () => {
+  const flood = `yes "$(cat /run/secrets/password)" | tr -d '\\n' | fold -w 2000 | head -c 3000000`;
+  for (const script of ["sed 's/^/key: /' /run/secrets/key", flood]) {
+    site.writeImage(
+      "private",
+      `RUN --mount=type=secret,id=key --mount=type=secret,id=password ${script}; exit 1`,
+    );
+    await declare(idle, { build: { context: "./private", secrets: ["key", "password"] } });
+    const output = await site.refuse();
+    expect(output).toContain("[secret]");
+    expect(output).not.toContain(marker);
+  }
+  expectNothingStored();
+});
+
+test("a log line of 50 MB is shortened, whether the command fails or succeeds", async () => {
+  for (const code of [1, 0]) {
+    const script = `${xs(50_000_000)}; printf '\\rFATAL: disk full\\n'; exit ${code}`;
+    await declare(web.script, { release: ["sh", "-c", script] });
+    const output = await (code === 0 ? site.start() : site.refuse());
+    expect(output).toMatch(/characters omitted\] x+\\rFATAL: disk full/);
+    expect(output.length).toBeLessThan(30_000);
+  }
+});
+
+test("output that an earlier version has stored in plain text is encrypted by an `up` that changes nothing", async () => {
+  const state = JSON.parse(await site.pulumi.succeed("stack", "export")) as {
+    deployment: { resources: { urn: string; outputs: object }[] };
+  };
+  const release = state.deployment.resources.find(({ urn }) => urn.endsWith(":Command::release"))!;
+  Object.assign(release, { additionalSecretOutputs: [] });
+  Object.assign(release.outputs, { stderr: token });
+  project.write("earlier.json", JSON.stringify(state));
+  await site.pulumi.succeed("stack", "import", "--file", "earlier.json");
+  expect(await site.pulumi.succeed("stack", "export")).toContain(token);
+
+  await site.pulumi.succeed("up", "--yes", "--expect-no-changes");
+  expect(await site.pulumi.succeed("stack", "export")).not.toContain(token);
+  expect(await site.pulumi.succeed("stack", "export", "--show-secrets")).toContain(token);
+});
