@@ -1,5 +1,5 @@
 /** Runs an app's command `release`, such as the migration of its database. */
-import { dirname, join } from "node:path/posix";
+import { dirname, join, relative } from "node:path/posix";
 import { filesOfArchive, getArchive } from "../docker/archive.ts";
 import { inspect, listOwnContainers } from "../docker/inventory.ts";
 import { containerLog, describeLogTail } from "../docker/logs.ts";
@@ -18,7 +18,12 @@ import {
   startContainer,
 } from "./instances.ts";
 import type { AppRelease, ReleaseCommand, ReleaseInput } from "./releaseInput.ts";
-import { installStagedFiles, isInFolder, restoreReplacedFiles } from "./volumeFiles.ts";
+import {
+  installStagedFiles,
+  isInFolder,
+  restoreReplacedFiles,
+  stagedFilesOf,
+} from "./volumeFiles.ts";
 
 /** How many lines of the command's output are shown. */
 const shownLines = 40;
@@ -93,11 +98,16 @@ async function findLostWrite(container: string, instance: string, labels: Labels
   const folders = (await inspect(instance)).Mounts.map(({ Destination }) => Destination).filter(
     (folder) => !shared.includes(folder) && !isTemporary(folder),
   );
+  // Pulumi has written the entries of `files` into the command's container too.
+  const declared = await stagedFilesOf(instance);
   for (const folder of folders) {
     const inImage = await filesOfArchive(await filesIn(Image, folder, labels));
-    const original = new Map(inImage.map(({ path, content }) => [path, content]));
+    const original = new Map([
+      ...inImage.map(({ path, content }) => [path, content] as const),
+      ...declared.map(({ path, content }) => [relative(dirname(folder), path), content] as const),
+    ]);
     const file = (await filesOfArchive(await getArchive(container, folder)))
-      // The provider uploads the entries of `files` without a time.
+      // Older providers upload without a time.
       .filter(
         ({ path, content, modified }) =>
           modified?.getTime() !== 0 && !original.get(path)?.equals(content),

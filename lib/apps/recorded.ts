@@ -142,8 +142,9 @@ export function recordedInstance(outputs: Readonly<Record<string, unknown>>): Re
     const value = outputs[name];
     return Array.isArray(value) ? (value as readonly Record<string, unknown>[]) : [];
   };
+  // The upload of an empty secret has no `content`.
   const stringMap = (name: string, key: string, value: string): ReadonlyMap<string, string> =>
-    new Map(list(name).map((item) => [String(item[key]), String(item[value])]));
+    new Map(list(name).map((item) => [String(item[key]), (item[value] ?? "") as string]));
   return {
     container: String(outputs["id"]),
     image: String(outputs["image"]),
