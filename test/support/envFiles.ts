@@ -2,7 +2,7 @@
 import { randomNumbers } from "./random.ts";
 
 const words = [
-  ..."abnrt07 \t#=:'\"`\\/.-{}é日",
+  ..."abnrt07 \t#=:'\"`\\/.-{}é日".split(""),
   " #",
   "\\\\",
   '\\"',

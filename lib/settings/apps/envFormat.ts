@@ -75,8 +75,16 @@ function readValue(scanner: Scanner): { value: string; hasReference: boolean } {
 }
 
 const escapes: Readonly<Record<string, string>> = {
-  ...{ a: "\x07", b: "\b", f: "\f", n: "\n", r: "\r", t: "\t", v: "\v" },
-  ...{ '"': '"', $: "$", "\\": "\\" },
+  a: "\x07",
+  b: "\b",
+  f: "\f",
+  n: "\n",
+  r: "\r",
+  t: "\t",
+  v: "\v",
+  '"': '"',
+  $: "$",
+  "\\": "\\",
 };
 
 function unescape(text: string): string {

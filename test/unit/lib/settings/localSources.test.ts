@@ -65,10 +65,10 @@ describe.each(readers)("%s with %s", (setting, path, values) => {
     expect(outsideSourceNotes(parseSettings(values, place))).toEqual([]);
   });
 
-  const ways: Record<string, () => NodeJS.ProcessEnv | undefined> = {
-    "a link to the passphrase": () => void linkTo("../.serf/passphrase"),
-    "a hard link to it": () => void linkSync(".serf/passphrase", file),
-    "a link to the state": () => void linkTo("../.serf/state/.pulumi/stacks/dev.json"),
+  const ways: Record<string, (env: NodeJS.ProcessEnv) => void> = {
+    "a link to the passphrase": () => linkTo("../.serf/passphrase"),
+    "a hard link to it": () => linkSync(".serf/passphrase", file),
+    "a link to the state": () => linkTo("../.serf/state/.pulumi/stacks/dev.json"),
     "a chain of links": () => {
       symlinkSync(".serf/state", "deep");
       linkTo("../deep/../passphrase");
@@ -83,26 +83,28 @@ describe.each(readers)("%s with %s", (setting, path, values) => {
       write("../clone/.serf/passphrase");
       linkTo("../../clone/.serf/passphrase");
     },
-    "the user's own passphrase": () => {
+    "the user's own passphrase": (env) => {
       write(file);
-      return { PULUMI_CONFIG_PASSPHRASE_FILE: file };
+      env["PULUMI_CONFIG_PASSPHRASE_FILE"] = file;
     },
-    "Pulumi's logins": () => {
+    "Pulumi's logins": (env) => {
       write("../home/credentials.json");
       linkTo("../../home/credentials.json");
-      return { PULUMI_HOME: "../home" };
+      env["PULUMI_HOME"] = "../home";
     },
     "the engine's TLS key": () => {
       write("certificates/key.pem");
       linkTo("../certificates/key.pem");
     },
     ...(process.platform === "linux" && {
-      "the variables of the process": () => void linkTo("/proc/self/environ"),
+      "the variables of the process": () => linkTo("/proc/self/environ"),
     }),
   };
 
   test.each(Object.entries(ways))("is refused with %s", (_, arrange) => {
-    const errors = errorsOf(values, arrange());
+    const env = {};
+    arrange(env);
+    const errors = errorsOf(values, env);
     expect(errors).toContainEqual(expect.stringMatching(`^${setting} reads ${path},.* secrets`));
     expect(errors.join()).not.toContain("MARKER");
   });

@@ -75,7 +75,7 @@ test("line endings and a byte order mark change nothing", () => {
 
 test("any value comes back from double quotes, and any text is read or refused", () => {
   const random = randomNumbers(14);
-  const characters = [..."aAn0 \t\n#=:'\"\\$é"];
+  const characters = "aAn0 \t\n#=:'\"\\$é".split("");
   const pick = () => characters[Math.floor(random() * characters.length)]!;
   for (let round = 0; round < 2000; round++) {
     const value = Array.from({ length: Math.floor(random() * 12) }, pick).join("");
