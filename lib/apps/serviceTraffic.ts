@@ -41,8 +41,9 @@ export async function findServiceFailure(input: ServiceTraffic): Promise<string 
       ? await commandBalancers(view, ["await", group], addresses, startTimeout)
       : await probeInstances(addresses, check, view.name, startTimeout);
   if (failure === undefined) return undefined;
-  const instance = (await runningInstances(input)).find(({ address }) =>
-    addresses.includes(address!),
+  // From the earlier observation, because the task may have exited since.
+  const instance = tasks.swarm.tasks.find(
+    ({ isRunning, address }) => isRunning && addresses.includes(address!),
   );
   const log = await taskLog(instance?.id ?? "", logLines, secrets);
   return (
