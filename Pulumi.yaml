@@ -15,7 +15,7 @@ config:
     description: "The number of joiners, in addition to those in groups: a whole number from 0 to 1000. Default: 3, or 0 if there are groups."
     default: ""
   groups:
-    description: "Named groups of joiners: a map from names to count, tags, app, on, serfVersion, builderImage and runtimeImage."
+    description: "Named groups of joiners: a map from names to count, tags, handlers, agent, workload, app, on, serfVersion, builderImage and runtimeImage."
     default: {}
   join:
     description: "Whether members join through the seed's address (ip), the seed's name (dns) or the host agent (gateway): one of ip, dns, gateway."
@@ -56,6 +56,9 @@ config:
   profile:
     description: "Serf's timing profile, which sets how often agents probe and how long they wait for each other: one of lan, wan, local."
     default: lan
+  agent:
+    description: "Keys of Serf's own configuration, for all agents: a map with any of log_level, reconnect_interval, reconnect_timeout, tombstone_timeout, retry_interval, broadcast_timeout, user_event_size_limit, query_size_limit, query_response_size_limit, statsd_addr, statsite_addr, protocol, replay_on_join, enable_compression, disable_name_resolution, disable_coordinates, validate_node_names, skip_leave_on_interrupt."
+    default: {}
   convergenceTimeout:
     description: "Seconds to wait for the cluster to converge: a whole number from 1 to 3600."
     default: "60"
@@ -105,7 +108,7 @@ config:
     description: "Whether each of the engines runs a container that mounts the Docker socket and starts the containers that Docker leaves stopped after a power loss: true or false."
     default: "false"
   secrets:
-    description: "Named secrets, which are stored encrypted and provided to apps as files: a map from names to strings, each set with --secret."
+    description: "Named secrets, which are stored encrypted and provided to apps and workloads: a map from names to strings, each set with --secret."
     default: {}
   requireGossipKey:
     description: "Whether to require an explicit gossipKey instead of generating one: true or false."

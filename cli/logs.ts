@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
+import { hasWorkload } from "../lib/cluster/containers/readiness.ts";
 import { currentEnvironment, onEngine } from "../lib/docker/scope.ts";
 import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
@@ -24,7 +25,7 @@ await command(
   {
     command: "npm run logs",
     purpose:
-      "Prints what the agents and the apps have logged, with the errors of event handlers, and with secrets masked. WHOSE is a group, such as web, " +
+      "Prints what the agents, the workloads and the apps have logged, with the errors of event handlers, and with secrets masked. WHOSE is a group, such as web, " +
       "or a member, such as web-1.",
     positionals: ["[WHOSE]"],
     options: {
@@ -45,7 +46,7 @@ await command(
       throw new UserError("--apps and --agents exclude each other; leave both out for all.");
     const listContainers = async () => {
       const all = await stackContainers(target, positionals);
-      return all.filter(({ isApp }) => (isApp ? !agents : !apps));
+      return all.filter((found) => (found.isApp ? !agents : !apps || hasWorkload(found)));
     };
     const containers = await listContainers();
     if (containers.length === 0) {

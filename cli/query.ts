@@ -1,6 +1,5 @@
 /** `npm run query -- NAME [PAYLOAD]`: sends a query and prints the members' answers. */
 import type { Member } from "../lib/serf/members.ts";
-import { joinerName, namesOf } from "../lib/naming/names.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { queryErrors } from "../lib/serf/eventLimits.ts";
 import type { Query, QueryRecord } from "../lib/serf/messages.ts";
@@ -16,7 +15,6 @@ import { requireOwnCluster } from "./support/stack/engineOfStack.ts";
 import { payloadFrom, readablePayload, shownPayload } from "./support/events.ts";
 import { expectationFrom, QueryTally, timeoutFrom } from "./support/queryTally.ts";
 import { command } from "./support/stack/arguments.ts";
-import { currentProject } from "./support/stack/state.ts";
 import { print, onOneLine } from "../lib/host/printable.ts";
 
 await command(
@@ -46,14 +44,12 @@ await command(
     const timeout = options.timeout === undefined ? undefined : timeoutFrom(options.timeout);
     const payload = await payloadFrom(argument);
     const query = { name, payload, nodes: options.node, tags: tagFilters(options.tag), timeout };
-    // Serf counts the sender's name into the size. Any agent may send it, so use the longest possible name.
-    const from = joinerName(namesOf(currentProject(), stack).prefix, "a".repeat(16), 1000);
-    const errors = queryErrors({ ...query, from });
-    if (errors.length > 0) throw new UserError(errors.join("\n"));
-
     await requireOwnCluster(target);
     const silent = await membersWithoutHandlers(stack);
-    const { tally, seconds } = await throughAgent(stack, async ({ rpc }) => {
+    const { tally, seconds } = await throughAgent(stack, async (agent) => {
+      const { rpc } = agent;
+      const errors = queryErrors({ ...query, from: agent.name }, agent.options);
+      if (errors.length > 0) throw new UserError(errors.join("\n"));
       const asked = await findRecipients(rpc, query, options.tag);
       const tally = new QueryTally(asked, silent);
       const width = Math.max(...asked.map((name) => name.length));

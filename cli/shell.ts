@@ -13,6 +13,9 @@ import {
   restoreEnvCommand,
   secretsFolder,
 } from "../lib/apps/entrypoint.ts";
+import { hasWorkload } from "../lib/cluster/containers/readiness.ts";
+import type { FoundContainer } from "../lib/docker/found.ts";
+import { memberProgram } from "../lib/naming/names.ts";
 import { getArchive, putArchive } from "../lib/docker/archive.ts";
 import { inspect } from "../lib/docker/inventory.ts";
 import { stackContainers } from "./support/stack/clusters.ts";
@@ -26,7 +29,7 @@ await command(
   {
     command: "npm run shell",
     purpose:
-      "Opens a shell beside a member: in its app, or in the agent's container if it has none. With a command it runs that " +
+      "Opens a shell beside a member: in its app, or else in the member's own container, with its workload's variables. With a command it runs that " +
       "instead; one with options goes after `--`.",
     positionals: ["MEMBER", "[COMMAND...]"],
     options: {
@@ -57,10 +60,7 @@ await command(
     const flags = process.stdin.isTTY ? ["--interactive", "--tty"] : ["--interactive"];
     return await onEngine(chosen.engine, async () => {
       if (!isNew) {
-        const { Entrypoint, Env } = (await inspect(chosen.id)).Config;
-        const secretsEntry = secretsEntrypointIn(Entrypoint);
-        const entry =
-          secretsEntry.length > 0 ? [...secretsEntry, ...restoreEnvCommand(Env ?? [])] : [];
+        const entry = await environmentCommand(chosen);
         return await runClient(["exec", ...flags, chosen.id, ...entry, ...commandOf(program)]);
       }
       const container = await createSimilarContainer(chosen.id, commandOf(program));
@@ -68,6 +68,14 @@ await command(
     });
   },
 );
+
+/** The command that gives a program the variables that only the container's first process has, such as secrets. */
+async function environmentCommand(container: FoundContainer): Promise<string[]> {
+  if (hasWorkload(container)) return [memberProgram, "exec"];
+  const { Entrypoint, Env } = (await inspect(container.id)).Config;
+  const secretsEntry = secretsEntrypointIn(Entrypoint);
+  return secretsEntry.length > 0 ? [...secretsEntry, ...restoreEnvCommand(Env ?? [])] : [];
+}
 
 /** A single string is a shell command; several strings are a program and its arguments. */
 function commandOf([first = "sh", ...others]: readonly string[]): string[] {

@@ -20,27 +20,21 @@ RUN set -eu; \
     go build -trimpath -mod=readonly \
       -ldflags "-s -w -X ${version}.Version=${SERF_VERSION} -X ${version}.VersionPrerelease=" \
       -o /out/serf ./cmd/serf
+COPY member /src
+RUN cd /src && go build -trimpath -ldflags "-s -w" -o /out/serf-member .
 
+# No step runs a program of this image, which need not even have a shell.
 FROM ${RUNTIME_IMAGE}
+# With the group, since BuildKit would otherwise look it up in an /etc/passwd that may be missing.
+USER 0:0
+COPY --from=build /out/serf /out/serf-member /usr/local/libexec/
 COPY handlers /etc/serf/handlers
-COPY agent handle member-address rpc serf task /usr/local/bin/
-# A clone made with a strict umask has files that only their owner can read. Make everything readable for all, and
-# executable for all what its owner can execute. Scripts from Windows can have lines that end in CR LF; the kernel would
-# look for a shell whose name ends in CR.
-RUN cr=$(printf '\r'); cd /usr/local/bin; \
-    grep -l "^#!.*$cr\$" agent handle member-address rpc serf task /etc/serf/handlers/* \
-      | xargs -r sed -i "s/$cr\$//"
-RUN echo 'serf:x:7946:' >> /etc/group \
-    && echo 'serf:x:7946:7946:Serf agent:/var/lib/serf:/bin/false' >> /etc/passwd \
-    && mkdir -p /etc/serf/config /var/lib/serf /run/serf /tmp \
-    && chown serf:serf /var/lib/serf /run/serf \
-    && chmod 1777 /tmp \
-    && cd /usr/local/bin && chmod a+rX agent handle member-address rpc serf task \
-    && chmod -R a+rX /etc/serf
-COPY --from=build /out/serf /usr/local/libexec/serf
-USER serf
-# Stated: otherwise the engine takes every signal that an agent is sent, such as the one to reload, for the order to
-# stop, and does not restart the container when it crashes later.
+RUN ["/usr/local/libexec/serf-member", "install"]
+USER 7946:7946
+# Without an explicit stop signal, Docker takes every signal that the container is sent, such as the one to reload, for
+# an order to stop, and does not restart the container when it crashes later.
 STOPSIGNAL SIGTERM
+# A check of the base image would be about a program that does not run here.
+HEALTHCHECK NONE
 EXPOSE 7946/tcp 7946/udp
 ENTRYPOINT ["/usr/local/bin/agent"]

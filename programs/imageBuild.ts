@@ -1,5 +1,5 @@
 /** Builds an image with the docker client, on the client's engine. */
 import { runWithStdinInput } from "../lib/host/program.ts";
-import { buildImage } from "../lib/docker/images/build.ts";
+import { buildMemberImage } from "../lib/cluster/workloads/build.ts";
 
-await runWithStdinInput(buildImage);
+await runWithStdinInput(buildMemberImage);

@@ -4,9 +4,10 @@ import type { Setting } from "../../lib/settings/values/kinds.ts";
 import { balancerSettings, tlsSettings } from "../../lib/settings/apps/balancer.ts";
 import { appSettings } from "../../lib/settings/apps/app.ts";
 import { engineSettings } from "../../lib/settings/engines.ts";
-import { buildSettings } from "../../lib/settings/apps/build.ts";
+import { buildSettings } from "../../lib/settings/build.ts";
 import { imageSettings, limitSettings } from "../../lib/settings/parts.ts";
 import { table } from "../../lib/settings/table.ts";
+import { workloadSettings } from "../../lib/settings/workload.ts";
 
 export type Argument = Pick<Setting<unknown>, "description"> &
   Partial<Pick<Setting<unknown>, "allowed" | "argument" | "default" | "meaning">>;
@@ -20,6 +21,20 @@ export const parts: Readonly<Record<string, Arguments>> = {
     tags: {
       ...table.tags,
       description: "Tags to set on the group's members, in addition to the cluster-wide tags",
+    },
+    handlers: {
+      ...table.handlers,
+      description:
+        "Event handlers of the group's members, which add to the cluster-wide handlers or override them",
+    },
+    agent: {
+      ...table.agent,
+      description: "Keys of Serf's own configuration, which override the cluster-wide ones",
+    },
+    workload: {
+      argument: "SerfWorkloadArgs",
+      description: "Your own program, which runs with the agent in each member's container",
+      meaning: "none",
     },
     app: {
       argument: "SerfAppArgs",
@@ -35,6 +50,7 @@ export const parts: Readonly<Record<string, Arguments>> = {
     ...imageSettings,
   },
   SerfEngineArgs: engineSettings,
+  SerfWorkloadArgs: workloadSettings,
   SerfAppArgs: appSettings,
   SerfBuildArgs: { ...buildSettings, context: { ...buildSettings.context, meaning: "" } },
   SerfBalancerArgs: {

@@ -3,10 +3,11 @@ import { stringify } from "yaml";
 import { serviceType } from "../../lib/naming/resourceTypes.ts";
 import { appSettings } from "../../lib/settings/apps/app.ts";
 import { balancerSettings, tlsSettings } from "../../lib/settings/apps/balancer.ts";
-import { buildSettings } from "../../lib/settings/apps/build.ts";
+import { buildSettings } from "../../lib/settings/build.ts";
 import { limitSettings } from "../../lib/settings/parts.ts";
 import { table } from "../../lib/settings/table.ts";
 import type { Setting } from "../../lib/settings/values/kinds.ts";
+import { workloadSettings } from "../../lib/settings/workload.ts";
 import { argumentTypes, linesOf } from "./argumentTypes.ts";
 import { packageSchema } from "./packageSchema.ts";
 
@@ -105,9 +106,16 @@ const topics: readonly Topic[] = [
   {
     title: "Members",
     settings: [
-      ...named("joiners", "groups", "tags", "profile", "limits"),
+      ...named("joiners", "groups", "tags", "profile", "agent", "limits"),
       ...within("limits", limitSettings),
     ],
+  },
+  {
+    title: "Workloads",
+    note:
+      "These settings go under `groups.NAME.workload`. `build` takes the same keys as that of an app. See " +
+      "[workloads.md](workloads.md) for how a workload runs.",
+    settings: Object.entries(workloadSettings),
   },
   {
     title: "Apps",

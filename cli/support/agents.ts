@@ -3,11 +3,13 @@ import { runningAgentContainers } from "../../lib/docker/found.ts";
 import { listContainers } from "../../lib/docker/inventory.ts";
 import { upCommand } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
-import { labelsOf } from "../../lib/naming/labels.ts";
+import { parseJson } from "../../lib/host/json.ts";
+import { groupLabel, labelsOf } from "../../lib/naming/labels.ts";
 import { namesOf } from "../../lib/naming/names.ts";
+import { type AgentOptions, configFile, configFolder } from "../../lib/serf/config.ts";
 import { RpcError } from "../../lib/serf/connection.ts";
 import { compareNames } from "../../lib/serf/members.ts";
-import { openInContainer } from "../../lib/serf/open.ts";
+import { openWithFiles } from "../../lib/serf/open.ts";
 import type { SerfRpc } from "../../lib/serf/rpc.ts";
 import { currentProject } from "./stack/state.ts";
 
@@ -18,6 +20,8 @@ const maxAttempts = 5;
 export interface Agent {
   readonly name: string;
   readonly rpc: SerfRpc;
+  /** The configuration of the agent's group, which has its size limits. */
+  readonly options: AgentOptions;
 }
 
 /** Connects to the first agent that answers RPC within 5 s. The seed's is tried first, and the one to avoid last. */
@@ -26,7 +30,8 @@ export async function openAgent(
   signal?: AbortSignal,
   avoid?: string,
 ): Promise<Agent> {
-  const containers = agentOrder(await runningContainers(stack), avoid);
+  const groups = await runningAgents(stack);
+  const containers = agentOrder([...groups.keys()], avoid);
   if (containers.length === 0) {
     throw new UserError(
       `No container of stack ${stack} is running here. Start the cluster with ${upCommand(stack)}.`,
@@ -36,7 +41,9 @@ export async function openAgent(
   for (const name of containers.slice(0, maxAttempts)) {
     if (signal?.aborted) break;
     try {
-      return { name, rpc: await openInContainer(name, { timeout: 5000, signal }) };
+      const path = `${configFolder}/${configFile(groups.get(name)!)}`;
+      const { rpc, files } = await openWithFiles(name, [path], { timeout: 5000, signal });
+      return { name, rpc, options: (parseJson(files.get(path) ?? "") ?? {}) as AgentOptions };
     } catch (error) {
       failures.push((error as Error).message);
     }
@@ -67,14 +74,17 @@ export function agentOrder(containers: readonly string[], avoid?: string): strin
 /** The members without event handlers: the host's agent, if it runs as a process. */
 export async function membersWithoutHandlers(stack: string): Promise<string[]> {
   const { host } = namesOf(currentProject(), stack);
-  return (await runningContainers(stack)).includes(host) ? [] : [host];
+  return (await runningAgents(stack)).has(host) ? [] : [host];
 }
 
-async function runningContainers(stack: string): Promise<string[]> {
+/** The groups of the running agents, by container name. */
+async function runningAgents(stack: string): Promise<Map<string, string>> {
   const found = await listContainers(labelsOf(currentProject(), stack)).catch((error: unknown) => {
     throw new UserError(`The Docker engine does not answer: ${(error as Error).message}`);
   });
-  return runningAgentContainers(found).map(({ name }) => name);
+  return new Map(
+    runningAgentContainers(found).map(({ name, labels }) => [name, labels[groupLabel] ?? ""]),
+  );
 }
 
 export const tagHelp = "only members whose tag NAME matches the regular expression as a whole";

@@ -76,11 +76,7 @@ async function encrypt(
 export function findErrors(stack: string, { settings, secrets }: ImportedStack): readonly string[] {
   const all = { ...settings, secrets: Object.fromEntries(secrets) };
   const values = Object.entries(all).map(([key, value]) => [key, JSON.stringify(value)] as const);
-  const handlerFiles = findHandlers(
-    join(buildContext, "handlers"),
-    undefined,
-    () => undefined,
-  ).files;
+  const handlerFiles = findHandlers(join(buildContext, "handlers"), undefined).files;
   const facts = {
     stack,
     platform: process.platform,

@@ -5,7 +5,7 @@ import { perEngineName } from "../../lib/naming/names.ts";
 import { declareImageBuild } from "../cluster/imageBuild.ts";
 import { PushedImage } from "../cluster/pushedImage.ts";
 import type { EngineLink } from "../stack/engineLink.ts";
-import { declarePulledImage, type ImageEngine } from "./pulledImage.ts";
+import { declarePulledImage, type ImageEngine } from "../cluster/pulledImage.ts";
 
 export interface DeclaredImage {
   /** Returns the image's ID on an engine, by the engine's name. */

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { BuiltImagePlan } from "../../lib/apps/plan/images.ts";
 import type { NamedEngine } from "../../lib/docker/scope.ts";
 import { proxyRole } from "../../lib/naming/labels.ts";
-import type { AppPort } from "../../lib/settings/apps/publishedPorts.ts";
+import type { AppPort } from "../../lib/settings/publishedPorts.ts";
 import { declareAppImage } from "./appImages.ts";
 import { proxyOptions, supportArgs, type SupportContainer } from "./supportContainer.ts";
 

@@ -31,7 +31,7 @@ import {
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { logging } from "../../lib/serf/config.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
-import { noCheck } from "../../lib/settings/apps/commands.ts";
+import { noCheck } from "../../lib/settings/commands.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
 import { runError } from "../stack/inputError.ts";
 import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";

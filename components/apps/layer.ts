@@ -12,7 +12,7 @@ import type { DesiredApps } from "../../lib/apps/preflight.ts";
 import { recordedApps, type RecordedApps } from "../../lib/apps/recorded.ts";
 import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
 import { requestedRollback } from "../../lib/apps/rollback.ts";
-import type { ResolvedTag } from "../../lib/apps/tags.ts";
+import type { ResolvedTag } from "../../lib/docker/images/tags.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import type { Agents } from "../../lib/cluster/plan/agents.ts";
 import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";

@@ -10,7 +10,7 @@ import {
 } from "../../lib/naming/labels.ts";
 import { logging } from "../../lib/serf/config.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
-import type { ImageEngine } from "./pulledImage.ts";
+import type { ImageEngine } from "../cluster/pulledImage.ts";
 
 export interface SupportContainer {
   /** The Pulumi resource name. */

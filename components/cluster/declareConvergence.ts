@@ -34,7 +34,7 @@ export function declareConvergence(
 
   const limits = engines.map(({ named, link }) => {
     const ids = containers
-      .filter(({ engine }) => engine.named === named)
+      .filter(({ engine, hasWorkload }) => engine.named === named && !hasWorkload)
       .map(({ resource }) => resource.id);
     const args = { containers: ids, generation: generations.ofProcessLimits };
     return new ProcessLimits(perEngineName(named, nameOf("process-limits")), args, link);

@@ -1,4 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
+import { agentOptionsOf } from "../../lib/settings/groups.ts";
 import { awaited, type StackPlan } from "../stack/stackPlan.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
 import { EngineHosts } from "./engineHosts.ts";
@@ -40,6 +41,8 @@ export function declareHostAgent(
     const processDir = cluster.mayHaveProcess ? names.hostAgentDir : undefined;
     return new HostContainer(member.id, { joinAddress, member, group, processDir }, options);
   }
+  const { options: fixed } = member.container;
+  const allOptions = agentOptionsOf(settings, "host");
   const agent = {
     dir: names.hostAgentDir,
     name: member.container.name,
@@ -53,6 +56,8 @@ export function declareHostAgent(
     labels,
     timeout: settings.convergenceTimeout,
     generation: generations.ofHostProcess,
+    ...(fixed && { options: fixed }),
+    ...(allOptions && { agent: allOptions }),
   };
   const { gossipKey, rpcToken } = secrets;
   const args = { joinAddress, agent, gossipKey, rpcToken, slot: member.slot };

@@ -1,6 +1,7 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import type { BuildSource, PlannedBuild } from "../../lib/cluster/changes/builds.ts";
+import type { MemberImageBuild } from "../../lib/cluster/workloads/build.ts";
 import {
   type ImageBuild,
   type ImageRemovalInput,
@@ -59,7 +60,7 @@ function clientBuild(source: BuildSource, labels: ImageBuild["labels"]): Program
   const { image, context, buildArgs, setting, handlerFolder, dockerfile, target, secrets, ssh } =
     source;
   // Existing states have the keys in this order.
-  const input: ImageBuild = {
+  const input: MemberImageBuild = {
     image,
     context,
     buildArgs,
@@ -70,6 +71,7 @@ function clientBuild(source: BuildSource, labels: ImageBuild["labels"]): Program
     target,
     secrets,
     ssh,
+    workloadImage: source.workloadImage,
   };
   const variables = source.secretValues?.map(
     (value, index) => [secretVariable(index), pulumi.secret(orUnknown(value))] as const,

@@ -1,21 +1,28 @@
 import * as pulumi from "@pulumi/pulumi";
 import { planBuild } from "../../lib/cluster/changes/builds.ts";
+import { handlerCheckOf } from "../../lib/cluster/plan/handlers.ts";
 import { registryImageName, registryOf } from "../../lib/docker/images/registry.ts";
+import { serfImageType } from "../../lib/naming/resourceTypes.ts";
 import {
   buildArgsOf,
   buildContext,
   imageChoice,
   type ImageChoice,
+  imageLayout,
   imageRef,
+  isEarlierImage,
+  upgradeNote,
 } from "../../lib/serf/image.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
-import { MemberImage } from "./memberImage.ts";
+import { baseImageResource } from "../stack/workloadImages.ts";
+import { type BuiltImage, MemberImage } from "./memberImage.ts";
 import { PushedImage } from "./pushedImage.ts";
+import { WorkloadImage } from "./workloadImage.ts";
 
 export interface Images {
   /** The image of the seed, of the host's agent and of every group that does not choose its own. */
   readonly main: MemberImage;
-  readonly all: readonly MemberImage[];
+  readonly all: readonly (BuiltImage & pulumi.Resource)[];
   /** The names by which the engines know the images, the main one first. */
   readonly refs: readonly string[];
   /** The images in the registry, by their `ref`; empty if all members run on the engine that builds them. */
@@ -24,10 +31,13 @@ export interface Images {
   readonly ready: readonly pulumi.Resource[];
 }
 
-/** Declares the main Serf image, the Serf images of groups with their own image settings, and the derived images. */
+/** Declares the main Serf image, the Serf images of groups with their own image settings, the derived images and those of workloads. */
 export function declareImages(plan: StackPlan): Images {
   const { nameOf, settings, extension, labels } = plan;
   const main = declareSerfImage(plan, "image", settings);
+  const recorded = plan.recorded.resources.find(({ type }) => type === serfImageType)?.outputs;
+  if (isEarlierImage(recorded) && !plan.recorded.images.has(main.ref))
+    void pulumi.log.info(upgradeNote);
   const serfImages = new Map([[main.ref, main]]);
   for (const { name, image } of settings.groups) {
     const choice = { ...settings, ...image };
@@ -38,7 +48,7 @@ export function declareImages(plan: StackPlan): Images {
     const build = planBuild(plan, { image: ref, context, buildArgs, isCachedByTag: true });
     return new MemberImage(nameOf(id), { type, build, baseImages: [main], outputs }, plan.engine);
   });
-  const all = [...serfImages.values(), ...derived];
+  const all = [...serfImages.values(), ...derived, ...declareWorkloadImages(plan, serfImages)];
   if (settings.registry === undefined) {
     return { main, all, refs: all.map(({ ref }) => ref), pushed: new Map(), ready: all };
   }
@@ -72,15 +82,54 @@ export function declareSerfImage(plan: StackPlan, id: string, wanted: ImageChoic
     build: planBuild(plan, source),
     // In a rolling change a broken image must be found before the first member is replaced.
     check: maxUnavailable === undefined ? undefined : { labels, limits, timeout },
+    handlerCheck: handlerCheckOf(plan, groupsOfImage(plan, ref), runtimeSubject(wanted)),
     inputs: { ...choice },
     outputs: {
       ref,
       builder,
+      layout: imageLayout,
       standInBuilder: fallbacks.builderImage,
       standInRuntime: fallbacks.runtimeImage,
     },
   };
   return new MemberImage(nameOf(id), args, plan.engine);
+}
+
+/** @param serfImages by their `ref`. */
+function declareWorkloadImages(
+  plan: StackPlan,
+  serfImages: ReadonlyMap<string, MemberImage>,
+): WorkloadImage[] {
+  const { nameOf, settings } = plan;
+  return [...plan.workloadImages].map(([group, { base, serfImage, source }]) => {
+    const check = handlerCheckOf(plan, [group], `groups.${group}.workload`);
+    const path = settings.groups.find(({ name }) => name === group)!.workload!.environment["PATH"];
+    const args = {
+      base: base.kind === "built" ? planBuild(plan, base.source) : base,
+      baseName: nameOf(baseImageResource(group)),
+      serfImage: serfImages.get(serfImage)!,
+      build: planBuild(plan, source),
+      handlerCheck: check && { ...check, path },
+    };
+    return new WorkloadImage(nameOf(`${group}-workload`), args, plan.engine);
+  });
+}
+
+/** The groups whose members run in a Serf image itself, and not in one that is derived from it. */
+function groupsOfImage(plan: StackPlan, ref: string): string[] {
+  const { settings, extension } = plan;
+  const joiners = settings.groups.filter(
+    ({ name, count, image, workload }) =>
+      count > 0 &&
+      workload === undefined &&
+      extension.groups.get(name)?.image === undefined &&
+      refOf(plan, { ...settings, ...image }) === ref,
+  );
+  return [...(refOf(plan, settings) === ref ? ["seed"] : []), ...joiners.map(({ name }) => name)];
+}
+
+function runtimeSubject({ runtimeImage }: ImageChoice): string {
+  return `runtimeImage (${runtimeImage ?? "by default BusyBox"})`;
 }
 
 function refOf({ names, fallbacks }: StackPlan, choice: ImageChoice): string {

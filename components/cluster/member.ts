@@ -1,5 +1,5 @@
 import * as docker from "@pulumi/docker";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { agentRoles, type Labels } from "../../lib/naming/labels.ts";
 import { containerArgs, containerLabels } from "../../lib/cluster/containers/args.ts";
 import {
@@ -24,6 +24,8 @@ export interface MemberArgs {
   readonly generation: string;
   /** The container's ID in the state. Default: the state has no container for this member. */
   readonly recordedId?: string | undefined;
+  /** The values of a workload's secrets, by their paths in the container. Default: none. */
+  readonly secretFiles?: ReadonlyMap<string, string> | undefined;
   /** The member's slot in a rolling change. Default: it is created or replaced at once. */
   readonly slot?: RolloutSlot | undefined;
 }
@@ -31,6 +33,7 @@ export interface MemberArgs {
 export interface MemberContainer {
   readonly resource: docker.Container;
   readonly engine: StackEngine;
+  readonly hasWorkload: boolean;
 }
 
 /** A component with members: the seed, the joiners, or the hosts' agents. */
@@ -41,7 +44,7 @@ export interface Members extends pulumi.ComponentResource {
 }
 
 export function declareMember(
-  { id, container, engine, labels, generation, recordedId, slot }: MemberArgs,
+  { id, container, engine, labels, generation, recordedId, secretFiles, slot }: MemberArgs,
   opts: pulumi.CustomResourceOptions,
 ): MemberContainer {
   const { name, group } = container;
@@ -49,7 +52,15 @@ export function declareMember(
   const role = agentRoles.find((agentRole) => agentRole === group) ?? "joiner";
   const marks = { role, group, generation, engine: engine.named?.name };
   const allLabels = containerLabels(labels, description, marks);
-  const args = containerArgs(name, description, allLabels, engine.network.networkName);
+  // Secrets are files, because anyone who can inspect the container can read its environment variables.
+  const uploads = [...(secretFiles ?? [])].map(([file, text]) => ({
+    file,
+    content: pulumi.secret(text),
+  }));
+  const args = {
+    ...containerArgs(name, description, allLabels, engine.network.networkName),
+    ...(uploads.length > 0 && { uploads }),
+  };
   const resource = new docker.Container(
     id,
     // A promise, unlike an output, records no dependency in the state, on which a destroy would have to wait.
@@ -62,5 +73,5 @@ export function declareMember(
     },
   );
   slot?.report(knownValue(resource.id).then((currentId) => currentId !== recordedId));
-  return { resource, engine };
+  return { resource, engine, hasWorkload: container.workload !== undefined };
 }

@@ -1,6 +1,7 @@
 /** Derives the member components' arguments from the plan, so that the components do not depend on the plan. */
 import type * as pulumi from "@pulumi/pulumi";
 import type { MemberPreparationInput } from "../../lib/cluster/containers/preparation.ts";
+import { secretFilesOf } from "../../lib/cluster/containers/workload.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
 import { originLabels } from "../../lib/naming/labels.ts";
 import { preparationName } from "../../lib/naming/names.ts";
@@ -11,7 +12,7 @@ import type { MemberArgs, Members } from "./member.ts";
 import type { SeedArgs } from "./seed.ts";
 
 export function memberArgs(
-  { labels, generations, change }: StackPlan,
+  { labels, generations, change, settings }: StackPlan,
   engines: StackEngines,
   member: PlannedMember,
 ): MemberArgs {
@@ -23,6 +24,7 @@ export function memberArgs(
     labels,
     generation: generations.ofContainer(name),
     recordedId: generations.recorded.containerIds.get(name),
+    secretFiles: container.workload && secretFilesOf(container.workload, settings.secrets),
     slot: change?.slotOf(name),
   };
 }
@@ -69,9 +71,11 @@ export function joinersOptions(
 
 function preparationOf(
   { generations, labels, ownership, recordedCommands }: StackPlan,
-  { id, name, displaces = [], container: { ownMounts = [] } }: PlannedMember,
+  { id, name, displaces = [], container: { ownMounts = [], workload } }: PlannedMember,
 ): MemberPreparationInput | undefined {
-  const isNeeded = ownMounts.length > 0 || displaces.some((other) => generations.runs(other));
+  const ports = (workload?.ports ?? []).map(({ port, protocol }) => `${port}/${protocol}`);
+  const isNeeded =
+    ownMounts.length + ports.length > 0 || displaces.some((other) => generations.runs(other));
   // A recorded command stays, or the next preview would show its deletion.
   if (!isNeeded && !recordedCommands.has(preparationName(id))) return undefined;
   return {
@@ -79,6 +83,7 @@ function preparationOf(
     volumes: ownMounts.map(({ volume }) => volume),
     volumeLabels: { ...labels, ...originLabels(ownership) },
     displaces,
+    ...(ports.length > 0 && { claims: { member: name, ports } }),
     generation: generations.ofContainer(name),
   };
 }

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import type { HandlerCheckInput } from "../../lib/cluster/membership/handlerCheck.ts";
 import type { ImageCheckInput } from "../../lib/cluster/membership/imageCheck.ts";
 import type { PlannedBuild } from "../../lib/cluster/changes/builds.ts";
 import { serfImageType } from "../../lib/naming/resourceTypes.ts";
@@ -22,6 +23,8 @@ export interface MemberImageArgs {
   readonly baseImages?: readonly pulumi.Resource[];
   /** Starts an agent in the image before anything depends on it. Default: the image is not checked. */
   readonly check?: Omit<ImageCheckInput, "image"> | undefined;
+  /** The user's handlers that must be able to run in the image. Default: there are none. */
+  readonly handlerCheck?: Omit<HandlerCheckInput, "image"> | undefined;
   /** The component's inputs in the state. Default: none. */
   readonly inputs?: pulumi.Inputs;
   /** The outputs that the next run reads from the state. They must not depend on the build, which may fail. */
@@ -35,7 +38,7 @@ export class MemberImage extends pulumi.ComponentResource implements BuiltImage 
   readonly id: pulumi.Output<string>;
 
   constructor(name: string, args: MemberImageArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { type = serfImageType, build, baseImages, check } = args;
+    const { type = serfImageType, build, baseImages, check, handlerCheck } = args;
     super(type, name, args.inputs, opts);
 
     const image = declareImageBuild(name, build, { parent: this }, baseImages);
@@ -46,6 +49,18 @@ export class MemberImage extends pulumi.ComponentResource implements BuiltImage 
       const input: ScriptInput<ImageCheckInput> = { image: image.name, ...check };
       runScript(`${name}-trial`, { create: "imageTrial", input }, { parent: this });
     }
+    if (handlerCheck !== undefined) declareHandlerCheck(name, image, handlerCheck, this);
     this.registerOutputs(args.outputs);
   }
+}
+
+/** Declares the command that fails, before any member changes, if a handler cannot run in an image. */
+export function declareHandlerCheck(
+  name: string,
+  image: Pick<BuiltImage, "name">,
+  check: Omit<HandlerCheckInput, "image">,
+  parent: pulumi.Resource,
+): void {
+  const input: ScriptInput<HandlerCheckInput> = { image: image.name, ...check };
+  runScript(`${name}-handlers`, { create: "handlerCheck", input }, { parent });
 }

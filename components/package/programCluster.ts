@@ -9,6 +9,7 @@ import { clusterLabel, ownResources } from "../../lib/cluster/state/ownResources
 import { configurationOf, secretArguments, inputAt } from "../../lib/settings/arguments.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
 import { configuredEngine, configuredEngines } from "../../lib/settings/settings.ts";
+import type { Workload } from "../../lib/settings/workload.ts";
 import { claim, type Cluster } from "../stack/cluster.ts";
 import { readResources } from "../stack/identity.ts";
 import { unknown, valueOf } from "../stack/outputValues.ts";
@@ -103,19 +104,21 @@ async function clientSettings(
 
 interface SecretArgs {
   readonly secrets?: Readonly<Record<string, unknown>>;
-  readonly groups?: Readonly<Record<string, { readonly app?: Partial<App> }>>;
+  readonly groups?: Readonly<
+    Record<string, { readonly app?: Partial<App>; readonly workload?: Partial<Workload> }>
+  >;
   readonly balancer?: { readonly tls?: { readonly certificate?: string } };
 }
 
 /**
  * SDKs of other languages pass all secrets as one output, whose keys a preview does not know. In that case, returns the
- * secrets that the apps and the balancer refer to.
+ * secrets that the apps, the workloads and the balancer refer to.
  */
 function namedSecrets({ secrets = {}, groups = {}, balancer }: SecretArgs) {
   if (!Object.hasOwn(secrets, unknownString)) return secrets;
-  const names = Object.values(groups).flatMap(({ app }) => [
+  const names = Object.values(groups).flatMap(({ app, workload }) => [
     ...(app?.secrets ?? []),
-    ...Object.values(app?.secretEnvironment ?? {}),
+    ...Object.values((app ?? workload)?.secretEnvironment ?? {}),
   ]);
   const all = [...names, balancer?.tls?.certificate ?? []].flat();
   return Object.fromEntries(all.map((name) => [name, unknownString]));
@@ -196,7 +199,7 @@ async function validateOutput(
   if (inputAt(path) === undefined) {
     throw new pulumi.RunError(
       `${name} is an output of a resource, allowed is a plain value, since it decides which resources exist; outputs may ` +
-        "be gossipKey, registryPassword, secrets, tags, and the image, command and environment of an app.",
+        "be gossipKey, registryPassword, secrets, tags, and the image, command and environment of an app or a workload.",
     );
   }
   if (!secretArguments.includes(path[0]!) && (await pulumi.isSecret(output))) {

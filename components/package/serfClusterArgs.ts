@@ -9,8 +9,8 @@ export interface SerfClusterArgs {
    */
   readonly joiners?: number;
   /**
-   * Named groups of joiners: a map from names to count, tags, app, on, serfVersion, builderImage and runtimeImage.
-   * Default: none.
+   * Named groups of joiners: a map from names to count, tags, handlers, agent, workload, app, on, serfVersion,
+   * builderImage and runtimeImage. Default: none.
    */
   readonly groups?: Readonly<Record<string, SerfGroupArgs>>;
   /**
@@ -67,6 +67,13 @@ export interface SerfClusterArgs {
   readonly limits?: SerfLimitsArgs;
   /** Serf's timing profile, which sets how often agents probe and how long they wait for each other. Default: lan. */
   readonly profile?: "lan" | "wan" | "local";
+  /**
+   * Keys of Serf's own configuration, for all agents: a map with any of log_level, reconnect_interval,
+   * reconnect_timeout, tombstone_timeout, retry_interval, broadcast_timeout, user_event_size_limit, query_size_limit,
+   * query_response_size_limit, statsd_addr, statsite_addr, protocol, replay_on_join, enable_compression,
+   * disable_name_resolution, disable_coordinates, validate_node_names, skip_leave_on_interrupt. Default: none.
+   */
+  readonly agent?: Readonly<Record<string, string | number | boolean>>;
   /** Seconds to wait for the cluster to converge: a whole number from 1 to 3600. Default: 60. */
   readonly convergenceTimeout?: number;
   /**
@@ -124,8 +131,8 @@ export interface SerfClusterArgs {
    */
   readonly startAfterPowerLoss?: boolean;
   /**
-   * Named secrets, which are stored encrypted and provided to apps as files: a map from names to strings, each set
-   * with --secret. Default: none.
+   * Named secrets, which are stored encrypted and provided to apps and workloads: a map from names to strings, each
+   * set with --secret. Default: none.
    */
   readonly secrets?: Readonly<Record<string, pulumi.Input<string>>>;
   /** Whether to keep the agents' data volume when the stack is destroyed. Default: false. */
@@ -154,6 +161,21 @@ export interface SerfGroupArgs {
    * 512 bytes in total. Default: none.
    */
   readonly tags?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
+  /**
+   * Event handlers of the group's members, which add to the cluster-wide handlers or override them: a map from
+   * scripts to the events that they handle. Default: none.
+   */
+  readonly handlers?: Readonly<Record<string, string | boolean | SerfHandlerArgs>>;
+  /**
+   * Keys of Serf's own configuration, which override the cluster-wide ones: a map with any of log_level,
+   * reconnect_interval, reconnect_timeout, tombstone_timeout, retry_interval, broadcast_timeout,
+   * user_event_size_limit, query_size_limit, query_response_size_limit, statsd_addr, statsite_addr, protocol,
+   * replay_on_join, enable_compression, disable_name_resolution, disable_coordinates, validate_node_names,
+   * skip_leave_on_interrupt. Default: none.
+   */
+  readonly agent?: Readonly<Record<string, string | number | boolean>>;
+  /** Your own program, which runs with the agent in each member's container. Default: none. */
+  readonly workload?: SerfWorkloadArgs;
   /** Your own container, which runs alongside each member of the group. Default: none. */
   readonly app?: SerfAppArgs;
   /** The labels that a Docker engine or Swarm node must have to run the group's members. Default: none. */
@@ -190,6 +212,52 @@ export interface SerfEngineArgs {
   readonly certPath?: string;
   /** The labels that a group's `on` is matched against. Default: none. */
   readonly labels?: Readonly<Record<string, string>>;
+}
+
+export interface SerfWorkloadArgs {
+  /**
+   * The image to run, either from a registry or already on the Docker engine: an image reference, for example
+   * nginx:1.29. Default: none; then build must be set.
+   */
+  readonly image?: pulumi.Input<string>;
+  /**
+   * The directory to build the image from, which contains a Dockerfile: the path of a folder, for example ./web,
+   * ../web, /srv/web or ~/web; or a map with context, dockerfile, target, args, secrets, ssh. Default: none; then
+   * image must be set.
+   */
+  readonly build?: string | SerfBuildArgs;
+  /**
+   * The arguments to the entrypoint, which override the image's default command: a list of strings, or one string
+   * with balanced quotes. Default: none.
+   */
+  readonly command?: readonly pulumi.Input<string>[];
+  /** Environment variables, in plain text: a map from names to strings. Default: none. */
+  readonly environment?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
+  /**
+   * Environment variables that take their values from entries of the top-level secrets setting: a map from names to
+   * names. Default: none.
+   */
+  readonly secretEnvironment?: Readonly<Record<string, string>>;
+  /**
+   * The user and group that the workload, the agent and the handlers run as: a name or an ID, also with a group, for
+   * example 1000:1000. Default: the image's.
+   */
+  readonly user?: string;
+  /**
+   * The TCP port that the workload listens on. The member joins once that port accepts connections: a whole number
+   * from 1 to 65535. Default: none; then the member joins after one second.
+   */
+  readonly port?: number;
+  /**
+   * TCP or UDP ports to publish on the Docker host, by default on 127.0.0.1, for a group of one member: a list of
+   * [ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22 or 0.0.0.0:53:53/udp. Default: none.
+   */
+  readonly ports?: readonly string[];
+  /**
+   * The memory and CPU limits of each member, for the workload and the agent together: a map with memory, a whole
+   * number from 32 to 65536 MiB, and cpus, a number from 0.1 to 64. Default: no limits.
+   */
+  readonly limits?: SerfLimitsArgs;
 }
 
 export interface SerfAppArgs {

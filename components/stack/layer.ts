@@ -10,7 +10,7 @@ import type { Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
 import type { StackPlan } from "./stackPlan.ts";
 
-export interface LayerInput extends Omit<MemberPlanInput, "extension"> {
+export interface LayerInput extends Omit<MemberPlanInput, "extension" | "workloadImages"> {
   readonly cluster: Cluster;
   readonly settings: Settings;
   readonly owner: Owner;

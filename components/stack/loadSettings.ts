@@ -61,7 +61,7 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
     host?.certPath ? [join(host.certPath, "key.pem")] : [],
   );
   const builtIn = join(buildContext, "handlers");
-  const scripts = findHandlers(builtIn, values["handlerFolder"], () => undefined);
+  const scripts = findHandlers(builtIn, values["handlerFolder"]);
   const facts: DeploymentFacts = {
     stack: cluster.stack,
     platform: process.platform,

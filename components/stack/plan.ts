@@ -1,8 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { Generations } from "../../lib/cluster/observe/generations.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
-import { planAgents } from "../../lib/cluster/plan/agents.ts";
-import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
+import { type MemberPlanInput, planAgents } from "../../lib/cluster/plan/agents.ts";
 import {
   enginesWithData,
   renamedEngineError,
@@ -30,6 +29,7 @@ import { reconcile, reserveAddresses } from "./reconcile.ts";
 import { isReadOnlyRun } from "./runMode.ts";
 import type { StackPlan } from "./stackPlan.ts";
 import { checkSwarmNames } from "./swarmNames.ts";
+import { planWorkloadImages } from "./workloadImages.ts";
 
 export interface Plans<LayerPlan> {
   readonly cluster: StackPlan;
@@ -69,7 +69,11 @@ export async function planStack<LayerPlan>(
   };
   const layer = await createLayer(input);
   const volumes = isReachable ? await listAllVolumes(settings.engines) : [];
-  const wanted = planMembers(input, layer.extension, volumes);
+  const wanted = planMembers(
+    input,
+    { extension: layer.extension, workloadImages: await planWorkloadImages(input) },
+    volumes,
+  );
   if (settings.swarm === "services") {
     const ofCluster = clusterObjects(wanted.services, wanted.nameOf);
     await checkSwarmNames([...ofCluster, ...layer.listSwarmObjects()]);
@@ -86,11 +90,11 @@ export async function planStack<LayerPlan>(
 /** @param volumes the volumes of all engines. A joiner that is added again returns to the engine that has its data. */
 function planMembers(
   input: LayerInput,
-  extension: ClusterExtension,
+  additions: Pick<MemberPlanInput, "extension" | "workloadImages">,
   volumes: readonly FoundVolume[],
 ): DesiredStack {
   const { cluster, settings, names, nameOf, fallbacks, owner, recorded } = input;
-  const planInput = { settings, names, nameOf, fallbacks, extension };
+  const planInput = { settings, names, nameOf, fallbacks, ...additions };
   const withData = enginesWithData(volumes, names.prefix, cluster.resourcePrefix);
   const engines = new Map([...withData, ...recorded.engines]);
   const agents = planAgents(planInput, { ...recorded, engines });

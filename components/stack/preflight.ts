@@ -41,6 +41,7 @@ export async function checkEngines(
     const usesClient =
       builder === "client" ||
       settings.handlerFolder !== undefined ||
+      wanted.workloadImages.size > 0 ||
       (settings.hostAgent && settings.hostAgentIn === "process") ||
       layer.needsDockerClient;
     const clientErrors = usesClient ? await onEach(settings.engines, clientError) : [];

@@ -19,15 +19,13 @@ import {
   type ChangedMembers,
   rolloutSettings,
 } from "../../lib/cluster/changes/rolling.ts";
-import { containerLog } from "../../lib/docker/logs.ts";
+import { memberLog } from "../../lib/cluster/containers/lifecycle.ts";
+import { maxRestarts, whyWorkloadIsNotReady } from "../../lib/cluster/containers/readiness.ts";
 import { stateOf } from "../../lib/docker/requests.ts";
 import { onEach } from "../../lib/docker/scope.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import type { Names } from "../../lib/naming/names.ts";
 import type { ClusterSettings } from "../../lib/settings/types.ts";
-
-/** A container that the engine has restarted this often is considered failed. */
-const maxRestarts = 3;
 
 /** A member's slot in a rolling change. */
 export interface RolloutSlot {
@@ -136,10 +134,13 @@ export class RollingChange {
     let last: StepState = { failures: new Map(), lost: [] };
     const decided = await watch(this.#rolling, names, async (observed) => {
       last = evaluateStep(names, observed, down);
-      if (last.failures.size === 0) {
-        const replaced = names.filter((name) => serial.includes(name));
-        last = { ...last, failures: await this.#readinessFailures(replaced) };
-      }
+      // A workload that is not ready is the reason why its member has not joined. Other checks need a formed cluster.
+      const checked =
+        last.failures.size === 0 ? names : names.filter((name) => !serial.includes(name));
+      last = {
+        ...last,
+        failures: new Map([...last.failures, ...(await this.#readinessFailures(checked))]),
+      };
       if (last.failures.size === 0) return last.lost.length === 0 ? last : undefined;
       // A container is on one of the engines; the others do not know it.
       const crashLoops = await onEach(engines, () =>
@@ -151,7 +152,7 @@ export class RollingChange {
     if (reasons.size === 0 && lost.length === 0) return;
     const failures = await Promise.all(
       [...reasons].map(async ([name, reason]) => {
-        const logs = await onEach(engines, () => containerLog(name));
+        const logs = await onEach(engines, () => memberLog(name));
         return { name, reason, log: logs.join("") };
       }),
     );
@@ -183,9 +184,11 @@ export function planRollingChange(
 ): RollingChange | undefined {
   const rolling = rolloutSettings(settings, dir, labels, agents, generations.recorded.engineHosts);
   if (rolling === undefined) return undefined;
-  const checks = agents.joiners.flatMap(({ name, whyNotReady }) =>
-    whyNotReady ? [[name, whyNotReady] as const] : [],
-  );
+  const checks = agents.joiners.flatMap(({ name, whyNotReady, container, ...member }) => {
+    const engine = agents.engines.find((candidate) => candidate.name === member.engine);
+    const check = container.workload ? () => whyWorkloadIsNotReady({ name, engine }) : whyNotReady;
+    return check ? [[name, check] as const] : [];
+  });
   return new RollingChange(
     rolling,
     changedMembers(settings, dir, agents, generations),

@@ -1,7 +1,7 @@
 /** Finds what would make the apps or the balancer fail halfway, before anything is created. */
 import { statSync } from "node:fs";
 import type { PlacedMember } from "../cluster/plan/members.ts";
-import { portInUseError, tryPublishing, tryTcp, tryUdp } from "../cluster/preflight/ports.ts";
+import { portInUseError, publishedPortErrors, tryPublishing } from "../cluster/preflight/ports.ts";
 import type { DesiredStack } from "../cluster/preflight/singleEngine.ts";
 import { nameConflicts } from "../cluster/preflight/takenNames.ts";
 import { engine } from "../docker/api.ts";
@@ -17,10 +17,10 @@ import type { Names } from "../naming/names.ts";
 import { balancedApps, balancerGroup } from "../settings/apps/groups.ts";
 import { hostFoldersOf } from "../settings/apps/mounts.ts";
 import { wantedPorts } from "../settings/apps/ports.ts";
-import { appPorts } from "../settings/apps/publishedPorts.ts";
+import { publishedPorts } from "../settings/publishedPorts.ts";
 import type { Settings } from "../settings/types.ts";
 import { customLineErrors } from "./balancer/deliver.ts";
-import { builtImage } from "./builtImage.ts";
+import { builtImage } from "../cluster/changes/builtImage.ts";
 import type { GroupApp } from "./plan/groupApps.ts";
 
 export interface DesiredApps extends Pick<
@@ -113,13 +113,6 @@ async function hostErrors(
   settings: Settings,
   stackContainers: readonly FoundContainer[],
 ): Promise<string[]> {
-  const portErrors = appPorts(settings.groups).map(async ({ setting, address, port, protocol }) => {
-    const attempt = protocol === "udp" ? tryUdp : tryTcp;
-    const code = await tryPublishing(stackContainers, address, port, attempt, protocol);
-    if (code === undefined) return [];
-    const reason = code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`;
-    return `${setting} wants ${protocol.toUpperCase()} port ${port} on ${address}, which ${reason}; choose another`;
-  });
   const folderErrors = settings.groups.flatMap(({ name, app }) =>
     (app ? hostFoldersOf(app) : [])
       .filter(({ source }) => isMissing(source))
@@ -130,7 +123,7 @@ async function hostErrors(
   );
   return [
     ...(await balancerPortErrors(settings, stackContainers)),
-    ...(await Promise.all(portErrors)).flat(),
+    ...(await publishedPortErrors(publishedPorts(settings.groups, ["app"]), stackContainers)),
     ...folderErrors,
   ];
 }

@@ -1,7 +1,7 @@
 /** What apps had after the last `up`, as the state describes it. */
 import { isDeepStrictEqual } from "node:util";
 import { commandInputs } from "../cluster/state/recorded.ts";
-import type { CurrentImage } from "../docker/images/currentImage.ts";
+import { type RecordedImage, recordedImage } from "../docker/images/tags.ts";
 import {
   generationLabel,
   groupLabel,
@@ -175,42 +175,3 @@ export function isUnchangedLegacy(
     isDeepStrictEqual(previous.aliases.toSorted(), declared.aliases.toSorted())
   );
 }
-
-export interface RecordedImage {
-  readonly name: string;
-  /** The registry digest; undefined if only the engine has it. */
-  readonly digest: string | undefined;
-  readonly id: string;
-  /** The `pullTriggers` of the image's resource. */
-  readonly triggers: readonly string[];
-}
-
-export function recordedImage(outputs: Readonly<Record<string, unknown>>): RecordedImage {
-  const { name, repoDigest = "", imageId, pullTriggers } = outputs;
-  return {
-    name: String(name),
-    digest: String(repoDigest).split("@")[1],
-    id: String(imageId),
-    triggers: (pullTriggers ?? []) as readonly string[],
-  };
-}
-
-/**
- * The triggers that make Pulumi look up an app's image again when its tag has moved.
- *
- * @param current the result of `currentImage`; undefined if it is not known.
- */
-export function pullTriggers(
-  previous: RecordedImage | undefined,
-  current: CurrentImage | undefined,
-): readonly string[] {
-  if (previous === undefined) return [];
-  const isSame = current === undefined || [previous.digest, previous.id].includes(current.id);
-  if (isSame) return previous.triggers;
-  const triggers = [current.id, ...(current.isPulled ? [pulledMark] : [])];
-  // After a saved plan the triggers may name an image that the tag had left by then, and to which it has returned.
-  return isDeepStrictEqual(triggers, previous.triggers) ? [...triggers, "again"] : triggers;
-}
-
-/** A trigger that marks an image that the cluster pulled after its tag had moved. */
-export const pulledMark = "pulled";

@@ -4,13 +4,13 @@ import { ask, membersSeenBy, type View } from "../cluster/membership/views.ts";
 import { type SwarmTasksInput, waitForTasks } from "../cluster/swarm/convergence.ts";
 import { localViews } from "../cluster/swarm/members.ts";
 import { engine, query } from "../docker/api.ts";
-import { execute } from "../docker/exec.ts";
 import { taskLog } from "../docker/logs.ts";
 import { listSwarmObjects, readSwarm, type SwarmTask } from "../docker/swarm.ts";
 import { quoted } from "../host/printable.ts";
 import { pause } from "../host/run.ts";
 import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
 import { tokenPath } from "../serf/config.ts";
+import { readAgentFile } from "../serf/open.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
 import { type AppCheck, probeApp } from "./instances.ts";
 import { withoutCustomReasons } from "./reasonPhrases.ts";
@@ -175,7 +175,7 @@ async function commandBalancers(
 
 /** Signs a command for `components/apps/images/balancer/queries.go`. The key is the agents' RPC token. */
 async function signCommand(agent: string, command: string): Promise<string> {
-  const token = (await execute(agent, ["cat", tokenPath])).trim();
+  const token = (await readAgentFile(agent, tokenPath))!.trim();
   const text = `${Math.floor(Date.now() / 1000)} ${command}`;
   return `${createHmac("sha256", token).update(text).digest("hex")} ${text}`;
 }

@@ -2,8 +2,6 @@ import { Duplex } from "node:stream";
 import { engine, EngineError, type EngineRequest, upgrade } from "./api.ts";
 import { frameReader, type Streams } from "./frames.ts";
 
-export { containerLog } from "./logs.ts";
-
 /**
  * Runs a command in a container and returns its standard output. The timeout applies to each API request.
  *

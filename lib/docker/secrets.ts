@@ -6,13 +6,20 @@ import { filesOfArchive, getArchive } from "./archive.ts";
 /** Where the secrets of a container are, as with Docker Compose and Swarm. */
 export const secretsFolder = "/run/secrets";
 
+/** Has the gossip keys and the RPC token in a member's container, where a workload or a handler may print them. */
+const agentFolder = "/etc/serf/config";
+
 /**
  * The values of a container's secrets, whether it runs or not. The configuration may have newer values, and most
  * commands do not decrypt it. The engine does not return the secrets of a Swarm's task.
  */
 export async function secretsIn(container: string): Promise<string[]> {
-  const files = await filesOfArchive(await getArchive(container, secretsFolder));
-  return files.map(({ content }) => content.toString());
+  const read = async (folder: string) => await filesOfArchive(await getArchive(container, folder));
+  const [own, ofAgent] = await Promise.all([read(secretsFolder), read(agentFolder)]);
+  const keys = ofAgent
+    .filter(({ path }) => /\/(keyring|rpc-token)$/.test(path))
+    .flatMap(({ content }) => content.toString().match(/[\w+/=-]+/g) ?? []);
+  return [...own.map(({ content }) => content.toString()), ...keys];
 }
 
 /** Masks the secrets of a container. If they cannot be read, any output could be one, so the reason replaces it. */

@@ -1,11 +1,11 @@
 /**
- * TCP connections from inside a container, for addresses that this machine does not reach.
- *
- * The builds of busybox differ in when their `nc` exits and what it reports. So `nc` only connects, and then hands the
- * socket to a script (`-e`). What is sent, and how long to wait, is decided in this process.
+ * TCP connections from inside a member's container, for addresses that this machine does not reach. A program there only
+ * connects and copies bytes. What is sent, and how long to wait, is decided in this process.
  */
 import type { Duplex } from "node:stream";
+import { memberProgram } from "../naming/names.ts";
 import { containerStream } from "./exec.ts";
+import { legacyTunnelCommand } from "./legacyTunnel.ts";
 
 export interface Tunnel {
   /** Ends as soon as either side closes the connection. */
@@ -14,12 +14,8 @@ export interface Tunnel {
   readonly head: string;
 }
 
-export interface TunnelOptions {
-  /** Milliseconds for each step of connecting. Default: 10,000. */
-  readonly timeout?: number | undefined;
-  /** The arguments of the script. */
-  readonly args?: readonly string[];
-}
+/** A command of docker/member/connect.go, with its arguments. */
+export type TunnelCommand = readonly ["connect" | "rpc", ...string[]];
 
 /** The container could not connect. The message is the system's reason, such as `connection refused`. */
 export class ConnectionError extends Error {
@@ -28,38 +24,39 @@ export class ConnectionError extends Error {
 
 const connectedMarker = "tunnel: connected\n";
 
-/** Seconds. Without a limit, `nc` would keep running for minutes after the caller's timeout. */
-const connectTimeout = 5;
-
-/**
- * The relay script has the socket as standard input and output, and the tunnel as descriptors 8 and 9: some builds of
- * `nc` use 3 and 4 themselves. `cat` would copy with `sendfile`, which locks the pipe while it waits for the socket.
- * `kill 0` ends the other direction.
- */
-const relay = `exec 2> /dev/null; echo "${connectedMarker.trim()}" >&9; { dd bs=16k <&8; kill 0; } & dd bs=16k >&9; kill 0`;
-
-/** Defines `connect HOST PORT`. An `nc` that knows `-v` gives no reason for a failure without it. */
-const connectFunction = `connect() {
-  case $(nc --help 2>&1) in *-v*) verbose=-vv ;; *) verbose= ;; esac
-  exec nc $verbose -w ${connectTimeout} "$1" "$2" -e sh -c '${relay}' 8<&0 9>&1 2>&1
-}`;
-
-/**
- * Connects from a container with busybox to an address.
- *
- * @throws ConnectionError; EngineError if the engine does not answer, or the container does not run.
- */
+/** @throws ConnectionError; EngineError if the engine does not answer, or the container does not run. */
 export async function connectFrom(container: string, host: string, port: number): Promise<Duplex> {
-  return (await openTunnel(container, 'connect "$@"', { args: [host, String(port)] })).stream;
+  return (await openTunnel(container, ["connect", `${host}:${port}`])).stream;
 }
 
-/** Like {@link connectFrom}, with a shell script that ends in `connect HOST PORT`. */
+/**
+ * Like {@link connectFrom}, with any command.
+ *
+ * @param timeout milliseconds for each step of connecting.
+ */
 export async function openTunnel(
   container: string,
-  script: string,
-  { timeout = 10_000, args = [] }: TunnelOptions = {},
+  command: TunnelCommand,
+  timeout = 10_000,
 ): Promise<Tunnel> {
-  const command = ["sh", "-c", `${connectFunction}\n${script}`, "sh", ...args];
+  try {
+    return await startTunnel(container, [memberProgram, ...command], timeout);
+  } catch (error) {
+    if (!isProgramMissing((error as Error).message)) throw error;
+    return await startTunnel(container, legacyTunnelCommand(command), timeout);
+  }
+}
+
+/** Docker reports this as the command's output, and other engines as an error. */
+function isProgramMissing(text: string): boolean {
+  return text.includes(memberProgram) && /no such file|not found/i.test(text);
+}
+
+async function startTunnel(
+  container: string,
+  command: readonly string[],
+  timeout: number,
+): Promise<Tunnel> {
   const stream = await containerStream(container, command, timeout);
   const timer = setTimeout(
     () => stream.destroy(new ConnectionError("connection timed out")),
@@ -90,7 +87,9 @@ async function readHead(stream: Duplex): Promise<string> {
 
 /** Extracts only the reason, because the rest of the output may contain secrets. */
 function parseFailureReason(output: string): string {
-  const [, reason = "connection failed"] = /^(?:nc|sh): (?:.*: )?(.+)$/m.exec(output) ?? [];
+  if (isProgramMissing(output)) return `${memberProgram} was not found`;
+  const [, reason = "connection failed"] =
+    /^(?:tunnel: failed|nc|sh): (?:.*: )?(.+)$/m.exec(output) ?? [];
   return reason.toLowerCase().replace(/^timed out$/, "connection timed out");
 }
 

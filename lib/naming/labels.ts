@@ -76,6 +76,12 @@ export const groupLabel = "serf.group";
 /** On an agent's container, or the service of its task: a hash of its description. */
 export const specLabel = "serf.spec";
 
+/** On the container of a member with a workload: the workload's `image`, or the folder of its `build`. */
+export const workloadLabel = "serf.workload";
+
+/** On such a container: how often the values of its secrets have changed. */
+export const secretsRevisionLabel = "serf.secrets-revision";
+
 /** On an agent's container: the name of its engine, if the stack has several. */
 export const engineLabel = "serf.engine";
 

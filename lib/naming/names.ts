@@ -101,7 +101,7 @@ export function appServiceName(prefix: string, group: string): string {
   return `${prefix}-${group}-app`;
 }
 
-/** The name of a task's member and container. docker/task builds the same name. */
+/** The name of a task's member and container. docker/member/task.go builds the same name. */
 export function taskName(service: string, slotOrNode: string | number, task: string): string {
   return `${service}.${slotOrNode}.${task}`;
 }
@@ -130,15 +130,19 @@ export function imageName(prefix: string, contentHash: string): string {
 /** The tag prefix of the group proxy image. No group can have this name. */
 export const proxyImage = "group.proxy";
 
+/** The tag prefixes of the user's image of a workload, and of that image with Serf. No group has a dot in its name. */
+export function workloadImageTags(group: string) {
+  return { base: `${group}.base`, member: `${group}.workload` };
+}
+
 /** Whether an image was built for an app: its tag then starts with a group name other than the balancer's. */
 export function isAppImage(prefix: string, image: string): boolean {
-  const [, group] = /^(.+)-[0-9a-f]{12}$/.exec(image.slice(prefix.length + 1)) ?? [];
-  return (
-    image.startsWith(`${prefix}:`) &&
-    group !== undefined &&
-    !["balancer", proxyImage].includes(group)
-  );
+  const [, group] = /^([^.]+)-[0-9a-f]{12}$/.exec(image.slice(prefix.length + 1)) ?? [];
+  return image.startsWith(`${prefix}:`) && group !== undefined && group !== "balancer";
 }
 
 /** The project's name in Pulumi.yaml, the first part of every name and configuration key. */
 export const project = "serf";
+
+/** The program in every member's container that does what Serf itself does not; see docker/member. */
+export const memberProgram = "/usr/local/libexec/serf-member";

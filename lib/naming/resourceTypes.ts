@@ -30,6 +30,7 @@ export const seedType = "serf:cluster:Seed";
 export const serfImageType = "serf:cluster:SerfImage";
 export const storageType = "serf:cluster:Storage";
 export const swarmOwnershipType = "serf:swarm:Lease";
+export const workloadImageType = "serf:cluster:WorkloadImage";
 
 /** A resource in a state. A program that reads its own state gets only the outputs from Pulumi. */
 export interface RecordedResource {

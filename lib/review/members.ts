@@ -105,7 +105,7 @@ function generationIn(inputs: Readonly<Record<string, unknown>> = {}): unknown {
 }
 
 /** The inputs that the host agent reloads while running; any other change restarts its process. */
-const reloadableInputs = ["tags", "join", "isFirst", "labels", "timeout"];
+const reloadableInputs = ["tags", "agent", "join", "isFirst", "labels", "timeout"];
 
 /**
  * The component has the inputs in plain text, but after a failed `up` the process may not have received them. The step

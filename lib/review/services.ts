@@ -11,6 +11,7 @@ import {
   type PreviewStep,
 } from "./preview.ts";
 import { receivesNewKeys, dataLossWarnings, type Summary, tableOf } from "./verdict.ts";
+import { upgradeNotes } from "./workloads.ts";
 
 const onEachNode = "one on each node";
 
@@ -102,9 +103,12 @@ export function serviceSummary(steps: readonly PreviewStep[]): Summary | undefin
   return {
     verdict: serviceVerdict(changes),
     warnings: [...steps.flatMap(dataLossWarnings), ...serviceWarnings(changes)],
-    notes: rotates
-      ? ["The gossip key rotates in the running members before their tasks are replaced."]
-      : [],
+    notes: [
+      ...upgradeNotes(steps),
+      ...(rotates
+        ? ["The gossip key rotates in the running members before their tasks are replaced."]
+        : []),
+    ],
     table: tableOf(["service", "members", "what happens", "why"], rows),
   };
 }

@@ -11,6 +11,7 @@ import {
   type Preview,
   type PreviewStep,
 } from "./preview.ts";
+import { upgradeNotes, workloadSummary } from "./workloads.ts";
 
 export interface Summary {
   readonly verdict: string;
@@ -63,13 +64,19 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
       receivesNewKeys(step, "storage") ||
       (isCommand(step, "secrets-gossip-key") && actionOf(step) === "replace"),
   );
+  const workloads = workloadSummary(steps, maxUnavailable);
   return {
     verdict: verdict(changes, maxUnavailable),
     warnings: [
       ...steps.flatMap(dataLossWarnings),
       ...downtimeWarnings(steps, changes, maxUnavailable),
+      ...workloads.warnings,
     ],
-    notes: rotates ? ["The gossip key rotates; no member leaves for that."] : [],
+    notes: [
+      ...upgradeNotes(steps),
+      ...workloads.notes,
+      ...(rotates ? ["The gossip key rotates; no member leaves for that."] : []),
+    ],
     table: tableOf(["member", "what happens", "when", "why"], rows),
   };
 }

@@ -5,7 +5,7 @@ import type { Member } from "./members.ts";
 export const gossipPort = 7946;
 
 /** The loopback port of the RPC of an agent in a container. */
-const rpcPort = 7373;
+export const rpcPort = 7373;
 
 /** The configurations of all groups in a container; an agent reads its own group's file. */
 export const configFolder = "/etc/serf/config";
@@ -22,8 +22,11 @@ export const tokenPath = `${configFolder}/rpc-token`;
 /** The file with the gossip keys that agents in containers copy when they start. */
 export const keyringPath = `${configFolder}/keyring`;
 
+/** The files that last as long as an agent runs. */
+export const runFolder = "/run/serf";
+
 /** The agent's own copy of the gossip keys, which it updates when the key rotates. */
-export const ownKeyringPath = "/run/serf/keyring";
+export const ownKeyringPath = `${runFolder}/keyring`;
 
 export interface AgentIdentity {
   readonly name: string;
@@ -31,13 +34,18 @@ export interface AgentIdentity {
   readonly address: string;
 }
 
-/** The settings that a running agent applies when it is told to reload. */
+/** Keys of Serf's own configuration, which the setting `agent` passes through. */
+export type AgentOptions = Readonly<Record<string, string | number | boolean>>;
+
+/** The settings that differ between groups. A running agent applies them when it is told to reload. */
 export interface ReloadableConfig {
   readonly tags: Readonly<Record<string, string>>;
   /** Event handlers in the form of Serf's `event_handlers`. Default: none. */
   readonly eventHandlers?: readonly string[];
   /** The addresses to join at the start, `host` or `host:port`. At least one must answer. */
   readonly join: readonly string[];
+  /** Except for the log level, these take a restart; see {@link fixedOptions}. Default: none. */
+  readonly agent?: AgentOptions;
 }
 
 /** Overrides for agents that do not run in a container with its own network. */
@@ -63,6 +71,7 @@ export function groupConfig(
 ): string {
   return JSON.stringify({
     ...fixedConfig(overrides),
+    ...reloadable.agent,
     rpc_auth: rpcToken,
     tags: reloadable.tags,
     event_handlers: reloadable.eventHandlers ?? [],
@@ -89,6 +98,8 @@ export interface AgentStart extends AgentIdentity {
   readonly port?: number;
   /** Default: lan, which is also Serf's default. */
   readonly profile?: Profile;
+  /** The {@link fixedOptions}. Default: none. */
+  readonly options?: AgentOptions;
 }
 
 export function startArguments(start: AgentStart): string[] {
@@ -96,7 +107,18 @@ export function startArguments(start: AgentStart): string[] {
     `-node=${start.name}`,
     `-bind=${gossipEndpoint(start)}`,
     ...profileArguments(start.profile),
+    ...optionArguments(start.options),
   ];
+}
+
+/** Serf overwrites `enable_compression` with the default of the command line's option. */
+export function optionArguments(options: AgentOptions = {}): string[] {
+  return options["enable_compression"] === false ? ["-disable-compression"] : [];
+}
+
+/** The options that only a restart of the agent can change. */
+export function fixedOptions(options: AgentOptions = {}): AgentOptions {
+  return Object.fromEntries(Object.entries(options).filter(([key]) => key !== "log_level"));
 }
 
 /** An agent's `host:port`. Without a port, Serf assumes that the agent to join has the same one as itself. */
@@ -111,7 +133,7 @@ export function profileArguments(profile: Profile = "lan"): string[] {
 /** Whether a reload is enough to change a running agent from one configuration to the other. */
 export function differsOnlyInReloadable(first: string, second: string): boolean {
   // The keys that a `ReloadableConfig` sets.
-  const reloadable = { tags: null, event_handlers: null, retry_join: null };
+  const reloadable = { tags: null, event_handlers: null, retry_join: null, log_level: null };
   const fixed = (config: string) => ({ ...(JSON.parse(config) as object), ...reloadable });
   return isDeepStrictEqual(fixed(first), fixed(second));
 }
@@ -151,6 +173,15 @@ export function withJoinAddress(
 
 type Tags = Readonly<Record<string, string>>;
 
+/**
+ * A member's tags after a reload. The stack owns the keys that it declares or has declared until now, and the member the
+ * others. docker/member/config.go does the same in containers.
+ */
+export function mergeTags(current: Tags, previouslyDeclared: Tags, declared: Tags): Tags {
+  const own = Object.entries(current).filter(([key]) => !Object.hasOwn(previouslyDeclared, key));
+  return { ...Object.fromEntries(own), ...declared };
+}
+
 export const roleTag = "role";
 
 /** @param role `seed`, `host` or the name of a group of joiners. */
@@ -180,6 +211,12 @@ export const leaveTime = 3500;
 export const stopGrace = 10;
 
 /**
+ * {@link stopGrace} for a member with a workload, which keeps running while the others drop the member, and then has
+ * its own time to exit; see `drainTime` and `stopTimeout` in docker/member.
+ */
+export const workloadStopGrace = 20;
+
+/**
  * {@link stopGrace} for a Swarm task. Agents leave within seconds, but the provider fails to delete a service if one of
  * its containers on the manager still exists after this time, and dozens of containers stopping at once keep an engine
  * busy. Less than a minute, since a refresh compares the duration as a string.
@@ -204,7 +241,12 @@ export function isGuestName(text: unknown): text is string {
 
 /** The members without guests: agents that users run themselves, which may join but are never waited for. */
 export function withoutGuests(members: readonly Member[], guests: readonly string[]): Member[] {
-  const names = guests.map((name) => name.replaceAll(".", "\\.").replaceAll("*", ".*"));
-  const pattern = new RegExp(`^(${names.join("|")})$`);
+  const pattern = guestPattern(guests);
   return members.filter(({ name }) => !pattern.test(name));
+}
+
+/** Matches the names of guests. */
+export function guestPattern(guests: readonly string[]): RegExp {
+  const names = guests.map((name) => name.replaceAll(".", "\\.").replaceAll("*", ".*"));
+  return new RegExp(`^(${names.join("|")})$`);
 }

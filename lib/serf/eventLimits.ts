@@ -4,6 +4,7 @@
  * Sources: `UserEvent` and `Query` in https://github.com/hashicorp/serf/blob/v0.11.0/serf/serf.go, the messages in
  * `messages.go` there.
  */
+import type { AgentOptions } from "./config.ts";
 import type { Query } from "./messages.ts";
 
 /** The longest encodings of numbers of 64, 32 and 16 bits. */
@@ -12,18 +13,41 @@ const [int64, int32, int16] = [9, 5, 3];
 /** The type of a message or filter, which precedes it, and numbers below 128. */
 const oneByte = 1;
 
+/** Serf's defaults in bytes, by key of its configuration. */
+const defaultLimits = { user_event_size_limit: 512, query_size_limit: 1024 };
+
 /**
- * The validation errors of an event, as sentences. A valid event can be sent by every agent with the default limits:
- * numbers that grow with the cluster's clock are counted at their maximum length.
+ * The validation errors of an event, as sentences. Numbers that grow with the cluster's clock are counted at their
+ * maximum length, so that a valid event stays valid.
+ *
+ * @param options those of the agent that sends the event.
  */
-export function eventErrors(event: Content): string[] {
-  const message = { LTime: int64, ...contentOf(event), CC: oneByte };
-  // Serf's default `user_event_size_limit`.
-  return validate("event", event, oneByte + packedMap(message), 512);
+export function eventErrors(event: Content, options: AgentOptions = {}): string[] {
+  return validate("event", event, eventSize(event), "user_event_size_limit", options);
+}
+
+/**
+ * The bytes that one gossip packet has for a message: memberlist's UDPBufferSize, less its headers and the encryption.
+ * Serf accepts a larger message if its limit is raised, but never gossips it.
+ */
+const gossipLimit = 1366;
+
+/** A warning for an event that members get only with their next state sync; undefined for any other. */
+export function eventWarning(event: Content): string | undefined {
+  const size = eventSize(event);
+  if (size <= gossipLimit) return undefined;
+  return `The event takes ${size} bytes, but a gossip packet holds ${gossipLimit}, so it can take minutes to reach all members.`;
+}
+
+function eventSize(event: Content): number {
+  return oneByte + packedMap({ LTime: int64, ...contentOf(event), CC: oneByte });
 }
 
 /** Like {@link eventErrors}, for a query by the member `from`; its filters count as well. */
-export function queryErrors(query: Query & { readonly from: string }): string[] {
+export function queryErrors(
+  query: Query & { readonly from: string },
+  options: AgentOptions = {},
+): string[] {
   const { from, nodes = [], tags = {} } = query;
   const filters = [
     ...(nodes.length > 0 ? [packedList(nodes.map((node) => packed(node)))] : []),
@@ -43,8 +67,13 @@ export function queryErrors(query: Query & { readonly from: string }): string[] 
     Timeout: int64,
     ...contentOf(query),
   };
-  // Serf's default `query_size_limit`.
-  return validate("query", query, oneByte + packedMap(message), 1024);
+  const size = oneByte + packedMap(message);
+  const errors = validate("query", query, size, "query_size_limit", options);
+  if (errors.length > 0 || size <= gossipLimit) return errors;
+  return [
+    `The query takes ${size} bytes, but must fit into a gossip packet of ${gossipLimit} to reach any other member, ` +
+      "whatever query_size_limit allows. Shorten its payload.",
+  ];
 }
 
 type Content = Pick<Query, "name" | "payload">;
@@ -63,7 +92,14 @@ function packedMap(fields: Readonly<Record<string, number>>): number {
   return packedList(entries);
 }
 
-function validate(kind: string, { name, payload }: Content, size: number, limit: number): string[] {
+function validate(
+  kind: string,
+  { name, payload }: Content,
+  size: number,
+  key: keyof typeof defaultLimits,
+  options: AgentOptions,
+): string[] {
+  const limit = Number(options[key] ?? defaultLimits[key]);
   const errors = [];
   if (name === "") {
     errors.push(`The ${kind}'s name is empty, allowed is at least one character.`);
@@ -76,7 +112,7 @@ function validate(kind: string, { name, payload }: Content, size: number, limit:
     const nameBytes = Buffer.byteLength(name);
     errors.push(
       `The ${kind} takes ${size} bytes, Serf allows ${limit}: ${nameBytes} for its name, ${payload.length} for its ` +
-        `payload and up to ${size - nameBytes - payload.length} that Serf adds.`,
+        `payload and up to ${size - nameBytes - payload.length} that Serf adds. The setting agent.${key} raises the limit.`,
     );
   }
   return errors;

@@ -45,6 +45,18 @@ export interface FallbackImages {
   readonly runtimeImage?: string | undefined;
 }
 
+/** Recorded with the image since it has docker/member, by which an upgrade from an earlier image is recognized. */
+export const imageLayout = 2;
+
+export const upgradeNote =
+  "This version has a new member image, so the upgrade replaces every member once, including the balancers. Apps, data, " +
+  "keys and addresses stay.";
+
+/** Whether the recorded outputs of an image's component are those of version 0.2 or earlier. */
+export function isEarlierImage(outputs: Readonly<Record<string, unknown>> | undefined): boolean {
+  return outputs?.["ref"] !== undefined && outputs["layout"] === undefined;
+}
+
 export type ImageBuilder = "client" | "provider";
 
 /**

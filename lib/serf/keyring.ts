@@ -84,6 +84,11 @@ export function sealedGeneration(volumeFiles: ReadonlyMap<string, string>): stri
   return isIntact ? generation : undefined;
 }
 
+/** Whether the files of a part are as they were when it was sealed. */
+export function isSealed(volumeFiles: ReadonlyMap<string, string>, part: SealedPart): boolean {
+  return intactGeneration(volumeFiles, part) !== undefined;
+}
+
 function intactGeneration(
   volumeFiles: ReadonlyMap<string, string>,
   part: SealedPart,

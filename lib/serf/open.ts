@@ -10,23 +10,11 @@ export function connectToHostAgent(port: number): Duplex {
   return connect({ host: "127.0.0.1", port }).unref();
 }
 
-/**
- * Prints each file in the given paths as a line `file BASE64 PATH`, then a line `token TOKEN`, and connects to the
- * agent.
- */
-const script = `[ $# -eq 0 ] || find "$@" -type f 2> /dev/null | while IFS= read -r file; do
-  printf 'file %s %s\\n' "$(base64 "$file" | tr -d '\\n')" "$file"
-done
-token=$(cat /etc/serf/config/rpc-token) || exit
-echo "token $token"
-address=\${SERF_RPC_ADDR:-127.0.0.1:7373}
-connect "\${address%:*}" "\${address##*:}"`;
-
 /** The timeout also applies to each step of connecting. */
 type Options = Pick<RpcOptions, "timeout" | "signal">;
 
 /**
- * Opens a connection to the agent in a container. The agent listens on the container's own loopback, so a script
+ * Opens a connection to the agent in a container. The agent listens on the container's own loopback, so a program
  * in the container prints the token and forwards the bytes.
  *
  * @throws RpcError or ConnectionError when the agent does not answer, EngineError when the engine does not, or the
@@ -48,12 +36,22 @@ export async function openWithFiles(
   paths: readonly string[],
   options: Options = {},
 ): Promise<{ rpc: SerfRpc; files: ReadonlyMap<string, string> }> {
-  const { timeout } = options;
-  const { stream, head } = await openTunnel(container, script, { args: paths, timeout });
+  const { stream, head } = await openTunnel(container, ["rpc", ...paths], options.timeout);
   const [, token] = /^token (.*)$/m.exec(head) ?? [];
   const files = [...head.matchAll(/^file (\S*) (.*)$/gm)].map(
     ([, content = "", path = ""]) => [path, Buffer.from(content, "base64").toString()] as const,
   );
   const rpc = await SerfRpc.open(stream, { ...options, name: container, token });
   return { rpc, files: new Map(files) };
+}
+
+/** Reads a file in the container of a running agent, whose image may have no `cat`. Undefined if there is no such file. */
+export async function readAgentFile(
+  container: string,
+  path: string,
+  timeout?: number,
+): Promise<string | undefined> {
+  const { rpc, files } = await openWithFiles(container, [path], { timeout });
+  await rpc.close();
+  return files.get(path);
 }

@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { pause } from "../host/run.ts";
 import { startTimeOf } from "../host/startTime.mjs";
-import { stopGrace } from "./config.ts";
+import { type AgentOptions, stopGrace } from "./config.ts";
 
 export interface AgentFiles {
   readonly dir: string;
@@ -14,7 +14,10 @@ export interface AgentFiles {
   readonly client: string;
   readonly token: string;
   readonly keyring: string;
+  /** Has the member's own tags too. */
   readonly config: string;
+  /** The tags that belong to the stack. */
+  readonly declaredTags: string;
   readonly log: string;
   readonly snapshot: string;
   /** Identifies the agent's process. */
@@ -29,6 +32,7 @@ export function agentFiles(dir: string): AgentFiles {
     token: join(dir, "rpc-token"),
     keyring: join(dir, "keyring"),
     config: join(dir, "agent.json"),
+    declaredTags: join(dir, "declared-tags.json"),
     log: join(dir, "agent.log"),
     snapshot: join(dir, "snapshot"),
     process: join(dir, "process.json"),
@@ -40,6 +44,8 @@ export interface AgentProcess {
   /** The kernel's boot ID and the process's start time in clock ticks. */
   readonly born: string;
   readonly args: readonly string[];
+  /** The keys of Serf's configuration that it was started with. Default: none. */
+  readonly options?: AgentOptions | undefined;
   /** Differs for each start that a deployment requested. */
   readonly generation: string;
 }
@@ -61,7 +67,7 @@ export function binaryName(image: string): string {
   return `serf-${image.replaceAll(/[^\w.-]/g, "-")}`;
 }
 
-export interface AgentStartup extends Pick<AgentProcess, "args" | "generation"> {
+export interface AgentStartup extends Pick<AgentProcess, "args" | "options" | "generation"> {
   readonly image: string;
 }
 
@@ -70,9 +76,10 @@ export function runningHostAgent(dir: string) {
   return (
     agent && {
       /** Whether the agent was started with these parameters, so that at most its configuration file differs. */
-      isAsStarted: ({ args, generation, image }: AgentStartup) =>
+      isAsStarted: ({ args, options, generation, image }: AgentStartup) =>
         agent.generation === generation &&
         isDeepStrictEqual(agent.args, args) &&
+        isDeepStrictEqual(agent.options, options) &&
         linkOf(agentFiles(dir).binary) === binaryName(image),
     }
   );
@@ -111,7 +118,7 @@ export function isAgentCommand([binary = "", ...args]: readonly string[]): boole
 export async function startAgent(
   files: AgentFiles,
   config: string,
-  { args, generation }: Omit<AgentStartup, "image">,
+  { args, options, generation }: Omit<AgentStartup, "image">,
 ): Promise<void> {
   await mkdir(files.dir, { recursive: true, mode: 0o700 });
   await writeFile(files.config, config, { mode: 0o600 });
@@ -128,7 +135,13 @@ export async function startAgent(
       child.once("spawn", resolve).once("error", reject);
     });
     child.unref();
-    const agent = { pid: child.pid!, born: startTimeOf(child.pid!) ?? "", args, generation };
+    const agent = {
+      pid: child.pid!,
+      born: startTimeOf(child.pid!) ?? "",
+      args,
+      options,
+      generation,
+    };
     await writeFile(`${files.process}.new`, JSON.stringify(agent));
     await rename(`${files.process}.new`, files.process);
   } finally {
@@ -142,7 +155,7 @@ export function reloadAgentConfig(dir: string): void {
   if (agent !== undefined) signal(agent.pid, "SIGHUP");
 }
 
-/** Sets the agent's Lamport clock ahead of all its earlier messages; docker/agent does the same and explains why. */
+/** Sets the agent's Lamport clock ahead of all its earlier messages; docker/member/snapshot.go does the same and explains why. */
 async function advanceClock(snapshot: string): Promise<void> {
   const content = await readFile(snapshot).catch(() => Buffer.of());
   // A kill or a full disk can leave half a line at the end, which would swallow the next one.

@@ -12,7 +12,7 @@ import { runningAgentContainers, type FoundContainer } from "../docker/found.ts"
 import { listContainers } from "../docker/inventory.ts";
 import { firstAnswer } from "../host/run.ts";
 import { startTimeOf } from "../host/startTime.mjs";
-import { openWithFiles, connectToHostAgent } from "./open.ts";
+import { connectToHostAgent, readAgentFile } from "./open.ts";
 import { SerfRpc } from "./rpc.ts";
 import { tokenPath } from "./config.ts";
 import {
@@ -86,11 +86,8 @@ export function agentIn(dir: string): StackAgent {
 export async function readRpcToken(
   containers: readonly FoundContainer[],
 ): Promise<string | undefined> {
-  return await firstAnswer(runningAgentContainers(containers), async ({ name }) => {
-    const { rpc, files } = await openWithFiles(name, [tokenPath], { timeout: 3000 });
-    await rpc.close();
-    return files.get(tokenPath);
-  }).catch(() => undefined);
+  const readToken = ({ name }: FoundContainer) => readAgentFile(name, tokenPath, 3000);
+  return await firstAnswer(runningAgentContainers(containers), readToken).catch(() => undefined);
 }
 
 export interface RunningAgent extends ProcessIdentity {

@@ -31,7 +31,7 @@ export const secretArguments: readonly string[] = ["gossipKey", "secrets", "regi
  * required.
  */
 export function inputAt(path: readonly string[]): Setting<unknown>["type"] | undefined {
-  const depthInGroup = path[2] === "app" ? 4 : 3;
+  const depthInGroup = path[2] === "app" || path[2] === "workload" ? 4 : 3;
   const depth = path[0] === "groups" ? depthInGroup : 1;
   const settings: Readonly<Record<string, Setting<unknown>>> = depth === 4 ? appSettings : table;
   const setting = settings[path[depth - 1] ?? ""];

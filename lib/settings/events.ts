@@ -1,6 +1,7 @@
 import { eventErrors } from "../serf/eventLimits.ts";
+import { readAgentOptions } from "./agent.ts";
 import { truth } from "./values/kinds.ts";
-import type { SettingsReader } from "./values/reader.ts";
+import { SettingsReader } from "./values/reader.ts";
 import { exactString, readText } from "./strings.ts";
 
 /** An event that is sent after the members have changed. */
@@ -13,6 +14,8 @@ export interface DeclaredEvent {
 }
 
 export function readEvents(reader: SettingsReader, key: string): DeclaredEvent[] {
+  // The setting `agent` reports its own errors.
+  const options = readAgentOptions(new SettingsReader(reader.values), "agent");
   return reader.withinEach(key, "name, payload and coalesce").flatMap((eventReader) => {
     eventReader.refuseOthers(["name", "payload", "coalesce"]);
     const { name: rawName, payload: rawPayload = "" } = eventReader.values;
@@ -20,7 +23,7 @@ export function readEvents(reader: SettingsReader, key: string): DeclaredEvent[]
     const payload = readText(eventReader, "payload", rawPayload, exactString);
     const coalesce = eventReader.read("coalesce", false, truth);
     if (name === undefined || payload === undefined) return [];
-    for (const error of eventErrors({ name, payload: Buffer.from(payload) })) {
+    for (const error of eventErrors({ name, payload: Buffer.from(payload) }, options)) {
       reader.report(`${eventReader.prefix.slice(0, -1)}: ${error}`);
     }
     return [{ name, payload, coalesce }];

@@ -1,5 +1,8 @@
 import { joinerName } from "../naming/names.ts";
+import type { AgentOptions } from "../serf/config.ts";
 import type { ImageChoice } from "../serf/image.ts";
+import type { Handler, HandlerOverrides } from "./handlers.ts";
+import type { Workload } from "./workload.ts";
 
 /** A group of joiners with the same configuration. */
 export interface JoinerGroup {
@@ -12,6 +15,45 @@ export interface JoinerGroup {
   readonly image: Partial<ImageChoice>;
   /** The labels that a node of a Swarm must have to run its members. Default: none. */
   readonly on: Readonly<Record<string, string>>;
+  /** How its handlers differ from the stack's. Default: not at all. */
+  readonly handlers?: HandlerOverrides;
+  /** The keys of Serf's configuration that differ from the stack's. Default: none. */
+  readonly agent?: AgentOptions;
+  /** The user's program that runs in each member's container. Default: only the agent runs there. */
+  readonly workload?: Workload;
+}
+
+/** The settings that a group can override, as the stack has them. */
+interface GroupDefaults {
+  readonly groups: readonly JoinerGroup[];
+  readonly handlers: readonly Handler[];
+  readonly agent: AgentOptions;
+}
+
+/**
+ * The handlers of a group's members, sorted by name.
+ *
+ * @param name of a group of joiners, `seed` or `host`.
+ */
+export function handlersOf({ groups, handlers }: GroupDefaults, name: string): Handler[] {
+  const overrides = groups.find((group) => group.name === name)?.handlers ?? {};
+  const byName = { ...Object.fromEntries(handlers.map((each) => [each.name, each])), ...overrides };
+  return Object.keys(byName)
+    .sort()
+    .map((handler) => byName[handler]!)
+    .filter((handler) => handler !== false);
+}
+
+/** Like {@link handlersOf}, for the setting `agent`. Undefined instead of an empty map, which existing states lack. */
+export function agentOptionsOf(
+  { groups, agent }: GroupDefaults,
+  name: string,
+): AgentOptions | undefined {
+  const options = { ...agent, ...groups.find((group) => group.name === name)?.agent };
+  const keys = Object.keys(options).sort();
+  return keys.length === 0
+    ? undefined
+    : Object.fromEntries(keys.map((key) => [key, options[key]!]));
 }
 
 /** The group of the setting `joiners`. */

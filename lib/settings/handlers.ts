@@ -28,6 +28,9 @@ export interface Handler {
   readonly timeout: number;
 }
 
+/** A group's own handlers, and `false` for those of the stack that it turns off, by name. */
+export type HandlerOverrides = Readonly<Record<string, Handler | false>>;
+
 /** The default events of the built-in handlers. */
 const builtInEvents: ReadonlyMap<string, readonly string[]> = new Map([
   ["hosts", memberEvents],
@@ -65,10 +68,43 @@ export function parseHandlers(
       const isOff = isFlag(handlers[name], false);
       // A handler can be turned off even if its file is missing.
       if (isOff && builtInEvents.has(name)) return [];
-      const error = fileError(name, name in configured, files, folder);
+      const error =
+        nameError("handlers", name) ??
+        fileError("handlers", name, name in configured, files, folder);
       if (error !== undefined) report(error);
-      return isOff ? [] : [parseHandler(name, handlers[name], report)];
+      return isOff ? [] : [parseHandler("handlers", name, handlers[name], report)];
     });
+}
+
+/** Reads a group's `handlers`, which has the form of the stack's. {@link groupHandlerErrors} checks the scripts. */
+export function readHandlerOverrides(group: SettingsReader): HandlerOverrides {
+  const setting = `${group.prefix}handlers`;
+  const entries = Object.entries(group.within("handlers", handlerForm).values).flatMap(
+    ([name, value]) => {
+      const error = nameError(setting, name);
+      if (error !== undefined) group.report(error);
+      const handler = !isFlag(value, false) && parseHandler(setting, name, value, group.report);
+      return error === undefined ? [[name, handler] as const] : [];
+    },
+  );
+  return Object.fromEntries(entries);
+}
+
+/** @param mayBeInImage whether the group's own image may have further scripts, which only that image can show. */
+export function groupHandlerErrors(
+  { name: group, handlers = {} }: { readonly name: string; readonly handlers?: HandlerOverrides },
+  mayBeInImage: boolean,
+  files: readonly HandlerFile[],
+  folder = builtInFolder,
+): string[] {
+  return Object.keys(handlers)
+    .filter((name) => !mayBeInImage || files.some((file) => file.name === name))
+    .flatMap((name) => fileError(`groups.${group}.handlers`, name, true, files, folder) ?? []);
+}
+
+/** Whether a handler is a part of docker/member, and so runs in any image. */
+export function isBuiltIn({ name }: Pick<Handler, "name">): boolean {
+  return builtInEvents.has(name);
 }
 
 /** The handlers in the form of Serf's `event_handlers`: each entry has the events, and the command in the image. */
@@ -78,20 +114,23 @@ export function eventHandlers(handlers: readonly Handler[]): string[] {
   );
 }
 
+/** The name becomes part of a shell command line. */
+function nameError(setting: string, name: string): string | undefined {
+  if (/^\w[\w.-]*$/.test(name)) return undefined;
+  return (
+    `${setting} has the name ${quote(name)}, allowed are letters, digits, dots, dashes and ` +
+    "underscores, not beginning with a dot or a dash"
+  );
+}
+
 function fileError(
+  setting: string,
   name: string,
   isConfigured: boolean,
   files: readonly HandlerFile[],
   folder: string,
 ): string | undefined {
-  // The name becomes part of a shell command line.
-  if (!/^\w[\w.-]*$/.test(name)) {
-    return (
-      `handlers has the name ${quote(name)}, allowed are letters, digits, dots, dashes and ` +
-      "underscores, not beginning with a dot or a dash"
-    );
-  }
-  const key = `handlers.${name}`;
+  const key = `${setting}.${name}`;
   const file = files.find((candidate) => candidate.name === name);
   if (file === undefined) {
     const available = files.map((candidate) => candidate.name).sort();
@@ -106,8 +145,8 @@ function fileError(
 
 const seconds = { ...wholeNumber(1, 300), allowed: "a whole number of seconds from 1 to 300" };
 
-function parseHandler(name: string, value: unknown, report: Report): Handler {
-  const key = `handlers.${name}`;
+function parseHandler(setting: string, name: string, value: unknown, report: Report): Handler {
+  const key = `${setting}.${name}`;
   const usesDefaultEvents = builtInEvents.has(name) && isFlag(value, true);
   const shorthand = usesDefaultEvents ? {} : { on: value };
   const parts = isMap(value) ? value : shorthand;
@@ -159,12 +198,10 @@ function isFlag(value: unknown, flag: boolean): boolean {
  * The scripts that handlers can name, and the validation errors of the user's folder.
  *
  * @param userFolder the setting `handlerFolder` as configured.
- * @param secretFileIn finds a file with deployment secrets that would be copied from a folder into the image.
  */
 export function findHandlers(
   dir: string,
   userFolder: string | undefined,
-  secretFileIn: (folder: string) => string | undefined,
 ): { readonly files: readonly HandlerFile[]; readonly errors: readonly string[] } {
   const files = readHandlerFiles(dir);
   // Other paths are rejected when the settings are parsed.
@@ -174,7 +211,6 @@ export function findHandlers(
   const userFiles = exists
     ? readHandlerFiles(userFolder).map((file) => ({ ...file, folder: userFolder }))
     : [];
-  const secretFile = exists ? secretFileIn(userFolder) : undefined;
   const errors = [
     !exists && `${setting}, but there is no such folder; create it, or name another`,
     ...userFiles
@@ -183,9 +219,6 @@ export function findHandlers(
         ({ name }) =>
           `${setting}, whose file ${name} has the name of a built-in handler; rename it`,
       ),
-    secretFile !== undefined &&
-      `${setting}, and the image would get ${secretFile} from there, which holds secrets of this deployment; name a folder ` +
-        "with nothing but handlers",
   ];
   return { files: [...files, ...userFiles], errors: errors.filter((error) => error !== false) };
 }

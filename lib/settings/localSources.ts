@@ -40,7 +40,10 @@ function localSources({ handlerFolder, groups }: Reading): LocalSource[] {
       ...buildSources(`${key}.build`, app.build),
     ];
   });
-  return [...sourcesOf("handlerFolder", "context", [handlerFolder]), ...ofApps];
+  const ofWorkloads = groups.flatMap(({ name, workload }) =>
+    buildSources(`groups.${name}.workload.build`, workload?.build),
+  );
+  return [...sourcesOf("handlerFolder", "context", [handlerFolder]), ...ofWorkloads, ...ofApps];
 }
 
 function buildSources(setting: string, build: ImageSource | undefined): LocalSource[] {

@@ -1,14 +1,17 @@
 /** Reads the setting `groups`, which has settings of both the cluster and the apps. */
 import { isMap } from "../host/json.ts";
 import { memberTags } from "../serf/config.ts";
+import { readAgentOptions } from "./agent.ts";
 import { appSettings } from "./apps/app.ts";
 import { type AppGroup, appTags, readApp } from "./apps/groups.ts";
 import { readNodeLabels } from "./engines.ts";
 import { maxJoiners, defaultGroup } from "./groups.ts";
+import { readHandlerOverrides } from "./handlers.ts";
 import { imageSettings } from "./parts.ts";
 import { maxTagBytes, readTags, tagBytes } from "./tags.ts";
 import { readGiven, wholeNumber } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
+import { readWorkload, workloadSettings } from "./workload.ts";
 
 const allowedNames =
   "lower-case letters, digits and dashes, beginning with a letter, at most 16 characters, and not seed or host";
@@ -22,15 +25,36 @@ export function readGroups(reader: SettingsReader, key: string): AppGroup[] {
     const values = isMap(group) ? group : { count: group };
     const groupReader = new SettingsReader(values, `${key}.${name}.`, reader.report);
     groupReader.refuseOthers(
-      ["count", "tags", "app", "on", ...Object.keys(imageSettings)],
-      (other) => (Object.hasOwn(appSettings, other) ? "move it below `app`" : undefined),
+      [
+        "count",
+        "tags",
+        "handlers",
+        "agent",
+        "workload",
+        "app",
+        "on",
+        ...Object.keys(imageSettings),
+      ],
+      (other) => {
+        const isOfWorkload = "workload" in values && Object.hasOwn(workloadSettings, other);
+        if (isOfWorkload) return "move it below `workload`";
+        return Object.hasOwn(appSettings, other) ? "move it below `app`" : undefined;
+      },
     );
+    if ("workload" in values && "app" in values) {
+      reader.report(
+        `${key}.${name} has both workload and app, but a group runs one of them; move the other into a group of its own`,
+      );
+    }
     return {
       name,
       count: groupReader.readRequired("count", wholeNumber(0, maxJoiners)) ?? 0,
       tags: readTags(groupReader, "tags"),
       image: readGiven(imageSettings, groupReader),
       on: readNodeLabels(groupReader, "on"),
+      ...("handlers" in values && { handlers: readHandlerOverrides(groupReader) }),
+      ...("agent" in values && { agent: readAgentOptions(groupReader, "agent") }),
+      ...("workload" in values && { workload: readWorkload(groupReader) }),
       ...("app" in values && { app: readApp(groupReader) }),
     };
   });

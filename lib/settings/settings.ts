@@ -4,16 +4,17 @@ import { allocate, auto, noUsedAddresses, together, type UsedAddresses } from ".
 import { withEnvFiles } from "./apps/envFiles.ts";
 import { balancedApps, balancerGroup, maxInstances } from "./apps/groups.ts";
 import { wantedPorts } from "./apps/ports.ts";
-import { appPorts } from "./apps/publishedPorts.ts";
+import { publishedPorts } from "./publishedPorts.ts";
 import type { Engine } from "./engines.ts";
 import { defaultGroup } from "./groups.ts";
-import { parseHandlers } from "./handlers.ts";
+import { groupHandlerErrors, parseHandlers } from "./handlers.ts";
 import { contradictions } from "./rules.ts";
 import { table } from "./table.ts";
 import { topologyErrors } from "./topologyRules.ts";
 import type { Configured, DeploymentFacts, Settings } from "./types.ts";
 import { readAll } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
+import { workloadErrors } from "./workload.ts";
 
 /** The configuration is invalid. The message lists every error. */
 export class SettingsError extends Error {
@@ -51,9 +52,13 @@ export function parseSettings(
   const errors = [
     ...(facts.fileErrors ?? []),
     ...reader.errors,
+    ...configured.groups.flatMap((group) =>
+      groupHandlerErrors(group, group.workload !== undefined, facts.handlerFiles, folder),
+    ),
     ...contradictions(settings, facts, isLocal).filter(
       (error) => !followsFrom(reader.errors, error),
     ),
+    ...workloadErrors(settings, { ...facts, secrets: settings.secrets }),
     ...topologyErrors(settings, values, facts.isSecret),
   ];
   if (errors.length > 0) throw new SettingsError(errors);
@@ -119,7 +124,7 @@ function withConfiguredPorts(
 ): UsedAddresses {
   const { gossipPort, rpcPort, hostAgentPort, balancer, groups } = configured;
   const balanced = balancer ? wantedPorts(balancer, balancedApps(groups)) : [];
-  const ofApps = [...balanced, ...appPorts(groups)].map(({ port }) => port);
+  const ofApps = [...balanced, ...publishedPorts(groups)].map(({ port }) => port);
   const ports = [gossipPort, rpcPort, hostAgentPort, ...ofApps];
   return together(taken, { subnets: [], ports: new Set(ports.filter((port) => port !== auto)) });
 }

@@ -2,6 +2,7 @@
 import { allowedEngineHosts } from "../docker/host.ts";
 import { allowedSubnets, isAddress, planSubnet } from "../docker/subnet.ts";
 import { allowedGuests, gossipPort as agentPort, isGuestName, profiles } from "../serf/config.ts";
+import { agentSetting } from "./agent.ts";
 import { auto, portPools, rangeOf, subnetPool } from "./allocate.ts";
 import { parseBalancer } from "./apps/balancer.ts";
 import { engineKeys, engineSettings, readEngines } from "./engines.ts";
@@ -64,7 +65,8 @@ export const table = {
   groups: json("object", {
     argument: "Readonly<Record<string, SerfGroupArgs>>",
     description: "Named groups of joiners",
-    allowed: "a map from names to count, tags, app, on, serfVersion, builderImage and runtimeImage",
+    allowed:
+      "a map from names to count, tags, handlers, agent, workload, app, on, serfVersion, builderImage and runtimeImage",
     change: added,
     read: readGroups,
   }),
@@ -137,6 +139,7 @@ export const table = {
       "Serf's timing profile, which sets how often agents probe and how long they wait for each other",
     change: "the agent containers are replaced and the host agent is restarted; apps keep running",
   }),
+  agent: agentSetting,
   convergenceTimeout: integer([1, 3600], {
     description: "Seconds to wait for the cluster to converge",
     default: "60",
@@ -217,10 +220,10 @@ export const table = {
   ...swarmSettings,
   secrets: json("object", {
     argument: "Readonly<Record<string, pulumi.Input<string>>>",
-    description: "Named secrets, which are stored encrypted and provided to apps as files",
+    description: "Named secrets, which are stored encrypted and provided to apps and workloads",
     allowed: "a map from names to strings, each set with --secret",
     change:
-      "apps that use the changed secrets are redeployed; the old instances stop once the new ones are healthy",
+      "apps that use the changed secrets are redeployed, and members whose workload uses them are replaced",
     read: readSecrets,
   }),
   requireGossipKey: flag(false, {

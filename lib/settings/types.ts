@@ -31,7 +31,7 @@ export interface Settings
 /** The settings without those of apps and the balancer, which the cluster itself never reads. */
 export interface ClusterSettings extends Omit<
   Settings,
-  "groups" | "balancer" | "secrets" | "startAfterPowerLoss"
+  "groups" | "balancer" | "startAfterPowerLoss"
 > {
   readonly groups: readonly JoinerGroup[];
 }

@@ -1,5 +1,11 @@
 /** The types of rules and of their inputs. */
-import { isAgentRole, projectLabel, roleLabel, stackLabel } from "../../lib/naming/labels.ts";
+import {
+  isAgentRole,
+  projectLabel,
+  roleLabel,
+  stackLabel,
+  workloadLabel,
+} from "../../lib/naming/labels.ts";
 import {
   commandType,
   containerType,
@@ -100,9 +106,13 @@ export function containerRule(rule: ContainerRule): ResourceRule {
   };
 }
 
-/** Users decide how their apps run: ordinary images expect to start as root and write to their root file system. */
-export function belongsToApp({ urn }: Pick<Declared, "urn">): boolean {
-  return /serf:(cluster:App|swarm:AppService)\$/.test(urn);
+/**
+ * Users decide how their apps and workloads run: ordinary images expect to start as root and write to their root file
+ * system. The rules treat a workload's image, and the container of its member, as those of an app.
+ */
+export function belongsToApp({ urn, inputs }: Pick<Declared, "urn" | "inputs">): boolean {
+  const hasWorkload = urn.includes("serf:cluster:Joiners$") && labelsIn(inputs).has(workloadLabel);
+  return hasWorkload || /serf:(cluster:App|cluster:WorkloadImage|swarm:AppService)\$/.test(urn);
 }
 
 /** Whether the resource is the command that builds an image with the docker client. */

@@ -69,7 +69,7 @@ describe.each([{ preview: false }, { preview: true }])("the program, $preview", 
     vi.stubEnv("PULUMI_CONFIG_PASSPHRASE_FILE", "examples/web/serve");
     const groups = JSON.stringify({ web: { count: 1, app: { build: "examples/web" } } });
     await expect(deploy({ preview, config: { groups } }, declared)).rejects.toThrow(
-      "groups.web.app.build is examples/web, and the image could get serve from there",
+      "groups.web.app.build reads examples/web, in which examples/web/serve holds or leads to this deployment's secrets",
     );
     expect(declared).toEqual([]);
   });

@@ -1,4 +1,4 @@
-/** Failures of running apps, balancers and certificates. Both `status` and `drift` report them. */
+/** Failures of running workloads, apps, balancers and certificates. Both `status` and `drift` report them. */
 import { isCrashLooping } from "../../../lib/apps/health.ts";
 import { runHealthCommand } from "../../../lib/apps/healthCommand.ts";
 import { instanceState } from "../../../lib/apps/instances.ts";
@@ -10,7 +10,8 @@ import {
   isOverdue,
 } from "../../../lib/apps/servers.ts";
 import { appRole, groupLabel, memberLabel, roleLabel } from "../../../lib/naming/labels.ts";
-import type { FoundContainer } from "../../../lib/docker/found.ts";
+import { hasWorkload, whyWorkloadIsNotReady } from "../../../lib/cluster/containers/readiness.ts";
+import { type FoundContainer, runningAgentContainers } from "../../../lib/docker/found.ts";
 import { engineTime } from "../../../lib/docker/engineInfo.ts";
 import { onEngine } from "../../../lib/docker/scope.ts";
 import { type DriftRow, engineRow } from "./rows.ts";
@@ -55,6 +56,18 @@ export async function unhealthyInstances(
   return found.flat();
 }
 
+/** The workloads of running members whose port is closed, or which have only just started. */
+export async function unreadyWorkloads(
+  containers: readonly FoundContainer[],
+): Promise<UnhealthyInstance[]> {
+  const members = runningAgentContainers(containers).filter(hasWorkload);
+  const found = await queryContainers(members, async (container) => {
+    const failure = (await whyWorkloadIsNotReady(container))?.replace(/^its workload /, "");
+    return failure === undefined ? [] : [{ member: container.name, failure }];
+  });
+  return found.flat();
+}
+
 function runningInstances(containers: readonly FoundContainer[]): FoundContainer[] {
   return containers.filter(
     ({ labels, isRunning, state }) =>
@@ -79,13 +92,15 @@ export async function queryContainers<T>(
 }
 
 export async function healthRows({ containers, balancers }: DriftObservation): Promise<DriftRow[]> {
-  const [restarted, unhealthy, answering, certificates = []] = await Promise.all([
+  const [unready, restarted, unhealthy, answering, certificates = []] = await Promise.all([
+    unreadyWorkloads(containers),
     restartedInstances(containers),
     unhealthyInstances(containers),
     queryContainers(balancers, ({ name }) => balancedServers(name).then(() => name)),
     queryContainers(balancers, ({ name }) => hostCertificates(name)).then(mergeCertificates),
   ]);
   return [
+    ...unready.map(({ member, failure }) => engineRow(`workload of ${member}`, "ready", failure)),
     ...restarted
       .filter(({ isCrashLooping }) => isCrashLooping)
       .map(({ member }) => engineRow(`app of ${member}`, "running", "keeps exiting")),

@@ -15,7 +15,12 @@ import { ownCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { roleLabel, schedulerRole } from "../../../lib/naming/labels.ts";
 import { stackData } from "../data.ts";
-import { queryContainers, restartedInstances, unhealthyInstances } from "../drift/health.ts";
+import {
+  queryContainers,
+  restartedInstances,
+  unhealthyInstances,
+  unreadyWorkloads,
+} from "../drift/health.ts";
 import {
   type DriftObservation,
   inspectForDrift,
@@ -56,18 +61,28 @@ async function statusOf(observed: DriftObservation, hasServices: boolean): Promi
   const schedulers = containers.filter(
     ({ labels, isRunning }) => labels[roleLabel] === schedulerRole && isRunning,
   );
-  const [answers, connections, certificates, reachability, jobs, restarted, unhealthy, unfinished] =
-    await Promise.all([
-      queryBalancers(async (name) => ({ name, servers: await balancedServers(name) })),
-      queryBalancers(openConnections).then(mergeConnections),
-      queryBalancers(hostCertificates).then(mergeCertificates),
-      measureReachability(members, views),
-      jobsOf(schedulers),
-      restartedInstances(containers),
-      unhealthyInstances(containers),
-      // Releases do not mark Swarm tasks. A container that an `up` removes meanwhile is not an error.
-      hasServices ? [] : unfinishedGroups(containers).catch(ignoreEngineError),
-    ]);
+  const [
+    answers,
+    connections,
+    certificates,
+    reachability,
+    jobs,
+    restarted,
+    unhealthy,
+    unready,
+    unfinished,
+  ] = await Promise.all([
+    queryBalancers(async (name) => ({ name, servers: await balancedServers(name) })),
+    queryBalancers(openConnections).then(mergeConnections),
+    queryBalancers(hostCertificates).then(mergeCertificates),
+    measureReachability(members, views),
+    jobsOf(schedulers),
+    restartedInstances(containers),
+    unhealthyInstances(containers),
+    unreadyWorkloads(containers),
+    // Releases do not mark Swarm tasks. A container that an `up` removes meanwhile is not an error.
+    hasServices ? [] : unfinishedGroups(containers).catch(ignoreEngineError),
+  ]);
   const servers = mergeServers(answers.map((answer) => answer.servers));
   const withServers = { ...observed, servers };
   return {
@@ -76,6 +91,7 @@ async function statusOf(observed: DriftObservation, hasServices: boolean): Promi
     ...jobs,
     restarted,
     unhealthy,
+    unready,
     unfinished,
     silent: balancers
       .map(({ name }) => name)

@@ -25,6 +25,8 @@ export interface Status {
   readonly restarted?: readonly RestartedInstance[];
   /** The instances that fail their health command. Default: none. */
   readonly unhealthy?: readonly UnhealthyInstance[];
+  /** The members whose workload is not ready. Default: none. */
+  readonly unready?: readonly UnhealthyInstance[];
   /** The groups whose release is in progress or was killed. Default: none. */
   readonly unfinished?: readonly string[] | undefined;
   /** The balancers that run, but in which HAProxy does not answer. Default: none. */
@@ -112,6 +114,9 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
   }
   for (const { member, failure } of status.unhealthy ?? []) {
     addNote(`The app of ${member} is unhealthy: it ${failure}.`);
+  }
+  for (const { member, failure } of status.unready ?? []) {
+    addNote(`The workload of ${member} ${failure}; ${ownCommand("logs", member)} shows its log.`);
   }
   for (const text of [...(status.schedulerErrors ?? []), ...jobs.flatMap(jobNotes)]) addNote(text);
   if (waiting.length > 0) {

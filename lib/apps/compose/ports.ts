@@ -1,5 +1,5 @@
 /** Converts published ports: the site's goes to the balancer, the others to the setting `ports`. */
-import { parsePort } from "../../settings/apps/publishedPorts.ts";
+import { parsePort } from "../../settings/publishedPorts.ts";
 import type { Service, WrittenApp } from "./conversion.ts";
 import type { ComposePort } from "./model.ts";
 

@@ -2,7 +2,7 @@
 import { basename } from "node:path/posix";
 import { readText } from "../../host/localFiles.ts";
 import { shellQuote } from "../../host/shellQuote.ts";
-import { noCheck } from "../../settings/apps/commands.ts";
+import { noCheck } from "../../settings/commands.ts";
 import { isSecretName } from "../../settings/strings.ts";
 import { secretsFolder, shell } from "../entrypoint.ts";
 import type { Conversion, Service, WrittenApp } from "./conversion.ts";

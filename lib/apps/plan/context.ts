@@ -4,7 +4,7 @@ import type { RegistryLogin } from "../../docker/images/logins.ts";
 import type { OwnershipRecord } from "../../naming/labels.ts";
 import type { Settings } from "../../settings/types.ts";
 import type { RecordedApps } from "../recorded.ts";
-import type { ResolvedTag } from "../tags.ts";
+import type { ResolvedTag } from "../../docker/images/tags.ts";
 import type { Version } from "../versions.ts";
 import { AppState } from "./appState.ts";
 import type { GroupApp } from "./groupApps.ts";

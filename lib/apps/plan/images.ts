@@ -9,12 +9,12 @@ import type { ImageSource } from "../../docker/images/buildContext.ts";
 import { loginFor, type RegistryLogin } from "../../docker/images/logins.ts";
 import type { ImagePullInput } from "../../docker/images/pull.ts";
 import { type Registry, registryOf } from "../../docker/images/registry.ts";
-import { ownPath, pluginPath } from "../../host/packageFolder.ts";
+import { ownPath } from "../../host/packageFolder.ts";
 import { engineLabel, groupLabel } from "../../naming/labels.ts";
 import { perEngineName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";
-import { builtImage } from "../builtImage.ts";
-import type { ResolvedTag, TagLookup } from "../tags.ts";
+import { builtImage, userBuild } from "../../cluster/changes/builtImage.ts";
+import type { ResolvedTag, TagLookup } from "../../docker/images/tags.ts";
 import type { AppImage } from "../versions.ts";
 import type { AppContext, ImageContext } from "./context.ts";
 
@@ -95,25 +95,13 @@ export function planSupportImage(
 
 function planBuiltImage(
   context: AppContext,
-  { context: folder, dockerfile, target, secrets, ssh }: ImageSource,
-  { ref, ...image }: Pick<ImageBuild, "buildArgs" | "setting"> & { readonly ref: string },
+  source: ImageSource,
+  image: Pick<ImageBuild, "buildArgs" | "setting"> & { readonly ref: string },
 ): Omit<BuiltImagePlan, "isVersioned"> {
   const { settings } = context;
-  const build = planBuild(context, {
-    ...image,
-    image: ref,
-    context: pluginPath(folder),
-    dockerfile,
-    target,
-    secrets,
-    secretValues: secrets?.map((name) => settings.secrets[name]!),
-    ssh,
-    // The provider would not say why a build fails.
-    needsClient: true,
-    isCachedByTag: true,
-  });
+  const build = planBuild(context, userBuild(source, image, settings.secrets));
   const registry = settings.registry === undefined ? undefined : registryOf(settings);
-  return { kind: "built", ref, build, registry };
+  return { kind: "built", ref: image.ref, build, registry };
 }
 
 export interface WantedImage extends Pick<TagLookup, "image" | "setting" | "login" | "followsTag"> {

@@ -5,6 +5,8 @@ import type { ImageBuilder } from "../../serf/image.ts";
 import { Generations } from "../observe/generations.ts";
 
 export interface BuildSource extends Omit<ImageBuild, "labels"> {
+  /** The user's image, to which the build adds Serf. Default: the build is not that of a workload's members. */
+  readonly workloadImage?: string | undefined;
   /** Whether the image must be built by the docker client. Default: the stack's builder is used. */
   readonly needsClient?: boolean;
   /**

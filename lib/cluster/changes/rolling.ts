@@ -79,6 +79,7 @@ export function changedMembers(
   if (hostProcess === undefined && !waitsForPort) return { fresh: [...fresh, host.name], replaced };
   const isHostUpToDate = hostProcess?.isAsStarted({
     args: startArguments(host.container),
+    options: host.container.options,
     generation: generations.ofHostProcess,
     image: seed.container.image,
   });

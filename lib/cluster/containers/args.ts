@@ -8,8 +8,11 @@ import {
   labelList,
   type Labels,
   roleLabel,
+  secretsRevisionLabel,
   specLabel,
+  workloadLabel,
 } from "../../naming/labels.ts";
+import { agentUser } from "../../serf/config.ts";
 import { type ContainerDescription, hashOf, hostNetwork } from "./description.ts";
 
 interface ContainerLabelValues {
@@ -24,6 +27,7 @@ export function containerLabels(
   description: ContainerDescription,
   { role, group, generation, engine }: ContainerLabelValues,
 ): Record<string, string> {
+  const { workload } = description;
   return {
     ...labels,
     [roleLabel]: role,
@@ -31,6 +35,10 @@ export function containerLabels(
     [specLabel]: hashOf(description),
     [generationLabel]: generation,
     ...(engine !== undefined && { [engineLabel]: engine }),
+    ...(workload && {
+      [workloadLabel]: workload.source,
+      [secretsRevisionLabel]: workload.secretsRevision,
+    }),
   };
 }
 
@@ -44,12 +52,16 @@ export interface ContainerInputs<Network extends pulumi.Input<string> = string> 
   readonly labels: { label: string; value: string }[];
   readonly readOnly: boolean;
   readonly tmpfs: Record<string, string>;
-  readonly capabilities: { drops: string[] };
+  readonly capabilities?: { drops: string[] };
   readonly securityOpts: string[];
-  readonly memory: number;
-  readonly memorySwap: number;
-  readonly cpuPeriod: number;
-  readonly cpuQuota: number;
+  readonly memory?: number;
+  readonly memorySwap?: number;
+  readonly cpuPeriod?: number;
+  readonly cpuQuota?: number;
+  /** Only a member with a workload has these. */
+  readonly hostname?: string;
+  readonly user?: string;
+  readonly groupAdds?: string[];
   readonly logDriver: string;
   readonly logOpts: Record<string, string>;
   readonly restart: string;
@@ -73,6 +85,7 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
   labels: Readonly<Record<string, string>>,
   network: Network | string = description.network.name,
 ): ContainerInputs<Network> {
+  const { droppedCapabilities, memory, cpuQuota, workload } = description;
   const { address } = description.network;
   const networks: { name: Network | string; ipv4Address?: string }[] = [
     { name: network, ...(address !== undefined && { ipv4Address: address }) },
@@ -91,13 +104,14 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
     labels: labelList(labels),
     readOnly: description.isRootReadOnly,
     tmpfs: { ...description.tmpfs },
-    capabilities: { drops: [...description.droppedCapabilities] },
+    ...(droppedCapabilities.length > 0 && { capabilities: { drops: [...droppedCapabilities] } }),
     securityOpts: [...description.securityOptions],
-    memory: description.memory,
-    memorySwap: description.memoryWithSwap,
+    ...(memory > 0 && { memory, memorySwap: description.memoryWithSwap }),
     // Not `cpus`: the provider reads back a different string than it was given, which shows up as a diff.
-    cpuPeriod: description.cpuPeriod,
-    cpuQuota: description.cpuQuota,
+    ...(cpuQuota > 0 && { cpuPeriod: description.cpuPeriod, cpuQuota }),
+    // The group gives any user access to the agent's files.
+    ...(workload && { hostname: workload.hostname, groupAdds: [String(agentUser)] }),
+    ...(workload?.user !== undefined && { user: workload.user }),
     logDriver: description.logDriver,
     logOpts: { ...description.logOptions },
     restart: description.restartPolicy,

@@ -49,16 +49,17 @@ export async function readFiles(container: string): Promise<Map<string, string>>
 type Files = Iterable<readonly [name: string, content: string]>;
 
 const owner = { uid: agentUser, gid: agentUser };
-const agentOnlyAccess = { ...owner, mode: 0o400 };
+/** A workload runs as any user, and reads the files as a member of the group. */
+const agentOnlyAccess = { ...owner, mode: 0o440 };
 
-/** Writes files into the configuration volume, by default readable by the agents' user only. */
+/** Writes files into the configuration volume, by default readable by the agents only. */
 export async function writeFiles(
   container: string,
   files: Files,
   access = agentOnlyAccess,
 ): Promise<void> {
   const archive = pack();
-  // A new data volume is empty and owned by root. Other users' processes may read its files by name; see docker/agent.
+  // A new data volume is empty and owned by root. Other users' processes may read its files by name; see docker/member/agent.go.
   archive.entry({ name: dataFolder.slice(1), type: "directory", mode: 0o711, ...owner });
   for (const [name, content] of files) {
     archive.entry({ name: `${configFolder.slice(1)}/${name}`, ...access }, content);

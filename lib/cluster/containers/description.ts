@@ -15,6 +15,7 @@ import {
   startArguments,
   stopGrace,
 } from "../../serf/config.ts";
+import { type MemberWorkload, workloadOverrides } from "./workload.ts";
 
 /** The maximum number of processes and threads in a container. An agent has about ten. */
 export const processLimit = 128;
@@ -80,6 +81,8 @@ export interface AgentContainer extends AgentStart {
   readonly ownMounts?: readonly AgentMount[];
   /** Seconds that the container may need to stop, in addition to the agent's own. Default: 0. */
   readonly extraStopTime?: number;
+  /** The user's program, which the image has. Default: only the agent runs. */
+  readonly workload?: MemberWorkload;
 }
 
 export interface PublishedPort {
@@ -100,10 +103,10 @@ export interface ContainerDescription {
   readonly mounts: AgentMount[];
   readonly isRootReadOnly: boolean;
   /** The writable folders in addition to the agent's data. */
-  readonly tmpfs: { readonly "/run": string; readonly "/tmp": string };
+  readonly tmpfs: Readonly<Record<string, string>>;
   readonly droppedCapabilities: string[];
   readonly securityOptions: string[];
-  /** MiB. */
+  /** MiB. Here and in the other limits, 0 means none. */
   readonly memory: number;
   /** MiB of memory and swap together. */
   readonly memoryWithSwap: number;
@@ -120,10 +123,17 @@ export interface ContainerDescription {
   readonly network: { readonly name: string; readonly address?: string };
   readonly otherNetworks?: readonly string[];
   readonly ports: PublishedPort[];
+  readonly workload?: Pick<MemberWorkload, "source" | "hostname" | "user" | "secretsRevision">;
 }
 
 /** Used by the resource, the spec label, the image check and drift detection. */
 export function describeContainer(container: AgentContainer): ContainerDescription {
+  const { name, workload } = container;
+  const agent = describeAgent(container);
+  return workload === undefined ? agent : { ...agent, ...workloadOverrides(name, workload, agent) };
+}
+
+function describeAgent(container: AgentContainer): ContainerDescription {
   const { name, image, network, address, volumes, limits, publish, rpcPort } = container;
   const { ports = [], otherNetworks = [], ownMounts = [], extraStopTime = 0 } = container;
   const protocols = publish === undefined ? [] : (["tcp", "udp"] as const);
@@ -135,7 +145,7 @@ export function describeContainer(container: AgentContainer): ContainerDescripti
       `SERF_DATA=${dataFolder}/${name}`,
       ...(rpcPort === undefined ? [] : [`${rpcVariable}${rpcPort}`]),
     ],
-    configuration: fixedConfig({ rpcPort }),
+    configuration: { ...fixedConfig({ rpcPort }), ...container.options },
     mounts: [...agentMounts(volumes), ...ownMounts],
     isRootReadOnly: true,
     tmpfs: {

@@ -22,32 +22,45 @@ export function findContainerDrift(
   // The engine chooses an address on networks for which none is specified.
   const hasAnyAddress = (network: string) =>
     networks.some(({ name, ipv4Address }) => name === network && !ipv4Address);
+  const hasWorkload = inputs.groupAdds !== undefined;
+  const { memory = 0, memorySwap = 0, cpuQuota = 0, cpuPeriod = 0 } = inputs;
+  const nameOf = (variable: string) => variable.split("=")[0]!;
+  // The image sets other variables, and that of a workload may declare volumes.
+  const isDeclared = (variable: string) =>
+    hasWorkload ? inputs.envs.map(nameOf).includes(nameOf(variable)) : isAgentVariable(variable);
+  const mounts = Mounts.filter(
+    ({ Type, Name = "" }) => Type !== "tmpfs" && !(hasWorkload && /^[\da-f]{64}$/.test(Name)),
+  );
   const bindings = Object.entries(HostConfig.PortBindings ?? {});
   const comparisons: [what: string, expected: string, actual: string][] = [
     ["image", inputs.image, Config.Image],
     ["command", inputs.command.join(" "), (Config.Cmd ?? []).join(" ")],
-    // The image sets other variables.
-    [
-      "environment",
-      sortedList(inputs.envs),
-      sortedList((Config.Env ?? []).filter(isAgentVariable)),
-    ],
-    ["memory", `${inputs.memory} MiB`, memoryText(HostConfig.Memory)],
-    ["memory with swap", `${inputs.memorySwap} MiB`, memoryText(HostConfig.MemorySwap)],
+    ["environment", sortedList(inputs.envs), sortedList((Config.Env ?? []).filter(isDeclared))],
+    ["memory", memoryText(memory * 2 ** 20), memoryText(HostConfig.Memory)],
+    ["memory with swap", memoryText(memorySwap * 2 ** 20), memoryText(HostConfig.MemorySwap)],
     ["memory reservation", "none", memoryText(HostConfig.MemoryReservation)],
-    ["processors", String(inputs.cpuQuota / inputs.cpuPeriod), cpusText(HostConfig)],
+    [
+      "processors",
+      cpusText({ NanoCpus: 0, CpuPeriod: cpuPeriod, CpuQuota: cpuQuota }),
+      cpusText(HostConfig),
+    ],
     ["CPU shares", "none", String(HostConfig.CpuShares || "none")],
     ["CPU set", "any", HostConfig.CpusetCpus || "any"],
     ["block I/O weight", "none", String(HostConfig.BlkioWeight || "none")],
-    ["processes", String(processLimit), processesText(HostConfig)],
+    // A workload's limit is the engine's default.
+    [
+      "processes",
+      hasWorkload ? processesText(HostConfig) : String(processLimit),
+      processesText(HostConfig),
+    ],
     ["restart policy", inputs.restart, HostConfig.RestartPolicy.Name || "no"],
     [
       "privileges",
       "none",
       sortedList([
         ...(HostConfig.Privileged ? ["privileged"] : []),
-        ...(HostConfig.ReadonlyRootfs ? [] : ["a writable root file system"]),
-        ...(HostConfig.CapDrop?.includes("ALL") ? [] : ["capabilities"]),
+        ...(hasWorkload || HostConfig.ReadonlyRootfs ? [] : ["a writable root file system"]),
+        ...(hasWorkload || HostConfig.CapDrop?.includes("ALL") ? [] : ["capabilities"]),
         ...(HostConfig.CapAdd ?? []),
       ]),
     ],
@@ -84,7 +97,7 @@ export function findContainerDrift(
         ),
       ),
       sortedList(
-        Mounts.filter(({ Type }) => Type !== "tmpfs").map(({ Name, Source, Destination, RW }) =>
+        mounts.map(({ Name, Source, Destination, RW }) =>
           mountText(Name ?? Source, Destination, !RW),
         ),
       ),
@@ -120,7 +133,11 @@ function memoryText(bytes: number): string {
   return bytes < 0 ? "unlimited" : `${Math.round((bytes / 2 ** 20) * 100) / 100} MiB`;
 }
 
-function cpusText({ NanoCpus, CpuPeriod, CpuQuota }: InspectedContainer["HostConfig"]) {
+function cpusText({
+  NanoCpus,
+  CpuPeriod,
+  CpuQuota,
+}: Pick<InspectedContainer["HostConfig"], "NanoCpus" | "CpuPeriod" | "CpuQuota">) {
   if (NanoCpus > 0) return String(NanoCpus / 1e9);
   // The engine's default period.
   return CpuQuota > 0 ? String(CpuQuota / (CpuPeriod || 100_000)) : "any number";

@@ -1,15 +1,15 @@
 import { engine, EngineError, pingEngine } from "../../docker/api.ts";
-import { containerLog } from "../../docker/exec.ts";
+import { containerLog } from "../../docker/logs.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
 import { requestIgnoringGone, stateOf } from "../../docker/requests.ts";
 import { onEngine } from "../../docker/scope.ts";
 import { quoted } from "../../host/printable.ts";
 import { forEachParallel, pause } from "../../host/run.ts";
-import { isAgentRole, type Labels, roleLabel } from "../../naming/labels.ts";
-import { leaveTime, stopGrace } from "../../serf/config.ts";
+import { isAgentRole, type Labels, roleLabel, workloadLabel } from "../../naming/labels.ts";
+import { leaveTime, stopGrace, workloadStopGrace } from "../../serf/config.ts";
 
-/** The signal that makes an agent leave while its container keeps running; see docker/agent. */
+/** The signal that makes an agent leave while its container keeps running; see docker/member/container.go. */
 const leaveSignal = "SIGUSR1";
 
 /** Up to this many containers can simply be stopped at once. */
@@ -52,7 +52,8 @@ export async function removeContainers(containers: readonly FoundContainer[]): P
   await forEachParallel(containers, fewContainers, async (container) => {
     if (areMany && !hasEndpointFix && container.isRunning) await disconnectNext(container);
     const path = `/containers/${container.id}`;
-    await requestIgnoringGone({ method: "POST", path: `${path}/stop?t=${stopGrace}` });
+    const grace = workloadLabel in container.labels ? workloadStopGrace : stopGrace;
+    await requestIgnoringGone({ method: "POST", path: `${path}/stop?t=${grace}` });
     await requestIgnoringGone({ method: "DELETE", path: `${path}?force=1&v=1` });
   });
 }
@@ -62,12 +63,23 @@ export async function disconnect(container: string, network: string): Promise<vo
   await requestIgnoringGone({ method: "POST", path: `/networks/${network}/disconnect`, body });
 }
 
-/** Makes the agent in a container reload its configuration; docker/agent defines the signal. */
+/** Makes the agent in a container reload its configuration; docker/member/container.go defines the signal. */
 export async function reloadAgent(container: string): Promise<void> {
   await requestIgnoringGone({
     method: "POST",
     path: `/containers/${container}/kill?signal=SIGUSR2`,
   });
+}
+
+/** Precedes the agent's lines in a log that it shares with a workload; see docker/member/container.go. */
+const agentLogPrefix = "serf | ";
+
+/** The last lines of a member's log. Of an agent beside a workload only errors count, since it has the last word. */
+export async function memberLog(container: string): Promise<string> {
+  const lines = (await containerLog(container, 200)).split("\n");
+  const isRelevant = (line: string) =>
+    !line.startsWith(agentLogPrefix) || /\[ERR|==> (Error|Failed|Invalid)/.test(line);
+  return lines.filter(isRelevant).slice(-12).join("\n");
 }
 
 /** The maximum number of logs shown: when many containers exit, the reason is usually the same. */
@@ -89,7 +101,7 @@ export async function logsOfExited(containers: readonly string[]): Promise<strin
     if (!state || (state.isRunning && state.restarts === 0)) continue;
     const { name, restarts } = state;
     const status = restarts > 0 ? `exited and was restarted ${restarts} times` : "is not running";
-    const log = await containerLog(container);
+    const log = await memberLog(container);
     const logTail = log === "" ? "is empty." : `ends:\n${quoted(log)}`;
     descriptions.push(`\nThe container ${name} ${status}, and its log ${logTail}`);
   }

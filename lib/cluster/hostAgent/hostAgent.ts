@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { readFile, writeFile, mkdir, readlink, rename, rm, symlink } from "node:fs/promises";
 import { basename, resolve } from "node:path";
 import {
+  type AgentOptions,
   differsOnlyInReloadable,
   groupConfig,
   type AgentStart,
@@ -14,7 +15,6 @@ import {
   agentFiles,
   readRunningAgent,
   logTail,
-  reloadAgentConfig,
   runningHostAgent,
   startAgent,
   stopAgent,
@@ -33,9 +33,13 @@ import { listContainers, listOwnContainers } from "../../docker/inventory.ts";
 import { printNote } from "../../host/printable.ts";
 import { pause, docker } from "../../host/run.ts";
 import type { Secrets } from "../membership/configurations.ts";
+import { recordDeclaredTags, reloadHostAgent } from "../membership/hostReload.ts";
 import { ask, type HostView, membersSeenBy } from "../membership/views.ts";
 
-export interface HostAgentInput extends Required<AgentStart>, Secrets {
+export interface HostAgentInput
+  extends Required<Omit<AgentStart, "options">>, Pick<AgentStart, "options">, Secrets {
+  /** The `options` with those that a reload applies. Default: none. */
+  readonly agent?: AgentOptions;
   /** The folder of the agent's files, relative to the working directory. */
   readonly dir: string;
   readonly tags: Readonly<Record<string, string>>;
@@ -62,25 +66,27 @@ export interface HostAgentInput extends Required<AgentStart>, Secrets {
 export async function startHostAgent(input: HostAgentInput): Promise<void> {
   const files = agentFiles(resolve(input.dir));
   const overrides = { rpcPort: input.rpcPort, keyringPath: basename(files.keyring) };
-  const config = groupConfig({ tags: input.tags, join: [input.join] }, input.rpcToken, overrides);
+  const { tags, agent = {} } = input;
+  const config = groupConfig({ tags, join: [input.join], agent }, input.rpcToken, overrides);
   const startup = { ...input, args: startArguments(input) };
+  const view: HostView = { kind: "host", name: input.name, dir: files.dir, rpcPort: input.rpcPort };
   const previousConfig = await readFile(files.config, "utf8").catch(() => "{}");
   if (
     runningHostAgent(files.dir)?.isAsStarted(startup) &&
     differsOnlyInReloadable(previousConfig, config)
   ) {
-    await writeFile(files.config, config, { mode: 0o600 });
-    reloadAgentConfig(files.dir);
+    await reloadHostAgent(view, config);
   } else {
     await stopExistingAgents(input);
     await provideBinary(input.image, files.dir, input.labels);
     // Not written after a reload: a running agent updates its keyring itself when the key rotates.
     await writeFile(files.keyring, keyringFile([input.gossipKey]), { mode: 0o600 });
     await writeFile(files.token, input.rpcToken, { mode: 0o600 });
+    await recordDeclaredTags(files.dir, tags);
     await startAgent(files, config, startup);
   }
   await writeFile(files.client, clientScript(input.rpcPort), { mode: 0o700 });
-  await awaitJoin(input, files.dir);
+  await awaitJoin(input, view);
 }
 
 /** Stops the stack's agent wherever it runs. */
@@ -117,9 +123,8 @@ exec "$dir/serf-binary" "$@"
 /** Milliseconds between two attempts to join; the agent itself uses the same interval. */
 const joinInterval = 1000;
 
-/** @param dir the absolute folder of the agent's files. */
-async function awaitJoin(input: HostAgentInput, dir: string): Promise<void> {
-  const view: HostView = { kind: "host", name: input.name, dir, rpcPort: input.rpcPort };
+async function awaitJoin(input: HostAgentInput, view: HostView): Promise<void> {
+  const { dir } = view;
   // The first member is in the cluster by itself.
   const provesJoin = ({ name, status }: Member) =>
     status === "alive" && (input.isFirst || name !== input.name);

@@ -1,5 +1,4 @@
 /** Decides which members are alive, for convergence, rolling changes, drift and the tests. */
-import { isDeepStrictEqual } from "node:util";
 import { byUsage, ownCommand } from "../../host/advice.ts";
 import { onOneLine, printNote } from "../../host/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
@@ -23,7 +22,7 @@ export interface Difference {
 
 /**
  * Compares a view with what is expected: exactly the expected members alive, at their addresses and with their
- * tags. Unexpected members that have left or failed are not differences.
+ * declared tags. Further tags belong to the member. Unexpected members that have left or failed are not differences.
  */
 export function compareMembers(
   expected: readonly ExpectedMember[],
@@ -35,8 +34,8 @@ export function compareMembers(
     if (member?.status !== "alive")
       return [{ name, address, problem: member?.status ?? "missing" }];
     if (member.address !== address) return [{ name, address, problem: "wrong address" }];
-    if (!isDeepStrictEqual(member.tags, tags)) return [{ name, address, problem: "wrong tags" }];
-    return [];
+    const hasTags = Object.entries(tags).every(([key, value]) => member.tags[key] === value);
+    return hasTags ? [] : [{ name, address, problem: "wrong tags" }];
   });
   const unexpected = findUnexpectedMembers(seen, expected)
     .filter(({ status }) => status === "alive")
@@ -125,7 +124,7 @@ export async function expelContainers(
     await disconnect(id, network);
     printNote(
       `The container ${name}, which had joined as ${onOneLine(member.name)} but does not belong to this stack, was ` +
-        `disconnected from the network ${network}.`,
+        `disconnected from the network ${network}. To let it join, add that name to the setting guests.`,
     );
   }
 }
@@ -151,7 +150,8 @@ export function adviceOnUnexpected(differences: readonly Difference[]): string {
     unexpected.map(({ name, address }) => `${onOneLine(name)} at ${address}`),
   );
   return (
-    `\n${[...descriptions].join(", ")}: not part of this stack, and not a container on its network. Stop that agent on its ` +
-    `host, and run \`up\` again. It knows the gossip key, so then ${byUsage(`run ${ownCommand("rotate-key")}`, "change `keyRotation`")} to replace the key.`
+    `\n${[...descriptions].join(", ")}: not part of this stack, and not listed in guests. If it is yours, add its name to ` +
+    "the setting guests. If it is an app that embeds Serf, also set the app's stopFirst, since two instances cannot have one " +
+    `name. Otherwise stop that agent on its host, and run \`up\` again. It knows the gossip key, so then ${byUsage(`run ${ownCommand("rotate-key")}`, "change `keyRotation`")} to replace the key.`
   );
 }

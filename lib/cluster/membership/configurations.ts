@@ -10,6 +10,7 @@ import {
   ownKeyringPath,
 } from "../../serf/config.ts";
 import {
+  isSealed,
   keyringFile,
   parseKeyring,
   type SealedPart,
@@ -19,14 +20,14 @@ import {
 import { groupLabel, type Labels } from "../../naming/labels.ts";
 import { readFiles, withWriter, type WriterArgs, writeFiles } from "../containers/configVolume.ts";
 import { reloadAgent } from "../containers/lifecycle.ts";
-import { execute } from "../../docker/exec.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { printNote } from "../../host/printable.ts";
 import { firstAnswer, pause } from "../../host/run.ts";
 import type { KeyCommand } from "../../serf/messages.ts";
-import { openInContainer } from "../../serf/open.ts";
+import { openInContainer, readAgentFile } from "../../serf/open.ts";
 import type { SerfRpc } from "../../serf/rpc.ts";
+import { awaitTagRemoval } from "./removedTags.ts";
 
 export interface ConfigurationsInput extends WriterArgs {
   /** Which set of configurations to write. `members` is written first, and includes the keys. */
@@ -79,24 +80,35 @@ export async function updateConfigurations(
       await writeFiles(writer, [...files, sealEntry(files)]);
       return configs.size;
     }
-    const changed = new Map(
-      [...configs].filter(([file, content]) => existingFiles.get(file) !== content),
-    );
-    const files = new Map(changed);
+    // Without an intact seal, an interrupted run may have written files that no agent has reloaded.
+    const isCurrent = (file: string) =>
+      existingFiles.get(file) === configs.get(file) && isSealed(existingFiles, part);
+    const changed = [...configs.keys()].filter((file) => !isCurrent(file));
+    // Unchanged files are written too, because earlier versions wrote them with a mode that workloads cannot read.
+    const files = new Map(configs);
+    const keyring = existingFiles.get(keyringName);
     if (hasKeys) files.set(tokenName, rpcToken);
+    if (hasKeys && keyring !== undefined) files.set(keyringName, keyring);
     await writeFiles(writer, files);
     const running = await runningAgents(labels);
-    const affected = running.filter((agent) => changed.has(configFileOf(agent)));
+    const affected = running.filter((agent) => changed.includes(configFileOf(agent)));
     await Promise.all(affected.map(({ name }) => reloadAgent(name)));
+    await awaitTagRemoval(
+      affected.map((agent) => ({
+        name: agent.name,
+        before: existingFiles.get(configFileOf(agent)),
+        after: configs.get(configFileOf(agent)),
+      })),
+    );
     if (hasKeys) {
       await rotateTo(gossipKey, {
-        keys: parseKeyring(existingFiles.get(keyringName)),
+        keys: parseKeyring(keyring),
         write: (keys) => writeFiles(writer, [[keyringName, keyringFile(keys)]]),
         agents: running.map(({ name }) => name),
       });
     }
     await writeFiles(writer, [sealEntry(await readFiles(writer))]);
-    return changed.size;
+    return changed.length;
   });
 }
 
@@ -160,7 +172,7 @@ async function keysInUse(
   { agents, path = ownKeyringPath }: Keyring,
 ): Promise<readonly string[]> {
   const readKeys = async (name: string) =>
-    parseKeyring(await execute(name, ["cat", path], 5000).catch(() => undefined));
+    parseKeyring(await readAgentFile(name, path, 5000).catch(() => undefined));
   const [firstKeys = []] = await Promise.all(agents.slice(0, 1).map(readKeys));
   if (firstKeys.includes(key)) return firstKeys;
   const keyrings = [firstKeys, ...(await Promise.all(agents.slice(1, 5).map(readKeys)))];

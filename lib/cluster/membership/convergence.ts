@@ -9,7 +9,6 @@ import type { Labels } from "../../naming/labels.ts";
 import { lockPath } from "../../naming/locks.ts";
 import { gossipEndpoint, type Profile } from "../../serf/config.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
-import { reloadAgentConfig } from "../../serf/process.ts";
 import { agentIn } from "../../serf/stackAgent.ts";
 import {
   agentContainers,
@@ -17,6 +16,7 @@ import {
   reloadAgent,
   removeContainers,
 } from "../containers/lifecycle.ts";
+import { awaitWorkloads, hasWorkload } from "../containers/readiness.ts";
 import {
   adviceOnUnexpected,
   expelContainers,
@@ -26,6 +26,7 @@ import {
   type ViewState,
   viewStateOf,
 } from "./compare.ts";
+import { reloadHostAgent } from "./hostReload.ts";
 import { ask, repairInterval, synchronize, type View, containerView } from "./views.ts";
 
 export interface ConvergenceInput {
@@ -75,10 +76,13 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   // The first connection to an agent is the slowest, so it is opened in the background.
   for (const view of views) void ask(view, () => Promise.resolve()).catch(() => undefined);
   const previousHost = formerHostDir === undefined ? [] : [agentIn(formerHostDir)];
-  const presentNames = [...(await agentsOf(input)), ...previousHost].map(({ name }) => name);
-  const undeclared = [...presentNames, ...leaving].filter(
-    (name) => !expected.some((member) => member.name === name),
-  );
+  const agents = await agentsOf(input);
+  const isExpected = (name: string) => expected.some((member) => member.name === name);
+  const presentNames = [...agents, ...previousHost].map(({ name }) => name);
+  const undeclared = [...presentNames, ...leaving].filter((name) => !isExpected(name));
+  // First, because the joins below would bring a member into the cluster before its workload has started.
+  const workloads = agents.filter((agent) => hasWorkload(agent) && isExpected(agent.name));
+  await awaitWorkloads(workloads, input.timeout);
   const guests = [...(input.guests ?? []), ...undeclared];
   const deadline = Date.now() + input.timeout * 1000;
   let nextRepairAt = Date.now() + repairInterval;
@@ -161,10 +165,11 @@ async function repair(input: ConvergenceInput, states: readonly ViewState[]): Pr
   const { network, engines = [], labels } = input;
   const running = await runningMembers(input);
   await Promise.all(states.map((state) => joinMissing(state, running)));
-  // An agent that was just starting may have missed the signal to reload its configuration.
+  // A reload restores declared tags that were changed at run time.
   const mistagged = membersWithWrongTags(states);
   for (const { view } of states) {
-    if (view.kind === "host" && mistagged.includes(view.name)) reloadAgentConfig(view.dir);
+    if (view.kind !== "host" || !mistagged.includes(view.name)) continue;
+    await reloadHostAgent(view).catch(() => undefined);
   }
   const differences = states.flatMap(({ differences }) => differences);
   await onEach(engines, async () => {

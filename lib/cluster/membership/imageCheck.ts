@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { basename } from "node:path";
 import { engine } from "../../docker/api.ts";
-import { containerLog } from "../../docker/exec.ts";
+import { containerLog } from "../../docker/logs.ts";
 import type { ContainerLimits } from "../../docker/limits.ts";
 import { stateOf, withContainer } from "../../docker/requests.ts";
 import { quoted } from "../../host/printable.ts";

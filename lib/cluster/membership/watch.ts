@@ -5,6 +5,7 @@ import { agentsAmong } from "../../docker/found.ts";
 import { listOwnContainers } from "../../docker/inventory.ts";
 import { onEach } from "../../docker/scope.ts";
 import { pause } from "../../host/run.ts";
+import { hasWorkload, whyWorkloadIsNotReady } from "../containers/readiness.ts";
 import { byName } from "./compare.ts";
 import {
   repairInterval,
@@ -60,14 +61,7 @@ export async function watch<T>(
       if (now > deadline) return undefined;
       if (now > nextRepairAt) {
         nextRepairAt = now + repairInterval;
-        const missingFrom = (view: MembersView) =>
-          present.filter(
-            (member) =>
-              member.isRunning && member.name !== view.viewer && misses(view, member.name),
-          );
-        await Promise.all(
-          looks.map((result) => joinFew(result.view, missingFrom(result).map(gossipEndpoint))),
-        );
+        await joinMissing(present, looks, newMembers);
       }
       await pause(pollInterval);
     }
@@ -79,6 +73,29 @@ export async function watch<T>(
 
 interface Present extends PresentMember {
   readonly view: View;
+  readonly hasWorkload?: boolean;
+}
+
+/** A new member joins by itself when its workload has started, and must not be brought into the cluster before. */
+async function joinMissing(
+  present: readonly Present[],
+  views: readonly (MembersView & { readonly view: View })[],
+  newMembers: readonly string[],
+): Promise<void> {
+  const joinable = new Set<string>();
+  for (const { name, view, isRunning, hasWorkload } of present) {
+    const engine = view.kind === "container" ? view.engine : undefined;
+    const isStarting =
+      hasWorkload && newMembers.includes(name) && (await whyWorkloadIsNotReady({ name, engine }));
+    if (isRunning && !isStarting) joinable.add(name);
+  }
+  const missingFrom = (view: MembersView) =>
+    present.filter(({ name }) => joinable.has(name) && name !== view.viewer && misses(view, name));
+  await Promise.all(
+    views
+      .filter(({ viewer }) => joinable.has(viewer))
+      .map((result) => joinFew(result.view, missingFrom(result).map(gossipEndpoint))),
+  );
 }
 
 async function presentMembers({ labels, seed, host, engines }: Rolling): Promise<Present[]> {
@@ -86,7 +103,8 @@ async function presentMembers({ labels, seed, host, engines }: Rolling): Promise
   const present = agentsAmong(containers).map((container) => {
     const { name, isRunning, address = "" } = container;
     const identity = [host, seed].find((member) => member?.name === name);
-    return { name, isRunning, address, view: containerView(container), ...identity };
+    const view = containerView(container);
+    return { name, isRunning, address, view, hasWorkload: hasWorkload(container), ...identity };
   });
   const hasProcess = host !== undefined && readRunningAgent(host.dir) !== undefined;
   return hasProcess ? [...present, { ...host, isRunning: true }] : present;

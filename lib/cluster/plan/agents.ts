@@ -2,7 +2,9 @@
 import { registryImageName, registryOf } from "../../docker/images/registry.ts";
 import type { NamedEngine } from "../../docker/scope.ts";
 import { type Names, volumesOn } from "../../naming/names.ts";
+import { orUnknown, type RecordedResource } from "../../naming/resourceTypes.ts";
 import {
+  fixedOptions,
   gossipEndpoint,
   type GroupConfig,
   type GroupSettings,
@@ -11,6 +13,7 @@ import {
 } from "../../serf/config.ts";
 import { type FallbackImages, type ImageChoice, imageChoice, imageRef } from "../../serf/image.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
+import { agentOptionsOf, handlersOf } from "../../settings/groups.ts";
 import { eventHandlers } from "../../settings/handlers.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import {
@@ -19,7 +22,10 @@ import {
   hashOf,
   hostNetwork,
 } from "../containers/description.ts";
+import { type MemberWorkload, secretFilesOf } from "../containers/workload.ts";
 import { hostView, type View, containerView } from "../membership/views.ts";
+import type { WorkloadImage } from "../workloads/image.ts";
+import { secretsRevision } from "../workloads/secrets.ts";
 import type { ClusterExtension, MemberExtension } from "./extension.ts";
 import { type PlacedMember, placeMembers, type RecordedPlacement } from "./members.ts";
 
@@ -68,9 +74,14 @@ export interface MemberPlanInput {
   readonly nameOf: (resource: string) => string;
   readonly fallbacks: FallbackImages;
   readonly extension: ClusterExtension;
+  /** The images of the groups that have members with a workload, by group. */
+  readonly workloadImages: ReadonlyMap<string, WorkloadImage>;
 }
 
-export function planAgents(input: MemberPlanInput, recorded: RecordedPlacement): Agents {
+/** What the state says about the members. Without `resources`, it has no workloads. */
+type RecordedMembers = RecordedPlacement & { readonly resources?: readonly RecordedResource[] };
+
+export function planAgents(input: MemberPlanInput, recorded: RecordedMembers): Agents {
   const { settings, names, nameOf, extension } = input;
   const placed = placeMembers(settings, names, recorded, nameOf);
   const engines = settings.engines.map(({ name, host, certPath }): NamedEngine => ({
@@ -89,7 +100,11 @@ export function planAgents(input: MemberPlanInput, recorded: RecordedPlacement):
     members.map((member, index) => {
       const { container = {}, ...extensionFields } =
         extension.groups.get(group)?.member?.(index) ?? {};
-      return { ...plan(member, container), ...extensionFields };
+      const workload = planWorkload(settings, member, recorded);
+      return {
+        ...plan(member, { ...container, ...(workload && { workload }) }),
+        ...extensionFields,
+      };
     }),
   );
   const hostOverrides = hasSeveralEngines
@@ -121,21 +136,41 @@ export function planAgents(input: MemberPlanInput, recorded: RecordedPlacement):
   };
 }
 
+/** Undefined if the member's group has no workload. */
+function planWorkload(
+  { groups, secrets }: ClusterSettings,
+  { name, id, group }: PlacedMember,
+  { resources = [] }: RecordedMembers,
+): MemberWorkload | undefined {
+  const workload = groups.find((candidate) => candidate.name === group)?.workload;
+  if (workload === undefined) return undefined;
+  const { image, build, ...rest } = workload;
+  return {
+    ...rest,
+    source: image ?? build!.context,
+    hostname: id,
+    secretsRevision: secretsRevision(name, secretFilesOf(workload, secrets), resources),
+  };
+}
+
 /** Returns a function that gives a member its group's tags and image. Each image is hashed only once. */
-function memberPlanner({ settings, names, fallbacks, extension }: MemberPlanInput) {
+function memberPlanner({ settings, names, fallbacks, extension, workloadImages }: MemberPlanInput) {
   const { engines, groups, tags } = settings;
   const serfImage = (choice: ImageChoice) => imageRef(names.prefix, imageChoice(choice, fallbacks));
   const mainImage = serfImage(settings);
   const images = new Map(
     groups.map(({ name, image }) => [
       name,
-      extension.groups.get(name)?.image ?? serfImage({ ...settings, ...image }),
+      workloadImages.get(name)?.ref ??
+        extension.groups.get(name)?.image ??
+        serfImage({ ...settings, ...image }),
     ]),
   );
   return (member: PlacedMember, overrides: Partial<AgentContainer>): PlannedMember => {
     const group = groups.find(({ name }) => name === member.group);
     const image = images.get(member.group) ?? mainImage;
     const groupTags = { ...group?.tags, ...extension.groups.get(member.group)?.tags };
+    const options = fixedOptions(agentOptionsOf(settings, member.group));
     return {
       ...member,
       tags: memberTags(member.group, tags, groupTags),
@@ -143,11 +178,13 @@ function memberPlanner({ settings, names, fallbacks, extension }: MemberPlanInpu
         name: member.name,
         address: member.address,
         group: member.group,
-        image: engines.length > 0 ? registryImageName(registryOf(settings), image) : image,
+        image:
+          engines.length > 0 ? orUnknown(registryImageName(registryOf(settings), image)) : image,
         network: names.network,
         volumes: volumesOn(names.volumes, member.engine),
         limits: settings.limits,
         profile: settings.profile,
+        ...(Object.keys(options).length > 0 && { options }),
         ...overrides,
       },
     };
@@ -155,21 +192,23 @@ function memberPlanner({ settings, names, fallbacks, extension }: MemberPlanInpu
 }
 
 /** Plans what the members in containers are configured with. All but the seed get their join address from an output. */
-function planJoining(
-  { engines, gossipPort, handlers, hostAgentPort, join, publishAddress, subnet }: ClusterSettings,
-  members: readonly PlannedMember[],
-): JoinPlan {
+function planJoining(settings: ClusterSettings, members: readonly PlannedMember[]): JoinPlan {
+  const { engines, gossipPort, hostAgentPort, join, publishAddress, subnet } = settings;
   const isHostFirst = join === "gateway";
   const gateway = gossipEndpoint({ address: subnet.gateway, port: hostAgentPort });
   const published = { address: publishAddress, port: gossipPort };
   const oneOfEachGroup = new Map(members.map((member) => [member.group, member])).values();
   const groups = [...oneOfEachGroup].map(
-    ({ group, tags, container: { rpcPort } }): GroupSettings => ({
-      group,
-      tags,
-      eventHandlers: eventHandlers(handlers),
-      ...(rpcPort !== undefined && { place: { rpcPort } }),
-    }),
+    ({ group, tags, container: { rpcPort } }): GroupSettings => {
+      const agent = agentOptionsOf(settings, group);
+      return {
+        group,
+        tags,
+        eventHandlers: eventHandlers(handlersOf(settings, group)),
+        ...(agent && { agent }),
+        ...(rpcPort !== undefined && { place: { rpcPort } }),
+      };
+    },
   );
   const groupNamed = (name: string) => groups.find(({ group }) => group === name);
   return {

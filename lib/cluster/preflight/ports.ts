@@ -5,6 +5,7 @@ import { networkInterfaces } from "node:os";
 import { gossipPort } from "../../serf/config.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import type { EngineInfo } from "../../docker/engineInfo.ts";
+import type { publishedPorts } from "../../settings/publishedPorts.ts";
 import { otherPortAdvice } from "../../settings/rules.ts";
 
 /** @returns the error's code, or undefined if the port is free. */
@@ -60,6 +61,21 @@ export async function tryPublishing(
     if (!isFree && code !== "EACCES") return code;
   }
   return undefined;
+}
+
+/** The errors for entries of `ports` that this host cannot publish. */
+export async function publishedPortErrors(
+  ports: ReturnType<typeof publishedPorts>,
+  ownContainers: readonly FoundContainer[],
+): Promise<string[]> {
+  const errors = ports.map(async ({ setting, address, port, protocol }) => {
+    const attempt = protocol === "udp" ? tryUdp : tryTcp;
+    const code = await tryPublishing(ownContainers, address, port, attempt, protocol);
+    if (code === undefined) return [];
+    const reason = code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`;
+    return `${setting} wants ${protocol.toUpperCase()} port ${port} on ${address}, which ${reason}; choose another`;
+  });
+  return (await Promise.all(errors)).flat();
 }
 
 const wildcardAddresses = ["0.0.0.0", "::"];

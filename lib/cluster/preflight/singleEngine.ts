@@ -6,6 +6,7 @@ import { overlaps } from "../../docker/subnet.ts";
 import { assignment, byUsage } from "../../host/advice.ts";
 import { type Owner, owns } from "../../naming/labels.ts";
 import type { Names } from "../../naming/names.ts";
+import { publishedPorts } from "../../settings/publishedPorts.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { blockingContainerErrors, type RemovedObjects } from "../containers/guests.ts";
 import { Generations } from "../observe/generations.ts";
@@ -13,7 +14,14 @@ import { type Agents, containersOf, type MemberPlanInput } from "../plan/agents.
 import type { RecordedState } from "../state/recorded.ts";
 import type { PlannedService } from "../swarm/plan.ts";
 import { type AgentEngine, hostAgentErrors } from "./hostAgent.ts";
-import { portError, portInUseError, tryPublishing, tryUdp, swarmPortUse } from "./ports.ts";
+import {
+  portError,
+  portInUseError,
+  publishedPortErrors,
+  tryPublishing,
+  tryUdp,
+  swarmPortUse,
+} from "./ports.ts";
 import { containerNames, otherStateErrors, takenNames } from "./takenNames.ts";
 
 /** A stack that is about to be deployed, with its recorded state. */
@@ -48,6 +56,9 @@ export async function findSingleEngineErrors(
     ...(await foreignContainerErrors(wanted, inventory)),
     ...(await gossipPortErrors(settings, containers, agentEngine)),
     ...(await hostAgentErrors(settings, names, containers, agentEngine)),
+    ...(agentEngine.isHere
+      ? await publishedPortErrors(publishedPorts(settings.groups, ["workload"]), containers)
+      : []),
     ...layerErrors,
   ];
 }

@@ -53,6 +53,9 @@ export function allocationIn(ofType: (type: string) => readonly Outputs[]): Reco
   const ipamConfigs = network?.["ipamConfigs"] as
     readonly types.output.NetworkIpamConfig[] | undefined;
   const hostProcess = ofType(hostAgentType)[0] as { readonly rpcPort?: number } | undefined;
+  const hostContainer: Container | undefined = ofType(containerType).find(
+    (outputs) => labelIn(outputs, roleLabel) === "host",
+  );
   // Only the seed publishes its gossip port.
   const published = containers
     .flatMap(({ ports = [] }) => ports)
@@ -61,10 +64,7 @@ export function allocationIn(ofType: (type: string) => readonly Outputs[]): Reco
   return {
     subnet: ipamConfigs?.[0]?.subnet ?? ofType(serviceType).map(subnetOfTasks).find(Boolean),
     gossipPort: published?.external ?? unusedGossipPort,
-    rpcPort:
-      containers.map(({ envs = [] }) => rpcPortIn(envs)).find(Boolean) ??
-      hostProcess?.rpcPort ??
-      unusedRpcPort,
+    rpcPort: rpcPortIn(hostContainer?.envs ?? []) ?? hostProcess?.rpcPort ?? unusedRpcPort,
   };
 }
 

@@ -19,7 +19,6 @@ import { leavingJoinerOf, perEngineName } from "../../naming/names.ts";
 import {
   commandType,
   containerType,
-  convergenceType,
   dockerProviderType,
   hostAgentType,
   hostContainerType,
@@ -39,7 +38,7 @@ import {
   volumeType,
 } from "../../naming/resourceTypes.ts";
 import type { ImageBuilder } from "../../serf/image.ts";
-import type { Member } from "../../serf/members.ts";
+import type { ExpectedMember } from "../../serf/members.ts";
 import type { RecordedAllocation } from "../../settings/allocate.ts";
 import type { HostAgentKind } from "../../settings/types.ts";
 import type { SwarmFormationInput } from "../swarm/convergence.ts";
@@ -100,8 +99,8 @@ export interface RecordedState {
   readonly allocation: RecordedAllocation;
   readonly owner: string | undefined;
   readonly backend: string | undefined;
-  /** The members' tags, by member name, as of the last `up`. */
-  readonly tags: Map<string, Member["tags"]>;
+  /** The tags that the last `up` declared, by member name. */
+  readonly tags: Map<string, ExpectedMember["tags"]>;
   /** The generations of components. `cluster` covers the configurations and keys that the members share. */
   readonly cluster: string | undefined;
   readonly processLimits: string | undefined;
@@ -158,7 +157,9 @@ export function readRecordedState(allResources: readonly RecordedResource[]): Re
         !urn.includes(serfImageType),
     );
   const containers: readonly (Container & Outputs)[] = ofType(containerType);
-  const members = (ofType(convergenceType)[0]?.["members"] ?? []) as readonly Partial<Member>[];
+  const [{ expected = [] } = {}] = commandInputs(resources, /:Command::convergence$/) as {
+    readonly expected?: readonly ExpectedMember[];
+  }[];
   const hostContainer = hasType(hostContainerType) ? "container" : undefined;
   const hostAgentIn: HostAgentKind | undefined = hasType(hostAgentType) ? "process" : hostContainer;
   return {
@@ -193,7 +194,7 @@ export function readRecordedState(allResources: readonly RecordedResource[]): Re
     allocation: allocationIn(ofType),
     owner: findLabel(ownerLabel),
     backend: findLabel(backendLabel),
-    tags: new Map(members.map(({ name = "", tags = {} }) => [name, tags])),
+    tags: new Map(expected.map(({ name, tags }) => [name, tags])),
     cluster: componentOutput(storageType, "generation"),
     processLimits: componentOutput(processLimitsType, "generation"),
     hostProcess: componentOutput(hostAgentType, "generation"),

@@ -3,11 +3,13 @@ import {
   agentUser,
   configFile,
   configFolder,
+  optionArguments,
   profileArguments,
   taskStopGrace,
   logging,
 } from "../../serf/config.ts";
 import { groupLabel, type Labels, roleLabel } from "../../naming/labels.ts";
+import { memberProgram } from "../../naming/names.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import { constraintsOf, type PlannedService } from "./plan.ts";
 
@@ -17,7 +19,7 @@ export const rpcConfigFile = "rpc.json";
 /** The folder for the agent's data, its keyring and its temporary files, in memory. The image has no such folder. */
 const agentFolder = "/serf";
 
-/** Where the agent keeps its keyring in {@link agentFolder}; see docker/task. */
+/** Where the agent keeps its keyring in {@link agentFolder}; see docker/member/task.go. */
 export const taskKeyringPath = `${agentFolder}/keyring`;
 
 /** A file that Swarm mounts in a task's container, readable only by the agent. */
@@ -64,8 +66,14 @@ export function describeTask(service: PlannedService, settings: TaskSettings) {
   };
   return {
     command: [...(extension?.command ?? ["/usr/local/bin/task"])],
-    arguments: [service.group, subnet, cpuCount, ...profileArguments(profile)],
-    // The only variable; docker/task says why.
+    arguments: [
+      service.group,
+      subnet,
+      cpuCount,
+      ...profileArguments(profile),
+      ...optionArguments(service.conduct.agent),
+    ],
+    // The only variable; docker/member/task.go says why.
     environment: {
       SERF_TASK: "{{.Task.Name}} {{.Task.Slot}} {{.Node.Hostname}} {{.Task.ID}}",
     },
@@ -95,10 +103,8 @@ function healthcheckOf({ role }: PlannedService, maxUnavailable: number | undefi
   if (maxUnavailable === undefined) {
     return { tests: ["NONE"], interval: "0s", timeout: "0s", retries: 0, startPeriod: "0s" };
   }
-  const check =
-    role === "seed" ? "serf info" : "serf info | grep -q 'members = [2-9]\\|members = 1[0-9]'";
   return {
-    tests: ["CMD-SHELL", check],
+    tests: ["CMD", memberProgram, ...(role === "seed" ? ["serf", "info"] : ["joined"])],
     interval: "3s",
     timeout: "10s",
     retries: 10,

@@ -118,7 +118,7 @@ function memberOf(
   { group, tags }: DeclaredService,
 ): ExpectedMember | undefined {
   if (address === undefined || node === undefined) return undefined;
-  // docker/task adds these.
+  // docker/member/task.go adds these.
   const taskTags = { ...(group !== "host" && { slot }), host: node.name, task: id };
   return { name, address, tags: { ...tags, ...taskTags } };
 }

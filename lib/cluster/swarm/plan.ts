@@ -4,7 +4,7 @@ import type { AgentRole } from "../../naming/labels.ts";
 import { serviceName } from "../../naming/names.ts";
 import { memberTags, type ReloadableConfig } from "../../serf/config.ts";
 import { type ImageChoice, imageChoice } from "../../serf/image.ts";
-import type { JoinerGroup } from "../../settings/groups.ts";
+import { agentOptionsOf, handlersOf, type JoinerGroup } from "../../settings/groups.ts";
 import { eventHandlers, type Handler } from "../../settings/handlers.ts";
 import type { MemberPlanInput } from "../plan/agents.ts";
 import type { ServiceExtension } from "../plan/extension.ts";
@@ -43,17 +43,22 @@ export function planServices({
   names: { prefix },
   fallbacks,
   extension,
-}: Omit<MemberPlanInput, "nameOf">): PlannedService[] {
-  const { tags, handlers } = settings;
+}: Omit<MemberPlanInput, "nameOf" | "workloadImages">): PlannedService[] {
+  const { tags } = settings;
   const join = ["seed", "host"].map((group) => `tasks.${serviceName(prefix, group)}`);
   const reloadableConfig = (
-    tags: ReloadableConfig["tags"],
-    extraHandlers: readonly Handler[] = [],
-  ): ReloadableConfig => ({
-    tags,
-    eventHandlers: eventHandlers([...handlers, ...extraHandlers]),
-    join,
-  });
+    group: string,
+    groupTags: ReloadableConfig["tags"] = {},
+  ): ReloadableConfig => {
+    const handlers = [...handlersOf(settings, group), ...(group === "host" ? [pruneHandler] : [])];
+    const agent = agentOptionsOf(settings, group);
+    return {
+      tags: memberTags(group, tags, groupTags),
+      eventHandlers: eventHandlers(handlers),
+      join,
+      ...(agent && { agent }),
+    };
+  };
   const builtInService = (role: "seed" | "host") => ({
     name: serviceName(prefix, role),
     group: role,
@@ -62,11 +67,11 @@ export function planServices({
     on: {},
   });
   return [
-    { ...builtInService("seed"), replicas: 1, conduct: reloadableConfig(memberTags("seed", tags)) },
+    { ...builtInService("seed"), replicas: 1, conduct: reloadableConfig("seed") },
     {
       ...builtInService("host"),
       replicas: undefined,
-      conduct: reloadableConfig(memberTags("host", tags), [pruneHandler]),
+      conduct: reloadableConfig("host"),
     },
     ...settings.groups
       .filter(({ count }) => count > 0)
@@ -78,7 +83,7 @@ export function planServices({
           role: "joiner",
           replicas: service === undefined ? group.count : undefined,
           image: imageChoice({ ...settings, ...group.image }, fallbacks),
-          conduct: reloadableConfig(memberTags(group.name, tags, { ...group.tags, ...moreTags })),
+          conduct: reloadableConfig(group.name, { ...group.tags, ...moreTags }),
           on: group.on,
           ...(service && { extension: service }),
         };

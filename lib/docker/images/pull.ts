@@ -25,6 +25,8 @@ export interface EngineImage {
   readonly Config: {
     readonly Entrypoint?: readonly string[] | null;
     readonly Cmd?: readonly string[] | null;
+    readonly User?: string;
+    readonly StopSignal?: string;
     readonly Env?: readonly string[] | null;
     readonly Volumes?: object | null;
     readonly Labels?: Readonly<Record<string, string>> | null;

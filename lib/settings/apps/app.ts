@@ -3,23 +3,20 @@ import { parseJson } from "../../host/json.ts";
 import { haproxyLines } from "./balancer.ts";
 import {
   flag,
-  inputMap,
   integer,
   json,
   optionalText,
-  readGiven,
   type Values,
   wholeNumber,
   type Setting,
 } from "../values/kinds.ts";
 import { type Form, matching } from "../values/reader.ts";
-import { buildSetting } from "./build.ts";
-import { limits } from "../parts.ts";
+import { programSettings } from "../program.ts";
 import { scheduleSettings } from "./schedule.ts";
-import { argumentList, shellCommand } from "./commands.ts";
+import { argumentList, shellCommand } from "../commands.ts";
 import { containerOptionsSetting } from "./containerOptions.ts";
 import { absolutePath, mountSettings } from "./mounts.ts";
-import { portsSetting, replacesProxy } from "./publishedPorts.ts";
+import { replacesProxy } from "../publishedPorts.ts";
 import { newInstances, successors, texts, stringMap } from "../strings.ts";
 
 const hostPattern =
@@ -69,15 +66,8 @@ export const filesLimit = 96.5;
 export const maxFolderFiles = 500;
 
 export const appSettings = {
-  image: optionalText({
-    argument: "pulumi.Input<string>",
-    description: "The image to run, either from a registry or already on the Docker engine",
-    meaning: "none; then build or container must be set",
-    allowed: "an image reference, for example nginx:1.29",
-    parse: matching(/^[a-z0-9][\w./:@-]*$/),
-    change: newInstances,
-  }),
-  build: buildSetting,
+  image: programSettings.image,
+  build: programSettings.build,
   container: optionalText({
     description: "The name, on the cluster's network, of your own containers that serve as the app",
     meaning: "none; then image or build must be set",
@@ -85,12 +75,7 @@ export const appSettings = {
     parse: matching(/^[a-zA-Z0-9][\w.-]*$/),
     change: reloadsBalancer,
   }),
-  port: optionalText({
-    ...port,
-    description: "The port that the app listens on",
-    meaning: "none; then it is a worker, which gets no requests",
-    change: newInstances,
-  }),
+  port: programSettings.port,
   check: optionalText({
     description:
       "The health check path, which must return a status below 400 when the app is ready for requests",
@@ -142,7 +127,7 @@ export const appSettings = {
     meaning: "none; then it speaks HTTP",
     change: "the balancer's container is replaced, unless there are two balancers",
   }),
-  ports: portsSetting,
+  ports: programSettings.ports,
   internal: flag(false, {
     description:
       "Whether the app is reachable only by other apps, even though it has a health check",
@@ -163,10 +148,7 @@ export const appSettings = {
   entrypoint: argumentList({
     description: "The program to run instead of the image's entrypoint and default command",
   }),
-  command: argumentList({
-    argument: "readonly pulumi.Input<string>[]",
-    description: "The arguments to the entrypoint, which override the image's default command",
-  }),
+  command: programSettings.command,
   release: argumentList({
     description:
       "A command that runs once per cluster before the new instances start, such as a database migration. It is passed as " +
@@ -176,26 +158,9 @@ export const appSettings = {
     description: "Seconds to wait for the release command to finish",
     default: "600",
   }),
-  environment: stringMap(
-    {
-      argument: inputMap,
-      description: "Environment variables, in plain text",
-      allowed: "a map from names to strings",
-    },
-    { allowed: "names without = and spaces", parse: matching(/^[^=\s]+$/) },
-  ),
+  environment: programSettings.environment,
   envFile: envFileSetting,
-  secretEnvironment: stringMap(
-    {
-      description:
-        "Environment variables that take their values from entries of the top-level secrets setting",
-      allowed: "a map from names to names",
-    },
-    {
-      allowed: "letters, digits and underscores, not beginning with a digit",
-      parse: matching(/^[a-zA-Z_]\w*$/),
-    },
-  ),
+  secretEnvironment: programSettings.secretEnvironment,
   secrets: texts({
     description: "Entries of the top-level secrets setting to provide as files in /run/secrets",
     allowed: "a list of names",
@@ -224,18 +189,8 @@ export const appSettings = {
     parse: matching(/^[a-z][a-z0-9-]{0,15}$/),
     change: `${newInstances}; a different network also replaces the balancer`,
   }),
-  limits: limits(readGiven, {
-    description: "The memory and CPU limits of each instance",
-    meaning: "no limits",
-    change: newInstances,
-  }),
-  user: optionalText({
-    description: "The user and group that the app runs as",
-    meaning: "the image's",
-    allowed: "a name or an ID, also with a group, for example 1000:1000",
-    parse: matching(/^[\w.-]+(:[\w.-]+)?$/),
-    change: newInstances,
-  }),
+  limits: programSettings.limits,
+  user: programSettings.user,
   init: flag(false, {
     description:
       "Whether to run a small init process that forwards signals and reaps zombie processes",

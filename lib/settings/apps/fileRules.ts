@@ -1,5 +1,6 @@
 /** Rules for what is copied into an app's containers: the setting `files`, and secrets. */
 import { join, normalize } from "node:path/posix";
+import { secretsFolder } from "../../docker/secrets.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
 import { type App, filesLimit, maxFolderFiles, secretsOf } from "./app.ts";
 import { type AppGroup, isAtOrBelow } from "./groups.ts";
@@ -11,8 +12,6 @@ const advisedSize = 10;
 
 /** In kB; MaxConfigSize in SwarmKit's manager/controlapi/config.go. */
 const swarmConfigLimit = 1000;
-
-const secretsFolder = "/run/secrets";
 
 /** A file that an entry of `files` names, or that lies in its folder. */
 interface SourceFile {

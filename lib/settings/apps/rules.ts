@@ -2,8 +2,11 @@ import { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import { dynamicCapacity, prefixFor } from "../../docker/subnet.ts";
 import { assignment, byUsage, configCommand, unsetAdvice } from "../../host/advice.ts";
+import { joinerId } from "../../naming/names.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
-import { isSecretName, setSecret } from "../strings.ts";
+import { guestPattern } from "../../serf/config.ts";
+import { programErrors } from "../program.ts";
+import { setSecret } from "../strings.ts";
 import { appTopologyErrors, balancerTopologyErrors, isMultiHost } from "../topologyRules.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
 import { quote } from "../values/reader.ts";
@@ -13,7 +16,7 @@ import type { BalancerTls } from "./balancer.ts";
 import { filesErrors } from "./fileRules.ts";
 import { type AppGroup, appTag, balancedApps, maxInstances } from "./groups.ts";
 import { wantedPorts } from "./ports.ts";
-import { appPorts } from "./publishedPorts.ts";
+import { publishedPorts } from "../publishedPorts.ts";
 import { sameNameNotes, sharedVolumeErrors } from "./volumeRules.ts";
 import { certifiedHosts, hostsOf, internalApps, isWildcard, routeErrors } from "./routes.ts";
 
@@ -45,24 +48,8 @@ function groupErrors(
   facts: DeploymentFacts,
 ): (string | false | undefined)[] {
   if (app === undefined) return [];
-  const { sizeOf = () => 0 } = facts;
   const setting = `groups.${name}.app`;
-  const { build, network, port } = app;
-  const dockerfile = build && `${build.context}/${build.dockerfile ?? "Dockerfile"}`;
-  const isMissing = dockerfile !== undefined && typeof sizeOf(dockerfile) !== "number";
-  const isUnknown = (secret: string) => !Object.hasOwn(settings.secrets, secret);
-  const known = Object.keys(settings.secrets).join(", ") || "there is none";
-  // The message omits the value, because users put the secret itself there by mistake.
-  const notAName = (key: string) =>
-    `${setting}.${key} is not the name of an entry of secrets (${known}); store the value with ${setSecret("NAME")}, and put NAME here`;
-  const unknownSecrets = (key: string, names: readonly string[]) =>
-    names
-      .filter(isUnknown)
-      .map((secret) =>
-        isSecretName(secret)
-          ? `${setting}.${key} has ${secret}, which is not in secrets; set it with ${setSecret(secret)}`
-          : notAName(`${key}[${names.indexOf(secret)}]`),
-      );
+  const { network, port } = app;
   return [
     ...appTopologyErrors(app, settings).map((error) => `${setting}.${error}`),
     // Only the balancer could run the app's health check on that network.
@@ -72,18 +59,12 @@ function groupErrors(
       settings.balancer === undefined &&
       `${setting}.network is ${network}, but there is no balancer, and nobody else reaches that network; set balancer, for ` +
         `example with ${assignment("balancer.port", 8080)}`,
-    isMissing &&
-      `${setting}.build is ${build!.context}, but there is no file ${dockerfile}; name the folder that has one`,
     ...filesErrors(app, settings, facts).map((error) => `${setting}.${error}`),
     appTag in tags &&
       port !== undefined &&
       `groups.${name}.tags.${appTag} is ${JSON.stringify(tags[appTag])}, but the group has an app, whose port is in ` +
         "that tag; rename the tag",
-    ...unknownSecrets("secrets", app.secrets),
-    ...unknownSecrets("build.secrets", build?.secrets ?? []),
-    ...Object.entries(app.secretEnvironment)
-      .filter(([, secret]) => isUnknown(secret))
-      .map(([variable]) => notAName(`secretEnvironment.${variable}`)),
+    ...programErrors(setting, app, { ...facts, secrets: settings.secrets }),
   ];
 }
 
@@ -184,7 +165,7 @@ function appPortErrors({ groups, balancer, gossipPort, rpcPort, hostAgent }: Set
     ...(hostAgent ? [[`TCP port ${rpcPort}`, "rpcPort"] as const] : []),
     ...balanced.map(({ port, setting }) => [`TCP port ${port}`, setting] as const),
   ]);
-  return appPorts(groups).flatMap(({ setting, protocol, port }) => {
+  return publishedPorts(groups).flatMap(({ setting, protocol, port }) => {
     const wanted = `${protocol.toUpperCase()} port ${port}`;
     const owner = owners.get(wanted);
     owners.set(wanted, setting);
@@ -227,7 +208,9 @@ function certificateError({ balancer, secrets }: Settings): string | undefined {
 }
 
 /** Problems that visitors of the apps will notice. They do not stop an `up`, which may fix something else. */
-export function appWarnings({ balancer, secrets }: Settings, now = new Date()): string[] {
+export function appWarnings(settings: Settings, now = new Date()): string[] {
+  const { balancer, groups, secrets } = settings;
+  const workloadGroup = groups.find(({ workload }) => workload !== undefined)?.name;
   const name = balancer?.tls?.certificate;
   const pem = name && secrets[name];
   // HAProxy serves the first certificate.
@@ -244,7 +227,25 @@ export function appWarnings({ balancer, secrets }: Settings, now = new Date()): 
       balancer.trustedProxies.length === 0 &&
       `balancer.tls.email has certificates ordered, for which the authority asks at port 80 of each host. balancer.port is ${balancer.port} ` +
         `and balancer.address is ${balancer.address}, so something in front has to pass its requests on; or set them to 80 and 0.0.0.0.`,
+    name !== undefined &&
+      workloadGroup !== undefined &&
+      `The private key in secrets.${name} is in the volume with the agents' configuration, where root in ` +
+        `groups.${workloadGroup}.workload can read it. Give workloads a user other than root, or a stack of their own.`,
+    ...nameConflictWarnings(settings),
   ].filter((warning) => typeof warning === "string");
+}
+
+/** Serf names a member after its host name, which an instance shares with the one that it replaces. */
+function nameConflictWarnings({ groups, guests }: Settings): string[] {
+  return groups
+    .filter(({ app }) => app && hasInstances(app) && !app.stopFirst && !app.schedule)
+    .filter(({ name }) => guestPattern(guests).test(joinerId(name, 1)))
+    .map(
+      ({ name }) =>
+        `guests lists ${joinerId(name, 1)}, the host name of an instance of groups.${name}.app. If that app embeds Serf, its new ` +
+        `instance loses a name conflict with the previous one in every release, and leaves; set groups.${name}.app.stopFirst, or ` +
+        "give each start a member name of its own.",
+    );
 }
 
 /** Valid settings that may not do what the user expects. */

@@ -50,22 +50,14 @@ async function complaintOf(handler: string): Promise<string | undefined> {
   return lines.findLast((line) => line.includes(`[ERR] handler ${handler} `));
 }
 
-/** Expects that the agent responds, was not restarted, and left no files from a run. */
+/** Expects that the agent responds, was not restarted, and left no process from a run. */
 async function expectUnharmed() {
   expect(Object.keys(await answers(a, "load"))).toContain("a");
   expect(await fieldOf(a, "State.Running")).toBe("true");
   expect(await fieldOf(a, "RestartCount")).toBe("0");
-  // A run logs its failure before it cleans up, and nothing waits for an event handler to finish.
-  const left = () => inA("find", "/tmp", "-name", "handle.*");
-  await expect.poll(left, { timeout: 5_000 }).toBe("");
+  // A run logs its failure before it exits, and nothing waits for an event handler to finish.
+  await expect.poll(() => inA("ps"), { timeout: 5_000 }).not.toMatch(/handle|^ *\d+ .* \[/m);
 }
-
-test("the scripts are correct for the image's shell", async () => {
-  const found = await inA("find", "/usr/local/bin", "/etc/serf/handlers", "-type", "f");
-  const paths = found.split("\n").filter((path) => path !== "" && !path.endsWith("/serf"));
-  expect(paths.length).toBe(8 + Object.keys(scripts).length);
-  for (const path of paths) expect(await inA("sh", "-n", path)).toBe("");
-});
 
 describe("load", () => {
   const answer = /^load \d+\.\d\d \d+\.\d\d \d+\.\d\d, memory (\d+) of (\d+) MiB\n$/;
@@ -205,9 +197,9 @@ describe("the runner", () => {
     );
   });
 
-  test("logs when there is no space for its files", async () => {
-    const run = agents.runAlone("handle", ["load", "2"], [`${import.meta.dirname}:/tmp:ro`]);
-    await expect(run).rejects.toThrow("handler load on no event: cannot write below /tmp");
+  test("needs no space for files", async () => {
+    const readOnly = [`${import.meta.dirname}:/tmp:ro`];
+    expect(await agents.runAlone("handle", ["load", "2"], readOnly)).toMatch(/^load /);
   });
 
   test("copes with endless output", async () => {

@@ -4,6 +4,7 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -258,7 +259,11 @@ export async function containersWith(
 /** The pid on the host of a container's agent, a child of the container's first process. */
 export async function agentPid(container: string): Promise<number> {
   const first = await fieldOf(container, "State.Pid");
-  return parseInt(readFileSync(`/proc/${first}/task/${first}/children`, "utf8"));
+  // Any of its threads may have started the agent.
+  const children = readdirSync(`/proc/${first}/task`).map((thread) =>
+    readFileSync(`/proc/${first}/task/${thread}/children`, "utf8"),
+  );
+  return Math.min(...children.join("").split(" ").filter(Boolean).map(Number));
 }
 
 /** A container's addresses, one for each of its networks. */

@@ -61,10 +61,15 @@ function packagesOf(clone: string): object {
  * were: changing them correctly replaces all members, which would hide any other cause of replacement.
  */
 export async function update(project: Project, commit = releasedCommit): Promise<void> {
-  removeCode(project);
-  project.copyCode();
+  updateWithImage(project);
   rmSync(project.path("docker"), { recursive: true });
   await extract(project, commit, "docker");
+}
+
+/** Like {@link update}, with the current image. */
+export function updateWithImage(project: Project): void {
+  removeCode(project);
+  project.copyCode();
 }
 
 async function extract(project: Project, commit: string, path: string): Promise<void> {

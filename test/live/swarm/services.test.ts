@@ -158,7 +158,12 @@ describeUnless(whyHostsUnavailable(), "a stack of services on three engines", ()
   });
 
   test.each([
-    ["an image that does not work", "docker/task", "set -eu", "echo does not work >&2\nexit 3"],
+    [
+      "an image that does not work",
+      "docker/member/task.go",
+      "return runAgent(",
+      'fmt.Fprintln(os.Stderr, "does not work")\nos.Exit(3)\nreturn runAgent(',
+    ],
     ["a configuration that Serf refuses", "lib/serf/config.ts", "retry_join:", "no_such_key:"],
   ])("%s is rolled back, and the next good one is deployed", async (_, file, text, bad) => {
     const before = (await onBed.members()).length;

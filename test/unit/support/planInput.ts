@@ -19,5 +19,12 @@ export function planInput(
     haproxyFallback: undefined,
   };
   const extension = planExtension(settings, names, planBalancer(input));
-  return { settings, names, fallbacks, extension, nameOf: (resource) => resource };
+  return {
+    settings,
+    names,
+    fallbacks,
+    extension,
+    workloadImages: new Map(),
+    nameOf: (resource) => resource,
+  };
 }

@@ -22,7 +22,7 @@ var (
 	stateFile   = runFolder + "/haproxy.state"
 )
 
-// writableFolder returns the folder for this container's files. A Swarm task has only one writable folder; docker/task
+// writableFolder returns the folder for this container's files. A Swarm task has only one writable folder; docker/member
 // explains why.
 func writableFolder() string {
 	if _, err := os.Stat(taskFolder); err == nil {

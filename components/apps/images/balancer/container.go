@@ -34,7 +34,7 @@ func configuredStopTimeout() time.Duration {
 
 // runTask is runContainer for a Swarm task.
 func runTask(arguments []string) int {
-	// The same value that docker/task gives the agent.
+	// The same value that docker/member/task.go gives the agent.
 	os.Setenv("SERF_DATA", taskFolder+"/data")
 	// The balancers of the other nodes serve meanwhile.
 	return runContainer(taskPath, arguments, func() time.Duration { return defaultStopTimeout })
@@ -42,7 +42,7 @@ func runTask(arguments []string) int {
 
 // runContainer runs the agent and HAProxy until one of them exits, and returns the container's exit code.
 //
-// The signals are those of docker/agent: SIGTERM stops both, SIGUSR1 makes the agent leave while HAProxy keeps running,
+// The signals are those of docker/member/container.go: SIGTERM stops both, SIGUSR1 makes the agent leave while HAProxy keeps running,
 // and SIGUSR2 reloads both. SIGHUP is for `balancer switch`.
 func runContainer(agentPath string, arguments []string, stopTimeout func() time.Duration) int {
 	signals := make(chan os.Signal, 8)

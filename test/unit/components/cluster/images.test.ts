@@ -9,7 +9,7 @@ import { declare, ofType, types } from "../../support/mocks.ts";
 const plan = {
   nameOf: (name: string) => name,
   names: { prefix: "serf-test" },
-  settings: {},
+  settings: { groups: [], handlers: [] },
   labels,
   fallbacks: { builderImage: undefined, runtimeImage: "own/base:1" },
   builder: "provider",

@@ -1,11 +1,10 @@
 import { expect, test } from "vitest";
 import {
   isUnchangedLegacy,
-  pullTriggers,
   recordedApps,
-  recordedImage,
   recordedInstance,
 } from "../../../../lib/apps/recorded.ts";
+import { pullTriggers, recordedImage } from "../../../../lib/docker/images/tags.ts";
 
 const outputs = {
   id: "c794",

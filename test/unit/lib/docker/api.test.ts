@@ -6,6 +6,7 @@ import { beforeEach, describe, expect, test, vi } from "vitest";
 import { engine, query } from "../../../../lib/docker/api.ts";
 import { containerStream, execute } from "../../../../lib/docker/exec.ts";
 import { demultiplex } from "../../../../lib/docker/frames.ts";
+import { memberProgram } from "../../../../lib/naming/names.ts";
 import { openInContainer, openWithFiles } from "../../../../lib/serf/open.ts";
 import { FakeAgent } from "../../support/fakeAgent.ts";
 import { FakeEngine, frame } from "../../support/fakeEngine.ts";
@@ -156,13 +157,24 @@ describe("containerStream", () => {
         ["/etc/empty", ""],
       ]),
     );
-    expect(fake.asked[0]!.body).toContain(',"sh","/etc"]');
+    expect(fake.asked[0]!.body).toContain(',"rpc","/etc"]');
     expect(agent.requests.map(({ command, body }) => [command, body])).toEqual([
       ["handshake", { Version: 1 }],
       ["auth", { AuthKey: "secret" }],
     ]);
     await vi.waitFor(() => expect(agent.connections).toBe(0));
     agent.stop();
+  });
+
+  test("falls back to BusyBox in the container of an earlier version", async () => {
+    const outputs = [
+      `OCI runtime exec failed: exec: "${memberProgram}": stat ${memberProgram}: no such file or directory`,
+      "nc: can't connect to remote host (127.0.0.1): Connection refused",
+    ];
+    onUpgrade((socket) => socket.end(frame(1, Buffer.from(`${outputs.shift()!}\n`))));
+    await expect(openInContainer("c")).rejects.toThrow(/^connection refused$/);
+    const programs = fake.asked.flatMap(({ body }) => /"Cmd":\["([^"]+)"/.exec(body)?.[1] ?? []);
+    expect(programs).toEqual([memberProgram, "sh"]);
   });
 
   test("does not wait for a token for ever", async () => {

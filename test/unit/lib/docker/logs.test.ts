@@ -11,6 +11,8 @@ beforeEach(async () => {
 });
 
 const secretsRequest = "GET /v1.41/containers/c/archive?path=%2Frun%2Fsecrets";
+const agentRequest = "GET /v1.41/containers/c/archive?path=%2Fetc%2Fserf%2Fconfig";
+const absent = { status: 404, body: "{}" };
 const logRequest = "GET /v1.41/containers/c/logs?stdout=1&stderr=1&tail=200";
 
 /** A log with these entries, each of standard output (1) or standard error (2). */
@@ -25,9 +27,24 @@ test("a tail has no secret of its container, even one that begins before it or s
   archive.finalize();
   fake.answers = {
     [secretsRequest]: { type: "application/x-tar", body: await buffer(archive) },
+    [agentRequest]: absent,
     [logRequest]: logOf([1, "sesame\n"], [1, "tried open "], [2, "failed\n"], [1, "sesame"]),
   };
   expect(await describeLogTail("c")).toBe("Its log ends:\n  [secret]\n  tried [secret]\n  failed");
+});
+
+test("a member's tail has neither its gossip keys nor its token", async () => {
+  const archive = pack();
+  archive.entry({ name: "config/keyring" }, '["a2V5+b25l/A==","a2V5LXR3bw=="]\n');
+  archive.entry({ name: "config/rpc-token" }, "0123abcd");
+  archive.entry({ name: "config/web.json" }, '{"tags":{"role":"web"}}');
+  archive.finalize();
+  fake.answers = {
+    [secretsRequest]: absent,
+    [agentRequest]: { type: "application/x-tar", body: await buffer(archive) },
+    [logRequest]: logOf([1, "role web, AUTH=0123abcd, a2V5+b25l/A== and a2V5LXR3bw==\n"]),
+  };
+  expect(await describeLogTail("c")).toContain("role web, AUTH=[secret], [secret] and [secret]");
 });
 
 test.each([
@@ -36,6 +53,7 @@ test.each([
 ])("after status %i a tail is %s", async (status, _, isShown) => {
   fake.answers = {
     [secretsRequest]: { status, body: '{"message":"the reason"}' },
+    [agentRequest]: absent,
     [logRequest]: logOf([1, "open sesame\n"]),
   };
   const tail = await describeLogTail("c");

@@ -21,7 +21,7 @@ describe("events", () => {
 
   test("events that are too long are refused with the numbers", () => {
     expect(eventErrors({ name: "deploy", payload: new Uint8Array(500) })).toEqual([
-      "The event takes 544 bytes, Serf allows 512: 6 for its name, 500 for its payload and up to 38 that Serf adds.",
+      "The event takes 544 bytes, Serf allows 512: 6 for its name, 500 for its payload and up to 38 that Serf adds. The setting agent.user_event_size_limit raises the limit.",
     ]);
   });
 
@@ -56,7 +56,7 @@ describe("queries", () => {
       "The query's name is empty, allowed is at least one character.",
     ]);
     expect(queryErrors({ name, from, payload: new Uint8Array(1000) })[0]).toMatch(
-      /^The query takes \d+ bytes, Serf allows 1024: 2 for its name, 1000 for its payload and up to \d+ that Serf adds\.$/,
+      /^The query takes \d+ bytes, Serf allows 1024: 2 for its name, 1000 for its payload and up to \d+ that Serf adds\. .*agent\.query_size_limit/,
     );
   });
 });

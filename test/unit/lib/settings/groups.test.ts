@@ -53,7 +53,7 @@ describe("groups", () => {
       { web: { count: 1, on: { disk: "ssd" } } },
     ],
     [
-      "groups.web.size is not a setting; the settings are count, tags, app, on, serfVersion, builderImage, runtimeImage",
+      "groups.web.size is not a setting; the settings are count, tags, handlers, agent, workload, app, on, serfVersion, builderImage, runtimeImage",
       { web: { count: 1, size: 2 } },
     ],
     [`groups.web.count is "[2]", allowed is a whole number`, { web: { count: [2] } }],

@@ -48,6 +48,11 @@ const readers: readonly [setting: string, path: string, values: Record<string, s
     "web/Dockerfile",
     valuesOf({ build: { context: "other", ssh: ["key=web/Dockerfile"] } }),
   ],
+  [
+    "groups.web.workload.build",
+    "web",
+    { groups: '{"web":{"count":1,"workload":{"build":"web"}}}' },
+  ],
   ["handlerFolder", "web", valuesOf({}, { handlerFolder: "web" })],
 ];
 

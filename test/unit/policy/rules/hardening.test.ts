@@ -168,3 +168,13 @@ test("an app's service gets only Docker's default capabilities, runtime and SELi
     expect(policiesOf(appService({ spec: { privileges } }))).toEqual(["no-new-privileges"]);
   }
 });
+
+test("a joiner with a workload is treated as an app, and no other container that has the label", () => {
+  const labels = labelled({ "serf.role": "joiner", "serf.workload": "nginx:1.29" });
+  const inputs = { labels, readOnly: false, capabilities: undefined, memory: undefined };
+  const urn = "urn:pulumi:dev::serf::serf:cluster:Joiners$docker:index/container:Container::web-1";
+  expect(broken(container(inputs, { urn }))).toEqual([]);
+  expect(broken(container({ ...inputs, privileged: true }, { urn }))).toHaveLength(1);
+  expect(broken(container({ ...inputs, labels: labelled() }, { urn }))).toHaveLength(3);
+  expect(broken(container(inputs))).toHaveLength(3);
+});

@@ -77,11 +77,14 @@ test("a few are simply stopped and removed", async () => {
 });
 
 test("an error includes the logs of up to three containers that exited or restarted", async () => {
+  const absent = { status: 404, body: "{}" };
   const queryContainers = (name: string, Running: boolean, RestartCount: number, log = "") => {
     const state = { Name: `/${name}`, State: { Running }, RestartCount };
     return {
       [`GET /v1.41/containers/${name}/json`]: { body: JSON.stringify(state) },
-      [`GET /v1.41/containers/${name}/logs?stdout=1&stderr=1&tail=8`]: {
+      [`GET /v1.41/containers/${name}/archive?path=%2Frun%2Fsecrets`]: absent,
+      [`GET /v1.41/containers/${name}/archive?path=%2Fetc%2Fserf%2Fconfig`]: absent,
+      [`GET /v1.41/containers/${name}/logs?stdout=1&stderr=1&tail=200`]: {
         type: "application/octet-stream",
         body: frame(2, Buffer.from(log)),
       },
@@ -91,7 +94,7 @@ test("an error includes the logs of up to three containers that exited or restar
     "GET /v1.41/containers/gone/json": { status: 404, body: '{"message":"No such container"}' },
     ...queryContainers("well", true, 0),
     ...queryContainers("a", true, 3, "no such tag\n"),
-    ...queryContainers("b", false, 0, "one\ntwo\n"),
+    ...queryContainers("b", false, 0, "one\ntwo\nserf |     [INFO] agent: shutdown complete\n"),
     ...queryContainers("c", false, 0),
     ...queryContainers("d", false, 0, "one more"),
   };

@@ -3,13 +3,13 @@ import type { Member } from "../../../../../lib/serf/members.ts";
 import { compareMembers, hasFormed } from "../../../../../lib/cluster/membership/compare.ts";
 
 function member(name: string, status: Member["status"] = "alive", address = "10.0.0.1"): Member {
-  return { name, address, status, tags: {} };
+  return { name, address, status, tags: { role: "joiner" } };
 }
 
 const expected = ["a", "b", "c", "d", "e"].map((name) => ({
   name,
   address: "10.0.0.1",
-  tags: {},
+  tags: { role: "joiner" },
 }));
 
 test("a view is correct when exactly the expected members are alive at their addresses", () => {
@@ -17,6 +17,13 @@ test("a view is correct when exactly the expected members are alive at their add
   expect(compareMembers(expected, alive)).toEqual([]);
   const previous = [member("old", "left"), member("x", "failed")];
   expect(compareMembers(expected, [...alive, ...previous])).toEqual([]);
+});
+
+test("a tag that the member has set itself is no difference, but a deleted one is", () => {
+  const withTags = (tags: Member["tags"]) =>
+    compareMembers(expected.slice(0, 1), [{ ...member("a"), tags }]);
+  expect(withTags({ role: "joiner", version: "1.2.3" })).toEqual([]);
+  expect(withTags({ version: "1.2.3" })).toMatchObject([{ problem: "wrong tags" }]);
 });
 
 test("every discrepancy in a view is reported", () => {

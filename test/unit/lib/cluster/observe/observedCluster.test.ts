@@ -21,7 +21,7 @@ const member = (name: string, changes: Partial<Member> = {}): Member => ({
   name,
   address: "10.9.0.2",
   status: "alive",
-  tags: {},
+  tags: { role: "joiner" },
   ...changes,
 });
 
@@ -173,7 +173,7 @@ describe("what members share", () => {
     ["there is an unexpected member", seen({}, member("x"))],
     ["there is an unexpected failed member", seen({}, member("x", { status: "failed" }))],
     ["a running member is seen as failed", seen({ status: "failed" })],
-    ["a member has other tags", seen({ tags: { x: "y" } })],
+    ["a member has lost a declared tag", seen({ tags: { x: "y" } })],
     ["no agent answers", { members: undefined }],
     ["a file was changed", { files: new Map([...files, ["seed.json", "x"]]) }],
     ["one part of the files is older", { files: sealed("2", "1") }],

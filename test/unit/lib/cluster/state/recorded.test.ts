@@ -85,7 +85,12 @@ const state = stateOf([
   [
     "serf:cluster:Convergence",
     "convergence",
-    { members: [{ name: "serf-test-seed", tags: { role: "seed" } }] },
+    { members: [{ name: "serf-test-seed", tags: { role: "seed", own: "tag" } }] },
+  ],
+  [
+    "command:local:Command",
+    "convergence",
+    { stdin: JSON.stringify({ expected: [{ name: "serf-test-seed", tags: { role: "seed" } }] }) },
   ],
   ["serf:cluster:SerfImage", "image", { builder: "client", standInBuilder: "own/go:1" }],
   ["serf:cluster:SerfImage", "image-web", { builder: "client", standInBuilder: "own/go:1" }],
@@ -94,7 +99,7 @@ const state = stateOf([
 test("a state has the generations and addresses of everything in a stack", () => {
   const members = ["seed", "joiner-1", "host"].map((name) => `serf-test-${name}`);
   expect(summaryOf(readRecordedState(state))).toEqual({
-    commands: new Set(["formation", "joiner-1-departure"]),
+    commands: new Set(["convergence", "formation", "joiner-1-departure"]),
     project: "serf",
     identity: "own",
     hasProvider: true,
@@ -110,6 +115,7 @@ test("a state has the generations and addresses of everything in a stack", () =>
     ]),
     apps: new Map(),
     releases: new Map(),
+    serviceWaits: [],
     appArguments: new Map(),
     appImages: new Map(),
     appVolumes: new Map(),
@@ -215,10 +221,17 @@ test("of containers with the same address, the one that runs with it comes first
   expect([...addresses.keys()]).toEqual(["joiner-1", "web-1", "web-2"]);
 });
 
-test("the RPC port of a host's agent in a container is in its environment", () => {
-  const envs = ["GOMAXPROCS=1", "SERF_RPC_ADDR=127.0.0.1:24007"];
+test("the RPC port of a host's agent in a container is in its environment, and a workload's is not it", () => {
+  const container = (role: string, port: number) => ({
+    name: role,
+    envs: ["GOMAXPROCS=1", `SERF_RPC_ADDR=127.0.0.1:${port}`],
+    labels: [{ label: "serf.role", value: role }],
+  });
   const { allocation } = readRecordedState(
-    stateOf([[types.container, "host", { name: "x", envs }]]),
+    stateOf([
+      [types.container, "web-1", container("joiner", 7373)],
+      [types.container, "host", container("host", 24007)],
+    ]),
   );
   expect(allocation).toEqual({ subnet: undefined, gossipPort: undefined, rpcPort: 24007 });
 });

@@ -79,8 +79,8 @@ test("with a rolling update a task must see another member before the next one i
   expect(atOnce.update.parallelism).toBe(0);
   const rolling = { ...tasks, maxUnavailable: 2 };
   const { healthcheck, update } = describeTask(joiner!, rolling);
-  expect(healthcheck.tests[1]).toContain("members = ");
+  expect(healthcheck.tests.slice(2)).toEqual(["joined"]);
   expect(update).toMatchObject({ parallelism: 2, failureAction: "rollback" });
   // The seed's name does not resolve while it is unhealthy, so it must not wait for other members.
-  expect(describeTask(seed!, rolling).healthcheck.tests[1]).toBe("serf info");
+  expect(describeTask(seed!, rolling).healthcheck.tests.slice(2)).toEqual(["serf", "info"]);
 });

@@ -45,7 +45,7 @@ test("the user's own handlers join those of the context", async () => {
   const handlerFolder = relative(".", own);
   await buildImage({ image: "a:1", context: "docker", buildArgs: {}, labels: {}, handlerFolder });
   const listed = readFileSync(join(folder, "called"), "utf8");
-  for (const name of ["agent", "load", "deploy"]) {
+  for (const name of ["hosts", "load", "deploy"]) {
     expect(listed).toMatch(new RegExp(`^-rwxr-xr-x.* ${name}$`, "m"));
   }
   expect(listed).toContain(" Dockerfile\n");

@@ -27,8 +27,7 @@ function write(folder: string, name: string, mode: number): void {
   writeFileSync(join(folder, name), "", { mode });
 }
 
-const find = (folder: string | undefined, secret?: string) =>
-  findHandlers("built-in", folder, () => secret);
+const find = (folder: string | undefined) => findHandlers("built-in", folder);
 
 test("its scripts are there beside the built-in ones", () => {
   const { files, errors } = find("./own");
@@ -49,20 +48,12 @@ test.each([undefined, "", "../elsewhere"])("with %j there are the built-in ones"
 test.each([
   [
     "./missing",
-    undefined,
     'handlerFolder is "./missing", but there is no such folder; create it, or name another',
   ],
   [
     "copied",
-    undefined,
     'handlerFolder is "copied", whose file load has the name of a built-in handler; rename it',
   ],
-  [
-    ".",
-    ".serf/passphrase",
-    'handlerFolder is ".", and the image would get .serf/passphrase from there, which holds secrets of this deployment; ' +
-      "name a folder with nothing but handlers",
-  ],
-])("%s is refused", (folder, secret, expected) => {
-  expect(find(folder, secret).errors).toEqual([expected]);
+])("%s is refused", (folder, expected) => {
+  expect(find(folder).errors).toEqual([expected]);
 });

@@ -1,9 +1,9 @@
 /** The setting `build` of an app: a folder, or a map with Docker Compose's keys. */
 import { normalize } from "node:path/posix";
-import type { ImageSource } from "../../docker/images/buildContext.ts";
-import { newInstances, texts, stringMap } from "../strings.ts";
-import { optionalText, readAll, type Setting } from "../values/kinds.ts";
-import { matching } from "../values/reader.ts";
+import type { ImageSource } from "../docker/images/buildContext.ts";
+import { newInstances, texts, stringMap } from "./strings.ts";
+import { optionalText, readAll, type Setting } from "./values/kinds.ts";
+import { matching } from "./values/reader.ts";
 
 const context = {
   description: "The build context, which is the directory that the build can read",

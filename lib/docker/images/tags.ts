@@ -1,17 +1,16 @@
-/** Decides which image the tag of an app stands for in one run of the program. A tag can move at any time. */
+/** Decides which image the tag of an app or a workload stands for in one run of the program. A tag can move at any time. */
 import { isDeepStrictEqual } from "node:util";
-import { unknownString } from "../naming/resourceTypes.ts";
-import { UserError } from "../host/errors.ts";
-import { currentImage, isSameImage } from "../docker/images/currentImage.ts";
-import type { RegistryLogin } from "../docker/images/logins.ts";
+import { unknownString } from "../../naming/resourceTypes.ts";
+import { UserError } from "../../host/errors.ts";
+import { type CurrentImage, currentImage, isSameImage } from "./currentImage.ts";
+import type { RegistryLogin } from "./logins.ts";
 import {
   findImage,
   type ImagePullInput,
   pullImage,
   repositoryOf,
   ignoreEngineError,
-} from "../docker/images/pull.ts";
-import { pullTriggers, type RecordedImage } from "./recorded.ts";
+} from "./pull.ts";
 
 export interface TagLookup extends ImagePullInput {
   /** The image after the last `up`. */
@@ -81,3 +80,42 @@ async function pullAsPlanned(lookup: TagLookup, triggers: readonly string[]): Pr
   const { Id: id } = local ?? (await findImage(repoDigest))!;
   return { triggers, reviewed: { id, repoDigest } };
 }
+
+export interface RecordedImage {
+  readonly name: string;
+  /** The registry digest; undefined if only the engine has it. */
+  readonly digest: string | undefined;
+  readonly id: string;
+  /** The `pullTriggers` of the image's resource. */
+  readonly triggers: readonly string[];
+}
+
+export function recordedImage(outputs: Readonly<Record<string, unknown>>): RecordedImage {
+  const { name, repoDigest = "", imageId, pullTriggers } = outputs;
+  return {
+    name: String(name),
+    digest: String(repoDigest).split("@")[1],
+    id: String(imageId),
+    triggers: (pullTriggers ?? []) as readonly string[],
+  };
+}
+
+/**
+ * The triggers that make Pulumi look up an image again when its tag has moved.
+ *
+ * @param current the result of `currentImage`; undefined if it is not known.
+ */
+export function pullTriggers(
+  previous: RecordedImage | undefined,
+  current: CurrentImage | undefined,
+): readonly string[] {
+  if (previous === undefined) return [];
+  const isSame = current === undefined || [previous.digest, previous.id].includes(current.id);
+  if (isSame) return previous.triggers;
+  const triggers = [current.id, ...(current.isPulled ? [pulledMark] : [])];
+  // After a saved plan the triggers may name an image that the tag had left by then, and to which it has returned.
+  return isDeepStrictEqual(triggers, previous.triggers) ? [...triggers, "again"] : triggers;
+}
+
+/** A trigger that marks an image that the cluster pulled after its tag had moved. */
+export const pulledMark = "pulled";

@@ -1,19 +1,33 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import type { PulledImagePlan } from "../../lib/apps/plan/images.ts";
-import { pulledMark } from "../../lib/apps/recorded.ts";
-import { stableId } from "../../lib/apps/tags.ts";
+import type { ImagePullInput } from "../../lib/docker/images/pull.ts";
+import { pulledMark, type ResolvedTag, stableId } from "../../lib/docker/images/tags.ts";
 import { engineEnvironment } from "../../lib/docker/host.ts";
-import { loginVariable } from "../../lib/docker/images/logins.ts";
-import { onEngine } from "../../lib/docker/scope.ts";
+import { loginVariable, type RegistryLogin } from "../../lib/docker/images/logins.ts";
+import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
 import { unknownString } from "../../lib/naming/resourceTypes.ts";
-import type { StackEngine } from "../cluster/engines.ts";
+import type { EngineLink } from "../stack/engineLink.ts";
 import { runScript } from "../stack/runScript.ts";
 
-export type ImageEngine = Pick<StackEngine, "named" | "link">;
+export interface ImageEngine {
+  /** Undefined for the only engine of a stack. */
+  readonly named: NamedEngine | undefined;
+  readonly link: EngineLink;
+}
+
+interface PulledImageArgs {
+  readonly pull: ImagePullInput;
+  /** Undefined if the docker client's login is used. */
+  readonly login: RegistryLogin | undefined;
+  /** What the tag resolves to on an engine, by the engine's name, and the ID of the image that containers have there. */
+  readonly tagOn: (
+    engine: string | undefined,
+  ) => ResolvedTag & { readonly deployedId?: string | undefined };
+}
 
 interface PulledImage {
+  readonly resource: pulumi.Resource;
   /** The image's ID on the Docker engine. */
   readonly id: pulumi.Output<string>;
   /** `repository@digest`; empty if no registry has the image. */
@@ -25,10 +39,10 @@ interface PulledImage {
 /** Pulumi accepts its unknown-value marker for any type. */
 const unknownList = unknownString as unknown as string[];
 
-/** Declares an app's image on one engine. Pulumi resolves a tag again only if the image's `pullTriggers` change. */
+/** Declares a user's image on one engine. Pulumi resolves a tag again only if the image's `pullTriggers` change. */
 export function declarePulledImage(
   name: string,
-  { pull: input, login, tagOn }: PulledImagePlan,
+  { pull: input, login, tagOn }: PulledImageArgs,
   { named, link }: ImageEngine,
   parent: pulumi.Resource,
 ): PulledImage {
@@ -51,6 +65,7 @@ export function declarePulledImage(
     { parent, provider: link.providers.docker, dependsOn: puller },
   );
   return {
+    resource,
     id: resource.imageId.apply((imageId) =>
       onEngine(named, () => stableId(reviewed?.id ?? imageId, deployedId)),
     ),

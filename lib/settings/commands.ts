@@ -1,8 +1,8 @@
 /** Settings that are commands: a list of arguments, or one string. */
-import { parseJson } from "../../host/json.ts";
-import { texts } from "../strings.ts";
-import type { Setting } from "../values/kinds.ts";
-import type { Form } from "../values/reader.ts";
+import { parseJson } from "../host/json.ts";
+import { texts } from "./strings.ts";
+import type { Setting } from "./values/kinds.ts";
+import type { Form } from "./values/reader.ts";
 
 type Command = readonly string[];
 

@@ -1,6 +1,6 @@
-/** The setting `ports` of an app: host ports that lead to the app without the balancer. */
+/** The setting `ports` of an app or a workload: host ports that lead to it without the balancer. */
 import { isIPv4 } from "node:net";
-import { json } from "../values/kinds.ts";
+import { json } from "./values/kinds.ts";
 
 export interface AppPort {
   readonly protocol: "tcp" | "udp";
@@ -39,17 +39,21 @@ export function parsePort(text: string): AppPort | undefined {
   };
 }
 
-/** The published ports of all groups, each with its setting. */
-export function appPorts(
-  groups: readonly {
-    readonly name: string;
-    readonly app?: { readonly ports: readonly AppPort[] };
-  }[],
+type Kind = "app" | "workload";
+
+/** The published ports of all groups' apps or workloads, or both, each with its setting. */
+export function publishedPorts(
+  groups: readonly ({ readonly name: string } & {
+    readonly [K in Kind]?: { readonly ports: readonly AppPort[] };
+  })[],
+  kinds: readonly Kind[] = ["app", "workload"],
 ): (AppPort & { readonly setting: string })[] {
-  return groups.flatMap(({ name, app }) =>
-    (app?.ports ?? []).map((port, index) => ({
-      ...port,
-      setting: `groups.${name}.app.ports[${index}]`,
-    })),
+  return groups.flatMap((group) =>
+    kinds.flatMap((kind) =>
+      (group[kind]?.ports ?? []).map((port, index) => ({
+        ...port,
+        setting: `groups.${group.name}.${kind}.ports[${index}]`,
+      })),
+    ),
   );
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { plannedTriggers } from "../../../../lib/apps/savedPlan.ts";
-import { imageType, unknownString } from "../../../../lib/naming/resourceTypes.ts";
-import { withEachValueReplaced } from "../../support/replacedValues.ts";
+import { plannedTriggers } from "../../../../../lib/docker/images/savedPlan.ts";
+import { imageType, unknownString } from "../../../../../lib/naming/resourceTypes.ts";
+import { withEachValueReplaced } from "../../../support/replacedValues.ts";
 
 const planWith = (inputDiff: object) => ({
   resourcePlans: {

@@ -1,7 +1,7 @@
-/** What a saved plan says about the images of apps, whose tags may have moved since it was reviewed. */
+/** What a saved plan says about the images of apps and workloads, whose tags may have moved since it was reviewed. */
 import { readFileSync } from "node:fs";
-import { imageType, unknownString } from "../naming/resourceTypes.ts";
-import { isMap, parseJson } from "../host/json.ts";
+import { imageType, unknownString } from "../../naming/resourceTypes.ts";
+import { isMap, parseJson } from "../../host/json.ts";
 
 /** Source: https://github.com/pulumi/pulumi/blob/v3.276.0/sdk/go/common/apitype/plan.go */
 interface InputDiff {

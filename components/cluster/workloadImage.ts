@@ -1,0 +1,50 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { PlannedBuild } from "../../lib/cluster/changes/builds.ts";
+import type { HandlerCheckInput } from "../../lib/cluster/membership/handlerCheck.ts";
+import type { PulledBase } from "../../lib/cluster/workloads/image.ts";
+import { workloadImageType } from "../../lib/naming/resourceTypes.ts";
+import type { EngineLink } from "../stack/engineLink.ts";
+import { declareImageBuild } from "./imageBuild.ts";
+import { type BuiltImage, declareHandlerCheck } from "./memberImage.ts";
+import { declarePulledImage } from "./pulledImage.ts";
+
+export interface WorkloadImageArgs {
+  /** How the user's image is built or pulled. */
+  readonly base: PlannedBuild | PulledBase;
+  /** The name of the resource of the user's image. */
+  readonly baseName: string;
+  /** The image whose Serf and handlers are added. */
+  readonly serfImage: pulumi.Resource;
+  /** The build that adds them. */
+  readonly build: PlannedBuild;
+  /** The user's handlers that must be able to run in the image. Default: there are none. */
+  readonly handlerCheck?: Omit<HandlerCheckInput, "image"> | undefined;
+}
+
+/** The image of a group with a workload: the user's image, with Serf added. */
+export class WorkloadImage extends pulumi.ComponentResource implements BuiltImage {
+  readonly ref: string;
+  readonly name: pulumi.Output<string>;
+  readonly id: pulumi.Output<string>;
+
+  constructor(name: string, args: WorkloadImageArgs, link: EngineLink) {
+    const { base, baseName, serfImage, build, handlerCheck } = args;
+    super(workloadImageType, name, {}, link);
+
+    const baseImage =
+      "pull" in base
+        ? declarePulledImage(
+            baseName,
+            { ...base, tagOn: () => base.tag },
+            { link, named: undefined },
+            this,
+          ).resource
+        : declareImageBuild(baseName, base, { parent: this });
+    const image = declareImageBuild(name, build, { parent: this }, [baseImage, serfImage]);
+    this.ref = build.source.image;
+    this.name = image.name;
+    this.id = image.imageId;
+    if (handlerCheck !== undefined) declareHandlerCheck(name, image, handlerCheck, this);
+    this.registerOutputs();
+  }
+}

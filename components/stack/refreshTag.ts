@@ -1,0 +1,34 @@
+import * as pulumi from "@pulumi/pulumi";
+import { isDeepStrictEqual } from "node:util";
+import { plannedTriggers, readSavedPlan } from "../../lib/docker/images/savedPlan.ts";
+import {
+  pulledMark,
+  type ResolvedTag,
+  resolveTag,
+  type TagLookup,
+} from "../../lib/docker/images/tags.ts";
+import { pulumiCommand } from "../../lib/host/pulumiCommand.ts";
+import { throwInputError } from "./inputError.ts";
+
+/**
+ * Resolves the tag of an image that the state has. Only the pulled image shows whether a moved tag names another image
+ * for this platform, and Pulumi must know that before it plans. So an `up` pulls the tag; a preview only queries its
+ * registry.
+ *
+ * @param resource the name of the image's resource in the Pulumi stack.
+ */
+export async function refreshTag(
+  resource: string,
+  lookup: Omit<TagLookup, "planned">,
+): Promise<ResolvedTag> {
+  const { image, recorded, mayPull } = lookup;
+  const { planFile } = pulumiCommand();
+  const savedPlan = planFile === undefined ? undefined : readSavedPlan(planFile);
+  const planned = plannedTriggers(savedPlan, resource, recorded.triggers);
+  const tag = await resolveTag({ ...lookup, planned }).catch(throwInputError);
+  const hasMoved =
+    tag.triggers.includes(pulledMark) && !isDeepStrictEqual(tag.triggers, recorded.triggers);
+  if (hasMoved && !mayPull)
+    void pulumi.log.info(`The tag ${image} has moved. The next \`up\` pulls it.`);
+  return tag;
+}

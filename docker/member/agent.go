@@ -1,0 +1,104 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// An agent is the Serf process of this container.
+type agent struct {
+	*process
+	// The name of the group's file in the configuration folder.
+	file string
+	// The arguments for Serf that identify the member.
+	arguments []string
+	// The group's configuration as the agent last loaded it.
+	config groupConfig
+	// The addresses of the members that the agent knew before it was restarted.
+	peers []string
+	// Whether Serf joins the cluster by itself, as soon as it starts.
+	joinsAtStart bool
+}
+
+// start runs Serf with additional environment variables.
+func (a *agent) start(output *os.File, variables ...string) (err error) {
+	os.MkdirAll(dataFolder(), 0o711)
+	// Programs of other users, such as a name server, read the file of the handler "hosts" there.
+	os.Chmod(dataFolder(), 0o711)
+	os.MkdirAll(runFolder(), 0o700)
+	if err := copyKeyring(); err != nil {
+		return err
+	}
+	if a.config, err = readGroupConfig(a.file); err != nil {
+		return err
+	}
+	if err := writeAgentConfig(a.config, a.config.Tags, a.joinsAtStart); err != nil {
+		return err
+	}
+	a.peers = prepareSnapshot(a.joinsAtStart)
+	common := []string{"agent", "-config-file=" + agentConfigPath(), "-snapshot=" + snapshotPath()}
+	command := exec.Command(serfPath, append(common, a.arguments...)...)
+	command.Stdout, command.Stderr = output, output
+	command.Env = append(os.Environ(), variables...)
+	a.process, err = startProcess(command)
+	return err
+}
+
+// awaitTags returns the agent's tags once it answers requests, or false if it has exited.
+func (a *agent) awaitTags() (map[string]string, bool) {
+	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		if tags, err := currentTags(); err == nil {
+			return tags, true
+		}
+		if closesWithin(a.exited, pause) {
+			return nil, false
+		}
+	}
+}
+
+// reload applies the group's current tags, handlers and log level.
+func (a *agent) reload() error {
+	config, err := readGroupConfig(a.file)
+	if err != nil {
+		return err
+	}
+	tags, isRunning := a.awaitTags()
+	if !isRunning {
+		return nil
+	}
+	if err := writeAgentConfig(config, mergeTags(tags, a.config.Tags, config.Tags), a.joinsAtStart); err != nil {
+		return err
+	}
+	a.config = config
+	a.signal(syscall.SIGHUP)
+	// The handler "hosts" writes its file when members change. If it has just been turned on, that may take days.
+	if slices.ContainsFunc(config.EventHandlers, func(entry string) bool { return strings.Contains(entry, "/handle hosts ") }) {
+		command := exec.Command(ownPath, "handle", "hosts", "5")
+		command.Env = append(os.Environ(), "SERF_EVENT=reload", "SERF_SELF_NAME="+a.argument("node"))
+		_, err = startProcess(command)
+	}
+	return err
+}
+
+// reloadOn reloads once for each request. It may wait for the agent, so it must not hold up other signals.
+func (a *agent) reloadOn(requests <-chan os.Signal) {
+	for range requests {
+		if err := a.reload(); err != nil {
+			logf("ERR", "the configuration was not reloaded: %v", err)
+		}
+	}
+}
+
+// argument returns the value of one of Serf's options.
+func (a *agent) argument(name string) string {
+	for _, argument := range a.arguments {
+		if value, found := strings.CutPrefix(argument, "-"+name+"="); found {
+			return value
+		}
+	}
+	return ""
+}

@@ -1,0 +1,56 @@
+import { hashBuild, type ImageSource } from "../../docker/images/buildContext.ts";
+import { expandHome } from "../../host/localFiles.ts";
+import { pluginPath } from "../../host/packageFolder.ts";
+import { imageName, type Names } from "../../naming/names.ts";
+import type { FallbackImages } from "../../serf/image.ts";
+import type { BuildSource } from "./builds.ts";
+
+export interface ImageNaming {
+  readonly names: Names;
+  readonly fallbacks: FallbackImages;
+}
+
+/** A folder may be large, and is read once in each run. */
+const hashes = new WeakMap<ImageSource, string>();
+
+/**
+ * The name and the arguments of the image that is built for an app or a workload. The tag is a hash of the folder: only a change
+ * there builds the image again, and a preview shows the new name.
+ */
+export function builtImage(
+  { names, fallbacks: { runtimeImage } }: ImageNaming,
+  {
+    group,
+    buildArgs: explicitArgs,
+  }: { readonly group: string; readonly buildArgs?: ImageSource["args"] },
+  build: ImageSource,
+): { readonly ref: string; readonly buildArgs: ImageSource["args"] } {
+  const { context, dockerfile, target, args } = build;
+  const fallbackArgs = runtimeImage === undefined ? {} : { RUNTIME_IMAGE: runtimeImage };
+  const buildArgs = explicitArgs ?? { ...fallbackArgs, ...args };
+  const hash =
+    hashes.get(build) ?? hashBuild(expandHome(context), buildArgs, { dockerfile, target });
+  hashes.set(build, hash);
+  return { ref: imageName(names.prefix, `${group}-${hash}`), buildArgs };
+}
+
+/** How the image of {@link builtImage} is built. */
+export function userBuild(
+  { context, dockerfile, target, secrets, ssh }: ImageSource,
+  { ref, ...image }: Pick<BuildSource, "buildArgs" | "setting"> & { readonly ref: string },
+  secretValues: Readonly<Record<string, string>>,
+): BuildSource {
+  return {
+    ...image,
+    image: ref,
+    context: pluginPath(context),
+    dockerfile,
+    target,
+    secrets,
+    secretValues: secrets?.map((name) => secretValues[name]!),
+    ssh,
+    // The provider would not say why a build fails.
+    needsClient: true,
+    isCachedByTag: true,
+  };
+}

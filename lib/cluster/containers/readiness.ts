@@ -1,0 +1,88 @@
+/** Whether the workloads of members are ready: their port accepts connections, or else they have run for some seconds. */
+import { EngineError } from "../../docker/api.ts";
+import { execute } from "../../docker/exec.ts";
+import type { FoundContainer } from "../../docker/found.ts";
+import { stateOf } from "../../docker/requests.ts";
+import { onEngine } from "../../docker/scope.ts";
+import { onOneLine, quoted } from "../../host/printable.ts";
+import { forEachParallel, pause } from "../../host/run.ts";
+import { workloadLabel } from "../../naming/labels.ts";
+import { memberProgram } from "../../naming/names.ts";
+import { memberLog } from "./lifecycle.ts";
+
+type Container = Pick<FoundContainer, "name" | "engine">;
+
+export function hasWorkload({ labels }: Pick<FoundContainer, "labels">): boolean {
+  return workloadLabel in labels;
+}
+
+/** @returns the reason, which begins with "its workload"; undefined if the workload is ready. */
+export async function whyWorkloadIsNotReady({
+  name,
+  engine,
+}: Container): Promise<string | undefined> {
+  try {
+    const reason = await onEngine(engine, () => execute(name, [memberProgram, "ready"]));
+    return onOneLine(reason.trim()) || undefined;
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw error;
+    return "its workload is not running, or cannot be checked";
+  }
+}
+
+/** A container that Docker has restarted this often is considered failed. */
+export const maxRestarts = 3;
+
+const maxParallelChecks = 8;
+
+/** When many workloads fail, the reason is usually the same. */
+const maxLogs = 3;
+
+/** Milliseconds. Each check starts a process in the container. */
+const pollInterval = 500;
+
+/**
+ * Waits until workloads are ready.
+ *
+ * @param timeout in seconds.
+ * @throws Error with their logs at the deadline, or as soon as a workload keeps exiting.
+ */
+export async function awaitWorkloads(
+  containers: readonly Container[],
+  timeout: number,
+): Promise<void> {
+  const deadline = Date.now() + timeout * 1000;
+  const initialRestarts = new Map<string, number>();
+  for (let waiting = containers; waiting.length > 0;) {
+    const failures = new Map<Container, string>();
+    const crashing = new Map<Container, string>();
+    await forEachParallel(waiting, maxParallelChecks, async (container) => {
+      const { name, engine } = container;
+      const reason = await whyWorkloadIsNotReady(container);
+      if (reason === undefined) return;
+      failures.set(container, reason);
+      const { restarts } = await onEngine(engine, () => stateOf(name));
+      if (!initialRestarts.has(name)) initialRestarts.set(name, restarts);
+      const hasKeptExiting = restarts >= maxRestarts && restarts > initialRestarts.get(name)!;
+      if (hasKeptExiting) crashing.set(container, `its container exited ${restarts} times`);
+    });
+    if (crashing.size > 0) throw new Error(`A workload keeps exiting.${await describe(crashing)}`);
+    if (failures.size > 0 && Date.now() > deadline) {
+      throw new Error(
+        `A workload is not ready after ${timeout} s (setting convergenceTimeout). A member joins only once its workload ` +
+          "accepts connections at `port`, on all addresses; remove that setting if the workload first waits for other " +
+          `members.${await describe(failures)}`,
+      );
+    }
+    waiting = [...failures.keys()];
+    if (waiting.length > 0) await pause(pollInterval);
+  }
+}
+
+async function describe(failures: ReadonlyMap<Container, string>): Promise<string> {
+  const descriptions = [...failures].map(async ([{ name, engine }, reason], index) => {
+    const log = index < maxLogs ? await onEngine(engine, () => memberLog(name)) : "";
+    return `\n${name}: ${reason}.${log === "" ? "" : ` Its log ends:\n${quoted(log)}`}`;
+  });
+  return (await Promise.all(descriptions)).join("");
+}

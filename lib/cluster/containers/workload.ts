@@ -1,0 +1,91 @@
+/** How the container of a member with a workload differs from that of a plain agent. */
+import { cpuQuota } from "../../docker/limits.ts";
+import { secretsFolder } from "../../docker/secrets.ts";
+import { orUnknown } from "../../naming/resourceTypes.ts";
+import {
+  agentUser,
+  dataFolder,
+  rpcPort,
+  runFolder,
+  workloadStopGrace,
+  configFolder,
+} from "../../serf/config.ts";
+import type { Workload } from "../../settings/workload.ts";
+
+export interface MemberWorkload extends Omit<Workload, "image" | "build"> {
+  /** The `image` or the folder of `build`, as the user wrote it. */
+  readonly source: string;
+  readonly hostname: string;
+  /**
+   * Counts the changes of the values in `secretEnvironment`, which must replace the container. A hash of the values
+   * would be in a label, where anybody could try to guess them.
+   */
+  readonly secretsRevision: string;
+}
+
+/** The fields of a container's description that a workload overrides. */
+interface Overridable {
+  readonly command: readonly string[];
+  readonly mounts: readonly {
+    readonly volume: string;
+    readonly path: string;
+    readonly isReadOnly: boolean;
+  }[];
+}
+
+/**
+ * Like an app, a workload gets Docker's defaults instead of the agents' hardening: ordinary images expect to start as
+ * root, with a writable root file system. It does not get the volume with the other members' data.
+ *
+ * @param agent the description of the same member without a workload.
+ */
+export function workloadOverrides(name: string, workload: MemberWorkload, agent: Overridable) {
+  const { command, environment, secretEnvironment, port, ports, limits, user } = workload;
+  const { source, hostname, secretsRevision } = workload;
+  const { memory = 0, cpus = 0 } = limits;
+  const secretFiles = Object.entries(secretEnvironment).map(
+    ([variable, secret]) => [variable, secretPath(secret)] as const,
+  );
+  const variables = {
+    ...environment,
+    SERF_SELF_NAME: name,
+    SERF_DATA: `${dataFolder}/${name}`,
+    SERF_RPC_ADDR: `127.0.0.1:${rpcPort}`,
+    // For docker/member/workload.go.
+    SERF_WORKLOAD: JSON.stringify({ port, secretFiles: Object.fromEntries(secretFiles) }),
+  };
+  return {
+    command: [...agent.command, ...(command.length > 0 ? ["--", ...command] : [])],
+    environment: Object.entries(variables).map(([variable, value]) =>
+      orUnknown(`${variable}=${value}`),
+    ),
+    mounts: agent.mounts.filter(({ path }) => path === configFolder),
+    isRootReadOnly: false,
+    // The agent's keys stay in memory, and out of `docker commit`.
+    tmpfs: { [runFolder]: `size=1m,mode=0770,gid=${agentUser},noexec,nosuid,nodev` },
+    droppedCapabilities: [],
+    memory,
+    memoryWithSwap: memory,
+    cpuQuota: cpuQuota({ cpus }),
+    processLimit: 0,
+    stopGrace: workloadStopGrace,
+    // Sorted, so that their order in the settings replaces no member.
+    ports: ports.toSorted(
+      (a, b) => a.internal - b.internal || a.protocol.localeCompare(b.protocol),
+    ),
+    workload: { source, hostname, user, secretsRevision },
+  };
+}
+
+function secretPath(secret: string): string {
+  return `${secretsFolder}/${secret}`;
+}
+
+/** The values of a workload's secrets, by their paths in its container. */
+export function secretFilesOf(
+  { secretEnvironment }: Pick<Workload, "secretEnvironment">,
+  secrets: Readonly<Record<string, string>>,
+): ReadonlyMap<string, string> {
+  const names = Object.values(secretEnvironment).sort();
+  return new Map(names.map((name) => [secretPath(name), secrets[name]!]));
+}

@@ -1,0 +1,47 @@
+/** Finds handlers that cannot run in an image, before any member gets them. */
+import { engine } from "../../docker/api.ts";
+import { containerLog } from "../../docker/logs.ts";
+import { withContainer } from "../../docker/requests.ts";
+import { onOneLine } from "../../host/printable.ts";
+import { type Labels, roleLabel } from "../../naming/labels.ts";
+import { memberProgram } from "../../naming/names.ts";
+
+export interface HandlerCheckInput {
+  readonly image: string;
+  /** What the image is to the user, for example `groups.lb.workload`. */
+  readonly subject: string;
+  /** The setting of each handler, by the handler's name. */
+  readonly handlers: Readonly<Record<string, string>>;
+  /** The `PATH` of the members' containers. Default: the image's. */
+  readonly path?: string | undefined;
+  readonly labels: Labels;
+}
+
+/** @throws Error that names each handler whose script or interpreter the image lacks. */
+export async function checkHandlers(input: HandlerCheckInput): Promise<void> {
+  const { image, subject, handlers, path, labels } = input;
+  const names = Object.keys(handlers);
+  const spec = {
+    Image: image,
+    Entrypoint: [memberProgram, "check-handlers", ...names],
+    Env: path === undefined ? [] : [`PATH=${path}`],
+    Labels: { ...labels, [roleLabel]: "trial" },
+    HostConfig: { NetworkMode: "none", LogConfig: { Type: "json-file" } },
+  };
+  const { code, output } = await withContainer(spec, async (container) => {
+    const post = (action: string) =>
+      engine({ method: "POST", path: `/containers/${container}/${action}`, timeout: 60_000 });
+    await post("start");
+    const { StatusCode: code } = (await post("wait")) as { readonly StatusCode: number };
+    return { code, output: await containerLog(container, names.length) };
+  });
+  if (code === 0) return;
+  const problems = output.split("\n").map((line) => {
+    const [name = "", ...problem] = line.split(" ");
+    return `\n  - ${onOneLine([handlers[name] ?? name, ...problem].join(" "))}`;
+  });
+  throw new Error(
+    `Some handlers cannot run in the image of ${subject}, so no member was changed:${problems.join("")}\n` +
+      "Add what is missing to the image, or set the handler only for groups whose image has it.",
+  );
+}

@@ -1,0 +1,31 @@
+/** Reloads the host agent process, which keeps the tags that were set at run time. */
+import { readFile, writeFile } from "node:fs/promises";
+import { mergeTags, type ReloadableConfig } from "../../serf/config.ts";
+import { agentFiles, reloadAgentConfig } from "../../serf/process.ts";
+import { type HostView, membersSeenBy } from "./views.ts";
+
+type Config = Pick<ReloadableConfig, "tags">;
+
+/** @param config the agent's new configuration, as JSON. Default: the previous one, which restores the declared tags. */
+export async function reloadHostAgent(view: HostView, config?: string): Promise<void> {
+  const files = agentFiles(view.dir);
+  const previous = JSON.parse(await readFile(files.config, "utf8")) as Config;
+  // An agent that an earlier version started has only declared tags in its configuration.
+  const previouslyDeclared = await readFile(files.declaredTags, "utf8").then(
+    (text) => JSON.parse(text) as Config["tags"],
+    () => previous.tags,
+  );
+  const next =
+    config === undefined
+      ? { ...previous, tags: previouslyDeclared }
+      : (JSON.parse(config) as Config);
+  const self = (await membersSeenBy(view)).find(({ name }) => name === view.name);
+  const tags = mergeTags(self?.tags ?? {}, previouslyDeclared, next.tags);
+  await writeFile(files.config, JSON.stringify({ ...next, tags }), { mode: 0o600 });
+  reloadAgentConfig(view.dir);
+  await recordDeclaredTags(view.dir, next.tags);
+}
+
+export async function recordDeclaredTags(dir: string, tags: Config["tags"]): Promise<void> {
+  await writeFile(agentFiles(dir).declaredTags, JSON.stringify(tags), { mode: 0o600 });
+}

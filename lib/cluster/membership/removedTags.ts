@@ -1,0 +1,42 @@
+import { isMap, parseJson } from "../../host/json.ts";
+import { pause } from "../../host/run.ts";
+import { closeViews, membersSeenBy } from "./views.ts";
+
+/** An agent that was told to reload, with the text of its configuration file. */
+export interface ReloadedAgent {
+  readonly name: string;
+  readonly before: string | undefined;
+  readonly after: string | undefined;
+}
+
+/** Milliseconds. */
+const timeout = 10_000;
+
+/**
+ * Waits until agents have dropped the tags that their configuration no longer has. The convergence check cannot, since it
+ * takes any undeclared tag for the member's own. A timeout is no error: the member may have set the tag itself.
+ */
+export async function awaitTagRemoval(agents: readonly ReloadedAgent[]): Promise<void> {
+  const removed = new Map(
+    agents.map(({ name, before, after }) => {
+      const declared = tagKeysIn(after);
+      return [name, tagKeysIn(before).filter((key) => !declared.includes(key))] as const;
+    }),
+  );
+  const [name] = [...removed].find(([, keys]) => keys.length > 0) ?? [];
+  if (name === undefined) return;
+  for (const deadline = Date.now() + timeout; Date.now() < deadline; await pause(100)) {
+    const members = await membersSeenBy({ kind: "container", name }).catch(() => undefined);
+    const isPending = members?.some(
+      ({ name, status, tags }) =>
+        status === "alive" && removed.get(name)?.some((key) => Object.hasOwn(tags, key)),
+    );
+    if (isPending === false) break;
+  }
+  await closeViews();
+}
+
+function tagKeysIn(config: string | undefined): string[] {
+  const parsed = parseJson(config ?? "");
+  return isMap(parsed) && isMap(parsed["tags"]) ? Object.keys(parsed["tags"]) : [];
+}

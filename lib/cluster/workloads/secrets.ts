@@ -1,0 +1,31 @@
+import { isDeepStrictEqual } from "node:util";
+import { secretsRevisionLabel } from "../../naming/labels.ts";
+import { containerType, labelIn, type RecordedResource } from "../../naming/resourceTypes.ts";
+
+interface Upload {
+  readonly file: string;
+  readonly content: string;
+}
+
+/**
+ * The `secretsRevision` of a member's workload: that in the state, or the next one if a secret has another value now.
+ *
+ * @param resources with their secrets in plain text.
+ */
+export function secretsRevision(
+  member: string,
+  files: ReadonlyMap<string, string>,
+  resources: readonly RecordedResource[],
+): string {
+  const { outputs = {} } =
+    resources.find(({ type, outputs }) => type === containerType && outputs?.["name"] === member) ??
+    {};
+  const recorded = labelIn(outputs, secretsRevisionLabel);
+  if (recorded === undefined) return "1";
+  const uploads = (outputs["uploads"] ?? []) as readonly Upload[];
+  const isSame = isDeepStrictEqual(
+    new Map(uploads.map(({ file, content }) => [file, content])),
+    files,
+  );
+  return isSame ? recorded : String(Number(recorded) + 1);
+}

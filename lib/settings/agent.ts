@@ -1,0 +1,125 @@
+/**
+ * The setting `agent`: keys of Serf's own configuration. They are checked here, because Serf would refuse a wrong one
+ * only when a member starts with it.
+ *
+ * Source: https://github.com/hashicorp/serf/blob/v0.11.0/cmd/serf/command/agent/config.go
+ */
+import type { AgentOptions } from "../serf/config.ts";
+import { json, truth, wholeNumber } from "./values/kinds.ts";
+import { type Form, matching, quote, type SettingsReader } from "./values/reader.ts";
+
+const unitSeconds: Readonly<Record<string, number>> = { ms: 0.001, s: 1, m: 60, h: 3600 };
+
+/** Well below the 292 years at which Go's durations overflow. */
+const maxSeconds = 87_600 * 3600;
+
+/** Serf takes 0 for "the default", and raises an interval below one second. */
+const duration: Form<string> = {
+  allowed: "a duration from 1s to 87600h, for example 30s, 1.5h or 1h30m",
+  parse: (text) => {
+    const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)];
+    const seconds = parts.reduce((sum, [, n, unit]) => sum + Number(n) * unitSeconds[unit!]!, 0);
+    const isWhole = parts.map(([part]) => part).join("") === text;
+    return isWhole && seconds >= 1 && seconds <= maxSeconds ? text : undefined;
+  },
+};
+
+const address: Form<string> = {
+  allowed: "HOST:PORT, for example statsd.example:8125",
+  parse: (text) => {
+    const [, port = ""] = /^(?:[\w.-]+|\[[\da-f:]+\]):(\d+)$/i.exec(text) ?? [];
+    return wholeNumber(1, 65535).parse(port) === undefined ? undefined : text;
+  },
+};
+
+/** Serf refuses a higher limit for events. It is also more than Serf takes from a handler as a response. */
+const size = { ...wholeNumber(128, 9216), allowed: "a whole number of bytes from 128 to 9216" };
+
+export const agentKeys: Readonly<Record<string, Form<AgentOptions[string]>>> = {
+  log_level: {
+    allowed: "one of trace, debug, info, warn, err",
+    parse: matching(/^(trace|debug|info|warn|err)$/i),
+  },
+  reconnect_interval: duration,
+  reconnect_timeout: duration,
+  tombstone_timeout: duration,
+  retry_interval: duration,
+  broadcast_timeout: duration,
+  user_event_size_limit: size,
+  query_size_limit: size,
+  query_response_size_limit: size,
+  statsd_addr: address,
+  statsite_addr: address,
+  // Earlier versions have no queries, which key rotation needs.
+  protocol: wholeNumber(4, 5),
+  replay_on_join: truth,
+  enable_compression: truth,
+  disable_name_resolution: truth,
+  disable_coordinates: truth,
+  validate_node_names: truth,
+  skip_leave_on_interrupt: truth,
+};
+
+const alwaysJoins = "members join the seed; see the settings join and guests";
+const noSyslog = "a container has no syslog; read the log with the command logs or `docker logs`";
+
+/** What to do instead of setting a key that the stack manages, as the end of a sentence. */
+const managedKeys: Readonly<Record<string, string>> = {
+  node_name: "a member is named after its stack and its entry in groups",
+  role: "the role of a member is the name of its entry in groups",
+  tags: "use the setting tags",
+  tags_file: "use the setting tags; tags that are set at run time survive a reload without it",
+  bind: "use the settings subnet and hostAgentPort",
+  advertise: "use the settings subnet, publishAddress and gossipPort",
+  interface: "use the setting subnet",
+  encrypt_key: "use the setting gossipKey",
+  keyring_file: "use the setting gossipKey",
+  rpc_addr: "use the setting rpcPort for the host agent",
+  rpc_auth: "the stack generates the token, and gives it to the serf command and to workloads",
+  event_handlers: "use the setting handlers",
+  profile: "use the setting profile",
+  snapshot_path: "each member has a snapshot; see the setting retainData",
+  start_join: alwaysJoins,
+  retry_join: alwaysJoins,
+  discover: alwaysJoins,
+  mdns: alwaysJoins,
+  retry_max_attempts: "members never give up; use the setting convergenceTimeout to limit an `up`",
+  leave_on_terminate: "members always leave gracefully; remove it",
+  rejoin_after_leave: "restarted members always rejoin; remove it",
+  enable_syslog: noSyslog,
+  syslog_facility: noSyslog,
+};
+
+export const agentSetting = json<AgentOptions>("object", {
+  argument: "Readonly<Record<string, string | number | boolean>>",
+  description: "Keys of Serf's own configuration, for all agents",
+  allowed: `a map with any of ${Object.keys(agentKeys).join(", ")}`,
+  change:
+    "running agents reload log_level; for any other key the agent containers are replaced and the host agent is restarted",
+  read: readAgentOptions,
+});
+
+/** The options are sorted, so that their order in the stack's file replaces no member. */
+export function readAgentOptions(reader: SettingsReader, key: string): AgentOptions {
+  const options = reader.within(key);
+  const entries = Object.keys(options.values)
+    .sort()
+    .flatMap((name) => {
+      const setting = `${options.prefix}${name}`;
+      if (Object.hasOwn(managedKeys, name)) {
+        options.report(`${setting} is set, but the stack manages this key: ${managedKeys[name]!}`);
+        return [];
+      }
+      if (!Object.hasOwn(agentKeys, name)) {
+        const known = Object.keys(agentKeys).join(", ");
+        options.report(`${setting} is not a key of Serf's agent; it must be one of ${known}`);
+        return [];
+      }
+      const { allowed, parse } = agentKeys[name]!;
+      const value = parse(options.textOf(name) ?? "");
+      if (value !== undefined) return [[name, value] as const];
+      options.report(`${setting} must be ${allowed}, but is ${quote(options.values[name])}`);
+      return [];
+    });
+  return Object.fromEntries(entries);
+}

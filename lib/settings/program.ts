@@ -1,0 +1,111 @@
+/** The settings of a user's program that an app and a workload have in common. */
+import { buildSetting } from "./build.ts";
+import { argumentList } from "./commands.ts";
+import { limits } from "./parts.ts";
+import { portsSetting } from "./publishedPorts.ts";
+import { isSecretName, newInstances, setSecret, stringMap } from "./strings.ts";
+import { inputMap, optionalText, readGiven, type Values, wholeNumber } from "./values/kinds.ts";
+import { matching } from "./values/reader.ts";
+
+/** Described as for an app. */
+export const programSettings = {
+  image: optionalText({
+    argument: "pulumi.Input<string>",
+    description: "The image to run, either from a registry or already on the Docker engine",
+    meaning: "none; then build or container must be set",
+    allowed: "an image reference, for example nginx:1.29",
+    parse: matching(/^[a-z0-9][\w./:@-]*$/),
+    change: newInstances,
+  }),
+  build: buildSetting,
+  command: argumentList({
+    argument: "readonly pulumi.Input<string>[]",
+    description: "The arguments to the entrypoint, which override the image's default command",
+  }),
+  environment: stringMap(
+    {
+      argument: inputMap,
+      description: "Environment variables, in plain text",
+      allowed: "a map from names to strings",
+    },
+    { allowed: "names without = and spaces", parse: matching(/^[^=\s]+$/) },
+  ),
+  secretEnvironment: stringMap(
+    {
+      description:
+        "Environment variables that take their values from entries of the top-level secrets setting",
+      allowed: "a map from names to names",
+    },
+    {
+      allowed: "letters, digits and underscores, not beginning with a digit",
+      parse: matching(/^[a-zA-Z_]\w*$/),
+    },
+  ),
+  user: optionalText({
+    description: "The user and group that the app runs as",
+    meaning: "the image's",
+    allowed: "a name or an ID, also with a group, for example 1000:1000",
+    parse: matching(/^[\w.-]+(:[\w.-]+)?$/),
+    change: newInstances,
+  }),
+  port: optionalText({
+    ...wholeNumber(1, 65535),
+    description: "The port that the app listens on",
+    meaning: "none; then it is a worker, which gets no requests",
+    change: newInstances,
+  }),
+  ports: portsSetting,
+  limits: limits(readGiven, {
+    description: "The memory and CPU limits of each instance",
+    meaning: "no limits",
+    change: newInstances,
+  }),
+};
+
+export type Program = Values<typeof programSettings>;
+
+/** What the settings of a program may refer to. */
+export interface ProgramContext {
+  readonly secrets: Readonly<Record<string, string>>;
+  /** A file's size; not a number if there is no such file. Default: every file exists. */
+  readonly sizeOf?: ((path: string) => unknown) | undefined;
+}
+
+/**
+ * Errors for the files and secrets that a program refers to.
+ *
+ * @param setting the program's key, for example `groups.web.app`.
+ */
+export function programErrors(
+  setting: string,
+  program: Pick<Program, "build" | "secretEnvironment"> & { readonly secrets?: readonly string[] },
+  { secrets, sizeOf = () => 0 }: ProgramContext,
+): string[] {
+  const { build } = program;
+  const dockerfile = build && `${build.context}/${build.dockerfile ?? "Dockerfile"}`;
+  const isUnknown = (secret: string) => !Object.hasOwn(secrets, secret);
+  const known = Object.keys(secrets).join(", ") || "there is none";
+  // The message omits the value, because users put the secret itself there by mistake.
+  const notAName = (key: string) =>
+    `${setting}.${key} is not the name of an entry of secrets (${known}); store the value with ${setSecret("NAME")}, and put NAME here`;
+  const unknownSecrets = (key: string, names: readonly string[] = []) =>
+    names
+      .filter(isUnknown)
+      .map((secret) =>
+        isSecretName(secret)
+          ? `${setting}.${key} has ${secret}, which is not in secrets; set it with ${setSecret(secret)}`
+          : notAName(`${key}[${names.indexOf(secret)}]`),
+      );
+  return [
+    ...(dockerfile !== undefined && typeof sizeOf(dockerfile) !== "number"
+      ? [
+          `${setting}.build is ${build!.context}, but there is no file ${dockerfile}; name the folder that has one`,
+        ]
+      : []),
+    ...unknownSecrets("secrets", program.secrets),
+    ...unknownSecrets("build.secrets", build?.secrets),
+    ...Object.entries(program.secretEnvironment)
+      .filter(([, secret]) => isUnknown(secret))
+      .map(([variable]) => notAName(`secretEnvironment.${variable}`)),
+  ];
+}

@@ -1,0 +1,123 @@
+/** The setting `workload` of a group: the user's program that runs in each member's own container. */
+import { gossipPort, rpcPort } from "../serf/config.ts";
+import { type Program, type ProgramContext, programErrors, programSettings } from "./program.ts";
+import { readAll, type Setting } from "./values/kinds.ts";
+import type { SettingsReader } from "./values/reader.ts";
+
+export type Workload = Program;
+
+type Wording = Partial<Pick<Setting<unknown>, "description" | "meaning">>;
+
+function reworded<T>(setting: Setting<T>, wording: Wording = {}): Setting<T> {
+  return { ...setting, ...wording, change: "the group's members are replaced" };
+}
+
+const { image, build, command, environment, secretEnvironment, user, port, ports, limits } =
+  programSettings;
+
+export const workloadSettings = {
+  image: reworded(image, { meaning: "none; then build must be set" }),
+  build: reworded(build, { meaning: "none; then image must be set" }),
+  command: reworded(command),
+  environment: reworded(environment),
+  secretEnvironment: reworded(secretEnvironment),
+  user: reworded(user, {
+    description: "The user and group that the workload, the agent and the handlers run as",
+  }),
+  port: reworded(port, {
+    description:
+      "The TCP port that the workload listens on. The member joins once that port accepts connections",
+    meaning: "none; then the member joins after one second",
+  }),
+  ports: reworded(ports, {
+    description:
+      "TCP or UDP ports to publish on the Docker host, by default on 127.0.0.1, for a group of one member",
+  }),
+  limits: reworded(limits, {
+    description:
+      "The memory and CPU limits of each member, for the workload and the agent together",
+  }),
+};
+
+/** The variables that the stack sets in a workload's container; see `lib/cluster/containers/workload.ts`. */
+const managedVariable = /^SERF_(WORKLOAD|DATA|RUN|SELF_NAME|RPC_ADDR|RPC_AUTH)$/;
+
+export function readWorkload(group: SettingsReader): Workload {
+  const reader = group.within("workload", "a map with image or build, and others");
+  const workload = readAll(workloadSettings, reader);
+  const keys = Object.keys(workloadSettings);
+  reader.refuseOthers(
+    keys,
+    () =>
+      `a workload takes only ${keys.join(", ")}; for volumes, files, health checks and the rest, use \`app\` instead`,
+  );
+  // A rejected setting would be reported again as missing.
+  const conflicts = reader.errors.length === 0 ? combinationErrors(workload) : [];
+  for (const error of conflicts) group.report(`${group.prefix}workload${error}`);
+  return workload;
+}
+
+/** Errors for conflicting settings, without the workload's key. */
+function combinationErrors(workload: Workload): string[] {
+  const { image, build, environment, secretEnvironment, port, ports } = workload;
+  const duplicate = Object.keys(secretEnvironment).find((name) => name in environment);
+  const managed = Object.entries({ environment, secretEnvironment }).flatMap(([key, variables]) =>
+    Object.keys(variables)
+      .filter((name) => managedVariable.test(name))
+      .map((name) => `.${key} has ${name}, which the stack sets for the agent; remove it`),
+  );
+  // Docker reports the bindings of one port in any order, for which the provider would replace the container.
+  const repeated = ports.find((port, index) =>
+    ports
+      .slice(0, index)
+      .some(({ internal, protocol }) => internal === port.internal && protocol === port.protocol),
+  );
+  const agentPorts = [gossipPort, rpcPort];
+  const isOfAgent = (number: number | undefined) => agentPorts.includes(number ?? 0);
+  const taken = `but the agent has the ports ${agentPorts.join(" and ")} in the same container; choose another`;
+  return [
+    image === undefined &&
+      build === undefined &&
+      " has neither image nor build; set one of them, for example image: nginx:1.29",
+    image !== undefined &&
+      build !== undefined &&
+      `.image is ${image}, and build is ${build.context}, but a workload has one of them; remove the other`,
+    duplicate &&
+      `.secretEnvironment has ${duplicate}, and so has environment; remove it from one of them`,
+    ...managed,
+    repeated &&
+      `.ports leads to port ${repeated.internal} twice, but each port of a workload can be published only once; remove one entry`,
+    isOfAgent(port) && `.port is ${port!}, ${taken}`,
+    ...ports.map(
+      ({ internal }, index) =>
+        isOfAgent(internal) && `.ports[${index}] leads to port ${internal}, ${taken}`,
+    ),
+  ].filter((error) => typeof error === "string");
+}
+
+interface WorkloadGroup {
+  readonly name: string;
+  readonly count: number;
+  readonly workload?: Workload;
+}
+
+/** Errors for workloads that conflict with the rest of the configuration. */
+export function workloadErrors(
+  { groups, swarm }: { readonly groups: readonly WorkloadGroup[]; readonly swarm: string },
+  context: ProgramContext,
+): string[] {
+  return groups.flatMap(({ name, count, workload }) => {
+    if (workload === undefined) return [];
+    const setting = `groups.${name}.workload`;
+    return [
+      swarm === "services" &&
+        `${setting} is set, but swarm is services, and Swarm would neither wait for a workload to start nor let its ` +
+          "member leave first; list the nodes in engines instead, or use `app`",
+      count > 1 &&
+        workload.ports.length > 0 &&
+        `${setting}.ports is set, but groups.${name}.count is ${count}, and only one container can publish a port of the ` +
+          "host; set count to 1, or use `app`, whose ports lead to all instances",
+      ...programErrors(setting, workload, context),
+    ].filter((error) => error !== false);
+  });
+}

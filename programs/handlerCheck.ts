@@ -1,0 +1,5 @@
+/** Checks that an image has the scripts and interpreters of its handlers before any member is changed. */
+import { checkHandlers } from "../lib/cluster/membership/handlerCheck.ts";
+import { runWithStdinInput } from "../lib/host/program.ts";
+
+await runWithStdinInput(checkHandlers);

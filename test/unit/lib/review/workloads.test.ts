@@ -1,0 +1,48 @@
+import { expect, test } from "vitest";
+import { labelList } from "../../../../lib/naming/labels.ts";
+import { containerType, imageType, serfImageType } from "../../../../lib/naming/resourceTypes.ts";
+import { upgradeNotes, workloadSummary } from "../../../../lib/review/workloads.ts";
+
+function member(op: string, group: string, inputs: object = {}) {
+  const labels = labelList({ "serf.group": group, "serf.workload": "nginx" });
+  return {
+    op,
+    urn: `urn:pulumi:dev::serf::${containerType}::${group}`,
+    oldState: { type: containerType, inputs: { labels, ...inputs } },
+  };
+}
+
+test("a review warns if all of a workload is down at once, and names its ports", () => {
+  const steps = [
+    member("replace", "web"),
+    member("replace", "web"),
+    member("replace", "lb", { ports: [{ external: 8080 }] }),
+  ];
+  const [web, lb] = [
+    /workload of web restarts in 2 of 2/,
+    /workload of lb .* down meanwhile.* 8080/,
+  ].map((text) => expect.stringMatching(text) as unknown);
+  expect(workloadSummary(steps, undefined)).toEqual({ warnings: [web, lb], notes: [] });
+  expect(workloadSummary(steps, 1)).toEqual({ warnings: [lb], notes: [web] });
+  expect(workloadSummary([member("same", "web"), member("delete", "web")], 1)).toEqual({
+    warnings: [],
+    notes: [],
+  });
+});
+
+test("the upgrade is announced only when an image of an earlier version is replaced", () => {
+  const notes = (outputs: Record<string, unknown>, op: string) =>
+    upgradeNotes([
+      {
+        op: "same",
+        urn: `urn:pulumi:dev::serf::${serfImageType}::image`,
+        oldState: { type: serfImageType, outputs },
+      },
+      { op, urn: `urn:pulumi:dev::serf::${serfImageType}$${imageType}::image` },
+    ]);
+  expect(notes({ ref: "a" }, "replace")).toEqual([
+    expect.stringContaining("replaces every member once"),
+  ]);
+  expect(notes({ ref: "a", layout: 2 }, "replace")).toEqual([]);
+  expect(notes({ ref: "a" }, "same")).toEqual([]);
+});

@@ -1,0 +1,121 @@
+import { expect, test } from "vitest";
+import { appSettings } from "../../../../lib/settings/apps/app.ts";
+import { appWarnings } from "../../../../lib/settings/apps/rules.ts";
+import { handlersOf } from "../../../../lib/settings/groups.ts";
+import { parseSettings } from "../../../../lib/settings/settings.ts";
+import { workloadSettings } from "../../../../lib/settings/workload.ts";
+import { place, settingsErrorsOf } from "../../support/settings.ts";
+
+const image = "nginx:1.29";
+
+const errorsOf = (web: object, values: Record<string, string> = {}, facts: object = {}) =>
+  settingsErrorsOf({ groups: JSON.stringify({ web: { count: 1, ...web } }), ...values }, facts);
+
+test("a workload's settings are read as those of an app", () => {
+  const program = {
+    build: { context: "./web", args: { A: 1 } },
+    command: "serve --name 'a b'",
+    environment: { N: 5 },
+    user: "1000:1000",
+    port: "80",
+    limits: { memory: 64 },
+  };
+  const groups = JSON.stringify({
+    a: { count: 1, app: program },
+    w: { count: 1, workload: program },
+  });
+  const [, { app } = {}, { workload } = {}] = parseSettings({ groups }, place).groups;
+  expect(workload?.command).toEqual(["serve", "--name", "a b"]);
+  expect(app).toMatchObject(workload!);
+});
+
+test.for(Object.keys(appSettings).filter((key) => !(key in workloadSettings)))(
+  "%s points to `app`",
+  (key) => {
+    expect(errorsOf({ workload: { image, [key]: "x" } })).toEqual([
+      expect.stringMatching(
+        new RegExp(`^groups.web.workload.${key} is not a setting; .*use \`app\``),
+      ),
+    ]);
+  },
+);
+
+test.for([
+  [{ workload: {} }, /workload has neither image nor build/],
+  [{ workload: "nginx" }, /workload is "nginx"/],
+  [{ workload: { image, build: "." } }, /workload.image is nginx:1.29, and build is \./],
+  [{ workload: { image }, app: { image } }, /groups.web has both workload and app/],
+  [{ workload: { image }, port: 80 }, /groups.web.port .* below `workload`/],
+  [{ workload: { image, ports: ["81:80", "82:80"] } }, /workload.ports leads to port 80 twice/],
+  [{ workload: { image, port: 7946 } }, /workload.port is 7946/],
+  [{ workload: { image, ports: ["9000:7373"] } }, /workload.ports\[0\] leads to port 7373/],
+  [
+    { workload: { image, ports: ["7946:80"] } },
+    /gossipPort and groups.web.workload.ports\[0\] both want TCP port 7946/,
+  ],
+  [
+    { count: 2, workload: { image, ports: ["8080:80"] } },
+    /workload.ports is set, but groups.web.count is 2/,
+  ],
+  [{ workload: { image, environment: { SERF_DATA: "/x" } } }, /workload.environment has SERF_DATA/],
+  [
+    { workload: { image, secretEnvironment: { A: "absent" } } },
+    /workload.secretEnvironment.A is not the name of an entry/,
+  ],
+] as const)("%j is refused", ([web, error]) => {
+  expect(errorsOf(web)).toEqual([expect.stringMatching(error)]);
+});
+
+test("a folder without a Dockerfile is refused", () => {
+  expect(errorsOf({ workload: { build: "./web" } }, {}, { sizeOf: () => undefined })).toEqual([
+    expect.stringMatching(/^groups.web.workload.build is .\/web, but there is no file/),
+  ]);
+});
+
+test("Swarm services are refused with the reason", () => {
+  const swarm = { swarm: "services", registry: "registry.example:5000/serf" };
+  expect(errorsOf({ workload: { image } }, swarm)).toEqual([
+    expect.stringMatching(/^groups.web.workload is set, but swarm is services.*engines/),
+  ]);
+});
+
+test("a group's handlers add to the stack's, override them, or turn them off", () => {
+  const handlerFiles = ["deploy", "hosts", "load"].map((name) => ({ name, isExecutable: true }));
+  const handlers = { load: false, hosts: true, deploy: { on: "user:web", timeout: 9 } };
+  const values = {
+    handlers: '{"deploy":"user:all"}',
+    groups: JSON.stringify({ web: { count: 1, handlers } }),
+  };
+  const settings = parseSettings(values, { ...place, handlerFiles });
+  expect(handlersOf(settings, "web")).toEqual([
+    { name: "deploy", events: ["user:web"], timeout: 9 },
+    { name: "hosts", events: expect.arrayContaining(["member-join"]) as unknown, timeout: 5 },
+  ]);
+  expect(handlersOf(settings, "seed")).toEqual(settings.handlers);
+});
+
+test("only a workload's image can have a script that the project lacks", () => {
+  const handlers = { reconfigure: "member-join" };
+  expect(errorsOf({ handlers })).toEqual([
+    expect.stringMatching(/^groups.web.handlers.reconfigure has no file/),
+  ]);
+  expect(errorsOf({ handlers, workload: { image } })).toEqual([]);
+  expect(errorsOf({ handlers: { "a;b": "user" }, workload: { image } })).toEqual([
+    expect.stringMatching(/^groups.web.handlers has the name "a;b"/),
+  ]);
+  expect(errorsOf({ handlers: { reconfigure: "joined" }, workload: { image } })).toEqual([
+    expect.stringMatching(/^groups.web.handlers.reconfigure has the event "joined"/),
+  ]);
+});
+
+test("an app that is listed as a guest is told what to set", () => {
+  const warnings = (app: object, guest: string) => {
+    const groups = JSON.stringify({ cache: { count: 2, app: { image, ...app } } });
+    return appWarnings(parseSettings({ groups, guests: JSON.stringify([guest]) }, place));
+  };
+  expect(warnings({}, "cache-*")).toEqual([
+    expect.stringContaining("set groups.cache.app.stopFirst"),
+  ]);
+  expect(warnings({ stopFirst: true }, "cache-*")).toEqual([]);
+  expect(warnings({}, "cache-*-*")).toEqual([]);
+});
