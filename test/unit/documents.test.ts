@@ -140,9 +140,9 @@ describe("the checks", () => {
 
   test("accept existing paths, and paths outside the project", () => {
     const text =
-      "`docker/agent`, `./lib/host/preload.mjs`, `docs/*.md`, `.serf/state`, `/etc/serf`";
+      "`docker/Dockerfile`, `./lib/host/preload.mjs`, `docs/*.md`, `.serf/state`, `/etc/serf`";
     expect(pathErrors(text)).toEqual([]);
-    expect(existsSync("docker/agent")).toBe(true);
+    expect(existsSync("docker/Dockerfile")).toBe(true);
   });
 });
 

@@ -129,7 +129,7 @@ export function settingErrors(markdown: string, declared: Readonly<Record<string
 function keyIn(args: string): string {
   const words = args.split(/\s+/);
   while (words[0]?.startsWith("-")) words.splice(0, optionsWithValue.includes(words[0]) ? 2 : 1);
-  return (words[0] ?? "").replace(/^serf:/, "").replace(/[.[].*$/, "");
+  return (words[0] ?? "").replace(/^'?(serf:)?/, "").replace(/[.[].*$/, "");
 }
 
 /** The keys declared in Pulumi.yaml. */

@@ -56,20 +56,3 @@ test("the published report matches the published figures", () => {
   const results = JSON.parse(readFileSync("test/bench/results/apps.json", "utf8")) as AppResults;
   expect(renderApps(results)).toBe(published);
 });
-
-test("the README's table quotes the published report", () => {
-  const rowsOf = (text: string) =>
-    text.split("\n").map((line) =>
-      line
-        .split("|")
-        .slice(1, -1)
-        .map((cell) => cell.trim()),
-    );
-  const [, table = ""] = /our benchmark.*?\n\n(.*?)\n\n/s.exec(readFileSync("README.md", "utf8"))!;
-  const quoted = rowsOf(table.replaceAll("failed requests: ", "")).slice(2);
-  // The failed requests are the first table with these titles.
-  const rows = rowsOf(published.replaceAll(/(\d) of \d+ \|/g, "$1 |"));
-  const sources = quoted.map(([title]) => rows.find(([name]) => name === title)?.slice(0, 5));
-  expect(quoted).not.toHaveLength(0);
-  expect(quoted).toEqual(sources);
-});

@@ -1,0 +1,47 @@
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { runIn } from "../../support/installedProgram.ts";
+import { remainsOf } from "../../support/project.ts";
+import { projectWith } from "../../support/stack.ts";
+import { useLocalBaseImages } from "./exampleImages.ts";
+
+const stack = "e2e-tutorial";
+const port = 18_802;
+
+const project = projectWith({ [stack]: {} }, { isUp: false });
+
+/** Addresses, measurements and the widths of columns differ from run to run, and Serf lists tags in any order. */
+function normalize(line: string): string {
+  return line
+    .replaceAll(/\d+(\.\d+){3}|load [\d. ]+, memory \d+/g, "")
+    .split(/[\s,]+/)
+    .filter(Boolean)
+    .sort()
+    .join(" ");
+}
+
+test("the tutorial's commands work in one shell, and print what it shows", async () => {
+  await useLocalBaseImages(project);
+  const text = readFileSync("docs/tutorial.md", "utf8")
+    .replaceAll(/(?<=serf-|--create |--yes )tutorial/g, stack)
+    .replaceAll("8080", String(port));
+  // An indented block has commands, and a block of text after it has a part of their output.
+  const steps = [...text.matchAll(/\n((?: {4}.*\n)+)(?:\n```text\n([^`]+)```)?/g)];
+  expect(steps.length).toBeGreaterThan(8);
+  const separator = "-- next step --";
+  const script = steps.map(([, commands]) => commands).join(`echo '${separator}'\n`);
+  const env = Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => !name.startsWith("PULUMI_")),
+  );
+  const output = await runIn(project.dir, ["sh", "-euc", script], { env, timeout: 850_000 });
+
+  for (const [index, printed] of output.split(separator).entries()) {
+    // A log's lines begin with the time.
+    const lines = printed
+      .split("\n")
+      .map((line) => normalize(line.replace(/^\s*[\d/]+ [\d:]+ /, "")));
+    const shown = (steps[index]![2] ?? "").split("\n").filter(Boolean);
+    expect(lines, printed).toEqual(expect.arrayContaining(shown.map(normalize)));
+  }
+  expect(await remainsOf(stack)).toEqual([]);
+});
