@@ -23,7 +23,6 @@ export function onOneLine(text: string): string {
  * Sequences that select a colour, which GNU tools follow with "erase to the end of the line". Other sequences are
  * escaped instead: removing them, as `util.stripVTControlCharacters` does, joins words and takes letters with it.
  */
-// eslint-disable-next-line no-control-regex
 const colours = /\u001b\[[\d;:]*m(\u001b\[K)?/g;
 
 export function withoutColours(text: string): string {

@@ -34,7 +34,8 @@ test("wherever output is cut and shortened, no part of a secret is left, and eve
     const below = (limit: number) => Math.floor(random() * limit);
     const pick = <T>(items: readonly T[]) => items[below(items.length)]!;
     // Only secrets have these letters.
-    const line = () => Array.from({ length: 3 + below(70) }, () => pick([..."ABCDÄ日"])).join("");
+    const line = () =>
+      Array.from({ length: 3 + below(70) }, () => pick(Array.from("ABCDÄ日"))).join("");
     const secrets = Array.from({ length: 1 + below(3) }, () =>
       Array.from({ length: 1 + below(4) }, line).join(pick(["\n", "\r\n", "\n  "])),
     );
