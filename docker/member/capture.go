@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A capture reads a pipe until all its writers have closed it, and keeps a limited part of what they wrote.
+// A capture reads a pipe until all its writers have closed it, and keeps the end of what they wrote.
 type capture struct {
 	reader, writer *os.File
 	// Closed when the reading has ended.
@@ -17,11 +17,7 @@ type capture struct {
 	kept   []byte
 }
 
-func keepBeginning(content []byte, limit int) []byte { return content[:min(limit, len(content))] }
-
-func keepEnd(content []byte, limit int) []byte { return content[max(0, len(content)-limit):] }
-
-func newCapture(limit int, keep func(content []byte, limit int) []byte) (*capture, error) {
+func newCapture(limit int) (*capture, error) {
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -32,7 +28,8 @@ func newCapture(limit int, keep func(content []byte, limit int) []byte) (*captur
 		for buffer := make([]byte, 32<<10); ; {
 			count, err := reader.Read(buffer)
 			c.mutex.Lock()
-			c.kept = keep(append(c.kept, buffer[:count]...), limit)
+			c.kept = append(c.kept, buffer[:count]...)
+			c.kept = c.kept[max(0, len(c.kept)-limit):]
 			c.mutex.Unlock()
 			if err != nil {
 				return

@@ -20,6 +20,9 @@ const (
 	codeNotRun   = 127
 )
 
+// The number of bytes of a handler's standard error that are logged.
+const maxErrorSize = 1000
+
 // handle runs an event handler for the agent.
 //
 // Serf runs one handler at a time, without a timeout, and handles no other event meanwhile. Of a failure it logs only the
@@ -69,10 +72,10 @@ type handlerRun struct {
 
 func startHandler(path string) (run handlerRun, err error) {
 	// Serf keeps the last 8 KiB of a handler's output.
-	if run.stdout, err = newCapture(8192, keepEnd); err != nil {
+	if run.stdout, err = newCapture(8192); err != nil {
 		return run, err
 	}
-	if run.stderr, err = newCapture(300, keepBeginning); err != nil {
+	if run.stderr, err = newCapture(maxErrorSize); err != nil {
 		return run, err
 	}
 	defer run.stdout.writer.Close()
@@ -136,13 +139,26 @@ func (r handlerRun) endGroup(signal syscall.Signal) {
 	}
 }
 
-// withError appends the first line of the handler's standard error.
+// withError appends the end of the handler's standard error, where a traceback has its cause.
 func (r handlerRun) withError(reason string) string {
-	line, _, _ := strings.Cut(string(r.stderr.content()), "\n")
-	if line = strings.TrimSpace(line); line != "" {
-		return reason + ": " + line
+	if text := lastLines(string(r.stderr.content())); text != "" {
+		return reason + ": " + text
 	}
 	return reason
+}
+
+// lastLines joins the lines of a captured standard error, without a first one that the capture may have cut.
+func lastLines(captured string) string {
+	var lines []string
+	for line := range strings.Lines(captured) {
+		if line = strings.TrimSpace(line); line != "" {
+			lines = append(lines, line)
+		}
+	}
+	if len(captured) == maxErrorSize && len(lines) > 1 {
+		lines[0] = "..."
+	}
+	return strings.Join(lines, " | ")
 }
 
 // relay copies the output of a daemon that a handler has started to the container's log; see capture.detach.

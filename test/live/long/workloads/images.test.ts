@@ -125,7 +125,8 @@ test("a handler that times out is killed with its children, also where the shell
 });
 
 test("a daemon that a handler starts beside a workload keeps running, and writes to the log", async () => {
-  expect(await query("daemon")).toEqual({ "user-1": "started as 65534" });
+  // What the daemon prints before the handler exits is part of the response.
+  expect((await query("daemon"))["user-1"]).toContain("started as 65534");
   const lines = async () => (await logsOf(named("user-1"))).split("the daemon lives").length;
   const before = await lines();
   await expect.poll(lines, { timeout: 20_000 }).toBeGreaterThan(before + 2);

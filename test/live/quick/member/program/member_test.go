@@ -124,3 +124,17 @@ func TestReplacedMembers(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestLastLines(t *testing.T) {
+	long := strings.Repeat("x", maxErrorSize)
+	for captured, want := range map[string]string{
+		" \n": "",
+		"Traceback:\r\n  File a\n\nKeyError: b\n": "Traceback: | File a | KeyError: b",
+		long[4:] + "\nend":                        "... | end",
+		long:                                      long,
+	} {
+		if got := lastLines(captured); got != want {
+			t.Errorf("%q: got %q, want %q", captured, got, want)
+		}
+	}
+}
