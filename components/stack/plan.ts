@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { Generations } from "../../lib/cluster/observe/generations.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
-import { type MemberPlanInput, planAgents } from "../../lib/cluster/plan/agents.ts";
+import { planAgents } from "../../lib/cluster/plan/agents.ts";
 import {
   enginesWithData,
   renamedEngineError,
@@ -90,7 +90,7 @@ export async function planStack<LayerPlan>(
 /** @param volumes the volumes of all engines. A joiner that is added again returns to the engine that has its data. */
 function planMembers(
   input: LayerInput,
-  additions: Pick<MemberPlanInput, "extension" | "workloadImages">,
+  additions: Pick<DesiredStack, "extension" | "workloadImages">,
   volumes: readonly FoundVolume[],
 ): DesiredStack {
   const { cluster, settings, names, nameOf, fallbacks, owner, recorded } = input;

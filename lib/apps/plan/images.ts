@@ -31,7 +31,7 @@ export interface BuiltImagePlan {
   readonly isVersioned: boolean;
 }
 
-export interface PulledImagePlan {
+interface PulledImagePlan {
   readonly kind: "pulled";
   /** The name with the tag. */
   readonly ref: string;

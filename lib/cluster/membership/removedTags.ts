@@ -25,13 +25,15 @@ export async function awaitTagRemoval(agents: readonly ReloadedAgent[]): Promise
   );
   const [name] = [...removed].find(([, keys]) => keys.length > 0) ?? [];
   if (name === undefined) return;
-  for (const deadline = Date.now() + timeout; Date.now() < deadline; await pause(100)) {
+  const deadline = Date.now() + timeout;
+  while (Date.now() < deadline) {
     const members = await membersSeenBy({ kind: "container", name }).catch(() => undefined);
     const isPending = members?.some(
       ({ name, status, tags }) =>
         status === "alive" && removed.get(name)?.some((key) => Object.hasOwn(tags, key)),
     );
     if (isPending === false) break;
+    await pause(100);
   }
   await closeViews();
 }

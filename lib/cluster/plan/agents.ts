@@ -24,10 +24,9 @@ import {
 } from "../containers/description.ts";
 import { type MemberWorkload, secretFilesOf } from "../containers/workload.ts";
 import { hostView, type View, containerView } from "../membership/views.ts";
-import type { WorkloadImage } from "../workloads/image.ts";
-import { secretsRevision } from "../workloads/secrets.ts";
 import type { ClusterExtension, MemberExtension } from "./extension.ts";
 import { type PlacedMember, placeMembers, type RecordedPlacement } from "./members.ts";
+import { secretsRevision } from "./secretsRevision.ts";
 
 export interface PlannedMember
   extends PlacedMember, Partial<Pick<MemberExtension, "displaces" | "whyNotReady">> {
@@ -75,7 +74,7 @@ export interface MemberPlanInput {
   readonly fallbacks: FallbackImages;
   readonly extension: ClusterExtension;
   /** The images of the groups that have members with a workload, by group. */
-  readonly workloadImages: ReadonlyMap<string, WorkloadImage>;
+  readonly workloadImages: ReadonlyMap<string, { readonly ref: string }>;
 }
 
 /** What the state says about the members. Without `resources`, it has no workloads. */

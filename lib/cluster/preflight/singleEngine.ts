@@ -11,6 +11,7 @@ import type { ClusterSettings } from "../../settings/types.ts";
 import { blockingContainerErrors, type RemovedObjects } from "../containers/guests.ts";
 import { Generations } from "../observe/generations.ts";
 import { type Agents, containersOf, type MemberPlanInput } from "../plan/agents.ts";
+import type { WorkloadImage } from "../workloads/image.ts";
 import type { RecordedState } from "../state/recorded.ts";
 import type { PlannedService } from "../swarm/plan.ts";
 import { type AgentEngine, hostAgentErrors } from "./hostAgent.ts";
@@ -26,6 +27,7 @@ import { containerNames, otherStateErrors, takenNames } from "./takenNames.ts";
 
 /** A stack that is about to be deployed, with its recorded state. */
 export interface DesiredStack extends MemberPlanInput {
+  readonly workloadImages: ReadonlyMap<string, WorkloadImage>;
   readonly owner: Owner;
   readonly agents: Agents;
   /** Empty unless the members are the tasks of Swarm services. */

@@ -12,7 +12,10 @@ export async function buildMemberImage({
   workloadImage,
   ...build
 }: MemberImageBuild): Promise<void> {
-  if (workloadImage === undefined) return await buildImage(build);
+  if (workloadImage === undefined) {
+    await buildImage(build);
+    return;
+  }
   const image = await findImage(workloadImage);
   if (image === undefined) {
     throw new Error(

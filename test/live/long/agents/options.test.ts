@@ -120,7 +120,9 @@ test("an agent with the documented copy of the key is told to be listed in guest
     "-join=172.31.88.2:7946",
   ];
   await docker(["run", "--detach", "--name", guest, "--network=host", ...serf, ...identity]);
-  onTestFinished(async () => void (await docker(["rm", "--force", guest])));
+  onTestFinished(async () => {
+    await docker(["rm", "--force", guest]);
+  });
   const alive = async () => withStatus(await membersIn(named("seed")), "alive");
   await expect.poll(alive, { timeout: 20_000 }).toContain("embedded");
   expect(await project.refuse("start", "--stack", stack)).toMatch(

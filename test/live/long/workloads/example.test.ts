@@ -47,10 +47,11 @@ async function failuresDuring(change: () => Promise<unknown>): Promise<string[]>
   const failures: string[] = [];
   const state = { isOver: false, requests: 0 };
   const client = async () => {
-    for (; !state.isOver; await pause(20)) {
+    while (!state.isOver) {
       const answer = await ask(port).then(({ status }) => String(status), String);
       state.requests++;
       if (answer !== "200") failures.push(answer);
+      await pause(20);
     }
   };
   const clients = [client(), client()];

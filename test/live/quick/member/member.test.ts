@@ -23,7 +23,9 @@ test("docker/member is formatted, and passes go vet and its Go tests", async () 
   const buildArgs = buildArgsOf({ serfVersion: defaultSerfVersion, builderImage, runtimeImage });
   const image = "serf-e2e-member";
   await buildImage({ image, context, buildArgs, labels: {} });
-  onTestFinished(async () => void (await docker(["image", "rm", image])));
+  onTestFinished(async () => {
+    await docker(["image", "rm", image]);
+  });
   expect(await docker(["run", "--rm", "--entrypoint", "serf", image, "version"])).toContain(
     defaultSerfVersion,
   );
