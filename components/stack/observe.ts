@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { containerArgs } from "../../lib/cluster/containers/args.ts";
 import { describeContainer } from "../../lib/cluster/containers/description.ts";
+import { findUnexpectedMembers } from "../../lib/cluster/membership/compare.ts";
 import { hostView } from "../../lib/cluster/membership/views.ts";
 import { recreationReasons } from "../../lib/cluster/observe/generations.ts";
 import { observeCluster } from "../../lib/cluster/observe/observe.ts";
@@ -23,6 +24,7 @@ import type { EngineHost } from "../../lib/docker/host.ts";
 import { listVolumes, readInventories } from "../../lib/docker/inventory.ts";
 import { type NamedEngine, onEach, removedFrom } from "../../lib/docker/scope.ts";
 import type { SwarmObject } from "../../lib/docker/swarm.ts";
+import { onOneLine } from "../../lib/host/printable.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 
 /** @param advice a sentence appended to the error if the Docker engine is unreachable, which fails an `up`. */
@@ -122,5 +124,20 @@ async function observeContainers(
         : `${name} gets its process limit back: ${describeEdits(edits)}`,
     );
   }
+  if (pulumi.runtime.isDryRun()) warnOfUnlistedMembers(observed, [names.host, ...wanted.keys()]);
   return observed;
+}
+
+/** An `up` reports these members itself, when it deals with them. */
+function warnOfUnlistedMembers(
+  { members = [], inventory }: ObservedCluster,
+  declared: readonly string[],
+): void {
+  const own = [...inventory.containers, ...declared.map((name) => ({ name }))];
+  const unlisted = findUnexpectedMembers(members, own).filter(({ status }) => status === "alive");
+  if (unlisted.length === 0) return;
+  void pulumi.log.warn(
+    `${unlisted.map(({ name }) => onOneLine(name)).join(", ")}: not part of this stack, and not listed in guests. \`up\` ` +
+      "disconnects such a member's container from the network, or else fails. To keep it, add its name to the setting guests.",
+  );
 }

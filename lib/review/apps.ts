@@ -111,7 +111,24 @@ export function appNotes(steps: readonly PreviewStep[]): string[] {
       ];
     },
   );
-  return [...sentences, ...balancerNotes(changes)];
+  return [...sentences, ...unusedDataNotes(steps), ...balancerNotes(changes)];
+}
+
+/** Names the volumes of each app that is removed, since it may have been renamed in a way that cannot be recognized. */
+function unusedDataNotes(steps: readonly PreviewStep[]): string[] {
+  const instances = steps.filter(
+    (step) => partsOf(step.urn).type === containerType && labelsOf(step).get(roleLabel) === appRole,
+  );
+  const byGroup = Map.groupBy(instances, (step) => groupOf(step, labelsOf(step)));
+  return [...byGroup].flatMap(([group, groupSteps]) => {
+    if (!groupSteps.every(({ op }) => op === "delete")) return [];
+    const names = groupSteps
+      .flatMap(({ oldState }) => volumesIn(oldState))
+      .map(([, name]) => name)
+      .filter((name) => !isHidden(name));
+    if (names.length === 0) return [];
+    return `The data of ${group} stays on the engine, in ${[...new Set(names)].sort().join(", ")}.`;
+  });
 }
 
 /** Warns of changes that take the site down or start an app without its data. */
@@ -165,6 +182,7 @@ function volumesIn(state: PreviewStep["oldState"]): [string, string][] {
   if (!Array.isArray(volumes)) return [];
   return volumes
     .filter(isMap)
+    .filter(({ volumeName }) => volumeName !== undefined)
     .map(({ containerPath, volumeName }) => [String(containerPath), String(volumeName)]);
 }
 

@@ -19,6 +19,7 @@ import {
   messagesOf,
   partsOf,
   type PreviewStep,
+  warningsOf,
 } from "./preview.ts";
 import { serviceSummary } from "./services.ts";
 import { memberSummary } from "./verdict.ts";
@@ -97,6 +98,7 @@ function reviewOf(
       ...summary.notes,
       ...appNotes(siteSteps),
       ...outsideSourcesIn(messagesOf(preview)),
+      ...warningsOf(preview).map((warning) => `Warning: ${warning}`),
       ...advised.map((sentence) => `Advised by policy: ${sentence}`),
     ],
     table: summary.table,

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { compareNames } from "../serf/members.ts";
 import { type RecordedResource, unknownString } from "../naming/resourceTypes.ts";
 import { parseJson } from "../host/json.ts";
+import { onOneLine } from "../host/printable.ts";
 
 export interface PreviewStep {
   readonly op: string;
@@ -52,6 +53,20 @@ export function messagesOf({ diagnostics = [] }: Preview): string[] {
   return diagnostics.map(({ message = "" }) => message);
 }
 
+/** Warnings beyond this number are counted instead of shown. */
+const maxWarnings = 10;
+
+/** The warnings of the program and of Pulumi, each on one line and once, since every instance of an app may give the same. */
+export function warningsOf({ diagnostics = [] }: Preview): string[] {
+  const texts = diagnostics
+    .filter(({ severity }) => severity === "warning")
+    .map(({ message = "" }) => onOneLine(withoutLabel(message).replaceAll(/\s*\n\s*/g, " ")));
+  const warnings = [...new Set(texts)];
+  const hidden = warnings.length - maxWarnings;
+  if (hidden <= 0) return warnings;
+  return [...warnings.slice(0, maxWarnings), `… and ${hidden} more, which a plain preview prints`];
+}
+
 const actions = ["create", "update", "replace", "delete", "same"] as const;
 
 export type Action = (typeof actions)[number];
@@ -97,7 +112,7 @@ export function reasonOf(preview: Preview | undefined, output: string): string {
 }
 
 function withoutLabel(message: string): string {
-  return message.trim().replace(/^error: /, "");
+  return message.trim().replace(/^(error|warning): /, "");
 }
 
 /** The pull request whose change is previewed. */

@@ -125,10 +125,12 @@ test("an agent with the documented copy of the key is told to be listed in guest
   });
   const alive = async () => withStatus(await membersIn(named("seed")), "alive");
   await expect.poll(alive, { timeout: 20_000 }).toContain("embedded");
+  expect(await command(0, "preview", "--summary")).toMatch(/Warning: embedded: .*setting guests/);
   expect(await project.refuse("start", "--stack", stack)).toMatch(
     /embedded at .*add its name to the setting guests/,
   );
   project.configure(stack, { ...base, agent, guests: ["embedded"] });
+  expect(await command(0, "preview", "--summary")).not.toContain("Warning");
   await command(0, "start");
   expect(await alive()).toContain("embedded");
 });

@@ -157,3 +157,18 @@ test("after a failed `up` the review names what is in the state but was never re
     "The app of web: 1 instance starts, 1 instance is replaced by a new one that answers, from nginx:1 to nginx:2.",
   ]);
 });
+
+test("the volumes of an app that is removed are named, but not when it only shrinks", () => {
+  const withData = (op: string, index: number): PreviewStep => {
+    const { oldState, ...rest } = step(op, `db-${index}-app`, "db", "postgres:17");
+    const volumes = [
+      { containerPath: "/data", volumeName: `serf-dev-db-${index}-data` },
+      { containerPath: "/host", hostPath: "/srv" },
+    ];
+    return { ...rest, oldState: { ...oldState!, inputs: { ...oldState!.inputs, volumes } } };
+  };
+  expect(appNotes([withData("delete", 1), withData("delete", 2)]).at(-1)).toMatch(
+    /data of db stays .* serf-dev-db-1-data, serf-dev-db-2-data\.$/,
+  );
+  expect(appNotes([withData("same", 1), withData("delete", 2)]).join()).not.toContain("data");
+});

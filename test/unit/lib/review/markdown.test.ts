@@ -76,3 +76,22 @@ describe("a preview that failed", () => {
     expect(review.match(/^````(text)?$/gm)).toEqual(["````text", "````"]);
   });
 });
+
+test("a review repeats the preview's warnings, each once and on one line, and counts those beyond ten", () => {
+  const review = (...messages: string[]) => {
+    const warnings = messages.map((text) => ({
+      severity: "warning",
+      message: `warning: ${text}\n`,
+    }));
+    const preview = { diagnostics: [{ severity: "info", message: "a note" }, ...warnings] };
+    return [textReview(preview, all), markdownReview(preview, all)].map((text) =>
+      text.split("\n").filter((line) => /Warning|note/.test(line)),
+    );
+  };
+  const once = ["Warning: db starts empty, so copy its data"];
+  expect(
+    review("db starts empty,\nso copy its data", "db starts empty,\nso copy its data"),
+  ).toEqual([once, once]);
+  const [many] = review(...Array.from({ length: 13 }, (_, index) => `number ${index}`));
+  expect(many!.slice(9)).toEqual(["Warning: number 9", expect.stringContaining("3 more")]);
+});
