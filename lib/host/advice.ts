@@ -65,6 +65,8 @@ export function upCommand(stack?: string): string {
   return byUsage(ownCommand("start", stack && `--stack ${stack}`), "`pulumi up`");
 }
 
+/** Names the stack of the running npm script: pasted without it, the command would destroy the default stack. */
 export function destroyCommand(): string {
-  return byUsage(ownCommand("stop"), "`pulumi destroy`");
+  const stack = process.env[commandStackVariable];
+  return byUsage(ownCommand("stop", stack && `--stack ${stack}`), "`pulumi destroy`");
 }

@@ -154,16 +154,25 @@ async function emptyVolumesAmong(names: readonly string[], labels: Labels): Prom
       `The volume ${foreign.name} does not belong to this stack, so nothing was restored; rename the group.`,
     );
   }
-  for (const { name } of existing) await refuseUnlessEmpty(name);
-  return existing.map(({ name }) => name);
+  const existingNames = existing.map(({ name }) => name);
+  await refuseUnlessEmpty(existingNames);
+  return existingNames;
 }
 
-async function refuseUnlessEmpty(volume: string): Promise<void> {
-  const isInUse = (await findContainers({ volume: [volume] }, false)).length > 0;
-  if (!isInUse && !(await hasData(volume))) return;
+async function refuseUnlessEmpty(volumes: readonly string[]): Promise<void> {
+  const used: string[] = [];
+  const filled: string[] = [];
+  for (const volume of volumes) {
+    if ((await findContainers({ volume: [volume] }, false)).length > 0) used.push(volume);
+    else if (await hasData(volume)) filled.push(volume);
+  }
+  const [first, ...others] = [...used, ...filled];
+  if (first === undefined) return;
+  const removal = `\`docker volume rm ${[first, ...others].join(" ")}\``;
+  const [reason, steps] =
+    used.length > 0 ? ["is in use", `${destroyCommand()} and ${removal}`] : ["has data", removal];
   throw new UserError(
-    `The volume ${volume} ${isInUse ? "is in use" : "has data"}, so nothing was restored; to replace its data, run ` +
-      `${destroyCommand()} and \`docker volume rm ${volume}\` first.`,
+    `The volume ${first} ${reason}, so nothing was restored; to replace the group's data, run ${steps} first.`,
   );
 }
 

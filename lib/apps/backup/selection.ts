@@ -28,7 +28,7 @@ export function volumesToBackUp(stack: string, group: string, all: readonly Grou
   }
   if (own.some(({ name }) => isAnonymous(name))) {
     throw new UserError(
-      `${group} has data in an unnamed volume, which a backup would miss; ${destroyCommand()} and ${upCommand()} move it into a named one.`,
+      `${group} has data in an unnamed volume, which a backup would miss; ${destroyCommand()} and ${upCommand(stack)} move it into a named one.`,
     );
   }
   const mounted = own.filter(({ isMounted }) => isMounted);

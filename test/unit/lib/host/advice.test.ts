@@ -88,3 +88,8 @@ describe("in a program with SerfCluster", () => {
     );
   });
 });
+
+test("the advice to stop names the stack of the running command", () => {
+  vi.stubEnv(advice.commandStackVariable, "prod");
+  expect(advice.destroyCommand()).toBe("`npm stop -- --stack prod`");
+});
