@@ -32,13 +32,29 @@ export function maskOf(secrets: readonly string[]): Mask {
   };
 }
 
-/** Each line on its own, since loggers prefix and indent lines: as it is, in JSON, and as `echo $NAME` prints it. */
+/** Each line on its own, since loggers prefix and indent lines. */
 function patternsOf(secret: string): string[] {
   return withoutColours(secret)
     .split(/[\r\n]/)
     .map((line) => line.trim())
     .filter((line) => line.length >= minLength)
-    .flatMap((line) => [line, JSON.stringify(line).slice(1, -1), line.replaceAll(/[ \t]+/g, " ")]);
+    .flatMap(spellingsOf);
+}
+
+/** A text as it is, as `echo $NAME` prints it, in a URL, and in the string literals of the usual loggers. */
+function spellingsOf(text: string): string[] {
+  const json = JSON.stringify(text).slice(1, -1);
+  const escaped = (unit: string) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return [
+    text,
+    text.replaceAll(/[ \t]+/g, " "),
+    encodeURIComponent(text.toWellFormed()),
+    json,
+    // Python's JSON is ASCII, and Go's is safe in HTML.
+    json.replaceAll(/[^ -~]/g, escaped),
+    json.replaceAll(/[<>&]/g, escaped),
+    text.replaceAll(/[\\']/g, "\\$&"),
+  ];
 }
 
 /** Overlapping occurrences form one range. */
