@@ -50,6 +50,9 @@ func handle(arguments []string) int {
 	}
 	if code == 0 {
 		os.Stdout.Write(run.stdout.content())
+		if text := lastLines(string(run.stderr.content())); text != "" {
+			logf("INFO", "handler %s on %s: %s", name, eventName(), text)
+		}
 	} else {
 		logf("ERR", "handler %s on %s: %s", name, eventName(), reason)
 	}

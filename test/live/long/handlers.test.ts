@@ -174,8 +174,9 @@ describe("the runner", () => {
     });
   });
 
-  test("responds with standard output only", async () => {
+  test("responds with standard output only, and logs standard error", async () => {
     expect(await answers(a, "warns")).toEqual({ a: "fine\n" });
+    expect(await logsOf(a)).toContain("[INFO] handler warns on query:warns: beware\n");
   });
 
   test("sends no response when a handler fails, and logs why", async () => {
