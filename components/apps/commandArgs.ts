@@ -56,8 +56,8 @@ export function commandArgs(
     }
     if (!hasSecrets) return [];
     throw runError(
-      `groups.${group}.app.secretEnvironment needs ${shell}, which the image does not have; remove it, and let the app read ` +
-        "the files of its secrets",
+      `groups.${group}.app.secretEnvironment needs ${shell}, which the image does not have; list the secrets in ` +
+        "`secrets` instead, and let the app read them from /run/secrets",
     );
   });
   // The fallback for a preview that has no Docker engine to inspect the image.

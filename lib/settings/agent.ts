@@ -68,7 +68,7 @@ const managedKeys: Readonly<Record<string, string>> = {
   node_name: "a member is named after its stack and its entry in groups",
   role: "the role of a member is the name of its entry in groups",
   tags: "use the setting tags",
-  tags_file: "use the setting tags; tags that are set at run time survive a reload without it",
+  tags_file: "use the setting tags, or let the workload set its tags when it starts",
   bind: "use the settings subnet and hostAgentPort",
   advertise: "use the settings subnet, publishAddress and gossipPort",
   interface: "use the setting subnet",

@@ -13,6 +13,17 @@ import { readGiven, wholeNumber } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
 import { readWorkload, workloadSettings } from "./workload.ts";
 
+const groupKeys = [
+  "count",
+  "tags",
+  "handlers",
+  "agent",
+  "workload",
+  "app",
+  "on",
+  ...Object.keys(imageSettings),
+];
+
 const allowedNames =
   "lower-case letters, digits and dashes, beginning with a letter, at most 16 characters, and not seed or host";
 
@@ -24,23 +35,11 @@ export function readGroups(reader: SettingsReader, key: string): AppGroup[] {
     }
     const values = isMap(group) ? group : { count: group };
     const groupReader = new SettingsReader(values, `${key}.${name}.`, reader.report);
-    groupReader.refuseOthers(
-      [
-        "count",
-        "tags",
-        "handlers",
-        "agent",
-        "workload",
-        "app",
-        "on",
-        ...Object.keys(imageSettings),
-      ],
-      (other) => {
-        const isOfWorkload = "workload" in values && Object.hasOwn(workloadSettings, other);
-        if (isOfWorkload) return "move it below `workload`";
-        return Object.hasOwn(appSettings, other) ? "move it below `app`" : undefined;
-      },
-    );
+    groupReader.refuseOthers(groupKeys, (other) => {
+      const isOfWorkload = "workload" in values && Object.hasOwn(workloadSettings, other);
+      if (isOfWorkload) return "move it below `workload`";
+      return Object.hasOwn(appSettings, other) ? "move it below `app`" : undefined;
+    });
     if ("workload" in values && "app" in values) {
       reader.report(
         `${key}.${name} has both workload and app, but a group runs one of them; move the other into a group of its own`,
@@ -54,7 +53,7 @@ export function readGroups(reader: SettingsReader, key: string): AppGroup[] {
       on: readNodeLabels(groupReader, "on"),
       ...("handlers" in values && { handlers: readHandlerOverrides(groupReader) }),
       ...("agent" in values && { agent: readAgentOptions(groupReader, "agent") }),
-      ...("workload" in values && { workload: readWorkload(groupReader) }),
+      ...("workload" in values && { workload: readWorkload(groupReader, groupKeys) }),
       ...("app" in values && { app: readApp(groupReader) }),
     };
   });

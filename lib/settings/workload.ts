@@ -42,14 +42,15 @@ export const workloadSettings = {
 /** The variables that the stack sets in a workload's container; see `lib/cluster/containers/workload.ts`. */
 const managedVariable = /^SERF_(WORKLOAD|DATA|RUN|SELF_NAME|RPC_ADDR|RPC_AUTH)$/;
 
-export function readWorkload(group: SettingsReader): Workload {
+/** @param groupKeys the settings of a group, which are easily indented too far. */
+export function readWorkload(group: SettingsReader, groupKeys: readonly string[]): Workload {
   const reader = group.within("workload", "a map with image or build, and others");
   const workload = readAll(workloadSettings, reader);
   const keys = Object.keys(workloadSettings);
-  reader.refuseOthers(
-    keys,
-    () =>
-      `a workload takes only ${keys.join(", ")}; for volumes, files, health checks and the rest, use \`app\` instead`,
+  reader.refuseOthers(keys, (key) =>
+    groupKeys.includes(key)
+      ? "move it up, beside `workload`"
+      : `a workload takes only ${keys.join(", ")}; for volumes, files, health checks and the rest, use \`app\` instead`,
   );
   // A rejected setting would be reported again as missing.
   const conflicts = reader.errors.length === 0 ? combinationErrors(workload) : [];
