@@ -84,13 +84,10 @@ class Monitor {
   }
 }
 
-/** A shell and a `dd` for each direction. */
-const processesOfTunnel = 4;
-
 /** The processes that forward RPC in a container. */
 async function tunnelsIn(container: string): Promise<string[]> {
   const list = await docker(["exec", container, "ps", "-o", "args"]);
-  return list.split("\n").filter((line) => /tunnel: connected|^dd /.test(line.trim()));
+  return list.split("\n").filter((line) => line.includes("serf-member rpc"));
 }
 
 async function expectNoTunnels(): Promise<void> {
@@ -132,7 +129,7 @@ test("an event reaches all members; monitor shows it, and exits cleanly on SIGIN
   });
   await rpc.close();
 
-  expect(await tunnelsIn(seed)).toHaveLength(processesOfTunnel);
+  expect(await tunnelsIn(seed)).toHaveLength(1);
   expect(await monitor.stop("SIGINT")).toBe(0);
   await expectNoTunnels();
 });

@@ -1,5 +1,5 @@
-import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from "node:fs";
-import { beforeAll, expect, test } from "vitest";
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
 import { docker } from "../../../../lib/host/run.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../../support/project.ts";
@@ -26,9 +26,8 @@ let config: typeof base & Record<string, unknown> = {
 
 const project = projectWith({ [stack]: config });
 
-beforeAll(() => {
-  copyFileSync(project.path("docker", "agent"), project.path("agent.whole"));
-});
+const agentFile = "docker/member/agent.go";
+const agentSource = readFileSync(agentFile, "utf8");
 
 function configure(changes: object): void {
   config = { ...config, ...changes };
@@ -36,16 +35,14 @@ function configure(changes: object): void {
 }
 
 function repairAgent(): void {
-  copyFileSync(project.path("agent.whole"), project.path("docker", "agent"));
+  project.write(agentFile, agentSource);
 }
 
-/** Changes the entry point of the image's containers. */
-function breakAgent(before: string, script: string): void {
-  repairAgent();
-  const file = project.path("docker", "agent");
-  const whole = readFileSync(file, "utf8");
-  expect(whole).toContain(before);
-  writeFileSync(file, whole.replace(before, `${script}\n${before}`));
+/** Adds Go code that runs right before a container starts Serf. */
+function breakAgent(code: string): void {
+  const before = "\ta.peers = prepareSnapshot(";
+  expect(agentSource).toContain(before);
+  project.write(agentFile, agentSource.replace(before, `${code}\n${before}`));
 }
 
 async function up(): Promise<void> {
@@ -114,7 +111,7 @@ test("a changed limit takes one member down at a time, as seen by the engine and
 test("an image that cannot start stops the change before any member is touched", async () => {
   const before = await livesOf([seed, ...joiners]);
   const pid = project.hostAgentPid(stack);
-  breakAgent("keep_container=\n", "echo this agent is broken >&2; exit 1");
+  breakAgent('println("this agent is broken")\nos.Exit(1)');
   const output = await refusal();
   expect(output).toMatch(
     /The image serf-e2e-roll:\w+ was tried, and its agent ended, so no member was replaced\. Its log ends:\s+this agent is broken/,
@@ -128,11 +125,10 @@ test("a member that cannot join stops the change, and no other member is touched
   const before = await containersOf(stack);
   const pid = project.hostAgentPid(stack);
   const otherKey = Buffer.alloc(32, 1).toString("base64");
-  breakAgent(
-    "umask 022\n",
-    // The others cannot decrypt its messages.
-    `case $2 in *-joiner-2) echo '["${otherKey}"]' > /run/serf/keyring;; esac`,
-  );
+  // The others cannot decrypt its messages.
+  breakAgent(`if strings.HasSuffix(a.argument("node"), "-joiner-2") {
+    os.WriteFile(runFolder()+"/keyring", []byte(\`["${otherKey}"]\`), 0o600)
+  }`);
   let output = "";
   const { stopped, unseen } = await worstDuring(project, stack, members, rpcPort, async () => {
     output = await refusal();
@@ -163,7 +159,7 @@ test("restoring the configuration repairs it, starting with the member that is d
 test("a fixed image is rolled out to all, two at a time if two may be down", async () => {
   const before = await containersOf(stack);
   const pid = project.hostAgentPid(stack);
-  appendFileSync(project.path("docker", "agent"), "# mended\n");
+  project.write(agentFile, `${agentSource}// Mended.\n`);
   configure({ maxUnavailable: 2 });
   const { stopped } = await worstDuring(project, stack, members, undefined, up);
   expect(stopped).toHaveLength(2);
