@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { pack } from "tar-stream";
 import { currentEnvironment, onEngine } from "../lib/docker/scope.ts";
+import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { engine } from "../lib/docker/api.ts";
 import {
@@ -48,6 +49,9 @@ await command(
       ? // A stopped app qualifies too: the command may be what fixes it.
         [...running, ...found].find(({ isApp }) => isApp)
       : (running.find(({ isApp }) => isApp !== agent) ?? running[0]);
+    if (chosen === undefined && !isNew && found.length > 0) {
+      throw new UserError(`${member} is not running; ${ownCommand("logs", member)} shows why.`);
+    }
     if (chosen === undefined) {
       const all = await stackContainers(target);
       const names = all.filter(({ isApp }) => !isApp).map(({ title }) => title);

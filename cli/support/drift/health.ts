@@ -11,7 +11,7 @@ import {
 } from "../../../lib/apps/servers.ts";
 import { appRole, groupLabel, memberLabel, roleLabel } from "../../../lib/naming/labels.ts";
 import { hasWorkload, whyWorkloadIsNotReady } from "../../../lib/cluster/containers/readiness.ts";
-import { type FoundContainer, runningAgentContainers } from "../../../lib/docker/found.ts";
+import { agentsAmong, type FoundContainer } from "../../../lib/docker/found.ts";
 import { engineTime } from "../../../lib/docker/engineInfo.ts";
 import { onEngine } from "../../../lib/docker/scope.ts";
 import { type DriftRow, engineRow } from "./rows.ts";
@@ -56,16 +56,20 @@ export async function unhealthyInstances(
   return found.flat();
 }
 
-/** The workloads of running members whose port is closed, or which have only just started. */
+/** The workloads that have exited, whose port is closed, or which have only just started. */
 export async function unreadyWorkloads(
   containers: readonly FoundContainer[],
 ): Promise<UnhealthyInstance[]> {
-  const members = runningAgentContainers(containers).filter(hasWorkload);
-  const found = await queryContainers(members, async (container) => {
+  const members = agentsAmong(containers).filter(hasWorkload);
+  const exited = members
+    .filter(({ state }) => state === "restarting")
+    .map(({ name }) => ({ member: name, failure: "has exited, and Docker is restarting it" }));
+  const running = members.filter(({ isRunning }) => isRunning);
+  const found = await queryContainers(running, async (container) => {
     const failure = (await whyWorkloadIsNotReady(container))?.replace(/^its workload /, "");
     return failure === undefined ? [] : [{ member: container.name, failure }];
   });
-  return found.flat();
+  return [...exited, ...found.flat()];
 }
 
 function runningInstances(containers: readonly FoundContainer[]): FoundContainer[] {

@@ -155,3 +155,13 @@ export function adviceOnUnexpected(differences: readonly Difference[]): string {
     `name. Otherwise stop that agent on its host, and run \`up\` again. It knows the gossip key, so then ${byUsage(`run ${ownCommand("rotate-key")}`, "change `keyRotation`")} to replace the key.`
   );
 }
+
+/** The usual reason why a member does not take its declared tags; empty if all have them. */
+export function adviceOnWrongTags(differences: readonly Difference[]): string {
+  const { name } = differences.find(({ problem }) => problem === "wrong tags") ?? {};
+  if (name === undefined) return "";
+  return (
+    `\n${name} lacks a declared tag. Its declared tags and those set at run time must fit into 512 bytes together, and its log ` +
+    "says if they do not. Then declare fewer, or remove one in its container with `serf tags -delete KEY`, and run `up` again."
+  );
+}

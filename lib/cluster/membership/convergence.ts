@@ -19,6 +19,7 @@ import {
 import { awaitWorkloads, hasWorkload } from "../containers/readiness.ts";
 import {
   adviceOnUnexpected,
+  adviceOnWrongTags,
   expelContainers,
   forgetFailedMembers,
   hasFormed,
@@ -188,11 +189,13 @@ export function describeStates(
       ? differences.map(({ name, address, problem }) => [view.name, name, address, problem])
       : [[view.name, "-", "-", `no answer: ${error.replace(/\n.*/s, "")}`]],
   );
+  const allDifferences = states.flatMap(({ differences }) => differences);
   return (
     `The cluster of ${expected.length} has not formed within ${timeout} s ` +
     "(setting convergenceTimeout):\n" +
     formatTable([["SEEN BY", "MEMBER", "ADDRESS", "PROBLEM"], ...rows]) +
-    adviceOnUnexpected(states.flatMap(({ differences }) => differences)) +
+    adviceOnUnexpected(allDifferences) +
+    adviceOnWrongTags(allDifferences) +
     adviceOnLargeCluster(expected.length, profile)
   );
 }

@@ -178,7 +178,7 @@ export function describeStop({ failures, lost, wanted, changed }: StoppedRollout
   const members = wanted === 1 ? "member was" : "members were";
   return [
     ...lost.map((name) => `${name} went down in the meantime.`),
-    `The change has stopped: ${changed} of ${wanted} ${members} replaced, and no other member was touched. The ` +
+    `The change has stopped: ${changed} of ${wanted} ${members} replaced successfully, and no further member was touched. The ` +
       "next `up` repairs the cluster, with this configuration or the previous one.",
     ...failures.flatMap(({ name, reason, log }) => [
       `${name} did not come up: ${reason}.`,

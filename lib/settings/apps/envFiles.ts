@@ -45,7 +45,8 @@ function byName(variables: EnvFile["variables"]): [string, string][] {
 /** Returns the file, or the end of an error message. */
 function readEnvFile(path: string, readText: TextReader): EnvFile | string {
   const text = readText(path);
-  if (text === undefined) return "but there is no such file in UTF-8; name another";
+  if (text === undefined)
+    return "but that file is missing or is not in UTF-8; correct the path, or save it in UTF-8";
   const advice = "give the app large data with files";
   const megabytes = Buffer.byteLength(text) / 2 ** 20;
   if (megabytes > maxFileSize) {

@@ -125,6 +125,9 @@ test.for([
     });
     expect(replaced).toHaveLength(1);
     expect(withStatus(await membersIn(named("seed")), "alive")).not.toContain(named(replaced[0]!));
+    expect(await project.exit(1, "status", "--stack", stack)).toContain(
+      `The workload of ${named(replaced[0]!)} `,
+    );
     await pulumi.succeed("config", "rm", "--path", "groups.web.workload.environment");
     expect(await replacedBy(up)).toEqual(replaced);
   },

@@ -158,9 +158,7 @@ describe("a rolling change", () => {
   test("touches no other member when a new one does not come up", async () => {
     const cluster = new FakeCluster(names, { absent: ["d"], fates: { d: "never answers" } });
     const change = begin(1, { fresh: ["d"], replaced: [["a"]] }, cluster);
-    await expect(change.run()).rejects.toThrow(
-      /0 of 1 member was replaced, .*\nd did not come up/s,
-    );
+    await expect(change.run()).rejects.toThrow(/0 of 1 member was replaced .*\nd did not come up/s);
     expect(cluster.taken).toEqual([]);
   });
 
@@ -170,7 +168,7 @@ describe("a rolling change", () => {
     const failure = change.run();
     await expect(failure).rejects.toThrow(pulumi.RunError);
     await expect(failure).rejects.toThrow(
-      /^The change has stopped: 1 of 4 members were replaced, .*\nb did not come up: its container is not running\.\nIts log ends:\n {2}log of b$/s,
+      /^The change has stopped: 1 of 4 members were replaced .*\nb did not come up: its container is not running\.\nIts log ends:\n {2}log of b$/s,
     );
     expect(cluster.taken).toEqual(["a", "b"]);
   });

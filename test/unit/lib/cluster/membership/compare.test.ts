@@ -1,6 +1,10 @@
 import { expect, test } from "vitest";
 import type { Member } from "../../../../../lib/serf/members.ts";
-import { compareMembers, hasFormed } from "../../../../../lib/cluster/membership/compare.ts";
+import {
+  adviceOnWrongTags,
+  compareMembers,
+  hasFormed,
+} from "../../../../../lib/cluster/membership/compare.ts";
 
 function member(name: string, status: Member["status"] = "alive", address = "10.0.0.1"): Member {
   return { name, address, status, tags: { role: "joiner" } };
@@ -52,4 +56,12 @@ test("a cluster has formed when every view answers and sees what is expected", (
   expect(hasFormed([whole, { ...whole, error: "no answer" }])).toBe(false);
   const tags = { ...missing, problem: "wrong tags" } as const;
   expect(hasFormed([{ ...whole, differences: [tags] }])).toBe(false);
+});
+
+test("a member without its declared tags is named, with Serf's limit and how to make room", () => {
+  const difference = { name: "web-1", address: "10.0.0.2:7946" };
+  expect(adviceOnWrongTags([{ ...difference, problem: "failed" }])).toBe("");
+  expect(adviceOnWrongTags([{ ...difference, problem: "wrong tags" }])).toMatch(
+    /web-1 .* 512 bytes .*serf tags -delete/,
+  );
 });

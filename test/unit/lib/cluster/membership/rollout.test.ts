@@ -177,7 +177,7 @@ test("describeStop says how far the change got, which member failed, and why", (
   expect(describeStop({ failures, lost: ["seed"], wanted: 5, changed: 1 })).toBe(
     [
       "seed went down in the meantime.",
-      "The change has stopped: 1 of 5 members were replaced, and no other member was touched. The next `up` " +
+      "The change has stopped: 1 of 5 members were replaced successfully, and no further member was touched. The next `up` " +
         "repairs the cluster, with this configuration or the previous one.",
       "b did not come up: its agent does not answer.",
       "Its log ends:",

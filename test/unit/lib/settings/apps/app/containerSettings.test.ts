@@ -86,7 +86,7 @@ describe("envFile", () => {
 
   test("has to exist", () => {
     expect(errorsOf({ envFile: ".env" }, facts)).toEqual([
-      "groups.web.app.envFile has .env, but there is no such file in UTF-8; name another",
+      "groups.web.app.envFile has .env, but that file is missing or is not in UTF-8; correct the path, or save it in UTF-8",
     ]);
   });
 });
