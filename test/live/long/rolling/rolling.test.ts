@@ -159,7 +159,7 @@ test("restoring the configuration repairs it, starting with the member that is d
 test("a fixed image is rolled out to all, two at a time if two may be down", async () => {
   const before = await containersOf(stack);
   const pid = project.hostAgentPid(stack);
-  project.write(agentFile, `${agentSource}// Mended.\n`);
+  project.write(agentFile, `${agentSource}// Fixed.\n`);
   configure({ maxUnavailable: 2 });
   const { stopped } = await worstDuring(project, stack, members, undefined, up);
   expect(stopped).toHaveLength(2);
