@@ -22,6 +22,8 @@ type agent struct {
 	peers []string
 	// Whether Serf joins the cluster by itself, as soon as it starts.
 	joinsAtStart bool
+	// The key that keeps the agent out of the cluster; see isolate. Empty if it starts with the cluster's keys.
+	isolationKey string
 }
 
 // start runs Serf with additional environment variables.
@@ -40,6 +42,11 @@ func (a *agent) start(output *os.File, variables ...string) (err error) {
 		return err
 	}
 	a.peers = prepareSnapshot(a.joinsAtStart)
+	if !a.joinsAtStart && len(a.peers) > 0 {
+		if a.isolationKey, err = isolate(); err != nil {
+			return err
+		}
+	}
 	common := []string{"agent", "-config-file=" + agentConfigPath(), "-snapshot=" + snapshotPath()}
 	command := exec.Command(serfPath, append(common, a.arguments...)...)
 	command.Stdout, command.Stderr = output, output
@@ -57,6 +64,21 @@ func (a *agent) awaitTags() (map[string]string, bool) {
 		if closesWithin(a.exited, pause) {
 			return nil, false
 		}
+	}
+}
+
+// join makes an agent that has waited for its workload a member.
+func (a *agent) join(config groupConfig) {
+	if a.isolationKey != "" {
+		if err := endIsolation(a.isolationKey); err != nil {
+			logf("ERR", "the agent cannot join: %v", err)
+			a.signal(syscall.SIGKILL)
+			return
+		}
+	}
+	joinCluster(config, a.peers, a.argument("bind"))
+	if len(a.peers) > 0 {
+		announceReturn(a.peers)
 	}
 }
 

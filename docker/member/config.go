@@ -63,12 +63,16 @@ func mergeTags(current, previouslyDeclared, declared map[string]string) map[stri
 	return merged
 }
 
+const sharedKeyringPath = configFolder + "/keyring"
+
+func keyringPath() string { return filepath.Join(runFolder(), "keyring") }
+
 // copyKeyring gives the agent a keyring of its own, since it writes to that file when the key rotates. The deployment
 // that rotates the key writes the original, which always has the keys that a starting member needs.
 func copyKeyring() error {
-	keys, err := os.ReadFile(filepath.Join(configFolder, "keyring"))
+	keys, err := os.ReadFile(sharedKeyringPath)
 	if err != nil {
 		return err
 	}
-	return replaceFile(filepath.Join(runFolder(), "keyring"), keys, 0o600)
+	return replaceFile(keyringPath(), keys, 0o600)
 }

@@ -6,18 +6,27 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
 )
 
-const (
-	// The agent leaves while the container keeps running. To remove many members, a deployment lets all agents leave at
-	// once, and then removes the containers one by one.
-	leaveSignal = syscall.SIGUSR1
-	// The agent reloads its configuration. SIGHUP is left to the workload.
-	reloadSignal = syscall.SIGUSR2
+// controlSignals returns the signals with which a deployment makes the agent leave while the container keeps running, and
+// reload its configuration; see lib/cluster/containers/lifecycle.ts. To remove many members, a deployment lets all agents
+// leave at once, and then removes the containers one by one.
+//
+// A workload has its own use for SIGUSR1 and SIGUSR2, so its container takes two real-time signals instead.
+func controlSignals() (leave, reload syscall.Signal) {
+	if hasWorkload() {
+		return 61, 62
+	}
+	return syscall.SIGUSR1, syscall.SIGUSR2
+}
 
+var leaveSignal, reloadSignal = controlSignals()
+
+const (
 	// How long a workload keeps running after its agent has left. Other agents collect membership events for up to 3 s,
 	// one of which passes while the agent leaves. Their handlers get the rest.
 	drainTime = 4 * time.Second
@@ -43,6 +52,7 @@ func runAgent(arguments []string) int {
 
 	serfAgent := &agent{file: arguments[0], arguments: arguments[1:], joinsAtStart: !hasWorkload()}
 	if hasWorkload() {
+		signal.Notify(signals, syscall.SIGUSR1, syscall.SIGUSR2)
 		return runWithWorkload(serfAgent, command, signals, reloads)
 	}
 	if err := serfAgent.start(os.Stdout); err != nil {
@@ -89,6 +99,10 @@ func runWithWorkload(serfAgent *agent, command []string, signals, reloads <-chan
 	if _, isRunning := serfAgent.awaitTags(); !isRunning {
 		return serfAgent.code
 	}
+	// Serf has read its keys by now. A deployment would take those of an isolated agent for drift.
+	if err := copyKeyring(); err != nil {
+		return failure(err)
+	}
 	if err := program.start(command); err != nil {
 		logf("ERR", "the workload cannot be started: %v", err)
 		return 127
@@ -97,10 +111,7 @@ func runWithWorkload(serfAgent *agent, command []string, signals, reloads <-chan
 	go serfAgent.reloadOn(reloads)
 	go func() {
 		if program.awaitStart() {
-			joinCluster(config, serfAgent.peers, serfAgent.argument("bind"))
-			if len(serfAgent.peers) > 0 {
-				announceReturn(serfAgent.peers)
-			}
+			serfAgent.join(config)
 		}
 	}()
 
@@ -149,7 +160,10 @@ func prefixedLog() (*os.File, func(), error) {
 			if err != nil {
 				return
 			}
-			fmt.Print(agentLogPrefix + line)
+			// An isolated agent complains of each message that another member sends it.
+			if !strings.Contains(line, "could decrypt the message") || hasWorkloadStarted() {
+				fmt.Print(agentLogPrefix + line)
+			}
 		}
 	}()
 	return writer, func() {

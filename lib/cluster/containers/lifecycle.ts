@@ -9,8 +9,21 @@ import { forEachParallel, pause } from "../../host/run.ts";
 import { isAgentRole, type Labels, roleLabel, workloadLabel } from "../../naming/labels.ts";
 import { leaveTime, stopGrace, workloadStopGrace } from "../../serf/config.ts";
 
-/** The signal that makes an agent leave while its container keeps running; see docker/member/container.go. */
-const leaveSignal = "SIGUSR1";
+/**
+ * The signals that make an agent leave while its container keeps running, and reload its configuration. A workload has its
+ * own use for the usual ones; see docker/member/container.go.
+ */
+const signals = {
+  agent: { leave: "SIGUSR1", reload: "SIGUSR2" },
+  workload: { leave: "61", reload: "62" },
+};
+
+type Member = Pick<FoundContainer, "id" | "labels">;
+
+async function signalAgent({ id, labels }: Member, purpose: "leave" | "reload"): Promise<void> {
+  const signal = signals[workloadLabel in labels ? "workload" : "agent"][purpose];
+  await requestIgnoringGone({ method: "POST", path: `/containers/${id}/kill?signal=${signal}` });
+}
 
 /** Up to this many containers can simply be stopped at once. */
 const fewContainers = 8;
@@ -44,9 +57,7 @@ export async function removeContainers(containers: readonly FoundContainer[]): P
       }
     }));
   if (areMany) {
-    await forEachParallel(running, fewContainers, ({ id }) =>
-      requestIgnoringGone({ method: "POST", path: `/containers/${id}/kill?signal=${leaveSignal}` }),
-    );
+    await forEachParallel(running, fewContainers, (container) => signalAgent(container, "leave"));
     await pause(leaveTime);
   }
   await forEachParallel(containers, fewContainers, async (container) => {
@@ -63,12 +74,9 @@ export async function disconnect(container: string, network: string): Promise<vo
   await requestIgnoringGone({ method: "POST", path: `/networks/${network}/disconnect`, body });
 }
 
-/** Makes the agent in a container reload its configuration; docker/member/container.go defines the signal. */
-export async function reloadAgent(container: string): Promise<void> {
-  await requestIgnoringGone({
-    method: "POST",
-    path: `/containers/${container}/kill?signal=SIGUSR2`,
-  });
+/** Makes the agent in a container reload its configuration. */
+export function reloadAgent(container: Member): Promise<void> {
+  return signalAgent(container, "reload");
 }
 
 /** Precedes the agent's lines in a log that it shares with a workload; see docker/member/container.go. */

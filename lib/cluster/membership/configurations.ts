@@ -92,7 +92,7 @@ export async function updateConfigurations(
     await writeFiles(writer, files);
     const running = await runningAgents(labels);
     const affected = running.filter((agent) => changed.includes(configFileOf(agent)));
-    await Promise.all(affected.map(({ name }) => reloadAgent(name)));
+    await Promise.all(affected.map(reloadAgent));
     await awaitTagRemoval(
       affected.map((agent) => ({
         name: agent.name,

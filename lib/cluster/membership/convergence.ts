@@ -174,7 +174,8 @@ async function repair(input: ConvergenceInput, states: readonly ViewState[]): Pr
   }
   const differences = states.flatMap(({ differences }) => differences);
   await onEach(engines, async () => {
-    await Promise.all(mistagged.map(reloadAgent));
+    const containers = mistagged.length === 0 ? [] : await agentContainers(labels);
+    await Promise.all(containers.filter(({ name }) => mistagged.includes(name)).map(reloadAgent));
     await expelContainers(differences, network, labels);
   });
 }

@@ -98,7 +98,7 @@ describe.each(containers)("%s", (container) => {
 test("an agent that has reloaded its configuration is restarted when it crashes", async () => {
   const joiner = containers[1]!;
   const { Pid: before } = (await inspect(joiner)).State;
-  await reloadAgent(joiner);
+  await reloadAgent({ id: joiner, labels: {} });
   // Detached, since the container exits with the agent, and takes the command with it.
   await docker(["exec", "--detach", joiner, "sh", "-c", 'kill -9 "$(pidof serf)"']);
   await vi.waitFor(

@@ -127,7 +127,7 @@ test("a member that cannot join stops the change, and no other member is touched
   const otherKey = Buffer.alloc(32, 1).toString("base64");
   // The others cannot decrypt its messages.
   breakAgent(`if strings.HasSuffix(a.argument("node"), "-joiner-2") {
-    os.WriteFile(runFolder()+"/keyring", []byte(\`["${otherKey}"]\`), 0o600)
+    os.WriteFile(keyringPath(), []byte(\`["${otherKey}"]\`), 0o600)
   }`);
   let output = "";
   const { stopped, unseen } = await worstDuring(project, stack, members, rpcPort, async () => {

@@ -18,10 +18,12 @@ const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const pulumi = new PlainPulumi(project, stack);
 
 const serve = "mkdir -p /www; echo $VERSION $PASSWORD > /www/index.html; httpd -p 8000 -h /www";
-const idle = "trap 'echo got its stop signal; exit' QUIT; while :; do sleep 1 & wait $!; done";
+const traps =
+  "trap 'echo got USR1' USR1; trap 'echo got USR2' USR2; trap 'echo got its stop signal; exit' QUIT";
+const idle = "while :; do sleep 1 & wait $!; done";
 
 async function buildImage(version: string): Promise<void> {
-  const program = ["sh", "-c", `eval "$BEFORE"; ${serve}; ${idle}`];
+  const program = ["sh", "-c", `eval "$BEFORE"; ${serve}; ${traps}; ${idle}`];
   project.writeImage("own", [
     `ENV VERSION=${version}`,
     "VOLUME /cache",
@@ -136,7 +138,7 @@ test.for([
 test("a member joins only when its port is open, with the tags that its workload has set before", async () => {
   await set(
     "groups.web.workload.environment.BEFORE",
-    "serf tags -set state=early; sleep 8; date +%s > /listens",
+    "serf tags -set state=early; sleep 8; while [ -f /hold ]; do sleep 1; done; date +%s > /listens",
   );
   await set("maxUnavailable", "all");
   await up();
@@ -148,6 +150,33 @@ test("a member joins only when its port is open, with the tags that its workload
   expect(Date.parse(joined.split(" ")[0]!) / 1000).toBeGreaterThanOrEqual(listens);
   const member = (await membersIn(named("seed"))).find(({ name }) => name === named("web-1"));
   expect(member?.tags).toEqual({ role: "web", state: "early" });
+});
+
+test("after a kill too, although the others still probe it and reconnect to it", async () => {
+  const web = named("web-1");
+  const seen = async () => (await membersIn(named("seed"))).find(({ name }) => name === web)!;
+  await docker(["exec", web, "touch", "/hold"]);
+  await docker(["kill", web]);
+  await docker(["start", web]);
+  await expect.poll(seen, { timeout: 40_000 }).toMatchObject({ status: "failed" });
+  await expect(docker(["exec", named("seed"), "serf", "join", web])).rejects.toThrow();
+  expect(await seen()).toMatchObject({ status: "failed" });
+  expect(await logsOf(web)).not.toContain("decrypt");
+  await docker(["exec", web, "rm", "/hold"]);
+  await expect
+    .poll(seen, { timeout: 40_000 })
+    .toMatchObject({ status: "alive", tags: { state: "early" } });
+  const keys = await docker(["exec", named("seed"), "serf", "keys", "-list"]);
+  expect(keys.match(/\[\d+\/\d+\]/g)).toEqual(["[4/4]"]);
+  await project.succeed("drift", "--stack", stack);
+});
+
+test("SIGUSR1 and SIGUSR2 reach the workload, and the member stays", async () => {
+  for (const signal of ["USR1", "USR2"]) {
+    await docker(["kill", "--signal", signal, named("web-2")]);
+    await expect.poll(() => logsOf(named("web-2")), { timeout: 10_000 }).toContain(`got ${signal}`);
+  }
+  expect(withStatus(await membersIn(named("seed")), "alive")).toContain(named("web-2"));
 });
 
 test("without a rolling change, a worker that exits after a moment fails the `up` too", async () => {

@@ -23,7 +23,7 @@ vi.mock("../../../../../lib/docker/inventory.ts", () => ({
   listContainers: () => Promise.resolve(volume.running),
 }));
 vi.mock("../../../../../lib/cluster/containers/lifecycle.ts", () => ({
-  reloadAgent: (name: string) => Promise.resolve(volume.reloaded.push(name)),
+  reloadAgent: ({ name }: { name: string }) => Promise.resolve(volume.reloaded.push(name)),
 }));
 
 const place = {
