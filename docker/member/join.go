@@ -58,7 +58,8 @@ func announceReturn(peers []string) {
 			}
 		}
 		lost := slices.DeleteFunc(slices.Clone(peers), func(peer string) bool { return slices.Contains(alive, peer) })
-		serf(slices.Concat([]string{"join"}, sample(alive, 6), sample(lost, 2))...)
+		// Without -replay the agent would ignore the events that are still on their way to it.
+		serf(slices.Concat([]string{"join", "-replay"}, sample(alive, 6), sample(lost, 2))...)
 	}
 }
 

@@ -1,6 +1,7 @@
 import { beforeEach, expect, test, vi } from "vitest";
 import {
   logsOfExited,
+  reloadAgent,
   removeContainers,
   startStranded,
   findStranded,
@@ -49,6 +50,13 @@ function engineOf(version: string, containers: readonly FoundContainer[]): void 
 
 const received = (what: string) =>
   fake.asked.filter(({ request }) => request.includes(what)).length;
+
+test("a member with a workload is not sent SIGUSR1 or SIGUSR2, which belong to the workload", async () => {
+  const member = { id: "web", labels: { "serf.workload": "nginx" } };
+  fake.answers = { "POST /v1.41/containers/web/kill?signal=62": { status: 204, body: "" } };
+  await reloadAgent(member);
+  expect([received("signal=62"), received("SIGUSR")]).toEqual([1, 0]);
+});
 
 test.each([
   ["20.10.24", 9],
