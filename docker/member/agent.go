@@ -42,7 +42,7 @@ func (a *agent) start(output *os.File, variables ...string) (err error) {
 		return err
 	}
 	a.peers = prepareSnapshot(a.joinsAtStart)
-	if !a.joinsAtStart && len(a.peers) > 0 {
+	if !a.joinsAtStart && isReturning(a.peers) {
 		if a.isolationKey, err = isolate(); err != nil {
 			return err
 		}

@@ -13,11 +13,16 @@ import (
 	"time"
 )
 
-// An agent that restarts beside a workload must stay out of the cluster until that workload has started. Not joining is not
+// An agent that returns beside a workload must stay out of the cluster until that workload has started. Not joining is not
 // enough: other members still probe it, or reconnect to it, and Serf cannot be told to ignore them. So it starts with a
 // key that nobody else has, and gets the cluster's keys when it may join.
-//
-// A first start needs none of this, and is spared the three queries that a change of keys sends through the cluster.
+
+// isReturning reports whether other members may know this one: if its container has restarted, or a deployment has
+// recreated it. A new member is spared the three queries that a change of keys sends through the cluster.
+func isReturning(peers []string) bool {
+	_, err := os.Stat("/etc/serf/recreated")
+	return len(peers) > 0 || err == nil
+}
 
 // isolate gives the agent that is about to start a random key, and returns that key.
 func isolate() (string, error) {

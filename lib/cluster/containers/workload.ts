@@ -77,6 +77,9 @@ export function workloadOverrides(name: string, workload: MemberWorkload, agent:
   };
 }
 
+/** Tells a workload's container that it replaces one that may not have left the cluster; see docker/member/isolation.go. */
+export const recreatedFile = "/etc/serf/recreated";
+
 function secretPath(secret: string): string {
   return `${secretsFolder}/${secret}`;
 }

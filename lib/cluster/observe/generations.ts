@@ -163,7 +163,7 @@ export function recreationReasons(edits: readonly Edit[] = []): Edit[] {
 }
 
 /** The generation of an object that is created for the first time. */
-const firstGeneration = "1";
+export const firstGeneration = "1";
 
 export function labelledGeneration(
   found: { readonly labels: FoundLabels } | undefined,

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { secretsRevisionLabel } from "../../naming/labels.ts";
 import { containerType, labelIn, type RecordedResource } from "../../naming/resourceTypes.ts";
+import { recreatedFile } from "../containers/workload.ts";
 
 interface Upload {
   readonly file: string;
@@ -22,7 +23,9 @@ export function secretsRevision(
     {};
   const recorded = labelIn(outputs, secretsRevisionLabel);
   if (recorded === undefined) return "1";
-  const uploads = (outputs["uploads"] ?? []) as readonly Upload[];
+  const uploads = ((outputs["uploads"] ?? []) as readonly Upload[]).filter(
+    ({ file }) => file !== recreatedFile,
+  );
   const isSame = isDeepStrictEqual(
     new Map(uploads.map(({ file, content }) => [file, content])),
     files,

@@ -1,4 +1,4 @@
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test, vi } from "vitest";
 import { docker } from "../../../../lib/host/run.ts";
 import { logsOf } from "../../support/agents.ts";
 import { ask } from "../../support/ask.ts";
@@ -169,6 +169,22 @@ test("after a kill too, although the others still probe it and reconnect to it",
   const keys = await docker(["exec", named("seed"), "serf", "keys", "-list"]);
   expect(keys.match(/\[\d+\/\d+\]/g)).toEqual(["[4/4]"]);
   await project.succeed("drift", "--stack", stack);
+});
+
+test("and when `up` recreates a member that has failed", async () => {
+  const web = named("web-1");
+  const seen = async () => (await membersIn(named("seed"))).find(({ name }) => name === web)!;
+  await docker(["rm", "--force", web]);
+  await expect.poll(seen, { timeout: 40_000 }).toMatchObject({ status: "failed" });
+  const repaired = up();
+  const hold = () => docker(["exec", web, "touch", "/hold"]);
+  await vi.waitFor(hold, { timeout: 120_000, interval: 500 });
+  await vi.waitFor(() => docker(["exec", web, "serf", "info"]), { timeout: 10_000 });
+  await expect(docker(["exec", named("seed"), "serf", "join", web])).rejects.toThrow();
+  expect(await seen()).toMatchObject({ status: "failed" });
+  await docker(["exec", web, "rm", "/hold"]);
+  await repaired;
+  await pulumi.succeed("preview", "--refresh", "--expect-no-changes");
 });
 
 test("SIGUSR1 and SIGUSR2 reach the workload, and the member stays", async () => {
