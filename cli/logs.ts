@@ -58,9 +58,14 @@ await command(
       );
     }
     await warnIfForeignCluster(target);
-    const flags = ["--tail", tail, ...(since ? ["--since", since] : [])];
-    if (follow) return await followLogs(target, listContainers, flags);
-    await printLogs(target, containers.filter(hasStarted), flags);
+    const sinceFlags = since ? ["--since", since] : [];
+    const flags = ["--tail", tail, ...sinceFlags];
+    const started = containers.filter(hasStarted);
+    // All lines of a container that starts later are new.
+    const flagsOf = ({ id }: StackContainer) =>
+      started.some((container) => container.id === id) ? flags : sinceFlags;
+    if (follow) return await followLogs(target, listContainers, flagsOf);
+    await printLogs(target, started, flags);
     return 0;
   },
 );
@@ -97,7 +102,7 @@ async function printLogs(
 async function followLogs(
   target: Stack,
   list: () => Promise<readonly StackContainer[]>,
-  flags: readonly string[],
+  flagsOf: (container: StackContainer) => readonly string[],
 ): Promise<never> {
   const followedIds = new Set<string>();
   let width = 0;
@@ -111,7 +116,7 @@ async function followLogs(
       followedIds.add(container.id);
       const prefix = container.title.padEnd(width);
       const printLine = ({ text }: LogLine) => print(`${prefix}  ${text}`);
-      void readLog(container, masks[index]!, ["--follow", ...flags], printLine);
+      void readLog(container, masks[index]!, ["--follow", ...flagsOf(container)], printLine);
     }
     await pause(pollInterval);
   }

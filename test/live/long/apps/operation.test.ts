@@ -63,6 +63,27 @@ test("`logs -- --follow` shows a handler's errors immediately, with the member's
   await ended;
 });
 
+test("`logs -- --follow` shows all lines of a container that starts later", async () => {
+  const { child, ended } = project.start(
+    "logs",
+    "web",
+    "--follow",
+    "--tail",
+    "1",
+    "--agents",
+    "--stack",
+    stack,
+  );
+  let shown = "";
+  child.stdout!.on("data", (text: string) => (shown += text));
+  await expect.poll(() => shown, { timeout: 20_000 }).toMatch(/^web-2 /m);
+  await docker(["rm", "--force", `serf-${stack}-web-2`]);
+  await start();
+  await expect.poll(() => shown, { timeout: 20_000 }).toMatch(/^web-2 .*Starting Serf agent/m);
+  child.kill();
+  await ended;
+});
+
 test("drift reports a missing instance, and the next `up` recreates only that instance", async () => {
   const kept = await instance("web-1");
   await docker(["rm", "--force", await instance("web-2")]);
