@@ -6,7 +6,7 @@ import { balancerEngine, type BalancerPlan, planBalancer } from "../../lib/apps/
 import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
 import { planExtension } from "../../lib/apps/plan/extension.ts";
 import { planApps } from "../../lib/apps/plan/groupApps.ts";
-import { findDataLosses } from "../../lib/apps/plan/instanceData.ts";
+import { checkData } from "../../lib/apps/plan/instanceData.ts";
 import { appObjects } from "../../lib/apps/plan/swarmObjects.ts";
 import type { DesiredApps } from "../../lib/apps/preflight.ts";
 import { recordedApps, type RecordedApps } from "../../lib/apps/recorded.ts";
@@ -118,8 +118,10 @@ class AppsLayer implements Layer<AppsPlan> {
         wantedPorts(this.#balancer.settings, this.#balancer.apps),
       );
     }
-    const losses = isRefreshOrDestroy() ? [] : findDataLosses(plan);
+    if (isRefreshOrDestroy()) return plan;
+    const { losses, warnings } = checkData(plan);
     if (losses.length > 0) throw new pulumi.RunError(losses.join("\n"));
+    for (const warning of warnings) void pulumi.log.warn(printable(warning));
     return plan;
   }
 

@@ -89,13 +89,15 @@ export function dataLosses(instance: InstanceData, image?: ImageData): string[] 
  * Warns of each new, empty volume at a folder where a group that was removed earlier has left data. That group may have
  * been renamed while the stack was stopped, but it may just as well be unrelated.
  *
- * @param imageMounts as in {@link ImageData}.
+ * @param imageMounts as in {@link ImageData}, for the warnings that depend on the image. Default: those that do not, and
+ * that a preview can thus give.
  */
 export function leftBehindWarnings(
   instance: InstanceData,
-  imageMounts: readonly Mount[],
+  imageMounts?: readonly Mount[],
 ): string[] {
-  return replacedOrphans(instance, imageMounts)
+  return replacedOrphans(instance, imageMounts ?? [])
+    .filter(({ isReplaced }) => isReplaced === (imageMounts === undefined))
     .filter((orphan) => !orphan.isMounted && !mayBeLost(orphan, instance))
     .map(
       ({ path, name, group }) =>

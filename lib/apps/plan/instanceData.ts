@@ -1,11 +1,12 @@
 /** Collects what the state and the engines know about an instance's data, for `lib/apps/dataGuard.ts` to check. */
 import type { PlacedMember } from "../../cluster/plan/members.ts";
-import { appLabel, groupLabel, pathLabel } from "../../naming/labels.ts";
+import { appLabel, groupLabel, pathLabel, stackLabel } from "../../naming/labels.ts";
 import { joinerId } from "../../naming/names.ts";
 import { hostFoldersOf, sharedVolumesOf } from "../../settings/apps/mounts.ts";
 import {
   dataLosses,
   type InstanceData,
+  leftBehindWarnings,
   type Mount,
   type OrphanedVolume,
   wasMountedAt,
@@ -89,9 +90,12 @@ export function instanceData(
     ...hostFoldersOf(app).map(({ path, source }) => ({ path, name: source })),
   ];
   const index = groupApp.instances.indexOf(instance) + 1;
-  const volumes = appState
-    .groupVolumes({ labels, groups: settings.groups, resourcePrefix: nameOf("") })
-    .filter((volume) => [0, index].includes(volume.index ?? index));
+  const all = appState.groupVolumes({
+    labels,
+    groups: settings.groups,
+    resourcePrefix: nameOf(""),
+  });
+  const volumes = all.filter((volume) => [0, index].includes(volume.index ?? index));
   const stored = volumes
     .filter((volume) => volume.group === group && volume.index !== undefined)
     .map(({ name, labels }) => ({ name, path: labels[pathLabel] }));
@@ -119,10 +123,45 @@ export function instanceData(
     declared,
     previous: released?.mounts.map(withOrigin),
     stored,
-    orphaned,
+    orphaned: [...orphaned, ...unlabelledOrphans(context, group, declared, all)],
     volumesOfOthers: volumesOfOthers(context, groupApp),
     leftEngine: hasMoved ? released.engine : undefined,
   };
+}
+
+/**
+ * The volumes that the user has created for a group that is gone, and whose names differ from that of a new, empty volume
+ * only in the group. Nothing else is known about them.
+ *
+ * @param known the volumes whose groups are known.
+ */
+function unlabelledOrphans(
+  { names, appState }: AppContext,
+  group: string,
+  declared: readonly Mount[],
+  known: readonly GroupVolume[],
+): OrphanedVolume[] {
+  const start = `${names.prefix}-`;
+  const unknown = (appState.volumes.stored ?? []).filter(
+    ({ name, labels }) =>
+      name.startsWith(start) &&
+      !(stackLabel in labels) &&
+      !known.some((volume) => volume.name === name),
+  );
+  return declared
+    .filter(({ name }) => name.startsWith(`${start}${group}-`) && !appState.volumes.exists(name))
+    .flatMap(({ name: newName, path }) => {
+      const end = newName.slice(start.length + group.length);
+      return unknown
+        .filter(({ name }) => name.endsWith(end))
+        .map(({ name }) => ({
+          name,
+          group: name.slice(start.length, -end.length),
+          path,
+          isMounted: false,
+          isReplaced: true,
+        }));
+    });
 }
 
 /**
@@ -144,12 +183,15 @@ function successorFromSameImage(
   return { path, name: imageVolumeName(`${names.prefix}-${id}`, path) };
 }
 
-/** Returns a message for each case in which the settings would start an app without its data. */
-export function findDataLosses(context: AppContext): string[] {
-  const losses = context.apps.flatMap((app) =>
+/** The cases in which the settings would start an app without its data, and those in which they may. */
+export function checkData(context: AppContext): { losses: string[]; warnings: string[] } {
+  const instances = context.apps.flatMap((app) =>
     app.instances
       .filter((instance) => withSameSettings(context, app, instance) === undefined)
-      .flatMap((instance) => dataLosses(instanceData(context, app, instance))),
+      .map((instance) => instanceData(context, app, instance)),
   );
-  return [...new Set(losses)];
+  return {
+    losses: [...new Set(instances.flatMap((instance) => dataLosses(instance)))],
+    warnings: [...new Set(instances.flatMap((instance) => leftBehindWarnings(instance)))],
+  };
 }

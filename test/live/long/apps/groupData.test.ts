@@ -162,3 +162,13 @@ test("a group that is renamed while the stack is stopped starts with a warning",
     /groups\.store\.app starts with an empty \/data.*-db-2-1-data/,
   );
 });
+
+test("also if the user has created its volume, and then a review has the warning too", async () => {
+  await run("stop");
+  await docker(["volume", "create", volume("own-1-rows")]);
+  site.declare({ renamed: scriptedGroup(idle, { volumes: { rows: "/rows" } }) });
+  const review = await run("preview", "--summary");
+  await docker(["volume", "rm", volume("own-1-rows")]);
+  expect(review).toMatch(/Warning: groups\.renamed\.app starts with an empty \/rows.*-own-1-rows/);
+  expect(await run("preview", "--summary")).not.toContain("Warning");
+});
