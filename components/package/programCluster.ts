@@ -204,7 +204,7 @@ async function validateOutput(
   }
   if (!secretArguments.includes(path[0]!) && (await pulumi.isSecret(output))) {
     throw new pulumi.RunError(
-      `${name} is a secret, but it would be in plain text on the engine; put it into secrets, which apps get as files, ` +
+      `${name} is a secret, but it would be in plain text on the engine; put it into secrets and name it in secretEnvironment, ` +
         "or pass it through pulumi.unsecret.",
     );
   }

@@ -30,7 +30,7 @@ describe("an error says what is allowed instead of", () => {
     const app = { environment: { TOKEN: pulumi.secret("abc") } };
     expect(await refusal({ groups: { web: { app } } })).toBe(
       "groups.web.app.environment.TOKEN is a secret, but it would be in plain text on the engine; put it into secrets, " +
-        "which apps get as files, or pass it through pulumi.unsecret.",
+        "and name it in secretEnvironment, or pass it through pulumi.unsecret.",
     );
   });
 
