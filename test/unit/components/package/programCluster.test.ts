@@ -29,7 +29,7 @@ describe("an error says what is allowed instead of", () => {
   test("a secret that would be exposed", async () => {
     const app = { environment: { TOKEN: pulumi.secret("abc") } };
     expect(await refusal({ groups: { web: { app } } })).toBe(
-      "groups.web.app.environment.TOKEN is a secret, but it would be in plain text on the engine; put it into secrets, " +
+      "groups.web.app.environment.TOKEN is a secret, but it would be in plain text on the engine; put it into secrets " +
         "and name it in secretEnvironment, or pass it through pulumi.unsecret.",
     );
   });
