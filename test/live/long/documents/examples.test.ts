@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { isMap } from "../../../../lib/host/json.ts";
@@ -35,7 +35,10 @@ beforeAll(async () => {
   base = parse(project.read(stackFile)) as typeof base;
   for (const file of ["site.conf", ".env", ".env.production"])
     project.write(file, "# An example.\n");
-  writeFileSync(project.path("docker/handlers/deploy"), "#!/bin/sh\n", { mode: 0o755 });
+  // One name must not be in both folders.
+  mkdirSync(project.path("handlers"));
+  for (const file of ["docker/handlers/deploy", "handlers/other"])
+    writeFileSync(project.path(file), "#!/bin/sh\n", { mode: 0o755 });
 });
 
 // The stack is removed with a configuration that names no other engine.
