@@ -120,8 +120,8 @@ const topics: readonly Topic[] = [
   {
     title: "Apps",
     note:
-      "These settings go under `groups.NAME.app`. See [apps.md](apps.md) for examples and for how a deployment works. " +
-      "Deployments work differently [on a Swarm](apps.md#on-a-swarm).",
+      "These settings go under `groups.NAME.app`. The [guides](apps.md#guides) have examples. " +
+      "Deployments work differently [on a Swarm](apps/swarm.md).",
     settings: [...Object.entries(appSettings), ...within("build", buildSettings)],
   },
   {
@@ -129,7 +129,7 @@ const topics: readonly Topic[] = [
     note:
       "Replacing the balancer's container causes a few seconds of downtime. The container is also replaced when " +
       "`tls` or `tls.email` is added or removed, and when the agent image changes. " +
-      "[On a Swarm](apps.md#on-a-swarm), every change replaces the balancers node by node.",
+      "[On a Swarm](apps/swarm.md), every change replaces the balancers node by node.",
     settings: [
       ...named("balancer"),
       ...within("balancer", balancerSettings),

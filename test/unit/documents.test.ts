@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import {
   commandErrors,
@@ -16,14 +16,10 @@ const { scripts, version } = JSON.parse(readFileSync("package.json", "utf8")) as
 
 const read = (file: string) => readFileSync(file, "utf8");
 
-const inDocs = readdirSync("docs")
-  .filter((name) => name.endsWith(".md"))
-  .map((name) => `docs/${name}`);
-
 const documents = [
   ...["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"],
   ...["test/bench/README.md", "cli/setup/go/README.md"],
-  ...inDocs,
+  ...globSync("docs/**/*.md"),
 ];
 
 describe.each(documents)("%s", (file) => {
@@ -52,13 +48,30 @@ describe("README.md", () => {
   });
 
   test("links to every document in docs", () => {
-    expect(linkedFiles("README.md", readme)).toEqual(expect.arrayContaining(inDocs));
+    expect(linkedFiles("README.md", readme)).toEqual(expect.arrayContaining(globSync("docs/*.md")));
   });
 
   test("says how the tests are run, as CI runs them", () => {
     expect(readme.includes("`npm test`")).toBe(true);
     expect(read(".ci/run")).toMatch(/^npm test$/m);
   });
+});
+
+test("docs/apps.md links to every document in docs/apps", () => {
+  const linked = linkedFiles("docs/apps.md", read("docs/apps.md"));
+  expect(linked).toEqual(expect.arrayContaining(globSync("docs/apps/**/*.md")));
+});
+
+test("the documents and headings that messages and comments name exist", () => {
+  const sources = globSync([
+    "{cli,components,github,lib,policy,programs}/**/*.{ts,mjs}",
+    "{.,examples/stacks,.github/workflows}/*.{yaml,yml}",
+  ]);
+  const named = sources.flatMap(
+    (file) => read(file).match(/(?<![\w/])docs\/[\w/-]+\.md(#[\w-]+)?/g) ?? [],
+  );
+  expect(named.length).toBeGreaterThan(10);
+  expect(linkErrors("README.md", named.map((path) => `[it](${path})`).join("\n"))).toEqual([]);
 });
 
 test("the newest release in CHANGELOG.md is the version in package.json", () => {

@@ -23,7 +23,7 @@ export function findExamples(): Example[] {
     const text = readFileSync(file, "utf8");
     return exampleOf(file, text, configOfExcerpt(parse(text) as Values));
   });
-  const blocks = globSync(["README.md", "docs/*.md"]).flatMap((file) =>
+  const blocks = globSync(["README.md", "docs/**/*.md"]).flatMap((file) =>
     codeBlocksIn(readFileSync(file, "utf8")).flatMap(({ text, language, line }) => {
       const config =
         language === "yaml" ? configOfExcerpt(parse(text) as Values) : configOfCommands(text);

@@ -10,7 +10,7 @@ import { makeSshKeys } from "../engines/credentials.ts";
 import { BootedMachine } from "./bootedMachine.ts";
 import { FreshRoot, whyRootsUnavailable } from "./freshRoot.ts";
 
-// The self-hosted server guide in docs/apps.md: a machine with nothing but SSH gets a site with HTTPS.
+// The guide in docs/apps/server.md: a machine with nothing but SSH gets a site with HTTPS.
 
 const skipReason = await whyRootsUnavailable();
 const stack = "e2e-server";
