@@ -28,8 +28,16 @@ export function irreversibleNote(group: string): string {
   );
 }
 
-export function refusalError(refusals: readonly Refusal[]): Error {
-  return new Error(refusals.map(({ reason }) => reason).join("\n"));
+export function refusalError(refusals: readonly Refusal[], advice: readonly string[] = []): Error {
+  return new Error([...refusals.map(({ reason }) => reason), ...advice].join("\n"));
+}
+
+/** @param unreplaced the groups whose previous version was still in place when the app of `group` exited. */
+export function afterAdvice(group: string, unreplaced: readonly string[]): string {
+  return (
+    `If ${group} needs the new version of ${unreplaced.join(" or ")}, add that group to groups.${group}.app.after: ` +
+    "an app that stops first is otherwise replaced last."
+  );
 }
 
 /** @param cause what has stopped the release. */

@@ -4,7 +4,7 @@
  * A pass does not last. A candidate may fail while others start, by its own fault or because its database is being
  * replaced. So before each round, and after the last one, those that have passed are checked again.
  */
-import { refusalError } from "./releaseOutcome.ts";
+import { afterAdvice, refusalError } from "./releaseOutcome.ts";
 import { idsOf, type Progress, runAll } from "./releaseProgress.ts";
 import type { Refusal, ReleasedApp, Site } from "./releaseSite.ts";
 
@@ -26,8 +26,6 @@ class Startup {
   readonly #refusals = new Map<string, Refusal>();
   /** Whether an instance has become healthy in the current round. */
   #hasAdvanced = false;
-  /** The candidates that have been refused in any round. */
-  readonly #refused = new Set<string>();
   /** For each candidate that has failed after its pass: how many instances had passed by then. */
   readonly #relapses = new Map<string, number>();
 
@@ -44,7 +42,9 @@ class Startup {
       this.#refusals.clear();
       this.#hasAdvanced = false;
       await this.#startRound();
-      if (!(await this.#mayContinue())) throw refusalError([...this.#refusals.values()]);
+      if (!(await this.#mayContinue())) {
+        throw refusalError([...this.#refusals.values()], this.#orderAdvice());
+      }
       await this.#recheck(declared);
     }
   }
@@ -62,9 +62,7 @@ class Startup {
     const progress = this.#progress;
     const startable = this.#startable();
     const down = startable.filter((id) => this.#isDown(id));
-    const harmless = startable.filter(
-      (id) => progress.conflictsOf(id).length === 0 && !this.#isPostponed(id),
-    );
+    const harmless = startable.filter((id) => progress.conflictsOf(id).length === 0);
     if (down.length > 0) await this.#tryAll(down);
     else if (harmless.length > 0) await this.#tryAll(harmless);
     else await runAll(progress.apps, (app) => this.#replaceInBatches(app, startable));
@@ -81,14 +79,17 @@ class Startup {
     return this.#progress.conflictsOf(id).length > 0 && !this.#isDown(id);
   }
 
-  /** A new app that has exited may need the new version of a database, which is yet to be replaced. */
-  #isPostponed(id: string): boolean {
-    return (
-      this.#refused.has(id) &&
-      this.#progress.isNew(this.#progress.appOf(id)) &&
-      !this.#isDown(id) &&
-      this.#startable().some((other) => this.#hasToReplace(other))
-    );
+  /** A new app that has exited may need the new version of a database, which is replaced only after that app is healthy. */
+  #orderAdvice(): string[] {
+    const progress = this.#progress;
+    const exited = [...this.#refusals].filter(([, { hasExited }]) => hasExited);
+    const apps = new Set(exited.map(([id]) => progress.appOf(id)));
+    const unreplaced = this.#startable()
+      .filter((id) => this.#hasToReplace(id) && !apps.has(progress.appOf(id)))
+      .map((id) => progress.groupOf(id));
+    if (unreplaced.length === 0) return [];
+    const newApps = [...apps].filter((app) => progress.isNew(app));
+    return newApps.map(({ group }) => afterAdvice(group, [...new Set(unreplaced)]));
   }
 
   /** Replaces the containers that have to stop before an app's candidates can start, until a candidate fails. */
@@ -124,7 +125,6 @@ class Startup {
       const refusal = await this.#site.checkCandidates(id, this.#signal);
       if (refusal !== undefined) {
         this.#refusals.set(id, refusal);
-        this.#refused.add(id);
         return;
       }
       progress.passed.add(id);
@@ -151,8 +151,8 @@ class Startup {
    */
   async #mayContinue(): Promise<boolean> {
     if ([...this.#refusals.values()].some(({ hasExited }) => !hasExited)) return false;
+    if (this.#hasAdvanced) return true;
     const exited = [...this.#refusals.keys()];
-    if (this.#hasAdvanced || exited.every((id) => this.#isPostponed(id))) return true;
     if (!exited.every((id) => this.#mayAwaitAnotherApp(id))) return false;
     const retries = exited.map((id) => this.#site.awaitRetry(id, this.#signal));
     return (await Promise.all(retries)).every(Boolean);

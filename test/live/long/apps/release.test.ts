@@ -130,6 +130,8 @@ test("nothing changes if another app exits", async () => {
   configure({ shop: { version: 3, count: 2 }, blog, db: { ...db, version: 3 } });
   const [output, times] = await underLoad("", fail);
   expect(output).toMatch(/the instance blog-1 exited with code 7[^]*Its log ends:\s+blog 3/);
+  expect(output).toContain("groups.blog.app.after");
+  expect(await runsOf("db")).not.toContain("db 3");
   expect([...times.keys()]).toEqual(["shop 2"]);
   expect(await running()).toEqual(before);
   // The new version would be responding by now.

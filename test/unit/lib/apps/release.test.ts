@@ -11,8 +11,9 @@ function outcomeOf(error: unknown): "killed" | "interrupted" | "refused" {
   const { cause, message } = error as Error;
   if (error instanceof Killed || cause instanceof Killed) return "killed";
   const ending = String.raw`(\S+ stays at its new version.*\n)*(The release was rolled back\. .*)?(Fix|Run) .*$`;
+  const advice = String.raw`(If \S+ needs the new version .*\n)*`;
   if (new RegExp(`^The release was interrupted\\.\n${ending}`).test(message)) return "interrupted";
-  if (new RegExp(`^(\\S+ (is refused|cannot be prepared)\n)+${ending}`).test(message))
+  if (new RegExp(`^(\\S+ (is refused|cannot be prepared)\n)+${advice}${ending}`).test(message))
     return "refused";
   throw error;
 }
@@ -71,6 +72,13 @@ function walk(seed: number): void {
           !isNew(group) &&
           instances.every(({ isReleased }) => !isReleased),
       );
+      // Such an app fails before anything is stopped.
+      const failsHarmlessly = declared.some(({ group, instances }) => {
+        const { behaviour, hasVolumes, after } = next[group]!;
+        const isBroken = behaviour === "ends" || behaviour === "hangs";
+        return isBroken && !hasVolumes && after.length === 0 && !instances[0]!.isReleased;
+      });
+      const untouchable = failsHarmlessly ? released.filter(({ isRunning }) => isRunning) : [];
       // A candidate from an earlier release must pass its health check again.
       const candidates = withData
         .flatMap(({ instances }) => instances)
@@ -85,6 +93,8 @@ function walk(seed: number): void {
         const running = [...model.containers.values()].filter(({ isRunning }) => isRunning);
         const volumes = running.flatMap(({ volumes }) => volumes);
         expect(volumes, "two containers run on the same data").toEqual([...new Set(volumes)]);
+        const stopped = untouchable.filter(({ isRunning }) => !isRunning);
+        expect(stopped, "stopped for a release that fails without downtime").toEqual([]);
         for (const name of names) {
           const versions = model.answers(name);
           const hasGap = [apps[name], next[name]].some((item) => item?.hasVolumes);

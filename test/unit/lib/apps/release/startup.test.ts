@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { release } from "../../../../../lib/apps/release.ts";
 import type { Site } from "../../../../../lib/apps/releaseSite.ts";
 import { type App, type Apps, Model } from "./model.ts";
@@ -15,6 +15,22 @@ const app = (version: number, more: Partial<App> = {}): App => ({
 });
 const db = (version: number, more: Partial<App> = {}) =>
   app(version, { hasVolumes: true, ...more });
+const ends = { behaviour: "ends" } as const;
+
+function run(model: Model, apps: Apps, adapt = (site: Site) => site): Promise<void> {
+  const declared = model.declare(apps);
+  return release(declared, adapt(model.site(declared)), new AbortController().signal);
+}
+
+/** Releases `before`, then `after`, and returns the error and the versions of `db` that have ever started. */
+async function failure(before: Apps, after: Apps) {
+  const model = new Model();
+  await run(model, before);
+  const error = await run(model, after).then(() => "", String);
+  const started = [...model.containers.values()].filter(({ wasStarted }) => wasStarted);
+  const versions = started.filter(({ group }) => group === "db").map(({ version }) => version);
+  return { error, versions };
+}
 
 /**
  * Releases `before`, then `after`, in which `web` exits at its first starts.
@@ -23,13 +39,9 @@ const db = (version: number, more: Partial<App> = {}) =>
  */
 async function change(before: Apps, after: Apps, exits: number) {
   const model = new Model();
-  const run = (apps: Apps, adapt = (site: Site) => site) => {
-    const declared = model.declare(apps);
-    return release(declared, adapt(model.site(declared)), new AbortController().signal);
-  };
-  await run(before);
+  await run(model, before);
   let waits = 0;
-  const isDone = await run(after, (site) => ({
+  const isDone = await run(model, after, (site) => ({
     ...site,
     awaitRetry: (...args) => (waits++, site.awaitRetry(...args)),
     checkCandidates: async (id, signal) => {
@@ -71,8 +83,30 @@ test("not if it is down meanwhile, and its previous version can start again", as
   expect(await change(apps(1), apps(2), Infinity)).toEqual({ isDone: false, waits: 0 });
 });
 
-test("a new app does not block the replacement of the database that it needs", async () => {
-  const broken = { db: db(1, { behaviour: "ends later" }) };
-  const fixed = { db: db(2), shop: app(2, { behaviour: "needs the database" }) };
-  expect((await change(broken, fixed, 0)).isDone).toBe(true);
+describe("a new app that needs the new version of a database", () => {
+  const shop = (more: Partial<App> = {}) => app(2, { behaviour: "needs the database", ...more });
+  const before = { db: db(1, { behaviour: "ends later" }) };
+
+  test("fails without `after`, and the error says so", async () => {
+    const { error, versions } = await failure(before, { db: db(2), shop: shop() });
+    expect(error).toMatch(/new version of db\b.*groups\.shop\.app\.after/);
+    expect(versions).toEqual([1]);
+  });
+
+  test("starts with `after`", async () => {
+    const after = { db: db(2), shop: shop({ after: ["db"] }) };
+    expect((await change(before, after, 0)).isDone).toBe(true);
+  });
+
+  test.each<[string, Apps, Apps]>([
+    ["the database does not change", { db: db(1) }, { db: db(1), shop: app(2, ends) }],
+    ["the app is not new", { db: db(1), shop: app(1) }, { db: db(2), shop: app(2, ends) }],
+    ["the app does not exit", { db: db(1) }, { db: db(2), shop: app(2, { behaviour: "hangs" }) }],
+    ["it is set", { db: db(1) }, { db: db(2), shop: app(2, { ...ends, after: ["db"] }) }],
+    ["it would be a cycle", { db: db(1) }, { db: db(2, { after: ["shop"] }), shop: app(2, ends) }],
+  ])("`after` is not suggested if %s", async (_, before, after) => {
+    const { error } = await failure(before, after);
+    expect(error).toContain("shop-0 is refused");
+    expect(error).not.toContain("app.after");
+  });
 });
