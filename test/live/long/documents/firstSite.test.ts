@@ -1,0 +1,58 @@
+import { readFileSync } from "node:fs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { docker, run } from "../../../../lib/host/run.ts";
+import { codeBlocksIn } from "../../../unit/support/documents.ts";
+import { runIn } from "../../support/installedProgram.ts";
+import { remainsOf } from "../../support/project.ts";
+import { projectWith } from "../../support/stack.ts";
+import { debian, provideDebian } from "../workloads/debian.ts";
+
+// The first site of docs/apps.md, followed literally, but with another stack name, port and base image.
+
+const stack = "e2e-first-site";
+const port = 18_830;
+const nginx = "serf-e2e-first-site-nginx:1";
+
+const project = projectWith({ [stack]: {} }, { isUp: false });
+
+/** Where the document says to save a block of each language. */
+const fileOf: Readonly<Record<string, string>> = {
+  dockerfile: `${stack}/Dockerfile`,
+  yaml: `Pulumi.${stack}.yaml`,
+};
+
+// Debian's nginx with the official image's folder and command, since the tests need no registry.
+beforeAll(async () => {
+  await provideDebian();
+  const input = `FROM ${debian}
+RUN sed -i s,/var/www/html,/usr/share/nginx/html, /etc/nginx/sites-available/default
+CMD ["nginx", "-g", "daemon off;"]`;
+  await run("docker", ["build", "--tag", nginx, "-"], { input, timeout: 120_000 });
+});
+
+afterAll(() => docker(["rmi", nginx]));
+
+test("the commands work, and print what the document shows", async () => {
+  const text = readFileSync("docs/apps.md", "utf8")
+    .replaceAll("hello", stack)
+    .replaceAll("8080", String(port))
+    .replace("FROM nginx:1.29", `FROM ${nginx}`);
+  const env = Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => !name.startsWith("PULUMI_")),
+  );
+  const blocks = codeBlocksIn(text);
+  expect(blocks.filter(({ language }) => language === "text").length).toBeGreaterThan(4);
+
+  let printed = "";
+  for (const { text: block, language } of blocks) {
+    if (language === undefined) {
+      printed = await runIn(project.dir, ["sh", "-euc", block], { env, timeout: 600_000 });
+    } else if (language === "text") {
+      expect(printed.split("\n"), printed).toEqual(expect.arrayContaining(block.split("\n")));
+    } else {
+      expect(text).toContain(`Save this as \`${fileOf[language]!}\``);
+      project.write(fileOf[language]!, `${block}\n`);
+    }
+  }
+  expect(await remainsOf(stack)).toEqual([]);
+});
