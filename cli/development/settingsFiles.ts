@@ -127,7 +127,8 @@ const topics: readonly Topic[] = [
   {
     title: "Balancer",
     note:
-      "Replacing the balancer's container causes a few seconds of downtime. The container is also replaced when " +
+      "Replacing the balancer's container causes a few seconds of downtime, unless there are " +
+      "[two balancers](apps/balancer.md#two-balancers). The container is also replaced when " +
       "`tls` or `tls.email` is added or removed, and when the agent image changes. " +
       "[On a Swarm](apps/swarm.md), every change replaces the balancers node by node.",
     settings: [

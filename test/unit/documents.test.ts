@@ -1,4 +1,5 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { describe, expect, test } from "vitest";
 import {
   commandErrors,
@@ -57,10 +58,13 @@ describe("README.md", () => {
   });
 });
 
-test("docs/apps.md links to every document in docs/apps", () => {
-  const linked = linkedFiles("docs/apps.md", read("docs/apps.md"));
-  expect(linked).toEqual(expect.arrayContaining(globSync("docs/apps/**/*.md")));
-});
+test.each(globSync("docs/*/**/*.md"))(
+  "%s is linked from the page named after its folder",
+  (file) => {
+    const index = `${dirname(file)}.md`;
+    expect(linkedFiles(index, read(index))).toContain(file);
+  },
+);
 
 test("the documents and headings that messages and comments name exist", () => {
   const sources = globSync([
