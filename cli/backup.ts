@@ -4,7 +4,6 @@ import { dirname } from "node:path";
 import { writeBackup } from "../lib/apps/backup/backup.ts";
 import { volumesToBackUp } from "../lib/apps/backup/selection.ts";
 import { withReleaseLock } from "../lib/apps/releaseLock.ts";
-import { onEngine } from "../lib/docker/scope.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { sizeOf } from "../lib/host/localFiles.ts";
 import { print, printNote } from "../lib/host/printable.ts";
@@ -29,7 +28,7 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...ta
   if (existsSync(file) || sizeOf(dirname(file)) !== "folder") {
     throw new UserError(`FILE must be a new file in a folder that exists, but is "${typed}".`);
   }
-  await requireEngine();
+  await requireEngine(target.engine);
   await requireOwnCluster(target, "Nothing was written");
   // A release would start containers that are not paused.
   return await withReleaseLock(ownerOf(target).labels, async () => {
@@ -39,13 +38,12 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...ta
       await stackData(target, group),
     );
     for (const { name, engine } of leftOut) {
-      printNote(`The backup lacks the unused volume ${name} on the engine ${engine!.name}.`);
+      printNote(`The backup lacks the unused volume ${name} on the engine ${engine.name!}.`);
     }
     const { prefix } = namesOf(project, target.stack);
-    const source = { group, prefix, volumes, provideImage: () => attributesImage(target) };
-    const hasResumed = await onEngine(volumes[0]!.engine, () =>
-      interruptible((signal) => writeBackup(source, file, signal)),
-    );
+    const { engine } = volumes[0]!;
+    const source = { group, prefix, volumes, provideImage: () => attributesImage(engine, target) };
+    const hasResumed = await interruptible((signal) => writeBackup(engine, source, file, signal));
     const megabytes = (Number(sizeOf(file)) / 2 ** 20).toFixed(1);
     print(`Wrote ${volumes.map(({ name }) => name).join(", ")} to ${typed} (${megabytes} MB).`);
     return hasResumed ? 0 : 1;

@@ -33,9 +33,9 @@ await command(commandLine, async ({ options: { json }, ...target }) => {
 });
 
 async function findDrift(selected: CommandStack) {
-  const { stack, resources } = selected;
+  const { stack, engine, resources } = selected;
   // Check first: installing the base images would start a Docker engine, which this command must not do.
-  await requireEngine();
+  await requireEngine(engine);
   const target = await selected.withTools();
   const { rows, others, kept } = await unrecorded(target);
   // On standard error, since another program may read the differences.
@@ -48,7 +48,7 @@ async function findDrift(selected: CommandStack) {
     throw notUpError(stack);
   }
   // Preview first: Pulumi keeps the CPUs busy, so agents might time out if they were queried at the same time.
-  const planned = await plannedChanges(target, await refreshOptions(resources));
+  const planned = await plannedChanges(target, await refreshOptions(engine, resources));
   const observed = await inspectForDrift(target, true);
   return [
     ...planned,

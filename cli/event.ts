@@ -23,7 +23,7 @@ await command(
   async ({ positionals: [name = "", argument], options: { coalesce = true }, ...target }) => {
     const payload = await payloadFrom(argument);
     await requireOwnCluster(target);
-    const agentName = await throughAgent(target.stack, async (agent) => {
+    const agentName = await throughAgent(target.engine, target.stack, async (agent) => {
       const errors = eventErrors({ name, payload }, agent.options);
       if (errors.length > 0) throw new UserError(errors.join("\n"));
       await agent.rpc.event(name, payload, coalesce);

@@ -48,7 +48,7 @@ await command(commandLine, async ({ positionals, options, ...target }) => {
     stack,
     folder: parsed.folder,
     allowsHome: options["allow-home"] ?? false,
-    engine: await observeEngine(parsed.project),
+    engine: await observeEngine(target.engine, parsed.project),
   });
   if (hasSettings) {
     const { text } = importReport(parsed, imported);

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { hasWorkload } from "../lib/cluster/containers/readiness.ts";
-import { currentEnvironment, onEngine } from "../lib/docker/scope.ts";
+import { environmentFor } from "../lib/docker/engine.ts";
 import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import type { Mask } from "../lib/host/masking.ts";
@@ -129,12 +129,10 @@ async function readLog(
   flags: readonly string[],
   onLine: (line: LogLine) => void,
 ): Promise<number> {
-  const client = onEngine(engine, () =>
-    spawn("docker", ["logs", "--timestamps", ...flags, id], {
-      stdio: ["ignore", "pipe", "pipe"],
-      env: currentEnvironment(),
-    }),
-  );
+  const client = spawn("docker", ["logs", "--timestamps", ...flags, id], {
+    stdio: ["ignore", "pipe", "pipe"],
+    env: environmentFor(engine),
+  });
   const readers = [client.stdout, client.stderr].map(async (stream) => {
     for await (const line of logLines(stream.setEncoding("utf8"), mask)) onLine(line);
   });

@@ -29,7 +29,7 @@ await command(
       throw new UserError(`--status is "${invalidStatus}", allowed are ${statuses.join(", ")}.`);
     }
     const tags = tagFilters(tag);
-    const allMembers = await throughAgent(target.stack, async ({ rpc, all }) =>
+    const allMembers = await throughAgent(target.engine, target.stack, async ({ rpc, all }) =>
       withOwnership(await rpc.members(tags), all),
     ).catch((error: unknown) => {
       throw new UserError(explained((error as Error).message, tag));

@@ -19,7 +19,12 @@ await command(
     await warnIfForeignCluster(target);
     const format = json ? eventJson : eventLine;
     try {
-      for await (const event of clusterEvents(target.stack, stop.signal, printNote)) {
+      for await (const event of clusterEvents(
+        target.engine,
+        target.stack,
+        stop.signal,
+        printNote,
+      )) {
         print(format(event, new Date()));
       }
     } catch (error) {

@@ -10,6 +10,7 @@ import { print } from "../lib/host/printable.ts";
 import { addOrigin, clearPlan, originOf } from "./support/plan.ts";
 import { previewWithPolicies, outputFile, policyFlags } from "./support/preview.ts";
 import { type Arguments, command, type CommandStack } from "./support/stack/arguments.ts";
+import { pulumiEnvironment } from "./support/stack/engineOfStack.ts";
 import { requirePassphrase } from "./support/stack/passphrase.ts";
 import { scratchBackend } from "./support/stack/settings.ts";
 import { pulumi } from "./support/stack/stack.ts";
@@ -44,7 +45,8 @@ async function preview(
   const { offline = false, summary = false, markdown } = options;
   const review = markdown === undefined ? undefined : outputFile("markdown", markdown);
   const plan = await preparePlan(invocation, options["save-plan"]);
-  const { env } = await (offline ? pulumiTools() : pulumiWithImages());
+  const tools = await (offline ? pulumiTools() : pulumiWithImages(invocation.engine));
+  const env = pulumiEnvironment(tools.env, invocation);
   if (!exists) requirePassphrase(env);
   // A stack that does not exist is previewed in a scratch backend, so that it is not created.
   const backend = exists ? env : await scratchBackend(stack, env);

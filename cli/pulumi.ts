@@ -1,8 +1,10 @@
 /** `npm run pulumi -- ARGS`: any Pulumi command with the project's toolchain and backend. */
 import { buffer } from "node:stream/consumers";
+import { clientEngine } from "../lib/docker/engine.ts";
+import { UserError } from "../lib/host/errors.ts";
 import { main } from "./setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "./setup/npmOptions.ts";
-import { pulumiWithImages } from "./setup/toolchain.ts";
+import { pulumiTools, pulumiWithImages } from "./setup/toolchain.ts";
 import {
   flagsFor,
   secretArgumentWarnings,
@@ -33,7 +35,7 @@ const significantOptions = {
 
 await main(async () => {
   await rejectOptionsConsumedByNpm("npm run pulumi", significantOptions);
-  const { env } = await pulumiWithImages();
+  const { env } = await findTools();
   const args = process.argv.slice(2);
   await refuseMisplaced(args, env);
   for (const warning of secretArgumentWarnings(args)) printNote(`warning: ${warning}`);
@@ -44,3 +46,13 @@ await main(async () => {
   }
   return await pulumi(args, env);
 });
+
+/** An invalid choice of the docker client's engine must not prevent commands such as `config set dockerHost`. */
+function findTools() {
+  try {
+    return pulumiWithImages(clientEngine());
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    return pulumiTools();
+  }
+}

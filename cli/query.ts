@@ -46,8 +46,8 @@ await command(
     const payload = await payloadFrom(argument);
     const query = { name, payload, nodes: options.node, tags: tagFilters(options.tag), timeout };
     await requireOwnCluster(target);
-    const silent = await membersWithoutHandlers(stack);
-    const { tally, seconds } = await throughAgent(stack, async (agent) => {
+    const silent = await membersWithoutHandlers(target.engine, stack);
+    const { tally, seconds } = await throughAgent(target.engine, stack, async (agent) => {
       const { rpc } = agent;
       const errors = queryErrors({ ...query, from: memberNameOf(agent) }, agent.options);
       if (errors.length > 0) throw new UserError(errors.join("\n"));

@@ -4,7 +4,6 @@ import { restoreBackup } from "../lib/apps/backup/restore.ts";
 import { volumesToRestore } from "../lib/apps/backup/selection.ts";
 import { withReleaseLock } from "../lib/apps/releaseLock.ts";
 import { listContainers } from "../lib/docker/inventory.ts";
-import { onEngine } from "../lib/docker/scope.ts";
 import { ownCommand, upCommand } from "../lib/host/advice.ts";
 import { backendName, currentUser } from "../lib/host/backend.ts";
 import { UserError } from "../lib/host/errors.ts";
@@ -43,8 +42,11 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...in
       `Stack ${stack} has swarm: services, where apps have no volumes, so nothing was restored.`,
     );
   }
-  const engine = settings.engines.find(({ name }) => name === manifest.engine);
-  if (engine === undefined && settings.engines.length > 0) {
+  // A stack without the setting `engines` takes a backup from any engine.
+  const engine = invocation.engines.find(
+    ({ name }) => name === undefined || name === manifest.engine,
+  );
+  if (engine === undefined) {
     throw new UserError(
       `${typed} was not taken on one of the engines of stack ${stack}, so it is not known where to restore it; restore it ` +
         "into a stack with the engines that it came from, or with a single engine.",
@@ -57,7 +59,7 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...in
   // Without a state's identity, like the volumes that an earlier state has left: the next `up` adopts them.
   const labels = { ...labelsOf(project, stack), ...origin };
   const { prefix } = namesOf(project, stack);
-  const containers = await onEngine(engine, () => listContainers(labelsOf(project, stack)));
+  const containers = await listContainers(engine, labelsOf(project, stack));
   const { part, others } = volumesToRestore(
     { labels, groups: settings.groups },
     containers,
@@ -73,11 +75,9 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...in
   }
   if (part.volumes.length === 0)
     throw new UserError(`${typed} has no volume of ${group}, so nothing was restored.`);
-  const restoreTarget = { prefix, labels, provideImage: () => attributesImage(invocation) };
+  const restoreTarget = { prefix, labels, provideImage: () => attributesImage(engine, invocation) };
   const restored = await withReleaseLock(ownerOf(target).labels, () =>
-    onEngine(engine, () =>
-      interruptible((signal) => restoreBackup(file, part, restoreTarget, signal)),
-    ),
+    interruptible((signal) => restoreBackup(engine, file, part, restoreTarget, signal)),
   );
   print(`Restored ${restored.join(", ")}. ${upCommand(stack)} starts ${group} with this data.`);
   return 0;

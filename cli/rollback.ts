@@ -67,7 +67,7 @@ await command(commandLine, async ({ isNamed, positionals: named, options, ...inv
         "settings, add --older.",
     );
   }
-  await refuseMissingImages(restored, history);
+  await refuseMissingImages(restored, history, target);
   const jobs = imagesOfJobs(target.settings.groups, restored);
   const pins = options.write ? await preparePins(target, { ...restored, ...jobs }) : undefined;
 

@@ -1,5 +1,6 @@
 /** `npm run setup`: installs what is missing, and prints each tool's version and source, or the variables that select them. */
 import { parseArgs } from "node:util";
+import { clientEngine } from "../lib/docker/engine.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { formatTable } from "../lib/host/table.ts";
 import { main } from "./setup/main.ts";
@@ -12,7 +13,7 @@ await main(async () => {
   await rejectOptionsConsumedByNpm("npm run setup", { engine: false, env: false });
   const options = readOptions();
   // The base images are stored on the Docker engine, so --no-engine skips them too.
-  const { tools, env } = await (options["no-engine"] ? pulumiTools() : toolchain());
+  const { tools, env } = await (options["no-engine"] ? pulumiTools() : toolchain(clientEngine()));
   if (options.env) {
     print(shellExports(env, process.env));
     return 0;

@@ -4,10 +4,9 @@ import { once } from "node:events";
 import { dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { pack } from "tar-stream";
-import { currentEnvironment, onEngine } from "../lib/docker/scope.ts";
+import { type Engine, environmentFor } from "../lib/docker/engine.ts";
 import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
-import { engine } from "../lib/docker/api.ts";
 import {
   programBehind,
   secretsEntrypointIn,
@@ -62,21 +61,27 @@ await command(
     await warnIfForeignCluster(target);
     // Allocate a TTY only when run from a terminal, so that the output can be piped.
     const flags = process.stdin.isTTY ? ["--interactive", "--tty"] : ["--interactive"];
-    return await onEngine(chosen.engine, async () => {
-      if (!isNew) {
-        const entry = await environmentCommand(chosen);
-        return await runClient(["exec", ...flags, chosen.id, ...entry, ...commandOf(program)]);
-      }
-      const container = await createSimilarContainer(chosen.id, commandOf(program));
-      return await runClient(["start", "--attach", "--interactive", container]);
-    });
+
+    const { engine } = chosen;
+    if (!isNew) {
+      const entry = await environmentCommand(engine, chosen);
+      return await runClient(engine, [
+        "exec",
+        ...flags,
+        chosen.id,
+        ...entry,
+        ...commandOf(program),
+      ]);
+    }
+    const container = await createSimilarContainer(engine, chosen.id, commandOf(program));
+    return await runClient(engine, ["start", "--attach", "--interactive", container]);
   },
 );
 
 /** The command that gives a program the variables that only the container's first process has, such as secrets. */
-async function environmentCommand(container: FoundContainer): Promise<string[]> {
+async function environmentCommand(engine: Engine, container: FoundContainer): Promise<string[]> {
   if (hasWorkload(container)) return [memberProgram, "exec"];
-  const { Entrypoint, Env } = (await inspect(container.id)).Config;
+  const { Entrypoint, Env } = (await inspect(engine, container.id)).Config;
   const secretsEntry = secretsEntrypointIn(Entrypoint);
   return secretsEntry.length > 0 ? [...secretsEntry, ...restoreEnvCommand(Env ?? [])] : [];
 }
@@ -86,8 +91,8 @@ function commandOf([first = "sh", ...others]: readonly string[]): string[] {
   return others.length === 0 ? ["sh", "-c", first] : [first, ...others];
 }
 
-async function runClient(args: readonly string[]): Promise<number> {
-  const client = spawn("docker", args, { stdio: "inherit", env: currentEnvironment() });
+async function runClient(engine: Engine, args: readonly string[]): Promise<number> {
+  const client = spawn("docker", args, { stdio: "inherit", env: environmentFor(engine) });
   // The exit code is null if a signal killed the client.
   const [code] = (await once(client, "exit")) as [number | null];
   return code ?? 1;
@@ -95,23 +100,25 @@ async function runClient(args: readonly string[]): Promise<number> {
 
 /** Creates a container with the image, environment, secrets and network of an app's container, and returns its ID. */
 async function createSimilarContainer(
+  engine: Engine,
   container: string,
   command: readonly string[],
 ): Promise<string> {
-  const { Image, Config, HostConfig, NetworkSettings } = await inspect(container);
+  const { Image, Config, HostConfig, NetworkSettings } = await inspect(engine, container);
   if (Config.Labels?.["com.docker.swarm.service.id"] !== undefined) {
     throw new UserError(
       "--new is not possible for a service of a Swarm, whose secrets only its own tasks get; leave it out.",
     );
   }
   const entry = secretsEntrypointIn(Config.Entrypoint);
-  const { Id: id } = (await engine({
+  const { Id: id } = (await engine.client.request({
     method: "POST",
     path: "/containers/create",
     body: {
       Image,
       ...(entry.length > 0 && { Entrypoint: entry }),
-      Cmd: entry.length > 0 ? await programBehind(Image, command, Config.Env ?? []) : command,
+      Cmd:
+        entry.length > 0 ? await programBehind(engine, Image, command, Config.Env ?? []) : command,
       Env: Config.Env,
       User: Config.User,
       Tty: process.stdin.isTTY,
@@ -124,14 +131,14 @@ async function createSimilarContainer(
       },
     },
   })) as { readonly Id: string };
-  const files = await getArchive(container, secretsFolder);
+  const files = await getArchive(engine, container, secretsFolder);
   if (files !== undefined) {
     // Minimal images lack the parent folder.
     const parentArchive = pack();
     parentArchive.entry({ name: dirname(secretsFolder).slice(1), type: "directory" });
     parentArchive.finalize();
-    await putArchive(id, "/", await buffer(parentArchive));
-    await putArchive(id, dirname(secretsFolder), files);
+    await putArchive(engine, id, "/", await buffer(parentArchive));
+    await putArchive(engine, id, dirname(secretsFolder), files);
   }
   return id;
 }

@@ -19,15 +19,15 @@ const commandLine = {
   },
 } as const;
 
-await command(commandLine, async ({ options, env }) => {
+await command(commandLine, async ({ options, env, engine }) => {
   const { prune: isPruning = false, volumes = false, yes = false, json = false } = options;
   if (isPruning && json) throw new UserError("--json prints the list; it cannot go with --prune.");
   if (!isPruning && (yes || volumes)) {
     throw new UserError(`--${yes ? "yes" : "volumes"} is for --prune, which was not given.`);
   }
-  await requireEngine();
-  const { stacks, kept } = await readStacks(env);
-  if (isPruning) return await prune(stacks, env, yes, volumes);
+  await requireEngine(engine);
+  const { stacks, kept } = await readStacks(engine, env);
+  if (isPruning) return await prune(engine, stacks, env, yes, volumes);
   print(json ? jsonOf(stacks) : tableOf(stacks));
   // With --json, notes go to standard error, because another program parses the output.
   for (const note of keptVolumeNotes(kept)) (json ? printNote : print)(note);

@@ -1,7 +1,7 @@
 /** `npm run status`: shows the health of a cluster and its apps, in the terminal or on a web page. */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { currentEnvironment, onEach } from "../lib/docker/scope.ts";
+import { type Engine, environmentFor } from "../lib/docker/engine.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print, printable, printNote } from "../lib/host/printable.ts";
 import { pause } from "../lib/host/run.ts";
@@ -113,7 +113,7 @@ async function keepPageUpdated(
     wakeUp.resolve(undefined);
   };
   void keepFollowing(async () => {
-    for await (const event of clusterEvents(stack, signal, () => undefined)) {
+    for await (const event of clusterEvents(target.engine, stack, signal, () => undefined)) {
       recordEvent(
         event.type,
         "name" in event ? [event.name] : event.members.map(({ name }) => name),
@@ -122,12 +122,14 @@ async function keepPageUpdated(
   });
   // Apps are not members, so Serf does not report when an app exits.
   void keepFollowing(async () => {
-    await onEach(target.settings.engines, async () => {
-      for await (const line of containerEvents(stack, signal)) {
-        const [action = "", name = ""] = line.split(" ");
-        recordEvent(`container-${action}`, [name]);
-      }
-    });
+    await Promise.all(
+      target.engines.map(async (engine) => {
+        for await (const line of containerEvents(engine, stack, signal)) {
+          const [action = "", name = ""] = line.split(" ");
+          recordEvent(`container-${action}`, [name]);
+        }
+      }),
+    );
   });
   let readAt = Date.now();
   while (!signal.aborted) {
@@ -161,7 +163,11 @@ async function keepPageUpdated(
 }
 
 /** Streams Docker's events for a stack's containers. Each line has the action and the container's name. */
-function containerEvents(stack: string, signal: AbortSignal): AsyncIterable<string> {
+function containerEvents(
+  engine: Engine,
+  stack: string,
+  signal: AbortSignal,
+): AsyncIterable<string> {
   const actions = ["start", "die", "pause", "unpause", "destroy"];
   const filters = actions.flatMap((action) => ["--filter", `event=${action}`]);
   const client = spawn(
@@ -170,7 +176,7 @@ function containerEvents(stack: string, signal: AbortSignal): AsyncIterable<stri
       ...["events", ...labelFilters(labelsOf(currentProject(), stack)), ...filters],
       ...["--filter", "type=container", "--format", "{{.Action}} {{.Actor.Attributes.name}}"],
     ],
-    { stdio: ["ignore", "pipe", "ignore"], env: currentEnvironment(), signal },
+    { stdio: ["ignore", "pipe", "ignore"], env: environmentFor(engine), signal },
   );
   // The status polls already report errors of the Docker engine.
   client.on("error", () => undefined);

@@ -40,7 +40,7 @@ const commandLine = {
 
 await command(commandLine, async ({ options, isNamed, ...selected }) => {
   const { yes = false, state: states, volumes: removesAppData } = options;
-  const { stack, exists, stateError } = selected;
+  const { stack, engine, exists, stateError } = selected;
   refuseProtected(selected);
   const owner = ownerOf(selected);
   const { hasResources: isUp } = readRecordedState(selected.resources);
@@ -73,7 +73,7 @@ await command(commandLine, async ({ options, isNamed, ...selected }) => {
   const { hostAgentDir } = namesOf(project, owner.labels[stackLabel]);
   await rm(hostAgentDir, { recursive: true, force: true });
   // Also neighbour table entries that the state does not record, such as those of a lost state.
-  for (const labels of removed) await releaseEntries(claimantOf(labels));
+  for (const labels of removed) await releaseEntries(engine, claimantOf(labels));
   if (stateError !== undefined) {
     for (const lock of await staleLocks(stack)) await rm(lock);
     print(`The unreadable state was moved to ${await archiveState(stack)}.`);

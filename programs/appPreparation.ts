@@ -1,5 +1,6 @@
 /** Creates the volumes of an app's new containers, and prints whether its image has a shell. */
 import { prepareApp } from "../lib/apps/preparation.ts";
+import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 
-await runWithStdinInput(prepareApp);
+await runWithStdinInput(withClientEngine(prepareApp));

@@ -1,5 +1,9 @@
 /** Waits until a Swarm has started an app's instances and they are ready. `serve` then switches traffic to them. */
 import { replacePreviousService, waitForTraffic } from "../lib/apps/serviceTraffic.ts";
+import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 
-await runWithStdinInput({ try: waitForTraffic, serve: replacePreviousService });
+await runWithStdinInput({
+  try: withClientEngine(waitForTraffic),
+  serve: withClientEngine(replacePreviousService),
+});

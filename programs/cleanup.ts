@@ -1,5 +1,12 @@
 /** The last step of a destroy: removes what a killed `up` has created but not recorded. */
+import { clientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
-import { removeUnrecorded } from "../lib/cluster/teardown/teardown.ts";
+import {
+  removeUnrecorded,
+  type StoredTeardownInput,
+  teardownInputFrom,
+} from "../lib/cluster/teardown/teardown.ts";
 
-await runWithStdinInput(removeUnrecorded);
+await runWithStdinInput((input: StoredTeardownInput) =>
+  removeUnrecorded(teardownInputFrom(input, clientEngine())),
+);

@@ -13,14 +13,20 @@ import {
   updateConfigurations,
 } from "../lib/cluster/membership/configurations.ts";
 import { removeAgentsUsingVolume } from "../lib/cluster/teardown/teardown.ts";
+import { clientEngine } from "../lib/docker/engine.ts";
 import { inputFrom, printResult } from "../lib/host/program.ts";
 
 await printResult(async () => {
   const input = inputFrom("SERF_CONFIGURATIONS") as ConfigurationsInput;
   if (process.argv[2] === "dissolve") {
-    await removeAgentsUsingVolume(input.labels, input.volumes.config, prepareDestroy);
+    await removeAgentsUsingVolume(
+      clientEngine(),
+      input.labels,
+      input.volumes.config,
+      prepareDestroy,
+    );
     return;
   }
   const secrets = JSON.parse(await text(process.stdin)) as Secrets;
-  return { written: await updateConfigurations(input, secrets) };
+  return { written: await updateConfigurations(clientEngine(), input, secrets) };
 });

@@ -3,12 +3,24 @@
  * its rollout slot. `dissolve`, which only older states use, lets all members leave at once.
  */
 import { prepareDestroy } from "../lib/apps/teardown.ts";
-import { leaveInOrder, waitForCluster } from "../lib/cluster/membership/convergence.ts";
-import { removeAllAgents, type TeardownInput } from "../lib/cluster/teardown/teardown.ts";
+import {
+  convergenceInputFrom,
+  leaveInOrder,
+  type StoredConvergenceInput,
+  waitForCluster,
+} from "../lib/cluster/membership/convergence.ts";
+import {
+  removeAllAgents,
+  type StoredTeardownInput,
+  teardownInputFrom,
+} from "../lib/cluster/teardown/teardown.ts";
+import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 
 await runWithStdinInput({
-  form: waitForCluster,
-  leave: leaveInOrder,
-  dissolve: (input: TeardownInput) => removeAllAgents(input, prepareDestroy),
+  form: (input: StoredConvergenceInput) =>
+    waitForCluster(convergenceInputFrom(input, clientEngine())),
+  leave: withClientEngine(leaveInOrder),
+  dissolve: (input: StoredTeardownInput) =>
+    removeAllAgents(teardownInputFrom(input, clientEngine()), prepareDestroy),
 });

@@ -1,5 +1,8 @@
 /** Prints the listed engines, and the members on engines that were removed from the setting `engines`. */
 import { findLeavingMembers, type EngineRosterInput } from "../lib/cluster/containers/guests.ts";
+import { clientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput, lastResult } from "../lib/host/program.ts";
 
-await runWithStdinInput((input: EngineRosterInput) => findLeavingMembers(input, lastResult([])));
+await runWithStdinInput((input: EngineRosterInput) =>
+  findLeavingMembers(clientEngine(), input, lastResult([])),
+);

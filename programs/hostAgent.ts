@@ -1,4 +1,5 @@
 /** Starts the host's agent, and prints its name and address when it has joined; or stops it. */
+import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 import {
   type HostAgentInput,
@@ -8,8 +9,8 @@ import {
 
 await runWithStdinInput({
   start: async (agent: HostAgentInput) => {
-    await startHostAgent(agent);
+    await startHostAgent(clientEngine(), agent);
     return { name: agent.name, address: agent.address };
   },
-  stop: stopHostAgent,
+  stop: withClientEngine(stopHostAgent),
 });

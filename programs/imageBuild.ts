@@ -1,5 +1,6 @@
 /** Builds an image with the docker client, on the client's engine. */
+import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 import { buildMemberImage } from "../lib/cluster/workloads/build.ts";
 
-await runWithStdinInput(buildMemberImage);
+await runWithStdinInput(withClientEngine(buildMemberImage));

@@ -1,4 +1,5 @@
 /** Pulls a missing image, using the given login or the docker client's logins, and prints whether it was pulled. */
+import { clientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 import { loginVariable, type RegistryLogin } from "../lib/docker/images/logins.ts";
 import { type ImagePullInput, pullImage } from "../lib/docker/images/pull.ts";
@@ -6,5 +7,5 @@ import { type ImagePullInput, pullImage } from "../lib/docker/images/pull.ts";
 const { [loginVariable]: login } = process.env;
 
 await runWithStdinInput((input: ImagePullInput) =>
-  pullImage(input, login ? (JSON.parse(login) as RegistryLogin) : undefined),
+  pullImage(clientEngine(), input, login ? (JSON.parse(login) as RegistryLogin) : undefined),
 );

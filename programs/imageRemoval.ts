@@ -1,5 +1,6 @@
 /** Removes an image that a stack no longer uses, and leftover images from earlier changes. */
+import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 import { removeImage } from "../lib/docker/images/build.ts";
 
-await runWithStdinInput(removeImage);
+await runWithStdinInput(withClientEngine(removeImage));

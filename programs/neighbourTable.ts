@@ -1,4 +1,5 @@
 /** Enlarges the kernel's neighbour table for a stack, or releases the stack's claim, which needs only the labels. */
+import { clientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 import { claimantOf } from "../lib/cluster/neighbourTable/demand.ts";
 import {
@@ -8,6 +9,7 @@ import {
 } from "../lib/cluster/neighbourTable/limits.ts";
 
 await runWithStdinInput({
-  claim: ({ labels, ...claim }: NeighbourTableInput) => claimEntries(claimantOf(labels), claim),
-  release: ({ labels }: NeighbourTableInput) => releaseEntries(claimantOf(labels)),
+  claim: ({ labels, ...claim }: NeighbourTableInput) =>
+    claimEntries(clientEngine(), claimantOf(labels), claim),
+  release: ({ labels }: NeighbourTableInput) => releaseEntries(clientEngine(), claimantOf(labels)),
 });

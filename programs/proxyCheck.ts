@@ -1,5 +1,6 @@
 /** Fails if the group proxy cannot work on a Docker host. */
 import { checkProxyImage } from "../lib/apps/groupProxy.ts";
+import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 
-await runWithStdinInput(checkProxyImage);
+await runWithStdinInput(withClientEngine(checkProxyImage));

@@ -4,11 +4,12 @@ import {
   waitForFormation,
   waitForTasks,
 } from "../lib/cluster/swarm/convergence.ts";
+import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 
 await runWithStdinInput({
-  form: waitForFormation,
+  form: withClientEngine(waitForFormation),
   run: async (input: SwarmTasksInput) => {
-    await waitForTasks(input);
+    await waitForTasks(clientEngine(), input);
   },
 });

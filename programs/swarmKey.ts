@@ -4,6 +4,7 @@
  *
  *     SERF_LABELS='{…}' node programs/swarmKey.ts < key
  */
+import { clientEngine } from "../lib/docker/engine.ts";
 import type { Labels } from "../lib/naming/labels.ts";
 import { runWithStdinInput, inputFrom } from "../lib/host/program.ts";
 import { rotateTo } from "../lib/cluster/membership/rotation.ts";
@@ -11,8 +12,8 @@ import { taskKeyringPath } from "../lib/cluster/swarm/description.ts";
 import { localViews } from "../lib/cluster/swarm/members.ts";
 
 await runWithStdinInput(async (key: string) => {
-  const views = await localViews(inputFrom("SERF_LABELS") as Labels);
-  await rotateTo(key, {
+  const views = await localViews(clientEngine(), inputFrom("SERF_LABELS") as Labels);
+  await rotateTo(clientEngine(), key, {
     keys: [],
     write: () => Promise.resolve(),
     agents: views.map(({ name }) => name),

@@ -3,11 +3,12 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rm, writeFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
+import { clientEngine, runDocker } from "../../lib/docker/engine.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { foreground } from "../../lib/host/foreground.mjs";
 import { print } from "../../lib/host/printable.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
-import { docker, pause } from "../../lib/host/run.ts";
+import { pause } from "../../lib/host/run.ts";
 import { main } from "../setup/main.ts";
 import { startBrowser } from "./browser.ts";
 
@@ -43,7 +44,7 @@ await main(async () => {
     const stop = new AbortController();
     const requests = sendRequests(stop.signal);
     await pause(20_000);
-    await docker(["restart", `serf-${stack}-web-3`], 60_000);
+    await runDocker(clientEngine(), ["restart", `serf-${stack}-web-3`], 60_000);
     await page.getByRole("button", { name: "web-2" }).click();
     await page.mouse.move(0, 0);
     await pause(40_000);

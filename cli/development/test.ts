@@ -3,6 +3,7 @@
  * tests of that kind. `--record` runs the tests that take the published measurements, and rewrites the documents'
  * tables.
  */
+import { clientEngine } from "../../lib/docker/engine.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { foreground } from "../../lib/host/foreground.mjs";
 import { main } from "../setup/main.ts";
@@ -32,7 +33,7 @@ await main(async () => {
   }
   const { projects, measuring } = kinds[kind];
   // The environment it returns is not needed: the commands that the tests run set up their own.
-  await toolchain();
+  await toolchain(clientEngine());
   const files = args.filter((arg) => arg !== "--record");
   const isRecorded = measuring.length > 0 && files.length < args.length;
   const recordArgs = [

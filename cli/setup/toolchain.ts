@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { link, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
-import { chosenEngine } from "../../lib/docker/context.ts";
+import { clientEngine, type Engine } from "../../lib/docker/engine.ts";
 import { ownFolder, projectLocations } from "../../lib/host/projectFiles.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { baseImageProvider, haproxyImageProvider } from "./parts/baseImages.ts";
@@ -17,10 +17,15 @@ import { pulumiProvider, hasLogin } from "./parts/pulumi.ts";
  *
  * @param needs whether the HAProxy image is required too. Only stacks with a balancer need it.
  */
-export function toolchain(needs: { readonly haproxy?: boolean } = {}) {
-  const haproxy = needs.haproxy ? haproxyImageProvider : ifPresent(haproxyImageProvider);
+export function toolchain(engine: Engine, needs: { readonly haproxy?: boolean } = {}) {
+  const haproxy = haproxyImageProvider(engine);
   return provideTools(
-    [engineProvider, clientProvider, baseImageProvider, haproxy],
+    [
+      engineProvider(engine),
+      clientProvider,
+      baseImageProvider(engine),
+      needs.haproxy ? haproxy : ifPresent(haproxy),
+    ],
     [pulumiProvider],
   );
 }
@@ -36,15 +41,16 @@ export function pulumiTools() {
  */
 export async function pulumiToolsFirst() {
   const isMissing = mayInstall() && (await pulumiProvider.look()) === undefined;
-  return await (isMissing && chosenEngine() === undefined ? toolchain() : pulumiTools());
+  const engine = isMissing ? clientEngine() : undefined;
+  return await (engine && engine.source === undefined ? toolchain(engine) : pulumiTools());
 }
 
 /** Like {@link pulumiTools}, plus the base images if the Docker engine already has them. */
-export function pulumiWithImages() {
+export function pulumiWithImages(engine: Engine) {
   return provideTools([
     pulumiProvider,
-    ifPresent(baseImageProvider),
-    ifPresent(haproxyImageProvider),
+    ifPresent(baseImageProvider(engine)),
+    ifPresent(haproxyImageProvider(engine)),
   ]);
 }
 

@@ -1,5 +1,6 @@
 /** Finds an agent of a stack that answers the commands. */
 import { type NamedAgent, namedAgent, suffixesOf } from "../../lib/cluster/membership/own.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../lib/docker/found.ts";
 import { listContainers } from "../../lib/docker/inventory.ts";
 import { upCommand } from "../../lib/host/advice.ts";
@@ -28,11 +29,12 @@ export interface Agent extends NamedAgent {
 
 /** Connects to the first agent that answers RPC within 5 s. The seed's is tried first, and the one to avoid last. */
 export async function openAgent(
+  engine: Engine,
   stack: string,
   signal?: AbortSignal,
   avoid?: string,
 ): Promise<Agent> {
-  const running = await runningAgents(stack);
+  const running = await runningAgents(engine, stack);
   const containers = agentOrder([...running.keys()], avoid);
   if (containers.length === 0) {
     throw new UserError(
@@ -45,7 +47,7 @@ export async function openAgent(
     try {
       const container = running.get(name)!;
       const path = `${configFolder}/${configFile(container.labels[groupLabel] ?? "")}`;
-      const { rpc, files } = await openWithFiles(name, [path], { timeout: 5000, signal });
+      const { rpc, files } = await openWithFiles(engine, name, [path], { timeout: 5000, signal });
       const options = (parseJson(files.get(path) ?? "") ?? {}) as AgentOptions;
       return { ...namedAgent(container), rpc, options, all: [...running.values()].map(namedAgent) };
     } catch (error) {
@@ -57,10 +59,11 @@ export async function openAgent(
 
 /** Another agent is tried only while connecting, not when the work fails: an event must not be sent twice. */
 export async function throughAgent<T>(
+  engine: Engine,
   stack: string,
   work: (agent: Agent) => Promise<T>,
 ): Promise<T> {
-  const agent = await openAgent(stack);
+  const agent = await openAgent(engine, stack);
   try {
     return await work(agent);
   } catch (error) {
@@ -76,18 +79,20 @@ export function agentOrder(containers: readonly string[], avoid?: string): strin
 }
 
 /** The members without event handlers: the host's agent, if it runs as a process. */
-export async function membersWithoutHandlers(stack: string): Promise<string[]> {
+export async function membersWithoutHandlers(engine: Engine, stack: string): Promise<string[]> {
   const { host } = namesOf(currentProject(), stack);
-  const running = await runningAgents(stack);
+  const running = await runningAgents(engine, stack);
   const [suffix = ""] = suffixesOf([...running.values()].map(namedAgent));
   return running.has(host) ? [] : [host + suffix];
 }
 
 /** By container name. */
-async function runningAgents(stack: string): Promise<Map<string, FoundContainer>> {
-  const found = await listContainers(labelsOf(currentProject(), stack)).catch((error: unknown) => {
-    throw new UserError(`The Docker engine does not answer: ${(error as Error).message}`);
-  });
+async function runningAgents(engine: Engine, stack: string): Promise<Map<string, FoundContainer>> {
+  const found = await listContainers(engine, labelsOf(currentProject(), stack)).catch(
+    (error: unknown) => {
+      throw new UserError(`The Docker engine does not answer: ${(error as Error).message}`);
+    },
+  );
   return new Map(runningAgentContainers(found).map((container) => [container.name, container]));
 }
 

@@ -1,15 +1,13 @@
 import { provideAttributesImage } from "../../lib/apps/backup/attributes.ts";
-import { chosenEngine } from "../../lib/docker/context.ts";
-import { engineEnvironment } from "../../lib/docker/host.ts";
-import type { CommandStack } from "./stack/arguments.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
+import { toolchain } from "../setup/toolchain.ts";
+import type { Stack } from "./stack/state.ts";
 
-/** Provides the image that copies attributes on the current engine, compiled in the same image as the stack's others. */
-export async function attributesImage(target: CommandStack): Promise<string> {
-  // The setup and the build take their engine from the environment, and not from a docker context or the current scope.
-  const engine = chosenEngine();
-  if (engine !== undefined) Object.assign(process.env, engineEnvironment(engine));
+/** Provides the image that copies attributes, compiled in the same image as the stack's others. */
+export async function attributesImage(engine: Engine, target: Stack): Promise<string> {
   return await provideAttributesImage(
+    engine,
     async () =>
-      target.settings.value("builderImage") ?? (await target.withTools()).env["SERF_BUILDER_IMAGE"],
+      target.settings.value("builderImage") ?? (await toolchain(engine)).env["SERF_BUILDER_IMAGE"],
   );
 }

@@ -6,11 +6,11 @@ import { ownerOf, type Stack } from "./stack/state.ts";
 
 /** @param namedGroup a group that the user has named, which counts even if the settings no longer have it. */
 export function stackData(target: Stack, namedGroup?: string): Promise<GroupVolume[]> {
-  const { groups, engines } = target.settings;
+  const { groups } = target.settings;
   const named = namedGroup === undefined ? [] : [{ name: namedGroup }];
   return readGroupVolumes(
     { labels: ownerOf(target).labels, groups: [...groups, ...named] },
-    engines,
+    target.engines,
   );
 }
 

@@ -18,10 +18,9 @@ import {
   withoutVolumes,
 } from "../../lib/cluster/observe/leftovers.ts";
 import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
-import { chosenEngine } from "../../lib/docker/context.ts";
+import type { Engines } from "../../lib/docker/engine.ts";
 import { removeKeptTags } from "../../lib/docker/images/keptTags.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
-import { type NamedEngine, onEach } from "../../lib/docker/scope.ts";
 import { ownCommand, scriptLine } from "../../lib/host/advice.ts";
 import { backendName, isStateLost } from "../../lib/host/backend.ts";
 import { UserError } from "../../lib/host/errors.ts";
@@ -57,8 +56,7 @@ export async function destroy(
   removesAppData = false,
   states: readonly string[] = [],
 ): Promise<number> {
-  const { stack, env, resources } = target;
-  const { engines } = target.settings;
+  const { stack, env, resources, engine, engines } = target;
   const owner = ownerOf(target);
   await awaitRunningRelease(owner.labels);
   await checkVolumes(target, owner);
@@ -75,7 +73,9 @@ export async function destroy(
   const isKept = (name: string) =>
     isKeptByChoice(name) || foreignVolumes.some((volume) => volume.name === name);
   await refuseGuests(stack, owner.labels, withoutVolumes(found, isKept));
-  print(`Destroying stack ${stack} on ${chosenEngine()?.host ?? "the local engine"}.`);
+  print(
+    `Destroying stack ${stack} on ${engine.source === undefined ? "the local engine" : engine.address.host}.`,
+  );
   // The program removes what is not recorded, since it runs under the backend's lock.
   const services = found.swarm.filter(({ kind }) => kind === "service");
   const objects = [...found.containers, ...found.networks, ...services];
@@ -88,7 +88,7 @@ export async function destroy(
   const unlabelled = await unlabelledData(target);
   await keepAppData(owner.labels, engines, isKept);
   // Objects that Pulumi wrongly considers deleted are looked up on the Docker engine afterwards.
-  const flags = await refreshOptions(resources);
+  const flags = await refreshOptions(engine, resources);
   if (mustRunProgram) flags.push("--run-program");
   const code = await deploy("destroy", stack, variables, ...flags);
   if (code !== 0) return code;
@@ -123,22 +123,23 @@ function printKeptVolumes(
 /** If app data is kept, copies the data that Docker would delete together with the containers. */
 async function keepAppData(
   labels: Labels,
-  engines: readonly NamedEngine[],
+  engines: Engines,
   isKept: (volume: string) => boolean,
 ): Promise<void> {
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
   // Either all app volumes are kept or none, so any app volume name works here.
-  if (isKept(`${prefix}-app-1-data`)) await onEach(engines, () => migrateAnonymousVolumes(labels));
+  if (isKept(`${prefix}-app-1-data`))
+    await Promise.all(engines.map((engine) => migrateAnonymousVolumes(engine, labels)));
 }
 
 /** Ensures that Pulumi removes the right volumes: Pulumi relies on the state, and identifies volumes by name only. */
 async function checkVolumes(target: Stack, owner: Owner): Promise<void> {
-  const { stack, settings } = target;
+  const { stack, engines } = target;
   const isKept = keptVolumes(target);
   const removed = target.resources
     .filter(({ type, retainOnDelete = false }) => type === volumeType && !retainOnDelete)
     .map(({ id = "" }) => id);
-  const { foreign } = await readInventories(settings.engines, owner);
+  const { foreign } = await readInventories(engines, owner);
   const conflicting = removed.filter((name) => foreign.volumes.includes(name) && !isKept(name));
   if (conflicting.length > 0) {
     throw new UserError(
@@ -162,7 +163,7 @@ async function checkVolumes(target: Stack, owner: Owner): Promise<void> {
 }
 
 /** A state's Docker objects, including the app volumes inherited from earlier states. */
-async function ownObjects(owner: Owner, engines: readonly NamedEngine[]): Promise<DockerObjects> {
+async function ownObjects(owner: Owner, engines: Engines): Promise<DockerObjects> {
   const { [projectLabel]: project, [stackLabel]: stack } = owner.labels;
   const all = await readObjects(labelsOf(project, stack), engines);
   const owned = selectObjects(all, (found) => owns(owner, found));
@@ -210,9 +211,9 @@ export async function removeLost(
   target: Stack,
   { removesAppData, yes, states: namedStates }: Consent,
 ): Promise<readonly Labels[] | undefined> {
-  const { stack, settings, env, stateError } = target;
+  const { stack, settings, engines, env, stateError } = target;
   const labels = labelsOf(project, stack);
-  const all = await readObjects(labels, settings.engines);
+  const all = await readObjects(labels, engines);
   const isKept = keptVolumes(target, removesAppData);
   const objects = withoutVolumes(all, isKept);
   const states = statesOfObjects(objects);
@@ -255,12 +256,12 @@ export async function removeLost(
   if (!isConfirmed) return undefined;
   await refuseGuests(stack, labels, objects);
   const removed = states.map(({ identity }) => labelsOf(project, stack, identity));
-  for (const stateLabels of removed) await keepAppData(stateLabels, settings.engines, isKept);
+  for (const stateLabels of removed) await keepAppData(stateLabels, engines, isKept);
   await removeObjects(labels, objects);
   for (const stateLabels of removed)
-    await onEach(settings.engines, () => removeKeptTags(stateLabels));
+    await Promise.all(engines.map((engine) => removeKeptTags(engine, stateLabels)));
   for (const agent of agents) await terminateAgent(agent);
-  printKeptVolumes(await readObjects(labels, settings.engines), isKept, unlabelled);
+  printKeptVolumes(await readObjects(labels, engines), isKept, unlabelled);
   return removed;
 }
 

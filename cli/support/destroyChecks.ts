@@ -1,18 +1,17 @@
 /** The preflight checks of `npm stop`. */
+import { listOnEach } from "../../lib/docker/engine.ts";
 import { ownCommand } from "../../lib/host/advice.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import { blockingContainerErrors } from "../../lib/cluster/containers/guests.ts";
 import type { DockerObjects } from "../../lib/cluster/observe/leftovers.ts";
-import { chosenEngine } from "../../lib/docker/context.ts";
-import { defaultHost } from "../../lib/docker/host.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
-import { onEach } from "../../lib/docker/scope.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import {
   hasRecordedObjects,
   mayBeOnAnotherMachine,
 } from "../../lib/cluster/preflight/severalEngines.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
+import { hasEngineList } from "../../lib/settings/engines.ts";
 import { ownerOf, type Stack } from "./stack/state.ts";
 import { hasMoved } from "./up.ts";
 
@@ -29,10 +28,10 @@ export async function refuseGuests(
     networks: networks.map(({ name }) => name),
     volumes: volumes.map(({ name }) => name),
   };
-  const guests = await onEach(engines, () =>
-    blockingContainerErrors(removed, labels, "is removed with the stack"),
+  const guests = await listOnEach(engines, (engine) =>
+    blockingContainerErrors(engine, removed, labels, "is removed with the stack"),
   );
-  const lines = guests.flat().map((guest) => `  - ${guest}\n`);
+  const lines = guests.map((guest) => `  - ${guest}\n`);
   if (lines.length === 0) return;
   throw new UserError(
     `Stack ${stack} was not removed, since other containers use its network or its volumes:\n` +
@@ -64,11 +63,12 @@ export function refuseProtected({ stack, settings, resources }: Stack): void {
  * @returns whether the engine's address or certificate folder has changed since the stack was brought up.
  */
 export async function refuseOtherEngine(target: Stack, isSure: boolean): Promise<boolean> {
+  const { engine } = target;
   const { stack, env, settings, resources } = target;
   const { engineHost, ids } = readRecordedState(resources);
-  const currentHost = chosenEngine()?.host ?? defaultHost;
-  if (engineHost === undefined || settings.engines.length > 0 || ids.size === 0) return false;
-  if (await hasMoved(resources)) return true;
+  const currentHost = engine.address.host;
+  if (engineHost === undefined || hasEngineList(settings) || ids.size === 0) return false;
+  if (await hasMoved(engine, resources)) return true;
   if (engineHost.host !== currentHost) {
     throw new UserError(
       `Stack ${stack} is on the engine ${engineHost.host}, but this command uses ${currentHost}, and nothing was removed. ` +
@@ -78,7 +78,7 @@ export async function refuseOtherEngine(target: Stack, isSure: boolean): Promise
   }
   if (isSure || !mayBeOnAnotherMachine(currentHost, env)) return false;
   // If the engine is unreachable, the next step reports the error.
-  const inventory = await readInventories([], ownerOf(target)).catch(() => undefined);
+  const inventory = await readInventories([engine], ownerOf(target)).catch(() => undefined);
   if (inventory === undefined || hasRecordedObjects(ids, inventory)) return false;
   throw new UserError(
     `This machine's engine has nothing of what the state of stack ${stack} lists, and nothing was removed. If the stack runs ` +

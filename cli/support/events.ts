@@ -1,5 +1,6 @@
 /** Follows a cluster's events, and switches to another agent when the connection is lost. */
 import { buffer } from "node:stream/consumers";
+import type { Engine } from "../../lib/docker/engine.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { onOneLine } from "../../lib/host/printable.ts";
 import { pause } from "../../lib/host/run.ts";
@@ -12,11 +13,12 @@ const reconnectTimeout = 30_000;
 
 /** @param report receives messages about which agent reports the events, and about gaps. */
 export async function* clusterEvents(
+  engine: Engine,
   stack: string,
   signal: AbortSignal,
   report: (sentence: string) => void,
 ): AsyncGenerator<SerfEvent, void, undefined> {
-  let agent = await openAgent(stack, signal);
+  let agent = await openAgent(engine, stack, signal);
   for (;;) {
     report(`Events as ${agent.name} sees them:`);
     try {
@@ -30,15 +32,20 @@ export async function* clusterEvents(
     } finally {
       await agent.rpc.close();
     }
-    agent = await nextAgent(stack, agent.name, signal);
+    agent = await nextAgent(engine, stack, agent.name, signal);
   }
 }
 
-async function nextAgent(stack: string, avoid: string, signal: AbortSignal): Promise<Agent> {
+async function nextAgent(
+  engine: Engine,
+  stack: string,
+  avoid: string,
+  signal: AbortSignal,
+): Promise<Agent> {
   const deadline = Date.now() + reconnectTimeout;
   for (;;) {
     try {
-      return await openAgent(stack, signal, avoid);
+      return await openAgent(engine, stack, signal, avoid);
     } catch (error) {
       if (!(error instanceof UserError) || signal.aborted) throw error;
       if (Date.now() > deadline) {

@@ -1,7 +1,6 @@
 /** Finds the secrets that `logs` masks. */
 import { decodeSecret } from "../../lib/cluster/state/secrets.ts";
 import type { FoundContainer } from "../../lib/docker/found.ts";
-import { onEngine } from "../../lib/docker/scope.ts";
 import { secretsIn } from "../../lib/docker/secrets.ts";
 import { type Mask, maskOf } from "../../lib/host/masking.ts";
 import { printNote } from "../../lib/host/printable.ts";
@@ -22,10 +21,7 @@ export function masksOf(target: Stack, containers: readonly FoundContainer[]): P
     containers.map(({ id, name, engine, labels }) =>
       taskLabel in labels
         ? (ofTasks ??= maskOrWarn("services", swarmSecrets(target)))
-        : maskOrWarn(
-            name,
-            onEngine(engine, () => secretsIn(id)),
-          ),
+        : maskOrWarn(name, secretsIn(engine, id)),
     ),
   );
 }

@@ -1,6 +1,6 @@
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
+import { listOnEach } from "../../lib/docker/engine.ts";
 import { listContainers } from "../../lib/docker/inventory.ts";
-import { onEach } from "../../lib/docker/scope.ts";
 import { labelsOf } from "../../lib/naming/labels.ts";
 import { namesOf, project } from "../../lib/naming/names.ts";
 import type { Member } from "../../lib/serf/members.ts";
@@ -17,15 +17,14 @@ import type { Stack } from "./stack/state.ts";
  * @param previous the stack as it was before the `up`.
  */
 export async function announceMissedLeaves(previous: Stack, rpc: SerfRpc): Promise<void> {
-  const { stack, settings, resources } = previous;
+  const { stack, engines, resources } = previous;
   const { memberNames: recorded } = readRecordedState(resources);
   if (recorded.size === 0) return;
-  const containers = await onEach(settings.engines, () => listContainers(labelsOf(project, stack)));
+  const containers = await listOnEach(engines, (engine) =>
+    listContainers(engine, labelsOf(project, stack)),
+  );
   // The host agent may now run as a process, under the name of its former container.
-  const remaining = new Set([
-    namesOf(project, stack).host,
-    ...containers.flat().map(({ name }) => name),
-  ]);
+  const remaining = new Set([namesOf(project, stack).host, ...containers.map(({ name }) => name)]);
   const removed = [...recorded]
     .filter(([name]) => !remaining.has(name))
     .map(([, memberName]) => memberName);

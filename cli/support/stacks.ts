@@ -1,5 +1,7 @@
 /** Lists the stacks on a Docker engine, and destroys those whose TTL has expired. */
 import { existsSync } from "node:fs";
+import { type Engine, environmentFor } from "../../lib/docker/engine.ts";
+import { enginesFrom } from "../../lib/docker/storedEngines.ts";
 import { ownCommand } from "../../lib/host/advice.ts";
 import { isInstalled, ownPath } from "../../lib/host/packageFolder.ts";
 import { agentFiles, readRunningAgent } from "../../lib/serf/process.ts";
@@ -18,7 +20,6 @@ import {
   type DockerObjects,
   withoutVolumes,
 } from "../../lib/cluster/observe/leftovers.ts";
-import { engine } from "../../lib/docker/api.ts";
 import { agentsAmong, type FoundLabels } from "../../lib/docker/found.ts";
 import { listContainers, listNetworks, listVolumes } from "../../lib/docker/inventory.ts";
 import { UserError } from "../../lib/host/errors.ts";
@@ -85,15 +86,15 @@ export function ageText(seconds: number | null): string {
 const readConcurrency = 4;
 
 /** Returns the stacks, and the app data volumes that no container uses. */
-export async function readStacks(env: NodeJS.ProcessEnv) {
+export async function readStacks(engine: Engine, env: NodeJS.ProcessEnv) {
   const [containers, networks, volumes, unused, swarmOwnershipRecords, info, up] =
     await Promise.all([
-      listContainers({}),
-      listNetworks(),
-      listVolumes(),
-      listVolumes(true),
-      listSwarmOwnershipRecords(),
-      engine({ method: "GET", path: "/info" }),
+      listContainers(engine, {}),
+      listNetworks(engine),
+      listVolumes(engine),
+      listVolumes(engine, true),
+      listSwarmOwnershipRecords(engine),
+      engine.client.request({ method: "GET", path: "/info" }),
       stacksThatAreUp(env),
     ]);
   const now = Date.parse((info as { readonly SystemTime: string }).SystemTime);
@@ -211,6 +212,7 @@ export function describeExpiry({ name, owner, age, ttl }: ListedStack): string {
 
 /** Returns exit code 1 if an expired stack could not be destroyed. */
 export async function prune(
+  engine: Engine,
   stacks: readonly ListedStack[],
   env: NodeJS.ProcessEnv,
   isSure: boolean,
@@ -226,7 +228,7 @@ export async function prune(
   const lines: string[] = [];
   for (const stack of expired) {
     lines.push(`${describeExpiry(stack)}. It has`);
-    lines.push(...(await describeRemovals(stack.name, env, removesAppData)));
+    lines.push(...(await describeRemovals(engine, stack.name, env, removesAppData)));
   }
   const isConfirmed = await askAtTerminal(
     lines.join("\n"),
@@ -239,7 +241,10 @@ export async function prune(
   const { failed, left } = await takeDown(
     expired.map(({ name }) => name),
     // Use a separate process, as the user would: each stack may use a different Docker engine.
-    (name) => foreground(process.execPath, [...stop, "--stack", name, ...options]),
+    (name) =>
+      foreground(process.execPath, [...stop, "--stack", name, ...options], {
+        env: environmentFor(engine),
+      }),
   );
   if (left.length > 0) print(`Interrupted; these are left alone: ${left.join(", ")}.`);
   if (failed.length > 0) {
@@ -267,9 +272,17 @@ export async function takeDown(names: readonly string[], run: (name: string) => 
 }
 
 /** Lists the Docker objects that destroying a stack removes, one per line. */
-async function describeRemovals(stack: string, env: NodeJS.ProcessEnv, removesAppData: boolean) {
+async function describeRemovals(
+  engine: Engine,
+  stack: string,
+  env: NodeJS.ProcessEnv,
+  removesAppData: boolean,
+) {
   const target = await readStack(stack, env);
-  const objects = await readObjects(ownerOf(target).labels, target.settings.engines);
+  const objects = await readObjects(
+    ownerOf(target).labels,
+    enginesFrom(target.settings.engines, engine),
+  );
   const removed = withoutVolumes(objects, keptVolumes(target, removesAppData));
   return describeObjects(removed).map((line) => `  - ${line}`);
 }

@@ -3,11 +3,10 @@ import { balancerAddress } from "../../lib/apps/balancer/address.ts";
 import { askBalancer } from "../../lib/apps/balancer/control.ts";
 import { withOwnership } from "../../lib/cluster/membership/own.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
-import { chosenEngine } from "../../lib/docker/context.ts";
+import { type Engine, listOnEach } from "../../lib/docker/engine.ts";
 import { runningAgentContainers } from "../../lib/docker/found.ts";
-import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/docker/host.ts";
+import { engineEnvironment } from "../../lib/docker/host.ts";
 import { listContainers, listNetworks } from "../../lib/docker/inventory.ts";
-import { onEach } from "../../lib/docker/scope.ts";
 import { listSwarmObjects, requireLeader } from "../../lib/docker/swarm.ts";
 import { isMap, parseJson } from "../../lib/host/json.ts";
 import { print } from "../../lib/host/printable.ts";
@@ -35,12 +34,13 @@ import { editDeployment, type Stack } from "./stack/state.ts";
 
 /** @param plan the file of a saved plan that constrains the update. */
 export async function bringUp(target: Stack, plan?: string): Promise<number> {
+  const { engine } = target;
   const { stack } = target;
   await begin(stack);
   const code = await (plan === undefined ? deployUp(target) : applyPlan(target, plan));
   if (code !== 0) return code;
   await finish(stack);
-  const members = await throughAgent(stack, async ({ rpc, all }) => {
+  const members = await throughAgent(engine, stack, async ({ rpc, all }) => {
     await announceMissedLeaves(target, rpc);
     return withOwnership(await rpc.members(), all);
   });
@@ -54,18 +54,21 @@ export async function bringUp(target: Stack, plan?: string): Promise<number> {
  * Prints the site's address if the stack has a balancer. Retries certificate orders, since the user may have fixed the
  * cause of a failure.
  */
-async function finishSite({ stack, settings }: Stack): Promise<void> {
+async function finishSite({ stack, settings, engines }: Stack): Promise<void> {
   const setting = parseJson(settings.value("balancer") ?? "");
   // The `up` has already validated the setting.
   const balancer = isMap(setting) ? parseBalancer(setting, () => undefined) : undefined;
   if (balancer === undefined) return;
   const labels = { ...labelsOf(project, stack), [groupLabel]: balancerGroup };
-  const containers = (await onEach(settings.engines, () => listContainers(labels))).flat();
+  const containers = await listOnEach(engines, (engine) => listContainers(engine, labels));
   if (balancer.tls?.authority)
-    await queryContainers(runningAgentContainers(containers), ({ id }) =>
-      askBalancer(id, { command: "retryOrders" }),
+    await queryContainers(runningAgentContainers(containers), ({ id, engine }) =>
+      askBalancer(engine, id, { command: "retryOrders" }),
     );
-  const url = balancerAddress({ balancer }, (containers[0]?.engine ?? chosenEngine())?.host)?.url;
+  const url = balancerAddress(
+    { balancer },
+    (containers[0]?.engine ?? engines[0]).address.host,
+  )?.url;
   if (url !== undefined) print(`\nThe site is at ${url}`);
 }
 
@@ -74,14 +77,15 @@ async function finishSite({ stack, settings }: Stack): Promise<void> {
  * need no refresh: the Pulumi program inspects them, which is faster.
  */
 async function deployUp(target: Stack): Promise<number> {
+  const { engine } = target;
   const { stack, env, resources } = target;
-  const refreshFlags = await refreshOptions(resources);
+  const refreshFlags = await refreshOptions(engine, resources);
   if (refreshFlags.length === 0) {
-    if (await hasMoved(resources)) await recordCurrentEngine(target);
+    if (await hasMoved(engine, resources)) await recordCurrentEngine(target);
     return await deploy("up", stack, env);
   }
-  const present = await findExistingInSwarm(resources);
-  if (isManagerChanged(resources)) {
+  const present = await findExistingInSwarm(engine, resources);
+  if (isManagerChanged(engine, resources)) {
     // If none of the resources exist, this is a different Swarm. The program reports that before Pulumi refreshes
     // anything.
     if (present.length === 0) return await deploy("up", stack, env, ...refreshFlags);
@@ -102,9 +106,14 @@ async function deployUp(target: Stack): Promise<number> {
  * https://github.com/kreuzwerker/terraform-provider-docker/tree/master/internal/provider
  */
 async function findExistingInSwarm(
+  engine: Engine,
   resources: readonly RecordedResource[],
 ): Promise<RecordedResource[]> {
-  const listings = [listNetworks(), listSwarmObjects("secret"), listSwarmObjects("configuration")];
+  const listings = [
+    listNetworks(engine),
+    listSwarmObjects(engine, "secret"),
+    listSwarmObjects(engine, "configuration"),
+  ];
   const ids = new Set((await Promise.all(listings)).flat().map(({ id }) => id));
   const unreliableTypes: readonly string[] = [networkType, secretType, serviceConfigType];
   return resources.filter(
@@ -116,14 +125,17 @@ async function findExistingInSwarm(
  * Whether the address or certificate folder of a stack's Docker engine differs from the state. The engine is identified
  * by its networks. Always false for a stack with several engines.
  */
-export async function hasMoved(resources: readonly RecordedResource[]): Promise<boolean> {
+export async function hasMoved(
+  engine: Engine,
+  resources: readonly RecordedResource[],
+): Promise<boolean> {
   const { engineHost, engineHosts, ids } = readRecordedState(resources);
   if (engineHost === undefined || engineHosts.length > 0) return false;
-  const { host, certPath }: EngineHost = chosenEngine() ?? { host: defaultHost };
+  const { host, certPath } = engine.address;
   if (engineHost.host === host) {
     return engineHost.certPath !== undefined && engineHost.certPath !== certPath;
   }
-  const networks = await listNetworks().catch(() => []);
+  const networks = await listNetworks(engine).catch(() => []);
   return networks.some(({ id }) => ids.has(id));
 }
 
@@ -133,23 +145,22 @@ export async function hasMoved(resources: readonly RecordedResource[]): Promise<
  */
 export async function recordCurrentEngine(target: Stack): Promise<Stack> {
   const edit = ({ resources = [] }: Partial<Stack>) => ({
-    resources: resources.map(withCurrentEngine),
+    resources: resources.map((resource) => withCurrentEngine(target.engine, resource)),
   });
   await editDeployment(target, edit);
   return { ...target, ...edit(target) };
 }
 
-function withCurrentEngine(resource: RecordedResource): RecordedResource {
+function withCurrentEngine(engine: Engine, resource: RecordedResource): RecordedResource {
   const { type, inputs, outputs } = resource;
   if (type !== dockerProviderType && type !== commandType) return resource;
-  const engine: EngineHost = chosenEngine() ?? { host: defaultHost };
-  const { host, certPath = "" } = engine;
+  const { host, certPath = "" } = engine.address;
   const withEngine = (values: Outputs = {}): Outputs => {
     if (type === dockerProviderType) return { ...values, host, certPath };
     const environment = values["environment"] as Outputs | undefined;
     // A command without DOCKER_HOST finds the engine the same way as this process.
     if (environment?.["DOCKER_HOST"] === undefined) return values;
-    return { ...values, environment: { ...environment, ...engineEnvironment(engine) } };
+    return { ...values, environment: { ...environment, ...engineEnvironment(engine.address) } };
   };
   return { ...resource, inputs: withEngine(inputs), outputs: withEngine(outputs) };
 }
@@ -158,18 +169,21 @@ function withCurrentEngine(resource: RecordedResource): RecordedResource {
  * The options that make Pulumi refresh Swarm resources; empty if the members are containers. Requires a Swarm leader,
  * because Pulumi would otherwise treat all resources as deleted.
  */
-export async function refreshOptions(resources: readonly RecordedResource[]): Promise<string[]> {
+export async function refreshOptions(
+  engine: Engine,
+  resources: readonly RecordedResource[],
+): Promise<string[]> {
   if (!readRecordedState(resources).hasServices) return [];
-  await requireLeader();
-  return ["--refresh", ...(isManagerChanged(resources) ? ["--run-program"] : [])];
+  await requireLeader(engine);
+  return ["--refresh", ...(isManagerChanged(engine, resources) ? ["--run-program"] : [])];
 }
 
 /**
  * Whether the state records a different manager than this process uses. Unless the program runs first, Pulumi would
  * refresh through the recorded manager, which may be down.
  */
-function isManagerChanged(resources: readonly RecordedResource[]): boolean {
+function isManagerChanged(engine: Engine, resources: readonly RecordedResource[]): boolean {
   const provider = resources.find(({ type }) => type === dockerProviderType);
   const host = provider?.inputs?.["host"];
-  return host !== undefined && host !== (chosenEngine()?.host ?? defaultHost);
+  return host !== undefined && host !== engine.address.host;
 }

@@ -4,9 +4,10 @@ import { checkOf } from "../../lib/apps/instances.ts";
 import type { JobRemovalInput } from "../../lib/apps/jobs.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import type { AppRelease } from "../../lib/apps/releaseInput.ts";
-import { engineEnvironment } from "../../lib/docker/host.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
+import { type Stored, storedEngine, storedVariables } from "../../lib/docker/storedEngines.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
-import { engineOf, type StackEngine, type StackEngines } from "../cluster/engines.ts";
+import type { StackEngine, StackEngines } from "../cluster/engines.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
@@ -39,7 +40,7 @@ export interface AppArgs {
  */
 export class App extends pulumi.ComponentResource {
   /** The app's part of the release input. */
-  readonly released: pulumi.Output<AppRelease>;
+  readonly released: pulumi.Output<Stored<AppRelease>>;
   /** The IDs of the instances' containers. */
   readonly containers: readonly pulumi.Output<string>[];
   /** Resolves when the image is built or pulled, and nothing in it keeps the containers from being created. */
@@ -51,8 +52,8 @@ export class App extends pulumi.ComponentResource {
     const { group, app, instances, releaseCommand } = plan;
     super(appType, name, { group }, opts);
 
-    const engines = args.engines.filter(({ named }) =>
-      instances.some(({ engine }) => engine === named?.name),
+    const engines = args.engines.filter(({ name }) =>
+      instances.some(({ engine }) => engine === name),
     );
     const image = declareAppImage(name, plan.image, engines, this);
     const proxies = args.proxies?.byGroup.get(group);
@@ -69,10 +70,9 @@ export class App extends pulumi.ComponentResource {
     const shared = [...owned, ...borrowed];
     const containers = new Map<PlannedContainer, pulumi.Output<string>>();
     for (const engine of engines) {
-      const { named } = engine;
       // In a unit test only the name is known.
-      const id = isUnitTest() ? pulumi.output(plan.image.ref) : image.idOn(named?.name);
-      const context = { plan, network, image: id, named, hasProxy: proxies !== undefined };
+      const id = isUnitTest() ? pulumi.output(plan.image.ref) : image.idOn(engine.name);
+      const context = { plan, network, image: id, engine, hasProxy: proxies !== undefined };
       const declared = this.#declareContainers(name, context, {
         engine,
         shared,
@@ -86,7 +86,7 @@ export class App extends pulumi.ComponentResource {
     this.prepared = knownValue(pulumi.output(this.#containerArgs));
     const locate = (planned: PlannedContainer) => ({
       container: containers.get(planned)!,
-      engine: engineOf(engines, planned).named,
+      engine: storedEngine(engineNamed(engines, planned.engine)),
     });
     // Undefined values are left out of the state.
     this.released = pulumi.output({
@@ -122,7 +122,7 @@ export class App extends pulumi.ComponentResource {
   ): [PlannedContainer, docker.Container][] {
     const { app, instances, releaseCommand } = base.plan;
     const options = this.#optionsOn(engine);
-    const isHere = (container: PlannedContainer) => container.engine === engine.named?.name;
+    const isHere = (container: PlannedContainer) => container.engine === engine.name;
     const prepared = instances.filter(isHere).map((instance) => ({
       instance,
       facts: imageFactsOf(base, instance),
@@ -172,7 +172,7 @@ export class App extends pulumi.ComponentResource {
 
   /** Removes the containers of a job when the job is removed: Pulumi leaves the previous one to the scheduler. */
   #declareJobRemoval(
-    { plan: { labels, group }, network, named }: ContainerContext,
+    { plan: { labels, group }, network, engine }: ContainerContext,
     instance: PlannedInstance,
     image: DeclaredImage,
   ): pulumi.Resource {
@@ -182,7 +182,7 @@ export class App extends pulumi.ComponentResource {
       delete: "jobRemoval",
       input: pulumi.output(network).apply(() => job),
       triggers: [instance.engine ?? ""],
-      environment: named && engineEnvironment(named),
+      environment: storedVariables(engine),
     };
     return runScript(`${instance.hostname}-removal`, run, {
       parent: this,

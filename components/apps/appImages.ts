@@ -4,7 +4,6 @@ import type { AppImagePlan, BuiltImagePlan } from "../../lib/apps/plan/images.ts
 import { perEngineName } from "../../lib/naming/names.ts";
 import { declareImageBuild } from "../cluster/imageBuild.ts";
 import { PushedImage } from "../cluster/pushedImage.ts";
-import type { EngineLink } from "../stack/engineLink.ts";
 import { declarePulledImage, type ImageEngine } from "../cluster/pulledImage.ts";
 
 export interface DeclaredImage {
@@ -25,10 +24,10 @@ export function declareAppImage(
   engines: readonly ImageEngine[],
   parent: pulumi.Resource,
 ): DeclaredImage {
-  const onEach = <T>(declare: (engine: ImageEngine) => T) =>
-    new Map(engines.map((engine) => [engine.named?.name, declare(engine)]));
+  const perEngine = <T>(declare: (engine: ImageEngine) => T) =>
+    new Map(engines.map((engine) => [engine.name, declare(engine)]));
   if (plan.kind === "pulled") {
-    const pulled = onEach((engine) => declarePulledImage(name, plan, engine, parent));
+    const pulled = perEngine((engine) => declarePulledImage(name, plan, engine, parent));
     return {
       idOn: (engine) => pulled.get(engine)!.id,
       isPulled: pulumi
@@ -38,10 +37,10 @@ export function declareAppImage(
   }
   const { image, reference } = buildAndPush(name, plan, parent);
   if (reference === undefined) return { idOn: () => image.imageId, built: image };
-  const ids = onEach(({ named, link }) => {
-    const options = { parent, provider: link.providers.docker };
+  const ids = perEngine((engine) => {
+    const options = { parent, provider: engine.link.providers.docker };
     const args = { name: reference, keepLocally: plan.isVersioned };
-    return new docker.RemoteImage(perEngineName(named, `${name}-pulled`), args, options).imageId;
+    return new docker.RemoteImage(perEngineName(engine, `${name}-pulled`), args, options).imageId;
   });
   return { idOn: (engine) => ids.get(engine)! };
 }
@@ -50,11 +49,11 @@ export function declareAppImage(
 export function declareServiceImage(
   name: string,
   plan: AppImagePlan,
-  link: EngineLink,
+  manager: ImageEngine,
   parent: pulumi.Resource,
 ): pulumi.Output<string> {
   if (plan.kind === "built") return buildAndPush(name, plan, parent).reference!;
-  const { repoDigest } = declarePulledImage(name, plan, { link, named: undefined }, parent);
+  const { repoDigest } = declarePulledImage(name, plan, manager, parent);
   return repoDigest.apply((digest) => digest || plan.ref);
 }
 

@@ -13,7 +13,7 @@ import { hashOf } from "../../lib/cluster/containers/description.ts";
 import { labelList, type Labels, specLabel } from "../../lib/naming/labels.ts";
 import { appServiceType } from "../../lib/naming/resourceTypes.ts";
 import { secretsOf } from "../../lib/settings/apps/app.ts";
-import type { EngineLink } from "../stack/engineLink.ts";
+import type { ImageEngine } from "../cluster/pulledImage.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
 import { declareConfig, type SwarmSecret } from "../swarm/files.ts";
@@ -24,8 +24,8 @@ export interface AppServiceArgs {
   readonly service: PlannedAppService;
   /** The app's image. */
   readonly image: AppImagePlan;
-  /** The connection to the manager's Docker engine, which also gets the image. */
-  readonly link: EngineLink;
+  /** The Swarm's manager. */
+  readonly engine: ImageEngine;
   /** The name of the service's resource, from which Pulumi makes the service's name. */
   readonly resource: string;
   /** The cluster's network. */
@@ -66,13 +66,13 @@ export class AppService extends pulumi.ComponentResource {
   readonly serve: (formation: pulumi.Resource) => local.Command;
 
   constructor(name: string, args: AppServiceArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { resource, network, auth, running, labels } = args;
+    const { engine, resource, network, auth, running, labels } = args;
     const { group, app, replicas } = args.service;
     super(appServiceType, name, { group }, opts);
 
     const image = {
       ref: args.image.ref,
-      reference: declareServiceImage(name, args.image, args.link, this),
+      reference: declareServiceImage(name, args.image, engine, this),
     };
     const task = describeAppTask(args.service, labels, image.ref);
     const owner = { fileUid: "0", fileGid: "0" };
@@ -100,10 +100,11 @@ export class AppService extends pulumi.ComponentResource {
     const wrappedCommand = async () => {
       if (isUnitTest()) return [...app.entrypoint, ...task.arguments];
       const recordedArguments = pulumi.runtime.isDryRun() ? args.recordedArguments : undefined;
-      // This process's Docker engine also has the image, under its original name.
+      // The manager also has the image, under its original name.
       const variables = Object.entries(app.environment).map((variable) => variable.join("="));
       return [
         ...(await programBehind(
+          engine,
           image.ref,
           task.arguments,
           variables,
@@ -113,7 +114,7 @@ export class AppService extends pulumi.ComponentResource {
       ];
     };
     const warnOfDataLoss = async () => {
-      const [folder] = isUnitTest() ? [] : ((await imageVolumePaths(image.ref)) ?? []);
+      const [folder] = isUnitTest() ? [] : ((await imageVolumePaths(engine, image.ref)) ?? []);
       if (folder === undefined) return;
       await pulumi.log.warn(
         `groups.${group}.app: the image keeps data in ${folder}, which Swarm deletes with each container; to keep it, list the ` +

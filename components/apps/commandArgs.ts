@@ -7,7 +7,7 @@ import {
 } from "../../lib/apps/entrypoint.ts";
 import type { AppPlan, PlannedContainer } from "../../lib/apps/plan/app.ts";
 import { missingShellError } from "../../lib/apps/shellCheck.ts";
-import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { runError } from "../stack/inputError.ts";
@@ -22,7 +22,7 @@ interface ProgramContext extends ShellCheck {
   readonly plan: Pick<AppPlan, "group" | "app">;
   /** The image's ID. */
   readonly image: pulumi.Output<string>;
-  readonly named: NamedEngine | undefined;
+  readonly engine: Engine;
 }
 
 /** A container's command, wrapped in the entrypoint scripts that it needs; see `lib/apps/entrypoint.ts`. */
@@ -31,7 +31,7 @@ export function commandArgs(
   { spec, recorded, others }: PlannedContainer,
   command: readonly string[],
 ) {
-  const { image, named } = context;
+  const { image, engine } = context;
   const { group, app } = context.plan;
   const configuredCommand = command.length > 0 ? [...command] : undefined;
   const hasSecrets = Object.keys(app.secretEnvironment).length > 0;
@@ -65,8 +65,13 @@ export function commandArgs(
     command: pulumi.all([image, entry]).apply(async ([image, entry]) => {
       if (entry.length === 0) return configuredCommand;
       if (isUnitTest()) return [...app.entrypoint, ...command];
-      const program = await onEngine(named, () =>
-        programBehind(image, command, variables, fallbackCommand, app.entrypoint),
+      const program = await programBehind(
+        engine,
+        image,
+        command,
+        variables,
+        fallbackCommand,
+        app.entrypoint,
       );
       return program.map(orUnknown);
     }),

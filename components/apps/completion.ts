@@ -4,9 +4,11 @@
 import type { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { checkedInstances } from "../../lib/apps/health.ts";
-import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
+import { type ReleaseInput, releaseInputFrom } from "../../lib/apps/releaseInput.ts";
 import { findUnhealthy } from "../../lib/apps/siteHealth.ts";
 import { findServiceFailure, type ServiceTraffic } from "../../lib/apps/serviceTraffic.ts";
+import type { Engine, Engines } from "../../lib/docker/engine.ts";
+import type { Stored } from "../../lib/docker/storedEngines.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { isReadOnlyRun, isUnitTest } from "../stack/runMode.ts";
 
@@ -17,6 +19,7 @@ import { isReadOnlyRun, isUnitTest } from "../stack/runMode.ts";
  * @param containers the IDs of all instances.
  */
 export async function verifyRelease(
+  [engine]: Engines,
   release: local.Command,
   containers: readonly pulumi.Output<string>[],
 ): Promise<void> {
@@ -35,7 +38,7 @@ export async function verifyRelease(
     );
   }
   if (input === undefined) return;
-  const { apps, balancing } = JSON.parse(input) as ReleaseInput;
+  const { apps, balancing } = releaseInputFrom(JSON.parse(input) as Stored<ReleaseInput>, engine);
   refuseUnhealthy(await findUnhealthy(apps.flatMap(checkedInstances), balancing?.balancers));
 }
 
@@ -47,6 +50,7 @@ export async function verifyRelease(
  * @param secrets the values to mask in logs. The waits of earlier versions do not have them.
  */
 export async function verifyServices(
+  engine: Engine,
   readinessWaits: readonly local.Command[],
   formed: pulumi.Output<unknown>,
   secrets: readonly string[],
@@ -56,7 +60,7 @@ export async function verifyServices(
     const input = await knownValue(stdin);
     if (input === undefined) return [];
     const service = JSON.parse(input) as ServiceTraffic;
-    const failure = await findServiceFailure({ ...service, secrets });
+    const failure = await findServiceFailure(engine, { ...service, secrets });
     return failure === undefined ? [] : [`groups.${service.group}.app: ${failure}`];
   });
   refuseUnhealthy((await Promise.all(failures)).flat());

@@ -20,7 +20,7 @@ export function declareAppServices(
   plan: AppsPlan,
   { network, login, running }: SwarmBase,
 ): SwarmLayer {
-  const { engine, labels, names, nameOf, recordedApps, settings } = plan;
+  const { engines, link, labels, names, nameOf, recordedApps, settings } = plan;
   const userSecrets = declareUserSecrets(plan);
   const secrets = userSecrets?.byName ?? new Map<string, SwarmSecret>();
   const apps = new Map<string, AppService>();
@@ -30,7 +30,7 @@ export function declareAppServices(
     const args = {
       service,
       image: planAppImage(plan, service),
-      link: engine,
+      engine: { ...engines[0], link },
       resource,
       network: { id: network.id, name: names.network },
       secrets,
@@ -64,6 +64,7 @@ export function declareAppServices(
     finish: (formation) => ({
       resources: [userSecrets, ...services],
       isDone: verifyServices(
+        engines[0],
         services.map((app) => app.serve(formation)),
         formation.printed,
         Object.values(settings.secrets),

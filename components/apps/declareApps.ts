@@ -4,8 +4,10 @@ import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
 import { planKeptVolumes } from "../../lib/apps/plan/volumes.ts";
 import { releaseName } from "../../lib/apps/recorded.ts";
 import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
+import { type Stored, storedEngine, storedEngines } from "../../lib/docker/storedEngines.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
-import { engineOf, type StackEngines } from "../cluster/engines.ts";
+import type { StackEngines } from "../cluster/engines.ts";
 import type { Images } from "../cluster/images.ts";
 import type { DeclaredLayer } from "../stack/outputs.ts";
 import { optionsAfter } from "../stack/stackPlan.ts";
@@ -68,9 +70,9 @@ export function declareApps(
     return { resources: declareJobs(formed), isDone: Promise.resolve() };
   }
 
-  const input: pulumi.Output<ReleaseInput> = pulumi.output({
+  const input: pulumi.Output<Stored<ReleaseInput>> = pulumi.output({
     labels,
-    engines: engines.flatMap(({ named }) => named ?? []),
+    engines: storedEngines(engines),
     apps: apps.map(({ released }) => released),
     balancing: balancingOf(plan, engines),
     unrecorded: plan.appState.unrecordedRelease,
@@ -80,7 +82,7 @@ export function declareApps(
   return {
     // Jobs get their new version only if the release succeeds.
     resources: [portProxies, proxies, ...apps, release, ...declareJobs(release)],
-    isDone: verifyRelease(release.command, containers),
+    isDone: verifyRelease(engines, release.command, containers),
   };
 }
 
@@ -98,8 +100,8 @@ function balancingOf({ agents, balancer, settings }: AppsPlan, engines: StackEng
     balancers: agents.joiners
       .filter(({ group }) => group === balancerGroup)
       .map((member) => {
-        const { named, storage } = engineOf(engines, member);
-        return { container: member.name, engine: named, ...storage.files };
+        const engine = engineNamed(engines, member.engine);
+        return { container: member.name, engine: storedEngine(engine), ...engine.storage.files };
       }),
   };
 }

@@ -6,7 +6,6 @@ import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
 import { planSupportImage } from "../../lib/apps/plan/images.ts";
 import { hasGroupAlias } from "../../lib/apps/plan/instanceSpec.ts";
 import { assignAddressesFromEnd } from "../../lib/cluster/plan/members.ts";
-import { onEngine } from "../../lib/docker/scope.ts";
 import { engineSocket } from "../../lib/docker/socket.ts";
 import { perEngineName, proxyId, proxyImage, serviceName } from "../../lib/naming/names.ts";
 import { containerType } from "../../lib/naming/resourceTypes.ts";
@@ -36,7 +35,7 @@ export function declareGroupProxies(
     .filter((groupApp) => !hasGroupAlias(plan, groupApp))
     .flatMap((groupApp) =>
       enginesWith([groupApp], engines).map((engine) => {
-        const id = perEngineName(engine.named, proxyId(groupApp.group, groupApp.app.network));
+        const id = perEngineName(engine, proxyId(groupApp.group, groupApp.app.network));
         return { groupApp, container: planSupportContainer(plan, id, engine) };
       }),
     );
@@ -110,17 +109,17 @@ export function declareScheduler(
   if (used.length === 0) return undefined;
   const args: SchedulerArgs = {
     containers: used.map((engine) =>
-      planSupportContainer(plan, perEngineName(engine.named, "clock"), engine),
+      planSupportContainer(plan, perEngineName(engine, "clock"), engine),
     ),
     image: planSupportImage(plan, "clock", "scheduler"),
     startsStranded,
     // Only the Docker engine knows the path of its socket.
-    findSocket: plan.generations.isOffline ? undefined : (engine) => onEngine(engine, engineSocket),
+    findSocket: plan.generations.isOffline ? undefined : engineSocket,
   };
   return new Scheduler(plan.nameOf("clock"), args, optionsAfter(plan, ...jobResources));
 }
 
 function enginesWith(apps: readonly GroupApp[], engines: StackEngines): StackEngine[] {
   const instances = apps.flatMap(({ instances }) => instances);
-  return engines.filter(({ named }) => instances.some(({ engine }) => engine === named?.name));
+  return engines.filter(({ name }) => instances.some(({ engine }) => engine === name));
 }

@@ -4,8 +4,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
 import { proxyCapability, type ProxyCheckInput } from "../../lib/apps/groupProxy.ts";
 import type { BuiltImagePlan } from "../../lib/apps/plan/images.ts";
-import { engineEnvironment } from "../../lib/docker/host.ts";
-import type { NamedEngine } from "../../lib/docker/scope.ts";
+import type { NamedEngine } from "../../lib/docker/host.ts";
+import { storedEngine, storedVariables } from "../../lib/docker/storedEngines.ts";
 import { proxyRole } from "../../lib/naming/labels.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
 import type { AppPort } from "../../lib/settings/publishedPorts.ts";
@@ -60,23 +60,23 @@ export class GroupProxies extends pulumi.ComponentResource {
 
     const engines = [...new Set(args.proxies.map(({ engine }) => engine))];
     const image = declareAppImage(args.imageName, args.image, engines, this);
-    const checks = engines.map(({ named }) => {
+    const checks = engines.map((engine) => {
       const { labels } = args.proxies[0]!;
-      const input: ScriptInput<ProxyCheckInput> = { image: image.idOn(named?.name), labels };
-      const run = { create: "proxyCheck", input, environment: named && engineEnvironment(named) };
-      return runScript(perEngineName(named, args.checkName), run, { parent: this });
+      const input: ScriptInput<ProxyCheckInput> = { image: image.idOn(engine.name), labels };
+      const run = { create: "proxyCheck", input, environment: storedVariables(engine) };
+      return runScript(perEngineName(engine, args.checkName), run, { parent: this });
     });
     const containers: docker.Container[] = [];
     const declare = (proxy: PlannedProxy): GroupProxy => {
-      const { link, named } = proxy.engine;
+      const { engine } = proxy;
       const previous = containers[containers.length - (args.maxUnavailable ?? Infinity)] ?? [];
       const dependsOn = args.after.then((resources) => resources.concat(checks, previous));
       const container = new docker.Container(
         proxy.resource,
-        containerArgs(proxy, image.idOn(named?.name)),
+        containerArgs(proxy, image.idOn(engine.name)),
         {
           parent: this,
-          provider: link.providers.docker,
+          provider: engine.link.providers.docker,
           deleteBeforeReplace: true,
           dependsOn,
           // The provider reads the ports back in the engine's order, and takes another order for a change.
@@ -84,7 +84,7 @@ export class GroupProxies extends pulumi.ComponentResource {
         },
       );
       containers.push(container);
-      return { container: container.id, engine: named };
+      return { container: container.id, engine: storedEngine(engine) };
     };
     const groups = Map.groupBy(args.proxies, ({ group }) => group);
     this.byGroup = new Map([...groups].map(([group, proxies]) => [group, proxies.map(declare)]));

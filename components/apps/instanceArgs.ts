@@ -8,8 +8,8 @@ import { readFiles } from "../../lib/apps/files.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import { isUnchangedLegacy } from "../../lib/apps/recorded.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
 import { cpuPeriod, cpuQuota } from "../../lib/docker/limits.ts";
-import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
 import { printable } from "../../lib/host/printable.ts";
 import {
   appLabel,
@@ -46,7 +46,7 @@ export interface ContainerContext {
   readonly network: pulumi.Input<string>;
   /** The image's ID. */
   readonly image: pulumi.Output<string>;
-  readonly named: NamedEngine | undefined;
+  readonly engine: Engine;
   /** Whether a proxy has the group's DNS name. Otherwise the instances have that name. */
   readonly hasProxy: boolean;
 }
@@ -233,13 +233,17 @@ function healthCheckArgs({ checkCommand, secretEnvironment }: App) {
 }
 
 async function foldersOf(
-  { named }: ContainerContext,
+  { engine }: ContainerContext,
   { data, volumePrefix, recorded }: PlannedInstance,
   image: string,
 ): Promise<readonly Mount[]> {
   if (isUnitTest()) return [];
-  const { mounts, losses, warnings } = await onEngine(named, () =>
-    dataFolders(image, data, volumePrefix, recorded),
+  const { mounts, losses, warnings } = await dataFolders(
+    engine,
+    image,
+    data,
+    volumePrefix,
+    recorded,
   );
   if (losses.length > 0 && !isRefreshOrDestroy()) throw runError([...new Set(losses)].join("\n"));
   for (const warning of warnings) void pulumi.log.warn(printable(warning));

@@ -21,7 +21,7 @@ export class KeptVolumes extends pulumi.ComponentResource {
 
     const { volumes, engines } = args;
     for (const { resource, name, labels, engine } of volumes) {
-      const { link } = engines.find(({ named }) => named?.name === engine) ?? engines[0];
+      const { link } = engines.find(({ name }) => name === engine) ?? engines[0];
       const options = { parent: this, provider: link.providers.docker, ...retainVolumeOptions };
       new docker.Volume(resource, { name, labels: labelList(Object.fromEntries(labels)) }, options);
     }

@@ -58,12 +58,13 @@ export async function createAppsLayer(input: LayerInput): Promise<Layer<AppsPlan
 }
 
 async function chooseHaproxyImage({
+  engines,
   recorded,
   isReachable,
 }: LayerInput): Promise<string | undefined> {
   const previous = recordedHaproxyFallback(recorded.resources);
   if (!isReachable) return previous?.haproxyImage;
-  return await chooseBaseImage("haproxyImage", "SERF_HAPROXY_IMAGE", previous);
+  return await chooseBaseImage(engines[0], "haproxyImage", "SERF_HAPROXY_IMAGE", previous);
 }
 
 class AppsLayer implements Layer<AppsPlan> {
@@ -111,9 +112,8 @@ class AppsLayer implements Layer<AppsPlan> {
       tags: this.#tags,
     };
     if (this.#balancer !== undefined) {
-      const engine = balancerEngine(settings, cluster.agents) ?? cluster.cluster.engine;
       claimPorts(
-        { ...cluster.cluster, engine },
+        { ...cluster.cluster, engines: [balancerEngine(cluster.engines, cluster.agents)] },
         wantedPorts(this.#balancer.settings, this.#balancer.apps),
       );
     }
@@ -129,9 +129,10 @@ class AppsLayer implements Layer<AppsPlan> {
   }
 
   #imageContext(): ImageContext {
-    const { settings, names, nameOf, fallbacks, cluster } = this.#input;
+    const { settings, engines, names, nameOf, fallbacks, cluster } = this.#input;
     return {
       settings,
+      engines,
       names,
       nameOf,
       fallbacks,

@@ -4,7 +4,7 @@ import { readFiles } from "../../lib/apps/files.ts";
 import type { JobFiles } from "../../lib/apps/jobFiles.ts";
 import type { AppPlan, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import type { AppPreparationInput, AppPreparationResult } from "../../lib/apps/preparation.ts";
-import { engineEnvironment } from "../../lib/docker/host.ts";
+import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { perEngineName, preparationName } from "../../lib/naming/names.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { isReadOnlyRun } from "../stack/runMode.ts";
@@ -30,15 +30,16 @@ export interface PreparedInstance {
  */
 export function declarePreparation(
   name: string,
-  { plan, image, named }: ContainerContext,
+  { plan, image, engine }: ContainerContext,
   instances: readonly PreparedInstance[],
   parent: pulumi.Resource,
 ): Preparation {
-  const mode = plan.preparationOn(named?.name);
+  const mode = plan.preparationOn(engine.name);
   if (mode === "omit") return { commands: [], hasShell: () => Promise.resolve(true) };
   const { app, labels, volumeLabels } = plan;
   // When an instance moves to another engine, Pulumi considers its volume unchanged and does not create it there.
-  const declared = named === undefined ? [] : instances.flatMap(({ instance }) => instance.volumes);
+  const declared =
+    engine.name === undefined ? [] : instances.flatMap(({ instance }) => instance.volumes);
   const needsShell =
     Object.keys(app.secretEnvironment).length > 0 ||
     instances.some(({ instance }) => instance.others.length > 0);
@@ -64,8 +65,8 @@ export function declarePreparation(
     .flatMap(({ volumes }) => volumes)
     .flatMap((volume) => ("resource" in volume ? volume.resource : []));
   const command = runScript(
-    preparationName(perEngineName(named, name)),
-    { create, input, environment: named && engineEnvironment(named) },
+    preparationName(perEngineName(engine, name)),
+    { create, input, environment: storedVariables(engine) },
     { parent, dependsOn: volumes, ignoreChanges: mode === "keep" ? ["create", "stdin"] : [] },
   );
   const hasShell = async () => {

@@ -1,9 +1,9 @@
 import type { ImageContext } from "../../lib/apps/plan/context.ts";
 import { planApps } from "../../lib/apps/plan/groupApps.ts";
 import { imageResource, imageToPull } from "../../lib/apps/plan/images.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
 import type { ResolvedTag } from "../../lib/docker/images/tags.ts";
 import type { Agents } from "../../lib/cluster/plan/agents.ts";
-import { onEngine } from "../../lib/docker/scope.ts";
 import { refreshTag } from "../stack/refreshTag.ts";
 
 /**
@@ -21,20 +21,20 @@ export async function refreshTags(
     // A new image is pulled by its resource.
     if (recorded === undefined) return [];
     const lookup = { ...wanted, recorded, mayPull };
-    const tag = await onEngine(engine, () => refreshTag(context.nameOf(resource), lookup));
+    const tag = await refreshTag(engine, context.nameOf(resource), lookup);
     return [[resource, tag] as const];
   });
   return new Map((await Promise.all(lookups)).flat());
 }
 
-/** A Swarm's images are pulled only on the engine of this process. */
-function imagesOnEngines(context: ImageContext, { engines, joiners }: Agents) {
+/** A Swarm's images are pulled only on its manager. */
+function imagesOnEngines(context: ImageContext, { joiners }: Agents) {
   return planApps(context.settings.groups, joiners).flatMap((groupApp) => {
     const wanted = imageToPull(context, groupApp);
     if (wanted === undefined) return [];
     return [...new Set(groupApp.instances.map(({ engine }) => engine))].map((name) => ({
       resource: imageResource(groupApp.group, name),
-      engine: engines.find((engine) => engine.name === name),
+      engine: engineNamed(context.engines, name),
       wanted,
     }));
   });

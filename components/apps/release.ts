@@ -1,11 +1,12 @@
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
+import type { Stored } from "../../lib/docker/storedEngines.ts";
 import { runScript } from "../stack/runScript.ts";
 
 export interface ReleaseArgs {
   /** The apps, the balancers and the engines. */
-  readonly input: pulumi.Input<ReleaseInput>;
+  readonly input: pulumi.Input<Stored<ReleaseInput>>;
 }
 
 /** Starts the new containers of all apps and switches traffic to them at once, or rolls back. */

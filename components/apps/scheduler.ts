@@ -1,8 +1,8 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import type { BuiltImagePlan } from "../../lib/apps/plan/images.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
 import { defaultSocket } from "../../lib/docker/host.ts";
-import type { NamedEngine } from "../../lib/docker/scope.ts";
 import { jobRole, roleLabel, schedulerRole } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { declareAppImage } from "./appImages.ts";
@@ -16,8 +16,7 @@ export interface SchedulerArgs {
   /** Whether the scheduler also starts the containers that Docker has left stopped after a power loss. */
   readonly startsStranded: boolean;
   /** Returns the path of an engine's socket on its host. Default: keep the path in the state. */
-  readonly findSocket?:
-    ((engine: NamedEngine | undefined) => Promise<string | undefined>) | undefined;
+  readonly findSocket?: ((engine: Engine) => Promise<string | undefined>) | undefined;
 }
 
 /** Starts jobs on their schedule. It finds them by their labels, so no change of a job replaces it. */
@@ -29,18 +28,18 @@ export class Scheduler extends pulumi.ComponentResource {
     const engines = containers.map(({ engine }) => engine);
     const image = declareAppImage(`${name}-image`, args.image, engines, this);
     for (const container of containers) {
-      const { named, link } = container.engine;
+      const { engine } = container;
       const stackLabels = Object.entries(container.labels).map((label) => label.join("="));
       const filters = {
         SERF_JOBS: { label: [...stackLabels, `${roleLabel}=${jobRole}`] },
         ...(startsStranded && { SERF_STRANDED: { label: stackLabels, status: ["exited"] } }),
       };
-      const source = pulumi.output(findSocket?.(named)).apply((path) => path ?? defaultSocket);
+      const source = pulumi.output(findSocket?.(engine)).apply((path) => path ?? defaultSocket);
       new docker.Container(
         container.resource,
         {
           ...supportArgs(container, schedulerRole, "clock", { memory: 64, cpus: 0.5 }),
-          image: image.idOn(named?.name),
+          image: image.idOn(engine.name),
           envs: Object.entries(filters).map(([name, filter]) =>
             orUnknown(`${name}=${JSON.stringify(filter)}`),
           ),
@@ -49,7 +48,7 @@ export class Scheduler extends pulumi.ComponentResource {
         },
         {
           parent: this,
-          provider: link.providers.docker,
+          provider: engine.link.providers.docker,
           deleteBeforeReplace: true,
           ignoreChanges: findSocket ? [] : ["mounts"],
         },

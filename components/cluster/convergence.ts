@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { ConvergenceInput } from "../../lib/cluster/membership/convergence.ts";
+import type { StoredConvergenceInput } from "../../lib/cluster/membership/convergence.ts";
 import { asListed } from "../../lib/cluster/membership/own.ts";
 import { convergenceType } from "../../lib/naming/resourceTypes.ts";
 import type { ExpectedMember, Member } from "../../lib/serf/members.ts";
@@ -11,7 +11,7 @@ export interface ConvergenceArgs {
   /** Seconds to wait. */
   readonly timeout: number;
   /** Which agents are queried, and how. */
-  readonly check: ScriptInput<Omit<ConvergenceInput, "expected" | "timeout">>;
+  readonly check: ScriptInput<Omit<StoredConvergenceInput, "expected" | "timeout">>;
   /** The components with the members. Only the command waits for them, so that Pulumi starts it sooner. */
   readonly members: readonly pulumi.Resource[];
 }
@@ -25,7 +25,7 @@ export class Convergence extends ScriptComponent {
     const { expected, timeout } = args;
     const { incarnations, leaving, ...check } = args.check;
     // Existing states have the keys in this order; another order would run the command again.
-    const input: ScriptInput<ConvergenceInput> = {
+    const input: ScriptInput<StoredConvergenceInput> = {
       expected,
       ...check,
       timeout,

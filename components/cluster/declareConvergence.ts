@@ -1,5 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
+import { storedView } from "../../lib/cluster/membership/views.ts";
+import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
+import { hasEngineList } from "../../lib/settings/engines.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import { Convergence } from "./convergence.ts";
 import { EngineRoster } from "./engineRoster.ts";
@@ -27,22 +30,22 @@ export function declareConvergence(
   host: Members | undefined,
 ): FormedCluster {
   const { nameOf, settings, names, labels, agents, generations } = plan;
-  const hasSeveralEngines = agents.engines.length > 0;
+  const hasSeveralEngines = hasEngineList(settings);
   // Both orders occur in existing states; any other order would show as a change.
   const inOrder = hasSeveralEngines ? [seed, host, joiners] : [seed, joiners, host];
   const containers = inOrder.flatMap((members) => members?.containers ?? []);
 
-  const limits = engines.map(({ named, link }) => {
+  const limits = engines.map((engine) => {
     const ids = containers
-      .filter(({ engine, hasWorkload }) => engine.named === named && !hasWorkload)
+      .filter((container) => container.engine === engine && !container.hasWorkload)
       .map(({ resource }) => resource.id);
     const args = { containers: ids, generation: generations.ofProcessLimits };
-    return new ProcessLimits(perEngineName(named, nameOf("process-limits")), args, link);
+    return new ProcessLimits(perEngineName(engine, nameOf("process-limits")), args, engine.link);
   });
   const roster = hasSeveralEngines
     ? new EngineRoster(
         nameOf("roster"),
-        { engines: agents.engines, labels },
+        { engines: storedEngines(engines), labels },
         optionsAfter(plan, ...inOrder),
       )
     : undefined;
@@ -61,9 +64,9 @@ export function declareConvergence(
       timeout: settings.convergenceTimeout,
       // The key order and the omitted empty values also match existing states.
       check: {
-        views: agents.views,
+        views: agents.views.map(storedView),
         ...(mayHaveOldProcess && { formerHostDir: names.hostAgentDir }),
-        ...(hasSeveralEngines && { engines: agents.engines }),
+        ...(hasSeveralEngines && { engines: storedEngines(engines) }),
         ...(settings.guests.length > 0 && { guests: settings.guests }),
         network: names.network,
         labels,
@@ -73,9 +76,13 @@ export function declareConvergence(
       },
       members: [...inOrder, roster].filter((resource) => resource !== undefined),
     },
-    plan.engine,
+    plan.link,
   );
-  const eventArgs = { sender: agents.views[0], members: convergence.members, incarnations };
+  const eventArgs = {
+    sender: storedView(agents.views[0]),
+    members: convergence.members,
+    incarnations,
+  };
   const events = declareEvents(plan, eventArgs, convergence);
   return { convergence, resources: [...limits, convergence, events] };
 }

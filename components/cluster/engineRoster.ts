@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { EngineRosterInput, EngineRosterResult } from "../../lib/cluster/containers/guests.ts";
-import type { NamedEngine } from "../../lib/docker/scope.ts";
+import type { NamedEngine } from "../../lib/docker/host.ts";
 import type { Labels } from "../../lib/naming/labels.ts";
 import { ScriptComponent } from "../stack/runScript.ts";
 

@@ -2,9 +2,9 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { requiredEntries } from "../../lib/cluster/neighbourTable/demand.ts";
 import { engineProvider } from "../../lib/cluster/state/recorded.ts";
-import { engineEnvironment } from "../../lib/docker/host.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
 import { registryOf } from "../../lib/docker/images/registry.ts";
-import type { NamedEngine } from "../../lib/docker/scope.ts";
+import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { perEngineName, volumesOn } from "../../lib/naming/names.ts";
 import { type GroupSettings, withJoinAddress } from "../../lib/serf/config.ts";
 import type { SealedPart } from "../../lib/serf/keyring.ts";
@@ -18,12 +18,7 @@ import type { Images } from "./images.ts";
 import { NeighbourTable } from "./neighbourTable.ts";
 import { Storage } from "./storage.ts";
 
-export interface StackEngine {
-  /**
-   * The engine's name and address in the setting `engines`; undefined for the only engine of a stack without that
-   * setting.
-   */
-  readonly named: NamedEngine | undefined;
+export interface StackEngine extends Engine {
   readonly link: EngineLink;
   readonly network: ClusterNetwork;
   readonly storage: Storage;
@@ -33,18 +28,6 @@ export interface StackEngine {
 
 /** The engines of a stack; the seed is on the first. */
 export type StackEngines = readonly [StackEngine, ...StackEngine[]];
-
-export function engineOf<T extends Pick<StackEngine, "named">>(
-  engines: readonly T[],
-  { engine }: { readonly engine?: string | undefined },
-): T {
-  return engines.find(({ named }) => named?.name === engine)!;
-}
-
-/** The variables that direct a command to one of several engines; undefined for the only engine of a stack. */
-export function environmentOf({ named }: StackEngine): Record<string, string> | undefined {
-  return named && engineEnvironment(named);
-}
 
 interface JoinConfig {
   readonly part: SealedPart;
@@ -62,8 +45,8 @@ export function writeJoinConfig(
   const fleets = pulumi
     .output(joinAddress)
     .apply((address) => groups.map((group) => withJoinAddress(group, address)));
-  const files = { part, fleets, environment: environmentOf(engine) };
-  return engine.storage.write(perEngineName(engine.named, name), files, parent);
+  const files = { part, fleets, environment: storedVariables(engine) };
+  return engine.storage.write(perEngineName(engine, name), files, parent);
 }
 
 /** Declares each engine's volumes, and the command that makes its members leave on destroy. */
@@ -74,21 +57,22 @@ export function declareEngines(
   network: ClusterNetwork,
 ): StackEngines {
   const { agents, cluster, generations, isHidden, settings } = plan;
-  const [main, ...others] = agents.engines;
-  const linkTo = (engine: NamedEngine) => {
-    const provider = `${cluster.resourcePrefix}${engineProvider}${engine.name}`;
-    return linkEngine(cluster, engine, isHidden, settings.engines, registryOf(settings), provider);
+  const [main, ...others] = plan.engines;
+  const linkTo = ({ name, address }: Engine) => {
+    if (name === undefined) return plan.link;
+    const provider = `${cluster.resourcePrefix}${engineProvider}${name}`;
+    return linkEngine(cluster, address, isHidden, settings.engines, registryOf(settings), provider);
   };
   const declare = (
-    named: NamedEngine | undefined,
+    engine: Engine,
     link: EngineLink,
     dependencies: readonly pulumi.Resource[] = [],
   ): StackEngine => {
     const needed = [...images.ready, ...dependencies];
     const storage = new Storage(
-      perEngineName(named, plan.nameOf("storage")),
+      perEngineName(engine, plan.nameOf("storage")),
       {
-        names: volumesOn(plan.names.volumes, named?.name),
+        names: volumesOn(plan.names.volumes, engine.name),
         retainData: settings.retainData,
         image: images.refs[0]!,
         secrets,
@@ -104,21 +88,21 @@ export function declareEngines(
     const transforms = link.transforms && { transforms: link.transforms };
     // Not part of `Storage`, whose files are written while Docker creates the network.
     const gracefulLeave = runScript(
-      perEngineName(named, plan.nameOf("departure")),
+      perEngineName(engine, plan.nameOf("departure")),
       { delete: "configurations dissolve", environment: { SERF_CONFIGURATIONS: input } },
       { ...cluster.options, ...transforms, dependsOn: [storage, network, ...table] },
     );
-    return { named, link, network, storage, gracefulLeave };
+    return { ...engine, link, network, storage, gracefulLeave };
   };
-  const table = declareNeighbourTable(plan, plan.engine);
+  const table = declareNeighbourTable(plan, plan.link);
   // Members are deleted before the network is replaced. A gossip key change in the same `up` would rotate through them
   // at the same time, so the command that writes the key waits for the network. Only the first `up` saves time by not
   // waiting, and it has no members yet.
   const existingNetwork = generations.recorded.networks.has(plan.names.network) ? [network] : [];
-  const link = main ? linkTo(main) : plan.engine;
+  const link = linkTo(main);
   // If another engine used to be the first, this engine's pulled images stay declared. Otherwise Pulumi would remove
   // them while members still use them.
-  const hasPulled = main && generations.recorded.pulledOn.has(main.name);
+  const hasPulled = main.name !== undefined && generations.recorded.pulledOn.has(main.name);
   const pulled = hasPulled ? pullImages(plan, main, images, link) : [];
   const first = declare(main, link, [...existingNetwork, ...pulled]);
   const rest = others.map((engine) => {
@@ -131,7 +115,7 @@ export function declareEngines(
 
 function pullImages(
   { nameOf, cluster }: StackPlan,
-  engine: NamedEngine,
+  engine: Engine,
   images: Images,
   link: EngineLink,
 ): docker.RemoteImage[] {

@@ -1,4 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
+import { hasEngineList } from "../../lib/settings/engines.ts";
 import { agentOptionsOf } from "../../lib/settings/groups.ts";
 import { awaited, type StackPlan } from "../stack/stackPlan.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
@@ -30,7 +31,7 @@ export function declareHostAgent(
   const members = agents.hosts.map((host) => memberArgs(plan, engines, host));
   const [member] = members;
   if (member === undefined) return undefined;
-  if (agents.engines.length > 0) {
+  if (hasEngineList(settings)) {
     const after = awaited(plan, joiners).flatMap(({ containers }) => containers);
     const args = { joinAddress, members, group, after };
     return new EngineHosts(plan.nameOf("hosts"), args, cluster.options);

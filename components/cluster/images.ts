@@ -46,7 +46,7 @@ export function declareImages(plan: StackPlan): Images {
   }
   const derived = extension.images.map(({ id, type, ref, context, buildArgs, outputs }) => {
     const build = planBuild(plan, { image: ref, context, buildArgs, isCachedByTag: true });
-    return new MemberImage(nameOf(id), { type, build, baseImages: [main], outputs }, plan.engine);
+    return new MemberImage(nameOf(id), { type, build, baseImages: [main], outputs }, plan.link);
   });
   const all = [...serfImages.values(), ...derived, ...declareWorkloadImages(plan, serfImages)];
   if (settings.registry === undefined) {
@@ -92,7 +92,7 @@ export function declareSerfImage(plan: StackPlan, id: string, wanted: ImageChoic
       standInRuntime: fallbacks.runtimeImage,
     },
   };
-  return new MemberImage(nameOf(id), args, plan.engine);
+  return new MemberImage(nameOf(id), args, plan.link);
 }
 
 /** @param serfImages by their `ref`. */
@@ -111,7 +111,9 @@ function declareWorkloadImages(
       build: planBuild(plan, source),
       handlerCheck: check && { ...check, path },
     };
-    return new WorkloadImage(nameOf(`${group}-workload`), args, plan.engine);
+    // Only the first engine builds, so the resources are not named after it.
+    const engine = { ...plan.engines[0], name: undefined, link: plan.link };
+    return new WorkloadImage(nameOf(`${group}-workload`), args, engine);
   });
 }
 

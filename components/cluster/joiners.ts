@@ -1,11 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { MemberPreparationInput } from "../../lib/cluster/containers/preparation.ts";
 import type { GracefulLeaveInput } from "../../lib/cluster/membership/convergence.ts";
+import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { leaveResourceName, preparationName } from "../../lib/naming/names.ts";
 import type { GroupSettings } from "../../lib/serf/config.ts";
 import { sourcesOf } from "../stack/outputValues.ts";
 import { runScript } from "../stack/runScript.ts";
-import { environmentOf, type StackEngines, writeJoinConfig } from "./engines.ts";
+import { type StackEngines, writeJoinConfig } from "./engines.ts";
 import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
 
 export interface JoinersArgs {
@@ -65,7 +66,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
   #declarePreparation(joiner: JoinerArgs, writtenConfig: pulumi.Resource): pulumi.Resource[] {
     const { id, engine, preparation: input } = joiner;
     if (input === undefined) return [];
-    const run = { create: "memberPreparation", input, environment: environmentOf(engine) };
+    const run = { create: "memberPreparation", input, environment: storedVariables(engine) };
     return [runScript(preparationName(id), run, { parent: this, dependsOn: writtenConfig })];
   }
 
@@ -74,7 +75,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     const { id, container, engine, labels, leaveQueue } = joiner;
     if (leaveQueue === undefined) return undefined;
     const input: GracefulLeaveInput = { name: container.name, turn: leaveQueue, labels };
-    const run = { delete: "converge leave", input, environment: environmentOf(engine) };
+    const run = { delete: "converge leave", input, environment: storedVariables(engine) };
     return runScript(leaveResourceName(id), run, {
       parent: this,
       deletedWith: engine.gracefulLeave,

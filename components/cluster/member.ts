@@ -65,7 +65,7 @@ export function declareMember(
   const { name, group } = container;
   const description = describeContainer(container);
   const role = agentRoles.find((agentRole) => agentRole === group) ?? "joiner";
-  const marks = { role, group, generation, engine: engine.named?.name };
+  const marks = { role, group, generation, engine: engine.name };
   const allLabels = containerLabels(labels, description, marks);
   // Secrets are files, because anyone who can inspect the container can read its environment variables.
   const uploads = [...(secretFiles ?? [])].map(([file, text]) => ({

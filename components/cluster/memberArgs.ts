@@ -3,10 +3,12 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { MemberPreparationInput } from "../../lib/cluster/containers/preparation.ts";
 import { secretFilesOf } from "../../lib/cluster/containers/workload.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
 import { originLabels } from "../../lib/naming/labels.ts";
 import { preparationName } from "../../lib/naming/names.ts";
+import { hasEngineList } from "../../lib/settings/engines.ts";
 import { awaited, type StackPlan } from "../stack/stackPlan.ts";
-import { engineOf, type StackEngines } from "./engines.ts";
+import type { StackEngines } from "./engines.ts";
 import type { JoinerArgs } from "./joiners.ts";
 import type { MemberArgs, Members } from "./member.ts";
 import type { SeedArgs } from "./seed.ts";
@@ -22,7 +24,7 @@ export function memberArgs(
   return {
     id,
     container,
-    engine: engineOf(engines, member),
+    engine: engineNamed(engines, member.engine),
     labels,
     generation,
     recordedId: recorded.containerIds.get(name),
@@ -70,8 +72,9 @@ export function joinersOptions(
   engines: StackEngines,
   firstHost: Members | undefined,
 ): pulumi.ComponentResourceOptions {
-  const hasSeveralEngines = plan.agents.engines.length > 0;
-  return hasSeveralEngines ? plan.cluster.options : seedOptions(plan, engines, firstHost);
+  return hasEngineList(plan.settings)
+    ? plan.cluster.options
+    : seedOptions(plan, engines, firstHost);
 }
 
 function preparationOf(

@@ -1,13 +1,13 @@
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import type { TeardownInput } from "../../lib/cluster/teardown/teardown.ts";
+import type { StoredTeardownInput } from "../../lib/cluster/teardown/teardown.ts";
 import { packagesCommand } from "../../lib/host/packageFolder.ts";
 import { protectionType } from "../../lib/naming/resourceTypes.ts";
 import { toJson } from "../stack/runScript.ts";
 
 export interface ProtectionArgs {
   /** The input of the first step of a destroy. */
-  readonly teardown: TeardownInput;
+  readonly teardown: StoredTeardownInput;
   /** The name of that step's resource. */
   readonly commandName: string;
 }

@@ -1,18 +1,16 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
+import type { Engine } from "../../lib/docker/engine.ts";
 import type { ImagePullInput } from "../../lib/docker/images/pull.ts";
 import { pulledMark, type ResolvedTag, stableId } from "../../lib/docker/images/tags.ts";
-import { engineEnvironment } from "../../lib/docker/host.ts";
 import { loginVariable, type RegistryLogin } from "../../lib/docker/images/logins.ts";
-import { type NamedEngine, onEngine } from "../../lib/docker/scope.ts";
+import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
 import { unknownString } from "../../lib/naming/resourceTypes.ts";
 import type { EngineLink } from "../stack/engineLink.ts";
 import { runScript } from "../stack/runScript.ts";
 
-export interface ImageEngine {
-  /** Undefined for the only engine of a stack. */
-  readonly named: NamedEngine | undefined;
+export interface ImageEngine extends Engine {
   readonly link: EngineLink;
 }
 
@@ -43,14 +41,14 @@ const unknownList = unknownString as unknown as string[];
 export function declarePulledImage(
   name: string,
   { pull: input, login, tagOn }: PulledImageArgs,
-  { named, link }: ImageEngine,
+  engine: ImageEngine,
   parent: pulumi.Resource,
 ): PulledImage {
-  const resourceName = perEngineName(named, name);
+  const resourceName = perEngineName(engine, name);
   const { image } = input;
-  const { triggers, reviewed, deployedId } = tagOn(named?.name);
+  const { triggers, reviewed, deployedId } = tagOn(engine.name);
   const environment = {
-    ...(named && engineEnvironment(named)),
+    ...storedVariables(engine),
     ...(login && { [loginVariable]: pulumi.secret(JSON.stringify(login)) }),
   };
   const hasEnvironment = Object.keys(environment).length > 0;
@@ -62,13 +60,11 @@ export function declarePulledImage(
   const resource = new docker.RemoteImage(
     resourceName,
     { name: image, keepLocally: true, ...(pullTriggers && { pullTriggers }) },
-    { parent, provider: link.providers.docker, dependsOn: puller },
+    { parent, provider: engine.link.providers.docker, dependsOn: puller },
   );
   return {
     resource,
-    id: resource.imageId.apply((imageId) =>
-      onEngine(named, () => stableId(reviewed?.id ?? imageId, deployedId)),
-    ),
+    id: resource.imageId.apply((imageId) => stableId(engine, reviewed?.id ?? imageId, deployedId)),
     repoDigest: resource.repoDigest.apply((digest) => reviewed?.repoDigest ?? digest),
     // In older states the command's output is empty.
     isPulled: puller.stdout.apply((printed) =>

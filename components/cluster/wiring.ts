@@ -1,7 +1,9 @@
 /** Derives the arguments and options of the cluster's simple components from the plan. */
 import * as pulumi from "@pulumi/pulumi";
-import type { TeardownInput } from "../../lib/cluster/teardown/teardown.ts";
+import type { StoredTeardownInput } from "../../lib/cluster/teardown/teardown.ts";
+import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
+import { hasEngineList } from "../../lib/settings/engines.ts";
 import { qualifiedStackName } from "../stack/identity.ts";
 import { runScript } from "../stack/runScript.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
@@ -27,7 +29,7 @@ export function declareOwnership(plan: StackPlan): Ownership {
     generation: generations.ofVolume(names.lease),
     labels,
   };
-  return new Ownership(nameOf("lease"), args, plan.engine);
+  return new Ownership(nameOf("lease"), args, plan.link);
 }
 
 export function networkArgs(plan: StackPlan): ClusterNetworkArgs {
@@ -35,7 +37,7 @@ export function networkArgs(plan: StackPlan): ClusterNetworkArgs {
   return {
     networkName: names.network,
     subnet: settings.subnet,
-    isOverlay: settings.engines.length > 0,
+    isOverlay: hasEngineList(settings),
     otherNetworks: extension.networks,
     labels,
     generationOf: (network) => generations.ofNetwork(network),
@@ -56,11 +58,11 @@ export function declareProtection(
 /** Declares the last step of a destroy, which removes what a killed `up` has created but not recorded. */
 export function declareCleanup(plan: StackPlan): pulumi.Resource {
   const run = { delete: "cleanup", input: teardownInput(plan) };
-  const transforms = plan.engine.transforms ?? [];
+  const transforms = plan.link.transforms ?? [];
   return runScript(plan.nameOf("cleanup"), run, { ...plan.cluster.options, transforms });
 }
 
-function teardownInput({ labels, agents, settings }: StackPlan): TeardownInput {
+function teardownInput({ labels, engines, settings }: StackPlan): StoredTeardownInput {
   const pulumiStack = qualifiedStackName();
-  return { labels, engines: agents.engines, retainData: settings.retainData, pulumiStack };
+  return { labels, engines: storedEngines(engines), retainData: settings.retainData, pulumiStack };
 }

@@ -3,10 +3,9 @@ import type { PlannedBuild } from "../../lib/cluster/changes/builds.ts";
 import type { HandlerCheckInput } from "../../lib/cluster/membership/handlerCheck.ts";
 import type { PulledBase } from "../../lib/cluster/workloads/image.ts";
 import { workloadImageType } from "../../lib/naming/resourceTypes.ts";
-import type { EngineLink } from "../stack/engineLink.ts";
 import { declareImageBuild } from "./imageBuild.ts";
 import { type BuiltImage, declareHandlerCheck } from "./memberImage.ts";
-import { declarePulledImage } from "./pulledImage.ts";
+import { declarePulledImage, type ImageEngine } from "./pulledImage.ts";
 
 export interface WorkloadImageArgs {
   /** How the user's image is built or pulled. */
@@ -27,18 +26,13 @@ export class WorkloadImage extends pulumi.ComponentResource implements BuiltImag
   readonly name: pulumi.Output<string>;
   readonly id: pulumi.Output<string>;
 
-  constructor(name: string, args: WorkloadImageArgs, link: EngineLink) {
+  constructor(name: string, args: WorkloadImageArgs, engine: ImageEngine) {
     const { base, baseName, serfImage, build, handlerCheck } = args;
-    super(workloadImageType, name, {}, link);
+    super(workloadImageType, name, {}, engine.link);
 
     const baseImage =
       "pull" in base
-        ? declarePulledImage(
-            baseName,
-            { ...base, tagOn: () => base.tag },
-            { link, named: undefined },
-            this,
-          ).resource
+        ? declarePulledImage(baseName, { ...base, tagOn: () => base.tag }, engine, this).resource
         : declareImageBuild(baseName, base, { parent: this });
     const image = declareImageBuild(name, build, { parent: this }, [baseImage, serfImage]);
     this.ref = build.source.image;

@@ -8,7 +8,7 @@ import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
 import { clusterLabel, ownResources } from "../../lib/cluster/state/ownResources.ts";
 import { configurationOf, secretArguments, inputAt } from "../../lib/settings/arguments.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
-import { configuredEngine, configuredEngines } from "../../lib/settings/settings.ts";
+import { configuredEngines, selectEngines } from "../../lib/settings/settings.ts";
 import type { Workload } from "../../lib/settings/workload.ts";
 import { claim, type Cluster } from "../stack/cluster.ts";
 import { readResources } from "../stack/identity.ts";
@@ -78,7 +78,7 @@ export async function programCluster(
     ownResources: (all) => ownResources(all, name, part),
     gossipKey: args.gossipKey === undefined ? undefined : pulumi.output(args.gossipKey),
     configuration: { values, isSecret: (key) => secretArguments.includes(key), fileErrors },
-    engine: configuredEngine(values),
+    engines: selectEngines(values),
   };
 }
 

@@ -4,9 +4,8 @@ import cluster from "../../index.ts";
 import { balancerAddress } from "../../lib/apps/balancer/address.ts";
 import { balancerEngine } from "../../lib/apps/plan/balancer.ts";
 import { clusterType } from "../../lib/cluster/state/ownResources.ts";
-import { chosenEngine } from "../../lib/docker/context.ts";
 import type { EngineHost } from "../../lib/docker/host.ts";
-import { withMainEngine } from "../../lib/docker/scope.ts";
+import { UserError } from "../../lib/host/errors.ts";
 import { printable } from "../../lib/host/printable.ts";
 import { containerType } from "../../lib/naming/resourceTypes.ts";
 import { providerArgs } from "../stack/engineLink.ts";
@@ -144,32 +143,27 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
     const finish = pulumi.runtime.rpcKeepAlive();
     try {
       const planned = await programCluster(this, name, options, { ...args });
-      return await withMainEngine(planned.engine, async () => {
-        const { outputs, network, isDone, plans } = await cluster.declare(planned);
-        const plan = plans.layer;
-        this.#engine = plan.providerEngine;
-        this.#declared.resolve({ network });
-        await isDone;
-        const { members } = outputs;
-        // Without the dependency on the seed's container: its replacement would replace the program's own containers.
-        const isPlanned = plan.settings.swarm !== "services";
-        const seed = isPlanned ? seedOutput(plan.agents.seed, plan.agents.endpoint) : outputs.seed;
-        return {
-          members,
-          groups: members.apply(byGroup),
-          seed: pulumi.output(seed),
-          network,
-          apps: pulumi.output(appAddresses(plan.settings)),
-          balancer: pulumi.output(
-            balancerAddress(
-              plan.settings,
-              (balancerEngine(plan.settings, plan.agents) ?? chosenEngine())?.host,
-            ),
-          ),
-        };
-      });
+      const { outputs, network, isDone, plans } = await cluster.declare(planned);
+      const plan = plans.layer;
+      this.#engine = plan.providerEngine;
+      this.#declared.resolve({ network });
+      await isDone;
+      const { members } = outputs;
+      // Without the dependency on the seed's container: its replacement would replace the program's own containers.
+      const isPlanned = plan.settings.swarm !== "services";
+      const seed = isPlanned ? seedOutput(plan.agents.seed, plan.agents.endpoint) : outputs.seed;
+      return {
+        members,
+        groups: members.apply(byGroup),
+        seed: pulumi.output(seed),
+        network,
+        apps: pulumi.output(appAddresses(plan.settings)),
+        balancer: pulumi.output(
+          balancerAddress(plan.settings, balancerEngine(plan.engines, plan.agents).address.host),
+        ),
+      };
     } catch (error) {
-      if (!pulumi.RunError.isInstance(error)) throw error;
+      if (!pulumi.RunError.isInstance(error) && !(error instanceof UserError)) throw error;
       // Pulumi reports the error for the whole program, which may have several clusters.
       const namedError = new pulumi.RunError(`SerfCluster ${name}: ${printable(error.message)}`);
       // If the program itself has already finished, Pulumi shows the stack trace of any error that has one.

@@ -1,3 +1,4 @@
+import type { Engine } from "../../lib/docker/engine.ts";
 import type { FallbackImages } from "../../lib/serf/image.ts";
 import { fallbackImages, imageNames } from "../../lib/docker/images/fallbackImages.ts";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
@@ -7,11 +8,14 @@ import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
  * pass their choice in variables. Under plain Pulumi a stack keeps its base images, since other base images would
  * replace every member, and a new stack takes the fallback images if the engine has them.
  */
-export async function chooseBaseImages(recorded: RecordedState): Promise<FallbackImages> {
+export async function chooseBaseImages(
+  engine: Engine,
+  recorded: RecordedState,
+): Promise<FallbackImages> {
   const previous = recorded.builder === undefined ? undefined : recorded.fallbacks;
   const [builderImage, runtimeImage] = await Promise.all([
-    chooseBaseImage("builderImage", "SERF_BUILDER_IMAGE", previous),
-    chooseBaseImage("runtimeImage", "SERF_RUNTIME_IMAGE", previous),
+    chooseBaseImage(engine, "builderImage", "SERF_BUILDER_IMAGE", previous),
+    chooseBaseImage(engine, "runtimeImage", "SERF_RUNTIME_IMAGE", previous),
   ]);
   return { builderImage, runtimeImage };
 }
@@ -23,6 +27,7 @@ type BaseImage = keyof typeof fallbackImages;
  * @returns the fallback image, or undefined for the pinned one.
  */
 export async function chooseBaseImage(
+  engine: Engine,
   image: BaseImage,
   variable: string,
   previous: { readonly [Image in BaseImage]?: string | undefined } | undefined,
@@ -30,5 +35,5 @@ export async function chooseBaseImage(
   const chosen = process.env[variable];
   if (chosen || process.env[`${variable}_PINNED`]) return chosen || undefined;
   if (previous !== undefined) return previous[image];
-  return (await imageNames()).find((name) => name === fallbackImages[image]);
+  return (await imageNames(engine)).find((name) => name === fallbackImages[image]);
 }

@@ -1,10 +1,10 @@
 import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
+import type { Engines } from "../../lib/docker/engine.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
-import type { EngineHost } from "../../lib/docker/host.ts";
 import { configFile } from "../../lib/host/projectFiles.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
-import { configuredEngine } from "../../lib/settings/settings.ts";
+import { selectEngines } from "../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../lib/settings/stackFile.ts";
 
 /**
@@ -43,8 +43,7 @@ export interface Cluster {
   };
   /** Selects the cluster's resources from the Pulumi stack, and strips the prefix from their names. */
   readonly ownResources: (resources: readonly RecordedResource[]) => readonly RecordedResource[];
-  /** The configured Docker engine (the first, if there are several). Default: the docker client's. */
-  readonly engine: EngineHost | undefined;
+  readonly engines: Engines;
 }
 
 /** The cluster of the stand-alone program, whose settings are the stack's. */
@@ -71,7 +70,7 @@ export function stackCluster(): Cluster {
       isSecret: (key) => secretKeys.includes(`${namespace}${key}`),
       fileErrors: stackFileErrors(configFile(stack)),
     },
-    engine: configuredEngine(values),
+    engines: selectEngines(values),
   };
 }
 

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
 import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
 import { defaultProvider, type RecordedState } from "../../lib/cluster/state/recorded.ts";
-import { chosenEngine } from "../../lib/docker/context.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
 import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/docker/host.ts";
 import { type Registry, registryOf } from "../../lib/docker/images/registry.ts";
 import { hasProxy } from "../../lib/host/proxies.mjs";
@@ -20,24 +20,25 @@ export interface EngineLink {
 }
 
 /**
- * The docker client's engine, if Pulumi's provider would choose a different one: it reads the environment differently.
- * Otherwise the engine need not be named, unless the cluster's settings name it.
+ * The address that Pulumi's provider has to be given. Undefined for the docker client's engine, unless the provider would
+ * choose a different one: it reads the environment differently.
  */
-export function explicitEngine(): EngineHost | undefined {
+export function explicitAddress({ address, variables }: Engine): EngineHost | undefined {
+  if (Object.keys(variables).length > 0) return address;
   const { DOCKER_HOST, DOCKER_CERT_PATH, DOCKER_CONTEXT } = process.env;
   const providerDefaults = [
     DOCKER_HOST || defaultHost,
     DOCKER_CERT_PATH || "",
     DOCKER_CONTEXT || "",
   ];
-  const { host, certPath } = chosenEngine() ?? { host: defaultHost };
+  const { host, certPath } = address;
   return isDeepStrictEqual(providerDefaults, [host, certPath ?? "", ""])
     ? undefined
     : { host, certPath };
 }
 
 /**
- * Chooses what builds images for this process's engine; `declareImageBuild` explains why there are two builders. Behind
+ * Chooses what builds images for an engine; `declareImageBuild` explains why there are two builders. Behind
  * a proxy the docker client builds, because it passes the proxy settings on; as inputs of the provider's build they
  * would be stored in the state. Once the client has built an image it stays the builder, so that a proxy on only some
  * machines does not replace the image.
@@ -46,12 +47,13 @@ export function explicitEngine(): EngineHost | undefined {
  * @param named the Docker engine, if the provider must be configured with it.
  */
 function imageBuilder(
+  engine: Engine,
   recorded: ImageBuilder | undefined,
   isReachable: boolean,
   named: EngineHost | undefined,
 ): ImageBuilder {
   if (recorded !== undefined && (recorded === "client" || !isReachable)) return recorded;
-  const isNamed = (named ?? chosenEngine()) !== undefined || hasProxy(process.env);
+  const isNamed = named !== undefined || engine.source !== undefined || hasProxy(process.env);
   return isNamed ? "client" : "provider";
 }
 
@@ -132,7 +134,7 @@ function loginArgs({ user: username, password, address }: Registry): docker.Prov
 /** How the cluster's resources reach its Docker engine (the first, if there are several). */
 export interface EngineChoice {
   /** The options of all components with resources on the engine. */
-  readonly engine: EngineLink;
+  readonly link: EngineLink;
   /** Whether this is an offline preview, whose provider must not point to a real engine. */
   readonly isHidden: boolean;
   /** The engine that the provider is configured with; undefined if the provider finds it by itself. */
@@ -150,17 +152,18 @@ export function chooseEngine(
   recorded: RecordedState,
   isReachable: boolean,
 ): { readonly choice: EngineChoice; readonly provider: docker.Provider } {
-  const named = cluster.engine ?? explicitEngine();
+  const [first] = cluster.engines;
+  const named = explicitAddress(first);
   const isHidden = !isReachable && !canNameEngineOffline(settings) && !isUnitTest();
   const registry = settings.swarm === "services" ? registryOf(settings) : undefined;
   const link = linkEngine(cluster, named, isHidden, settings.engines, registry);
   // The program's provider may know more than the address, for example logins to registries.
   const inherited = isReachable || isUnitTest() ? cluster.provider : undefined;
   const choice = {
-    engine: inherited === undefined ? link : { ...link, providers: { docker: inherited } },
+    link: inherited === undefined ? link : { ...link, providers: { docker: inherited } },
     isHidden,
     providerEngine: isHidden ? { host: offlineEngine } : named,
-    builder: imageBuilder(recorded.builder, isReachable, named),
+    builder: imageBuilder(first, recorded.builder, isReachable, named),
   };
   return { choice, provider: link.providers.docker };
 }

@@ -1,16 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import { join } from "node:path";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
-import { chosenEngine } from "../../lib/docker/context.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
 import { whyEngineIsRemote } from "../../lib/docker/engineInfo.ts";
-import { onEach } from "../../lib/docker/scope.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { buildContext } from "../../lib/serf/image.ts";
 import { type Allocation, auto, type UsedAddresses } from "../../lib/settings/allocate.ts";
-import type { Engine } from "../../lib/settings/engines.ts";
 import { findHandlers } from "../../lib/settings/handlers.ts";
 import { localFileFacts } from "../../lib/settings/localSources.ts";
-import { configuredEngines, parseSettings, SettingsError } from "../../lib/settings/settings.ts";
+import { parseSettings, SettingsError } from "../../lib/settings/settings.ts";
 import type { DeploymentFacts, Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
 import { isEngineReachable } from "./observe.ts";
@@ -54,11 +52,10 @@ function throwForUser(error: unknown): never {
 
 async function readFacts(cluster: Cluster, recorded: RecordedState) {
   const { values, isSecret, fileErrors } = cluster.configuration;
-  const engine = chosenEngine();
-  const engines = configuredEngines(values);
-  const isReachable = !isUnitTest() && (await areEnginesReachable(cluster, engines));
-  const tlsKeys = [engine, cluster.engine, ...engines].flatMap((host) =>
-    host?.certPath ? [join(host.certPath, "key.pem")] : [],
+  const { engines } = cluster;
+  const isReachable = !isUnitTest() && (await areEnginesReachable(cluster));
+  const tlsKeys = engines.flatMap(({ address: { certPath } }) =>
+    certPath ? [join(certPath, "key.pem")] : [],
   );
   const builtIn = join(buildContext, "handlers");
   const scripts = findHandlers(builtIn, values["handlerFolder"]);
@@ -67,9 +64,9 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
     platform: process.platform,
     handlerFiles: scripts.files,
     fileErrors: [...fileErrors, ...scripts.errors],
-    engine,
+    engine: engines[0].address,
     ...(isReachable
-      ? { elsewhere: await whyEngineIsRemote() }
+      ? { elsewhere: await whyEngineIsRemote(engines[0]) }
       : { recordedHostAgentIn: recorded.hostAgentIn }),
     recorded: recorded.allocation,
     isSecret,
@@ -80,12 +77,19 @@ async function readFacts(cluster: Cluster, recorded: RecordedState) {
   return { isReachable, facts };
 }
 
-async function areEnginesReachable(cluster: Cluster, engines: readonly Engine[]): Promise<boolean> {
-  if (engines.length > 0) {
-    const advice = "Start that engine, or, if it is lost permanently, remove it from engines.";
-    return (await onEach(engines, () => isEngineReachable(undefined, advice))).every(Boolean);
-  }
-  const isSwarm = cluster.configuration.values["swarm"] === "services";
-  const advice = isSwarm && "If the Swarm has another manager, name it in dockerHost.";
-  return await isEngineReachable(cluster.engine, advice || cluster.adviceOnEngine);
+async function areEnginesReachable(cluster: Cluster): Promise<boolean> {
+  const answers = cluster.engines.map((engine) =>
+    isEngineReachable(engine, adviceOn(engine, cluster)),
+  );
+  return (await Promise.all(answers)).every(Boolean);
+}
+
+function adviceOn(
+  { name }: Engine,
+  { configuration, adviceOnEngine }: Cluster,
+): string | undefined {
+  if (name !== undefined)
+    return "Start that engine, or, if it is lost permanently, remove it from engines.";
+  const isSwarm = configuration.values["swarm"] === "services";
+  return isSwarm ? "If the Swarm has another manager, name it in dockerHost." : adviceOnEngine;
 }

@@ -11,39 +11,36 @@ import {
   type ObservedCluster,
   recreationNote,
 } from "../../lib/cluster/observe/observedCluster.ts";
+import type { StackObjects } from "../../lib/cluster/observe/unrecorded.ts";
 import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
 import { offlineEngine, offlineVariable } from "../../lib/cluster/preflight/offline.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import { isFormed } from "../../lib/cluster/swarm/convergence.ts";
 import { objectsInSwarm } from "../../lib/cluster/swarm/inventory.ts";
 import { EngineError } from "../../lib/docker/api.ts";
-import { chosenEngine } from "../../lib/docker/context.ts";
+import type { Engine, Engines } from "../../lib/docker/engine.ts";
 import { engineInfo } from "../../lib/docker/engineInfo.ts";
-import type { FoundContainer, FoundVolume, Inventory } from "../../lib/docker/found.ts";
-import type { EngineHost } from "../../lib/docker/host.ts";
-import { listVolumes, readInventories } from "../../lib/docker/inventory.ts";
-import { type NamedEngine, onEach, removedFrom } from "../../lib/docker/scope.ts";
-import type { SwarmObject } from "../../lib/docker/swarm.ts";
+import type { FoundContainer, Inventory } from "../../lib/docker/found.ts";
+import { readInventories } from "../../lib/docker/inventory.ts";
 import { onOneLine } from "../../lib/host/printable.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 
 /** @param advice a sentence appended to the error if the Docker engine is unreachable, which fails an `up`. */
 export async function isEngineReachable(
-  configured: EngineHost | undefined,
+  engine: Engine,
+
   advice?: string,
 ): Promise<boolean> {
   const isPreview = pulumi.runtime.isDryRun();
-  if (isPreview && (process.env[offlineVariable] || configured?.host === offlineEngine))
+  if (isPreview && (process.env[offlineVariable] || engine.address.host === offlineEngine))
     return false;
   try {
-    await engineInfo();
+    await engineInfo(engine);
     return true;
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
-    const { source, host } =
-      configured === undefined
-        ? (chosenEngine() ?? { source: "The Docker engine's default", host: "the local socket" })
-        : { source: "dockerHost", host: configured.host };
+    const { source = "The Docker engine's default", address } = engine;
+    const host = engine.source === undefined ? "the local socket" : address.host;
     const reason =
       advice === undefined ? error.message : `${error.message.replace(/\.?$/, ".")} ${advice}`;
     const message = `${source} is ${host}, but no Docker engine answers there: ${reason}`;
@@ -56,34 +53,15 @@ export async function isEngineReachable(
   }
 }
 
-/** Empty for a stack on a single engine. */
-export async function listAllVolumes(engines: readonly NamedEngine[]): Promise<FoundVolume[]> {
-  return engines.length === 0 ? [] : (await onEach(engines, () => listVolumes())).flat();
-}
-
-type ObservedStack = Pick<DesiredStack, "settings" | "owner" | "recorded">;
-
-/** The engines that are still in the state, but no longer in the setting `engines`. */
-export function enginesBeingRemoved({ settings, recorded }: ObservedStack): NamedEngine[] {
-  return settings.engines.length === 0 ? [] : removedFrom(recorded.engineHosts, settings.engines);
-}
-
-export interface StackObjects {
-  /** The engines that were read; empty if the stack has only one. */
-  readonly engines: readonly NamedEngine[];
-  readonly inventory: Inventory;
-  readonly services: readonly SwarmObject[];
-}
-
 export async function readStackObjects(
-  stack: ObservedStack,
-  removed = enginesBeingRemoved(stack),
+  engines: Engines,
+  { settings, owner }: Pick<DesiredStack, "settings" | "owner">,
 ): Promise<StackObjects> {
-  const { settings, owner } = stack;
-  const engines = [...settings.engines, ...removed];
   const [inventory, services] = await Promise.all([
     readInventories(engines, owner),
-    settings.swarm === "services" ? objectsInSwarm({ ...owner.labels }, ["service"]) : [],
+    settings.swarm === "services"
+      ? objectsInSwarm(engines[0], { ...owner.labels }, ["service"])
+      : [],
   ]);
   return { engines, inventory, services };
 }
@@ -95,7 +73,7 @@ export async function observeMembers(
 ): Promise<ObservedCluster> {
   if (wanted.settings.swarm !== "services") return await observeContainers(wanted, inventory);
   const { formation } = wanted.recorded;
-  return { inventory, hasFormed: formation && (await isFormed(formation)) };
+  return { inventory, hasFormed: formation && (await isFormed(wanted.engines[0], formation)) };
 }
 
 async function observeContainers(

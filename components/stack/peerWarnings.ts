@@ -11,12 +11,12 @@ import type { StackPlan } from "./stackPlan.ts";
  * @param formed known once the stack's own members have formed their cluster; in a preview, only if none of them changes.
  */
 export async function warnOfPeers(
-  { agents, generations, settings }: StackPlan,
+  { agents, engines, generations, settings }: StackPlan,
   formed: pulumi.Output<unknown>,
 ): Promise<void> {
   if (settings.advertise === undefined || generations.isOffline || isRefreshOrDestroy()) return;
   if ((await knownValue(formed)) === undefined) return;
-  for (const note of peerNotes(await checkPeers(agents.expected[0]!, settings.peers))) {
+  for (const note of peerNotes(await checkPeers(engines[0], agents.expected[0]!, settings.peers))) {
     await pulumi.log.warn(note);
   }
 }

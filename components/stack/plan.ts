@@ -16,10 +16,14 @@ import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import { recordedOwner } from "../../lib/cluster/state/recorded.ts";
 import { clusterObjects } from "../../lib/cluster/swarm/nameLimits.ts";
 import { planServices } from "../../lib/cluster/swarm/plan.ts";
+import { listOnEach } from "../../lib/docker/engine.ts";
 import type { FoundVolume } from "../../lib/docker/found.ts";
+import { listVolumes } from "../../lib/docker/inventory.ts";
+import { removedEngines } from "../../lib/docker/storedEngines.ts";
 import { currentUser } from "../../lib/host/backend.ts";
 import { namesOf } from "../../lib/naming/names.ts";
 import { advertiseWarnings } from "../../lib/settings/advertiseRules.ts";
+import { hasEngineList } from "../../lib/settings/engines.ts";
 import { outsideSourceNotes } from "../../lib/settings/localSources.ts";
 import { planRollingChange } from "./rollingChange.ts";
 import { chooseBaseImages } from "./baseImages.ts";
@@ -28,7 +32,7 @@ import { chooseEngine, type EngineChoice } from "./engineLink.ts";
 import { backendToRecord, ownerOf, readState } from "./identity.ts";
 import type { Layer, LayerFactory, LayerInput } from "./layer.ts";
 import { loadSettings } from "./loadSettings.ts";
-import { listAllVolumes, observeMembers, readStackObjects } from "./observe.ts";
+import { observeMembers, readStackObjects } from "./observe.ts";
 import { claimGossipPort, claimPorts } from "./portClaims.ts";
 import { checkConflicts, checkEngines, checkSharedCluster } from "./preflight.ts";
 import { reconcile, reserveAddresses } from "./reconcile.ts";
@@ -52,10 +56,11 @@ export async function planStack<LayerPlan>(
   cluster: Cluster,
   createLayer: LayerFactory<LayerPlan>,
 ): Promise<Plans<LayerPlan>> {
+  const { engines } = cluster;
   const recorded = await readState(cluster);
 
   const source = await loadSettings(cluster, recorded);
-  const settings = await reserveAddresses(source, recordedOwner(cluster, recorded));
+  const settings = await reserveAddresses(engines[0], source, recordedOwner(cluster, recorded));
   const { isReachable } = source;
   for (const warning of advertiseWarnings(settings)) void pulumi.log.warn(warning);
   // A review reads them from the preview.
@@ -66,16 +71,18 @@ export async function planStack<LayerPlan>(
   const { choice, provider } = chooseEngine(cluster, settings, recorded, isReachable);
   const input: LayerInput = {
     cluster,
+    engines,
     settings,
     recorded,
     isReachable,
     owner: await ownerOf(cluster, provider, recorded),
     names: namesOf(cluster.project, cluster.stack),
     nameOf: (resource) => `${cluster.resourcePrefix}${resource}`,
-    fallbacks: isReachable ? await chooseBaseImages(recorded) : recorded.fallbacks,
+    fallbacks: isReachable ? await chooseBaseImages(engines[0], recorded) : recorded.fallbacks,
   };
   const layer = await createLayer(input);
-  const volumes = isReachable ? await listAllVolumes(settings.engines) : [];
+  const volumes =
+    isReachable && hasEngineList(settings) ? await listOnEach(engines, listVolumes) : [];
   const wanted = planMembers(
     input,
     { extension: layer.extension, workloadImages: await planWorkloadImages(input) },
@@ -101,12 +108,12 @@ function planMembers(
   volumes: readonly FoundVolume[],
 ): DesiredStack {
   const { cluster, settings, names, nameOf, fallbacks, owner, recorded } = input;
-  const planInput = { settings, names, nameOf, fallbacks, ...additions };
+  const planInput = { settings, engines: input.engines, names, nameOf, fallbacks, ...additions };
   const withData = enginesWithData(volumes, names.prefix, cluster.resourcePrefix);
   const engines = new Map([...withData, ...recorded.engines]);
   const agents = planAgents(planInput, { ...recorded, engines });
   // The seed and the agent of the only engine's host always have the same addresses.
-  const assigned = [...agents.joiners, ...(agents.engines.length > 0 ? agents.hosts : [])];
+  const assigned = [...agents.joiners, ...(hasEngineList(settings) ? agents.hosts : [])];
   const error =
     renamedEngineError(settings.engines, recorded.engineHosts) ??
     subnetFullError(assigned, settings.subnet, recorded.addresses) ??
@@ -127,7 +134,9 @@ async function reconcileAndObserve(
   layer: Layer<unknown>,
 ): Promise<ObservedCluster> {
   await checkEngines(cluster, wanted, builder, layer);
-  const inventory = await reconcile(cluster, wanted, await readStackObjects(wanted), layer);
+  const removed = removedEngines(wanted.recorded.engineHosts, wanted.engines);
+  const found = await readStackObjects([...wanted.engines, ...removed], wanted);
+  const inventory = await reconcile(cluster, wanted, found, layer);
   const { table } = await checkConflicts(wanted, inventory, layer);
   const observed = await observeMembers(wanted, inventory);
   checkSharedCluster(wanted, observed);
@@ -140,7 +149,7 @@ function completePlan(
   choice: EngineChoice,
   observed: ObservedCluster | undefined,
 ): StackPlan {
-  const { settings, names, nameOf, owner, agents, recorded } = wanted;
+  const { settings, nameOf, owner, recorded } = wanted;
   const generations = new Generations(recorded, observed);
   const isRolling = settings.swarm !== "services" && !isReadOnlyRun();
   return {
@@ -156,8 +165,6 @@ function completePlan(
       ports: [settings.gossipPort, ...(settings.hostAgent ? [settings.rpcPort] : [])],
     },
     recordedCommands: new Set([...recorded.commands].map(nameOf)),
-    change: isRolling
-      ? planRollingChange(settings, names, owner.labels, agents, generations)
-      : undefined,
+    change: isRolling ? planRollingChange(wanted, generations) : undefined,
   };
 }

@@ -6,19 +6,20 @@ import * as pulumi from "@pulumi/pulumi";
 import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
 import { claim, type Cluster } from "./cluster.ts";
 
-type Claimant = Pick<Cluster, "engine" | "resourcePrefix">;
+/** The ports are on the first of the engines. */
+type Claimant = Pick<Cluster, "engines" | "resourcePrefix">;
 
 /** @param run as for {@link claim}. */
 export function claimPorts(
-  { engine, resourcePrefix }: Claimant,
+  { engines: [{ address }], resourcePrefix }: Claimant,
   ports: readonly { readonly setting: string; readonly port: number }[],
   run?: object,
 ): void {
   // In a preview, all machines that do not exist yet have the same placeholder address.
-  if (engine?.host === offlineEngine) return;
+  if (address.host === offlineEngine) return;
   for (const { setting, port } of ports) {
     const name = resourcePrefix.slice(0, -1);
-    const other = claim(`port ${port} of ${engine?.host ?? ""}`, `the cluster ${name}`, run);
+    const other = claim(`port ${port} of ${address.host}`, `the cluster ${name}`, run);
     if (other === undefined) continue;
     throw new pulumi.RunError(
       `${setting} ${setting === "advertisePorts" ? "has" : "is"} ${port}, but ${other} of this program has that port on the same engine; choose another one.`,

@@ -15,19 +15,19 @@ import {
   type DesiredStack,
 } from "../../lib/cluster/preflight/singleEngine.ts";
 import { engineProvider } from "../../lib/cluster/state/recorded.ts";
-import { pingEngine } from "../../lib/docker/api.ts";
 import { clientError } from "../../lib/docker/client.ts";
+import { type Engine, pingEngine } from "../../lib/docker/engine.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
 import { answerTime } from "../../lib/docker/inventory.ts";
-import { type NamedEngine, onEach, onEngine } from "../../lib/docker/scope.ts";
+import { removedEngines, storedEngine } from "../../lib/docker/storedEngines.ts";
 import { byUsage, scriptLine } from "../../lib/host/advice.ts";
 import { printable } from "../../lib/host/printable.ts";
 import { dockerProviderType } from "../../lib/naming/resourceTypes.ts";
 import type { ImageBuilder } from "../../lib/serf/image.ts";
+import { hasEngineList } from "../../lib/settings/engines.ts";
 import type { Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";
 import type { Layer } from "./layer.ts";
-import { enginesBeingRemoved } from "./observe.ts";
 import { isRefreshOrDestroy } from "./runMode.ts";
 
 /** Refuses what the docker client or the engines cannot do at all. It runs before `reconcile`, which needs both. */
@@ -37,7 +37,7 @@ export async function checkEngines(
   builder: ImageBuilder,
   layer: Layer<unknown>,
 ): Promise<void> {
-  const { settings, agents } = wanted;
+  const { settings, engines, agents, recorded } = wanted;
   if (!isRefreshOrDestroy()) {
     const usesClient =
       builder === "client" ||
@@ -45,11 +45,11 @@ export async function checkEngines(
       wanted.workloadImages.size > 0 ||
       (settings.hostAgent && settings.hostAgentIn === "process") ||
       layer.needsDockerClient;
-    const clientErrors = usesClient ? await onEach(settings.engines, clientError) : [];
+    const clientErrors = usesClient ? await Promise.all(engines.map(clientError)) : [];
     refuse([...new Set(clientErrors)].filter((error) => error !== undefined));
     refuse([...new Set(await layer.findCapabilityErrors(agents))]);
   }
-  const removals = enginesBeingRemoved(wanted).map((engine) =>
+  const removals = removedEngines(recorded.engineHosts, engines).map((engine) =>
     engineRemovalErrors(engine, cluster),
   );
   refuse((await Promise.all(removals)).flat());
@@ -65,13 +65,13 @@ export async function checkConflicts(
   inventory: Inventory,
   layer: Layer<unknown>,
 ): Promise<Pick<ObservedCluster, "table">> {
-  const { settings, owner, agents, recorded } = wanted;
+  const { settings, engines, owner, agents, recorded } = wanted;
   if (settings.swarm === "services") {
     refuse(await findSwarmErrors(wanted, inventory));
     return {};
   }
   const layerErrors = await layer.findConflicts(agents, inventory);
-  if (settings.engines.length > 0) {
+  if (hasEngineList(settings)) {
     const previous = await checkPreviousEngines(settings, recorded, inventory.containers);
     refuse(previous.errors);
     warn(previous.warnings);
@@ -80,8 +80,8 @@ export async function checkConflicts(
   }
   const [errors, table, previous] = await Promise.all([
     findSingleEngineErrors(wanted, inventory, layerErrors),
-    checkNeighbourTable(settings, owner.labels),
-    checkPreviousEngine(recorded, inventory),
+    checkNeighbourTable(engines[0], settings, owner.labels),
+    checkPreviousEngine(engines[0], recorded, inventory),
   ]);
   refuse([...errors, ...table.errors, ...previous.errors]);
   warn([...table.warnings, ...previous.warnings]);
@@ -101,15 +101,12 @@ function warn(warnings: readonly string[]): void {
   for (const warning of warnings) void pulumi.log.warn(printable(warning));
 }
 
-async function engineRemovalErrors(
-  engine: NamedEngine,
-  { resourcePrefix }: Cluster,
-): Promise<string[]> {
+async function engineRemovalErrors(engine: Engine, { resourcePrefix }: Cluster): Promise<string[]> {
   try {
-    await onEngine(engine, () => pingEngine(answerTime));
+    await pingEngine(engine, answerTime);
     return [];
   } catch (error) {
-    const { name, host } = engine;
+    const { name, host } = storedEngine(engine)!;
     const resource = `${dockerProviderType}::${resourcePrefix}${engineProvider}${name}`;
     const { urn: provider } = (await readResources()).find(({ urn }) => urn.endsWith(resource))!;
     return [

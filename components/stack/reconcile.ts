@@ -7,18 +7,19 @@ import { describeObjects } from "../../lib/cluster/observe/leftovers.ts";
 import { startStranded, findStranded } from "../../lib/cluster/containers/lifecycle.ts";
 import { removeObjects } from "../../lib/cluster/observe/leftovers.ts";
 import { readUsedAddresses, reserve } from "../../lib/cluster/observe/taken.ts";
-import { findUnrecorded } from "../../lib/cluster/observe/unrecorded.ts";
+import { findUnrecorded, type StackObjects } from "../../lib/cluster/observe/unrecorded.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
 import type { Owner } from "../../lib/naming/labels.ts";
 import { readRunningAgent } from "../../lib/serf/process.ts";
 import { agentIn, stopStackAgent } from "../../lib/serf/stackAgent.ts";
 import { together } from "../../lib/settings/allocate.ts";
+import { hasEngineList } from "../../lib/settings/engines.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Layer } from "./layer.ts";
 import type { SettingsSource } from "./loadSettings.ts";
-import type { StackObjects } from "./observe.ts";
 import { isReadOnlyRun } from "./runMode.ts";
 
 /** Repairs what Pulumi cannot, and returns the inventory as it is afterwards; in a preview, as it would be. */
@@ -33,7 +34,9 @@ export async function reconcile(
     mayChange,
     isDestroy: false,
   });
-  const inventory = found.engines.length > 0 ? await restartStranded(cleaned, mayChange) : cleaned;
+  const inventory = hasEngineList(wanted.settings)
+    ? await restartStranded(cleaned, mayChange)
+    : cleaned;
   if (cluster.mayHaveProcess) await stopUnrecordedAgent(wanted, mayChange);
   await layer.reconcile(wanted.agents, mayChange);
   return inventory;
@@ -43,22 +46,27 @@ export async function reconcile(
  * Completes the settings with a free subnet and free ports where they are `auto`. An `up` reserves its choice in a file
  * on this machine, so that another `up` that starts at the same moment chooses differently.
  */
-export async function reserveAddresses(source: SettingsSource, owner: Owner): Promise<Settings> {
+export async function reserveAddresses(
+  engine: Engine,
+  source: SettingsSource,
+  owner: Owner,
+): Promise<Settings> {
   const { needsAddresses, parse } = source;
   if (!needsAddresses) return parse();
-  if (isReadOnlyRun()) return parse(await readUsedAddresses(owner));
+  if (isReadOnlyRun()) return parse(await readUsedAddresses(engine, owner));
   // The reservations are read first: a run that has ended since then has its network on the engine.
   return await reserve(async (reserved) =>
-    parse(together(reserved, await readUsedAddresses(owner))),
+    parse(together(reserved, await readUsedAddresses(engine, owner))),
   );
 }
 
 export async function removeUnrecordedObjects(
   owner: Owner,
-  { engines, inventory, services }: StackObjects,
+  found: StackObjects,
   { mayChange, isDestroy }: { readonly mayChange: boolean; readonly isDestroy: boolean },
 ): Promise<Inventory> {
-  const unrecorded = { ...findUnrecorded(owner, inventory, services, isDestroy), engines };
+  const { inventory } = found;
+  const unrecorded = findUnrecorded(owner, found, isDestroy);
   const lines = describeObjects(unrecorded);
   if (lines.length === 0) return inventory;
   void pulumi.log.info(
@@ -95,7 +103,7 @@ async function restartStranded(inventory: Inventory, mayChange: boolean): Promis
 
 /** Pulumi stops only an agent that the state has, and an interrupted `up` may not have recorded it. */
 async function stopUnrecordedAgent(
-  { settings, names, recorded }: DesiredStack,
+  { settings, engines, names, recorded }: DesiredStack,
   mayChange: boolean,
 ): Promise<void> {
   if (settings.hostAgent || recorded.hostAgentIn === "process") return;
@@ -103,5 +111,5 @@ async function stopUnrecordedAgent(
     const action = mayChange ? "Stopping" : "The next `up` stops";
     void pulumi.log.info(`${action} the host's agent, which the state does not have.`);
   }
-  if (mayChange) await stopStackAgent(agentIn(names.hostAgentDir));
+  if (mayChange) await stopStackAgent(agentIn(engines[0], names.hostAgentDir));
 }

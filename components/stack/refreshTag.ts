@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
+import type { Engine } from "../../lib/docker/engine.ts";
 import { plannedTriggers, readSavedPlan } from "../../lib/docker/images/savedPlan.ts";
 import {
   pulledMark,
@@ -19,6 +20,7 @@ import { isRefreshOrDestroy } from "./runMode.ts";
  * @param resource the name of the image's resource in the Pulumi stack.
  */
 export async function refreshTag(
+  engine: Engine,
   resource: string,
   lookup: Omit<TagLookup, "planned">,
 ): Promise<ResolvedTag> {
@@ -28,7 +30,7 @@ export async function refreshTag(
   const planned = plannedTriggers(savedPlan, resource, recorded.triggers);
   // A refresh or a destroy deploys nothing, so a registry that refuses must not stop it.
   const followsTag = lookup.followsTag && !isRefreshOrDestroy();
-  const tag = await resolveTag({ ...lookup, followsTag, planned }).catch(throwInputError);
+  const tag = await resolveTag(engine, { ...lookup, followsTag, planned }).catch(throwInputError);
   if (tag.warning !== undefined) void pulumi.log.warn(tag.warning);
   const hasMoved =
     tag.triggers.includes(pulledMark) && !isDeepStrictEqual(tag.triggers, recorded.triggers);

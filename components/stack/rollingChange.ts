@@ -12,8 +12,6 @@ import {
 } from "../../lib/cluster/membership/rollout.ts";
 import { watch } from "../../lib/cluster/membership/watch.ts";
 import type { Generations } from "../../lib/cluster/observe/generations.ts";
-import type { Agents } from "../../lib/cluster/plan/agents.ts";
-import type { ReadinessCheck } from "../../lib/cluster/plan/extension.ts";
 import {
   changedMembers,
   type ChangedMembers,
@@ -21,11 +19,13 @@ import {
 } from "../../lib/cluster/changes/rolling.ts";
 import { memberLog } from "../../lib/cluster/containers/lifecycle.ts";
 import { maxRestarts, whyWorkloadIsNotReady } from "../../lib/cluster/containers/readiness.ts";
+import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
+import { type Engine, engineNamed, listOnEach } from "../../lib/docker/engine.ts";
 import { stateOf } from "../../lib/docker/requests.ts";
-import { onEach } from "../../lib/docker/scope.ts";
-import type { Labels } from "../../lib/naming/labels.ts";
-import type { Names } from "../../lib/naming/names.ts";
-import type { ClusterSettings } from "../../lib/settings/types.ts";
+import { unlistedEngines } from "../../lib/docker/storedEngines.ts";
+
+/** Returns why a member is not ready; undefined if it is. */
+type MemberCheck = () => Promise<string | undefined>;
 
 /** A member's slot in a rolling change. */
 export interface RolloutSlot {
@@ -46,7 +46,7 @@ export interface RolloutSlot {
 export class RollingChange {
   readonly #rolling: Rolling;
   readonly #members: ChangedMembers;
-  readonly #readinessChecks: ReadonlyMap<string, ReadinessCheck>;
+  readonly #readinessChecks: ReadonlyMap<string, MemberCheck>;
   /** Resolve when a member may be taken down. */
   readonly #turns: ReadonlyMap<string, PromiseWithResolvers<void>>;
   /** Resolve to the value passed to {@link RolloutSlot.report}. */
@@ -56,7 +56,7 @@ export class RollingChange {
   constructor(
     rolling: Rolling,
     members: ChangedMembers,
-    readinessChecks: ReadonlyMap<string, ReadinessCheck> = new Map(),
+    readinessChecks: ReadonlyMap<string, MemberCheck> = new Map(),
   ) {
     this.#readinessChecks = readinessChecks;
     this.#rolling = rolling;
@@ -143,16 +143,16 @@ export class RollingChange {
       };
       if (last.failures.size === 0) return last.lost.length === 0 ? last : undefined;
       // A container is on one of the engines; the others do not know it.
-      const crashLoops = await onEach(engines, () =>
-        Promise.all([...last.failures.keys()].map(isCrashLooping)),
+      const crashLoops = await listOnEach(engines, (engine) =>
+        Promise.all([...last.failures.keys()].map((name) => isCrashLooping(engine, name))),
       );
-      return crashLoops.flat().some(Boolean) ? last : undefined;
+      return crashLoops.some(Boolean) ? last : undefined;
     });
     const { failures: reasons, lost } = decided ?? last;
     if (reasons.size === 0 && lost.length === 0) return;
     const failures = await Promise.all(
       [...reasons].map(async ([name, reason]) => {
-        const logs = await onEach(engines, () => memberLog(name));
+        const logs = await Promise.all(engines.map((engine) => memberLog(engine, name)));
         return { name, reason, log: logs.join("") };
       }),
     );
@@ -162,31 +162,38 @@ export class RollingChange {
   async #readinessFailures(names: readonly string[]): Promise<StepState["failures"]> {
     const failures = new Map<string, string>();
     for (const name of names) {
-      const reason = await this.#readinessChecks.get(name)?.(name);
+      const reason = await this.#readinessChecks.get(name)?.();
       if (reason !== undefined) failures.set(name, reason);
     }
     return failures;
   }
 }
 
-async function isCrashLooping(name: string): Promise<boolean> {
-  const state = await stateOf(name).catch(() => undefined);
+async function isCrashLooping(engine: Engine, name: string): Promise<boolean> {
+  const state = await stateOf(engine, name).catch(() => undefined);
   return (state?.restarts ?? 0) >= maxRestarts;
 }
 
 /** The rolling change of a stack; undefined if it replaces all members at once. */
 export function planRollingChange(
-  settings: ClusterSettings,
-  { hostAgentDir: dir }: Names,
-  labels: Labels,
-  agents: Agents,
+  {
+    settings,
+    engines,
+    names,
+    owner,
+    agents,
+  }: Pick<DesiredStack, "settings" | "engines" | "names" | "owner" | "agents">,
   generations: Generations,
 ): RollingChange | undefined {
-  const rolling = rolloutSettings(settings, dir, labels, agents, generations.recorded.engineHosts);
+  const dir = names.hostAgentDir;
+  const removed = unlistedEngines(generations.recorded.engineHosts, engines);
+  const rolling = rolloutSettings(settings, dir, owner.labels, agents, [...engines, ...removed]);
   if (rolling === undefined) return undefined;
   const checks = agents.joiners.flatMap(({ name, whyNotReady, container, ...member }) => {
-    const engine = agents.engines.find((candidate) => candidate.name === member.engine);
-    const check = container.workload ? () => whyWorkloadIsNotReady({ name, engine }) : whyNotReady;
+    const engine = engineNamed(engines, member.engine);
+    const check = container.workload
+      ? () => whyWorkloadIsNotReady({ name, engine })
+      : whyNotReady && (() => whyNotReady(engine, name));
     return check ? [[name, check] as const] : [];
   });
   return new RollingChange(

@@ -18,10 +18,10 @@ export interface StackPlan extends DesiredStack, EngineChoice, BuildContext {
 
 /** The options of a component on the engine that is created after other resources. */
 export function optionsAfter(
-  { engine }: StackPlan,
+  { link }: StackPlan,
   ...dependencies: readonly (pulumi.Resource | undefined)[]
 ): pulumi.ComponentResourceOptions {
-  return { ...engine, dependsOn: dependencies.filter((resource) => resource !== undefined) };
+  return { ...link, dependsOn: dependencies.filter((resource) => resource !== undefined) };
 }
 
 /** The members that other members depend on. Empty in a rolling change, where rollout slots decide the order. */

@@ -1,9 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
-import { removedFrom, withMainEngine } from "../../lib/docker/scope.ts";
+import type { Engines } from "../../lib/docker/engine.ts";
+import { unlistedEngines } from "../../lib/docker/storedEngines.ts";
+import { UserError } from "../../lib/host/errors.ts";
 import { patchLoadedSdk } from "../../lib/host/sdkPatches.mjs";
 import { type Cluster, stackCluster } from "./cluster.ts";
-import { explicitEngine, linkEngine } from "./engineLink.ts";
+import { explicitAddress, linkEngine } from "./engineLink.ts";
 import { ownerOf, readState } from "./identity.ts";
 import { runError } from "./inputError.ts";
 import type { LayerFactory } from "./layer.ts";
@@ -39,19 +41,18 @@ export function stackProgram<LayerPlan>(
 
 async function runStack(declare: DeclareCluster<unknown>): Promise<Partial<StackOutputs>> {
   patchLoadedSdk(pulumi);
-  const cluster = stackCluster();
   try {
-    return await withMainEngine(cluster.engine, async () => {
-      if (process.env[destroyVariable]) {
-        await reconcileForDestroy(cluster);
-        return {};
-      }
-      const { outputs, isDone } = await declare(cluster);
-      await isDone;
-      return outputs;
-    });
+    const cluster = stackCluster();
+    if (process.env[destroyVariable]) {
+      await reconcileForDestroy(cluster);
+      return {};
+    }
+    const { outputs, isDone } = await declare(cluster);
+    await isDone;
+    return outputs;
   } catch (error) {
-    throw pulumi.RunError.isInstance(error) ? runError(error.message) : error;
+    const isForUser = pulumi.RunError.isInstance(error) || error instanceof UserError;
+    throw isForUser ? runError(error.message) : error;
   }
 }
 
@@ -59,10 +60,13 @@ async function runStack(declare: DeclareCluster<unknown>): Promise<Partial<Stack
 async function reconcileForDestroy(cluster: Cluster): Promise<void> {
   const recorded = await readState(cluster);
   const settings = (await loadSettings(cluster, recorded)).parse();
-  const { providers } = linkEngine(cluster, cluster.engine ?? explicitEngine(), false);
+  const { providers } = linkEngine(cluster, explicitAddress(cluster.engines[0]), false);
   const owner = await ownerOf(cluster, providers.docker, recorded);
-  const removed = removedFrom(recorded.engineHosts, settings.engines);
-  const found = await readStackObjects({ settings, owner, recorded }, removed);
+  const engines: Engines = [
+    ...cluster.engines,
+    ...unlistedEngines(recorded.engineHosts, cluster.engines),
+  ];
+  const found = await readStackObjects(engines, { settings, owner });
   const mayChange = !pulumi.runtime.isDryRun();
   await removeUnrecordedObjects(owner, found, { mayChange, isDestroy: true });
 }

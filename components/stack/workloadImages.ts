@@ -40,7 +40,7 @@ async function planPull(input: LayerInput, group: string, image: string): Promis
   const tag =
     recorded === undefined || !isReachable
       ? { triggers: recorded?.triggers ?? [] }
-      : await refreshTag(nameOf(resource), {
+      : await refreshTag(input.engines[0], nameOf(resource), {
           ...pull,
           login,
           recorded,

@@ -56,12 +56,12 @@ export function declareServices(
   secrets: ClusterSecrets,
   declareLayer: (base: SwarmBase) => SwarmLayer,
 ): DeclaredCluster {
-  const { engine, extension, generations, labels, nameOf, names, services, settings } = plan;
+  const { link, extension, generations, labels, nameOf, names, services, settings } = plan;
   const { gossipKey, rpcToken } = secrets;
   const network = declareNetwork(plan, images);
   // The running members rotate their key before the services get the new secret: a task with only the new key could not
   // talk to the others otherwise.
-  const rotation = new KeyRotation(nameOf("key-rotation"), { gossipKey, labels }, engine);
+  const rotation = new KeyRotation(nameOf("key-rotation"), { gossipKey, labels }, link);
   const keys = new AgentSecrets(
     nameOf("swarm-secrets"),
     { gossipKey, rpcToken, labels },
@@ -129,8 +129,8 @@ export function declareServices(
 }
 
 function declareNetwork(plan: StackPlan, images: Images): OverlayNetwork {
-  const { engine, generations, labels, nameOf, names, ownership: record, settings } = plan;
-  const ownership = new SwarmOwnership(nameOf("lease"), { record, labels }, engine);
+  const { link, generations, labels, nameOf, names, ownership: record, settings } = plan;
+  const ownership = new SwarmOwnership(nameOf("lease"), { record, labels }, link);
   const args = {
     networkName: names.network,
     subnet: settings.subnet,

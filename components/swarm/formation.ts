@@ -48,5 +48,5 @@ function plannedMembers(services: readonly PlannedService[]): SwarmFormationResu
     })),
   );
   const { name } = members.find(({ tags }) => tags["role"] === "host")!;
-  return { members, view: { kind: "container", name } };
+  return { members, view: { kind: "container", name, engine: undefined } };
 }

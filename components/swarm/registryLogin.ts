@@ -43,9 +43,9 @@ function isRecorded({ settings, recorded }: StackPlan, resource: string): boolea
  * treat the login update as a service's latest change, and no longer roll back a failed update.
  */
 export function declareLogin(plan: StackPlan): pulumi.Resource | undefined {
-  const { cluster, engine, labels, nameOf, settings } = plan;
+  const { cluster, link, labels, nameOf, settings } = plan;
   const { user: username, password = "", address } = registryOf(settings);
   if (username === undefined || cluster.provider || isRecorded(plan, "seed")) return undefined;
   const args = { labels, login: { address, username, password } };
-  return new LoginUpdate(nameOf("registry-login"), args, engine);
+  return new LoginUpdate(nameOf("registry-login"), args, link);
 }

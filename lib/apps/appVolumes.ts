@@ -1,4 +1,5 @@
-import type { FoundVolume, Inventory } from "../docker/found.ts";
+import type { Inventory } from "../docker/found.ts";
+import type { KnownVolume } from "./groupVolumes.ts";
 import type { RecordedVolume } from "./recorded.ts";
 
 /** Which volumes of apps there are, by their names: in the state, and on the engines. */
@@ -16,7 +17,7 @@ export class AppVolumes {
    * The volumes on the engines that are the stack's, also those that an earlier state has left, or no stack's. Undefined
    * if the engines were not inspected.
    */
-  get stored(): readonly FoundVolume[] | undefined {
+  get stored(): readonly KnownVolume[] | undefined {
     if (this.#inventory === undefined) return undefined;
     const { volumes, namesakes, foreign } = this.#inventory;
     const labelled = new Set([

@@ -4,7 +4,6 @@ import { balancerConfig } from "./balancer/config.ts";
 import { customLineErrors } from "./balancer/customLines.ts";
 import { deliverConfig } from "./balancer/deliver.ts";
 import type { Labels } from "../naming/labels.ts";
-import { onEngine } from "../docker/scope.ts";
 import { dnsName, type InstanceContainer, instanceState } from "./instances.ts";
 import type { AppRelease, Balancing } from "./releaseInput.ts";
 
@@ -14,7 +13,7 @@ export async function validateCustomLines(balancing: Balancing | undefined): Pro
   const { balancers, settings, apps, subnet } = balancing;
   const found = await Promise.all(
     balancers.map(({ container, engine }) =>
-      onEngine(engine, () => customLineErrors(container, settings, apps, subnet)),
+      customLineErrors(engine, container, settings, apps, subnet),
     ),
   );
   const errors = [...new Set(found.flat())];
@@ -46,10 +45,14 @@ export async function switchTraffic(
   const config = balancerConfig({ ...settings, count: settings.count ?? 1 }, directedApps, subnet);
   const instances = directedApps.flatMap(({ instances = [] }) => instances);
   const checked = Object.fromEntries(instances.map(({ host, address }) => [host, address]));
-  const switchBack = await onEngine(engine, () =>
-    deliverConfig({ ...target, containers, config, certificate, checked, labels }),
-  );
-  return () => onEngine(engine, switchBack);
+  return await deliverConfig(engine, {
+    ...target,
+    containers,
+    config,
+    certificate,
+    checked,
+    labels,
+  });
 }
 
 /**
@@ -60,9 +63,7 @@ async function toBalancedInstance(
   { id, member, container, engine }: InstanceContainer,
   { stopFirst, sharedVolumes }: AppRelease,
 ): Promise<BalancedInstance> {
-  const { address, volumes, stopTimeout } = await onEngine(engine, () =>
-    instanceState(container, sharedVolumes),
-  );
+  const { address, volumes, stopTimeout } = await instanceState(engine, container, sharedVolumes);
   const isExclusive = volumes.length > 0 || stopFirst;
   const host = isExclusive ? `${member}.internal` : dnsName(container);
   return { id, host, address, stopTimeout };

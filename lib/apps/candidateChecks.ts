@@ -1,5 +1,4 @@
 /** The health checks of one release, which remember how each candidate has behaved. */
-import { onEngine } from "../docker/scope.ts";
 import { printNote } from "../host/printable.ts";
 import { pause } from "../host/run.ts";
 import {
@@ -87,7 +86,7 @@ export class CandidateChecks {
 }
 
 function stateOf({ container, engine }: CheckedInstance) {
-  return onEngine(engine, () => instanceState(container));
+  return instanceState(engine, container);
 }
 
 async function refusalOf(instance: CheckedInstance, failure: HealthFailure): Promise<Refusal> {

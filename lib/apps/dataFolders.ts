@@ -2,13 +2,13 @@
  * The folders that an image declares with VOLUME. Docker would create a new, empty volume there for each container, so
  * each instance gets a named volume instead, which its successive containers use.
  */
+import { type Engine, runDocker } from "../docker/engine.ts";
 import { agentsAmong } from "../docker/found.ts";
 import { findImage, ignoreEngineError } from "../docker/images/pull.ts";
 import { findContainers, inspect, listOwnContainers } from "../docker/inventory.ts";
 import { createVolume, stopContainer } from "../docker/requests.ts";
 import { destroyCommand, upCommand } from "../host/advice.ts";
 import { UserError } from "../host/errors.ts";
-import { docker } from "../host/run.ts";
 import { appRole, groupLabel, type Labels, memberLabel, roleLabel } from "../naming/labels.ts";
 import {
   dataLosses,
@@ -36,17 +36,19 @@ interface DataFolders {
  * @param recordedInstance the instance's container in the state.
  */
 export async function dataFolders(
+  engine: Engine,
   image: string,
   instance: InstanceData,
   prefix: string,
   recordedInstance: RecordedInstance | undefined,
 ): Promise<DataFolders> {
   const { declared, detached, previous: served } = instance;
-  const folders = await imageVolumePaths(image);
+  const folders = await imageVolumePaths(engine, image);
   const recorded = [...(recordedInstance?.volumes ?? [])].map(([path, name]) => ({ path, name }));
   // A container that predates these named volumes has anonymous volumes, which are not in the state.
   const mounted =
-    recordedInstance && (await volumesOf(recordedInstance.container).catch(ignoreEngineError));
+    recordedInstance &&
+    (await volumesOf(engine, recordedInstance.container).catch(ignoreEngineError));
   const unnamed = (mounted ?? [])
     .filter(([path, name]) => isAnonymous(name) && !recordedInstance?.volumes.has(path))
     .map(([path, name]) => ({ path, name, isDeclared: false }));
@@ -92,8 +94,11 @@ function unlistedWarning({ path, name }: Mount, instance: InstanceData): string 
 }
 
 /** The folders in which an image keeps data; undefined if the engine does not have it. */
-export async function imageVolumePaths(image: string): Promise<string[] | undefined> {
-  const found = await findImage(image).catch(ignoreEngineError);
+export async function imageVolumePaths(
+  engine: Engine,
+  image: string,
+): Promise<string[] | undefined> {
+  const found = await findImage(engine, image).catch(ignoreEngineError);
   return found && Object.keys(found.Config.Volumes ?? {}).filter((path) => !isTemporary(path));
 }
 
@@ -101,15 +106,15 @@ export async function imageVolumePaths(image: string): Promise<string[] | undefi
  * Copies the data in anonymous volumes into the named volumes that the instances get next time. Containers that predate
  * the named volumes still use anonymous ones, which Docker deletes with the container.
  */
-export async function migrateAnonymousVolumes(labels: Labels): Promise<void> {
-  const containers = await listOwnContainers(labels);
+export async function migrateAnonymousVolumes(engine: Engine, labels: Labels): Promise<void> {
+  const containers = await listOwnContainers(engine, labels);
   const instances = containers.filter(
     ({ labels }) => labels[roleLabel] === appRole && labels[memberLabel] !== undefined,
   );
   // Of two containers of an instance the one that runs has the newer data.
   for (const instance of instances.toSorted((a, b) => Number(a.isRunning) - Number(b.isRunning))) {
     // An engine that does not answer must not look like an instance without data.
-    const unnamed = (await volumesOf(instance.id)).filter(
+    const unnamed = (await volumesOf(engine, instance.id)).filter(
       ([path, name]) => isAnonymous(name) && !isTemporary(path),
     );
     if (unnamed.length === 0) continue;
@@ -121,17 +126,17 @@ export async function migrateAnonymousVolumes(labels: Labels): Promise<void> {
           `\`docker cp ${instance.name}:${unnamed[0]![0]} FOLDER\`, and remove the container with \`docker rm --force ${instance.name}\`.`,
       );
     }
-    const { Image } = await inspect(agent.id);
-    await stopContainer(instance.id, migrationTimeout);
+    const { Image } = await inspect(engine, agent.id);
+    await stopContainer(engine, instance.id, migrationTimeout);
     for (const [path, from] of unnamed) {
       const name = imageVolumeName(instance.labels[memberLabel]!, path);
       // Where a newer container has that volume, it has the newer data.
-      if ((await findContainers({ volume: [name] })).length > 0) continue;
-      await createVolume(name, { ...labels, [groupLabel]: instance.labels[groupLabel]! });
+      if ((await findContainers(engine, { volume: [name] })).length > 0) continue;
+      await createVolume(engine, name, { ...labels, [groupLabel]: instance.labels[groupLabel]! });
       const mounts = [`--volume=${from}:/from:ro`, `--volume=${name}:/to`];
       const options = ["--rm", "--user=0", "--network=none", "--entrypoint=sh", ...mounts];
       const copy = "find /to -mindepth 1 -maxdepth 1 -exec rm -rf {} \\; && cp -a /from/. /to";
-      await docker(["run", ...options, Image, "-c", copy], migrationTimeout * 1000);
+      await runDocker(engine, ["run", ...options, Image, "-c", copy], migrationTimeout * 1000);
     }
   }
 }
@@ -140,8 +145,8 @@ export async function migrateAnonymousVolumes(labels: Labels): Promise<void> {
 const migrationTimeout = 86_400;
 
 /** The volume mounts of a container, as pairs of path and volume name. */
-async function volumesOf(container: string): Promise<[string, string][]> {
-  const { Mounts } = await inspect(container);
+async function volumesOf(engine: Engine, container: string): Promise<[string, string][]> {
+  const { Mounts } = await inspect(engine, container);
   return Mounts.flatMap(({ Destination, Name }) =>
     Name === undefined ? [] : [[Destination, Name]],
   );

@@ -1,7 +1,7 @@
 /** Waits until an instance that gets no new connections has finished those that it has. */
 import { EngineError } from "../docker/api.ts";
+import type { Engine } from "../docker/engine.ts";
 import { stateOf } from "../docker/requests.ts";
-import { onEngine } from "../docker/scope.ts";
 import { pause } from "../host/run.ts";
 import { askBalancer } from "./balancer/control.ts";
 import { proxiedConnections } from "./groupProxy.ts";
@@ -62,15 +62,20 @@ async function connectionsTo(address: string, { balancers, proxies, switchedAt }
   };
 }
 
-const queryBalancer = shared((balancer) => askBalancer(balancer, { command: "connections" }));
+type Query<T> = (engine: Engine, container: string) => Promise<T>;
+
+const queryBalancer = shared((engine, balancer) =>
+  askBalancer(engine, balancer, { command: "connections" }),
+);
+
 const queryProxy = shared(proxiedConnections);
 
 /** All instances drain together, and each query is a process within the container's memory limit. */
-function shared<T>(query: (container: string) => Promise<T>): typeof query {
+function shared<T>(query: Query<T>): Query<T> {
   const pending = new Map<string, Promise<T>>();
-  return (container) => {
+  return (engine, container) => {
     const result =
-      pending.get(container) ?? query(container).finally(() => pending.delete(container));
+      pending.get(container) ?? query(engine, container).finally(() => pending.delete(container));
     pending.set(container, result);
     return result;
   };
@@ -81,26 +86,21 @@ function shared<T>(query: (container: string) => Promise<T>): typeof query {
  *
  * @throws EngineError if another one does not answer.
  */
-async function queryRunning<T>(
-  containers: readonly Container[],
-  query: (container: string) => Promise<T>,
-): Promise<T[]> {
-  const results = containers.map(({ container, engine }) =>
-    onEngine(engine, async () => {
-      try {
-        return [await query(container)];
-      } catch (error) {
-        if (await hasStopped(container)) return [];
-        throw error;
-      }
-    }),
-  );
+async function queryRunning<T>(containers: readonly Container[], query: Query<T>): Promise<T[]> {
+  const results = containers.map(async ({ container, engine }) => {
+    try {
+      return [await query(engine, container)];
+    } catch (error) {
+      if (await hasStopped(engine, container)) return [];
+      throw error;
+    }
+  });
   return (await Promise.all(results)).flat(1);
 }
 
-async function hasStopped(container: string): Promise<boolean> {
+async function hasStopped(engine: Engine, container: string): Promise<boolean> {
   try {
-    return !(await stateOf(container)).isRunning;
+    return !(await stateOf(engine, container)).isRunning;
   } catch (error) {
     return error instanceof EngineError && error.status === 404;
   }

@@ -2,7 +2,8 @@
  * Entrypoint wrappers that run before the image's own command: a shell that waits for other apps, and a shell that
  * turns secrets into environment variables. Each one replaces itself with the next command.
  */
-import { engine, EngineError } from "../docker/api.ts";
+import { EngineError } from "../docker/api.ts";
+import type { Engine } from "../docker/engine.ts";
 import type { EngineImage } from "../docker/images/pull.ts";
 import { secretsFolder } from "../docker/secrets.ts";
 
@@ -91,6 +92,7 @@ export function isWaitEntrypoint(entry: readonly string[]): boolean {
  * @param entrypoint replaces the image's entrypoint and, as in Docker, its arguments. Default: none.
  */
 export async function programBehind(
+  engine: Engine,
   image: string,
   command: readonly string[],
   variables: readonly string[],
@@ -98,7 +100,7 @@ export async function programBehind(
   entrypoint: readonly string[] = [],
 ): Promise<readonly string[]> {
   try {
-    const found = await engine({ method: "GET", path: `/images/${image}/json` });
+    const found = await engine.client.request({ method: "GET", path: `/images/${image}/json` });
     const { Entrypoint, Cmd, Env } = (found as EngineImage).Config;
     const program =
       entrypoint.length > 0

@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path/posix";
 import type { ArchivedFile } from "../docker/archive.ts";
+import type { Engine } from "../docker/engine.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { isMap, parseJson } from "../host/json.ts";
 import { onOneLine } from "../host/printable.ts";
@@ -54,7 +55,10 @@ export interface FileChanges {
  *
  * @throws Error if a declared file would take the place of a folder with the app's data.
  */
-export async function planFileChanges(input: FileChangeInput): Promise<FileChanges> {
+export async function planFileChanges(
+  engine: Engine,
+  input: FileChangeInput,
+): Promise<FileChanges> {
   const { container, volumes, group, declared, containers } = input;
   const obsolete = new Set<string>();
   const lists: ArchivedFile[] = [];
@@ -63,7 +67,7 @@ export async function planFileChanges(input: FileChangeInput): Promise<FileChang
     const isHere = (file: ListedFile) => file.volume === volume;
     const listPath = (owner: string) => join(folder, `.serf-files.${owner}.json`);
     const listOf = async (owner: string) => {
-      const file = await readFile(container, listPath(owner));
+      const file = await readFile(engine, container, listPath(owner));
       return file && parseList(file.content, volume);
     };
     const wanted = declared.filter(isHere);
@@ -81,15 +85,16 @@ export async function planFileChanges(input: FileChangeInput): Promise<FileChang
       const path = join(folder, file.path);
       // The app can edit the list, which must not lead out of the volume.
       if (volumePathOf(path, volumes)?.volume !== volume) continue;
-      const existing = await readFile(container, path);
+      const existing = await readFile(engine, container, path);
       if (existing && digestOf(existing.content) === file.digest) obsolete.add(path);
     }
   }
-  return { obsolete: [...obsolete], atFolders: await findFolders(input, obsolete), lists };
+  return { obsolete: [...obsolete], atFolders: await findFolders(engine, input, obsolete), lists };
 }
 
 /** Docker would delete such a folder with all its content. */
 async function findFolders(
+  engine: Engine,
   { container, volumes, group, declared }: FileChangeInput,
   obsolete: ReadonlySet<string>,
 ): Promise<string[]> {
@@ -98,7 +103,7 @@ async function findFolders(
   );
   const folders: string[] = [];
   for (const path of paths) {
-    const content = await listFolder(container, path);
+    const content = await listFolder(engine, container, path);
     const data = content?.find((file) => !obsolete.has(file));
     if (data !== undefined) {
       throw new Error(

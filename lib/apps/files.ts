@@ -2,11 +2,11 @@
 import { constants, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path/posix";
 import { getArchive, putArchive } from "../docker/archive.ts";
+import type { Engine } from "../docker/engine.ts";
 import { expandHome, filesBelow, sizeOf } from "../host/localFiles.ts";
 import { findImage } from "../docker/images/pull.ts";
 import { inspect } from "../docker/inventory.ts";
 import { withContainer } from "../docker/requests.ts";
-import { onEngine } from "../docker/scope.ts";
 import { type Labels, roleLabel } from "../naming/labels.ts";
 import type { App } from "../settings/apps/app.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
@@ -53,31 +53,37 @@ export async function addPreviousAssets(
   for (const { group, assets: folder, instances } of apps) {
     if (folder === undefined) continue;
     const references = earlier.flatMap((version) => version[group]?.reference ?? []);
-    for (const { container, engine: instanceEngine } of instances) {
-      await onEngine(instanceEngine, async () => {
-        const { Image: image, State } = await inspect(container);
-        if (State.Status !== "created") return;
-        const images = await Promise.all(references.map(findImage));
-        const previousImage = images.find((found) => found !== undefined && found.Id !== image);
-        if (previousImage === undefined) return;
-        const ownAssets = await getArchive(container, folder);
-        const previousAssets = await filesIn(previousImage.Id, folder, labels);
-        // The instance's own assets go last, so that they win if names collide.
-        for (const body of [previousAssets, ownAssets]) {
-          if (body !== undefined) await putArchive(container, dirname(folder), body);
-        }
-      });
+    for (const { container, engine } of instances) {
+      const { Image: image, State } = await inspect(engine, container);
+      if (State.Status !== "created") continue;
+      const images = await Promise.all(references.map((reference) => findImage(engine, reference)));
+      const previousImage = images.find((found) => found !== undefined && found.Id !== image);
+      if (previousImage === undefined) continue;
+      const ownAssets = await getArchive(engine, container, folder);
+      const previousAssets = await filesIn(engine, previousImage.Id, folder, labels);
+      // The instance's own assets go last, so that they win if names collide.
+      for (const body of [previousAssets, ownAssets]) {
+        if (body !== undefined) await putArchive(engine, container, dirname(folder), body);
+      }
     }
   }
 }
 
 /** Reads a file or folder of an image as an archive; undefined if it is missing. */
-export function filesIn(image: string, path: string, labels: Labels): Promise<Buffer | undefined> {
-  return withUnstartedContainer(image, labels, (container) => getArchive(container, path));
+export function filesIn(
+  engine: Engine,
+  image: string,
+  path: string,
+  labels: Labels,
+): Promise<Buffer | undefined> {
+  return withUnstartedContainer(engine, image, labels, (container) =>
+    getArchive(engine, container, path),
+  );
 }
 
 /** Docker reads the files of an image only through a container. */
 export function withUnstartedContainer<T>(
+  engine: Engine,
   image: string,
   labels: Labels,
   work: (container: string) => Promise<T>,
@@ -89,5 +95,5 @@ export function withUnstartedContainer<T>(
     Labels: { ...labels, [roleLabel]: "writer" },
     HostConfig: { NetworkMode: "none" },
   };
-  return withContainer(body, work);
+  return withContainer(engine, body, work);
 }

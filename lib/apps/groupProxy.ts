@@ -1,7 +1,7 @@
 /** Controls the proxy that has a group's stable address. Its source is in `components/apps/images/proxy`. */
+import type { Engine } from "../docker/engine.ts";
 import { anyHost } from "./balancer/backends.ts";
 import { logsOfExited } from "../cluster/containers/lifecycle.ts";
-import { engine } from "../docker/api.ts";
 import { execute } from "../docker/exec.ts";
 import { containerLog } from "../docker/logs.ts";
 import { withContainer } from "../docker/requests.ts";
@@ -23,6 +23,7 @@ export const proxyCapability = "CAP_NET_ADMIN";
 
 /** Returns when new connections to the group's name go to these instances. */
 export async function routeTo(
+  engine: Engine,
   proxy: string,
   group: string,
   instances: readonly RoutedInstance[],
@@ -35,9 +36,9 @@ export async function routeTo(
     })),
   );
   try {
-    await execute(proxy, ["proxy", "route", route], routeTimeout);
+    await execute(engine, proxy, ["proxy", "route", route], routeTimeout);
   } catch (error) {
-    const reason = (await logsOfExited([proxy])) || ` ${(error as Error).message}`;
+    const reason = (await logsOfExited(engine, [proxy])) || ` ${(error as Error).message}`;
     throw new Error(`groups.${group}.app: the group's proxy does not work.${reason}`, {
       cause: error,
     });
@@ -45,8 +46,11 @@ export async function routeTo(
 }
 
 /** The number of open connections through a proxy, by the address of each instance that has any. */
-export async function proxiedConnections(proxy: string): Promise<ReadonlyMap<string, number>> {
-  const printed = await execute(proxy, ["proxy", "connections"]);
+export async function proxiedConnections(
+  engine: Engine,
+  proxy: string,
+): Promise<ReadonlyMap<string, number>> {
+  const printed = await execute(engine, proxy, ["proxy", "connections"]);
   return new Map(Object.entries(JSON.parse(printed) as Record<string, number>));
 }
 
@@ -57,7 +61,10 @@ export interface ProxyCheckInput {
 }
 
 /** @throws Error if the proxy cannot work on the engine's host. */
-export async function checkProxyImage({ image, labels }: ProxyCheckInput): Promise<void> {
+export async function checkProxyImage(
+  engine: Engine,
+  { image, labels }: ProxyCheckInput,
+): Promise<void> {
   const spec = {
     Image: image,
     Cmd: ["check"],
@@ -69,13 +76,17 @@ export async function checkProxyImage({ image, labels }: ProxyCheckInput): Promi
       LogConfig: { Type: "json-file" },
     },
   };
-  await withContainer(spec, async (container) => {
+  await withContainer(engine, spec, async (container) => {
     const post = (action: string) =>
-      engine({ method: "POST", path: `/containers/${container}/${action}`, timeout: 60_000 });
+      engine.client.request({
+        method: "POST",
+        path: `/containers/${container}/${action}`,
+        timeout: 60_000,
+      });
     await post("start");
     const { StatusCode: code } = (await post("wait")) as { readonly StatusCode: number };
     if (code === 0) return;
-    const reason = onOneLine((await containerLog(container, 5)).trim());
+    const reason = onOneLine((await containerLog(engine, container, 5)).trim());
     throw new Error(
       `Apps need nftables on the Docker host, but ${reason}. No app or proxy was changed. Use a kernel that has ` +
         "nftables, or load its modules: modprobe -a nf_tables nft_chain_nat nft_nat nft_masq nft_ct nft_numgen nf_conntrack_netlink",

@@ -5,9 +5,9 @@
  * `PREFIX-GROUP-INDEX-KEY` is ambiguous, since groups and keys may have numbers between dashes. They only decide for a
  * volume that nothing uses, such as that of a removed group.
  */
+import { type Engines, listOnEach } from "../docker/engine.ts";
 import type { FoundContainer, FoundVolume } from "../docker/found.ts";
 import { listContainers, listVolumes } from "../docker/inventory.ts";
-import { type NamedEngine, onEach } from "../docker/scope.ts";
 import {
   appRole,
   carries,
@@ -36,9 +36,16 @@ export interface StackGroups {
   readonly resourcePrefix?: string;
 }
 
-export type MountingContainer = Pick<FoundContainer, "labels" | "volumes" | "engine">;
+/** The state and a backup do not say on which engine an object is. */
+type MaybeOnEngine = Partial<Pick<FoundVolume, "engine">>;
 
-export interface GroupVolume extends FoundVolume {
+export type MountingContainer = Pick<FoundContainer, "labels" | "volumes"> & MaybeOnEngine;
+
+export type KnownVolume = Pick<FoundVolume, "name" | "labels"> & MaybeOnEngine;
+
+export type GroupVolume<Volume extends KnownVolume = FoundVolume> = Volume & VolumeUse;
+
+interface VolumeUse {
   readonly group: string;
   /** The index of its instance, 0 if it is shared; undefined if it is not named after the group. */
   readonly index: number | undefined;
@@ -55,11 +62,11 @@ export interface GroupVolume extends FoundVolume {
  * @param containers the stack's containers.
  * @param volumes all volumes of the stack's engines, whatever their labels.
  */
-export function groupVolumes(
+export function groupVolumes<Volume extends KnownVolume>(
   stack: StackGroups,
   containers: readonly MountingContainer[],
-  volumes: readonly FoundVolume[],
-): GroupVolume[] {
+  volumes: readonly Volume[],
+): GroupVolume<Volume>[] {
   const instances = containers.filter(({ labels }) =>
     [appRole, jobRole].includes(labels[roleLabel] ?? ""),
   );
@@ -88,12 +95,16 @@ export function groupVolumes(
 /** {@link groupVolumes} for what the engines have now, sorted by name. */
 export async function readGroupVolumes(
   stack: StackGroups,
-  engines: readonly NamedEngine[],
+  engines: Engines,
 ): Promise<GroupVolume[]> {
-  const perEngine = await onEach(engines, async () =>
-    groupVolumes(stack, await listContainers(ofAnyState(stack.labels)), await listVolumes()),
+  const volumes = await listOnEach(engines, async (engine) =>
+    groupVolumes(
+      stack,
+      await listContainers(engine, ofAnyState(stack.labels)),
+      await listVolumes(engine),
+    ),
   );
-  return perEngine.flat().toSorted((a, b) => a.name.localeCompare(b.name));
+  return volumes.toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
 /** The volume for a folder that only the image declares. `instance` is the name prefix of the instance's volumes. */
@@ -145,7 +156,7 @@ function readingsOf({ labels, groups, resourcePrefix = "" }: StackGroups, name: 
 }
 
 interface Evidence {
-  readonly volume: FoundVolume;
+  readonly volume: KnownVolume;
   readonly readings: readonly Reading[];
   readonly mounts: readonly DataMount[];
 }

@@ -2,9 +2,9 @@
  * Whether the instances of apps are healthy. Releases, the end of every `up`, `status` and `drift` share this
  * definition.
  */
+import type { Engine } from "../docker/engine.ts";
 import { engineTime } from "../docker/engineInfo.ts";
 import { describeLogTail } from "../docker/logs.ts";
-import { onEngine } from "../docker/scope.ts";
 import { pause } from "../host/run.ts";
 import { healthCommandAdvice, runHealthCommand } from "./healthCommand.ts";
 import {
@@ -87,45 +87,45 @@ interface WaitOptions {
  *
  * @throws as soon as the signal aborts.
  */
-export function awaitHealthy(
+export async function awaitHealthy(
   instance: CheckedInstance,
   { healthyFor = 0, signal }: WaitOptions = {},
 ): Promise<HealthFailure | undefined> {
   const { container, engine, startTimeout } = instance;
-  return onEngine(engine, async () => {
-    const deadline = Date.now() + startTimeout * 1000;
-    const first = await instanceState(container);
-    /** The first of the passes in a row, and when the run began that had it. */
-    let streak: { readonly since: number; readonly startedAt: number } | undefined;
-    let hasPassed = false;
-    for (let state = first; ; state = await instanceState(container)) {
-      signal?.throwIfAborted();
-      const { isRunning, isPaused, isRestarting, restarts, startedAt } = state;
-      const isLate = Date.now() > deadline;
-      if (!isRunning) return exitFailure(state);
-      if (isPaused) return { what: "is paused", hasExited: false };
-      // One more exit is allowed: the app may just have lost its connection to a database that was replaced.
-      if (restarts > first.restarts + 1 || (isRestarting && isLate)) {
-        return { what: `keeps exiting, and was restarted ${restarts} times`, hasExited: true };
-      }
-      const failure = isRestarting ? undefined : await checkOnce(instance, state);
-      if (failure !== undefined && isLate) {
-        const what = `${failure}, and ${startTimeout} s are over`;
-        const advice = healthCommandAdvice(failure);
-        return { what: hasPassed ? afterPass(what) : what, hasExited: false, advice };
-      }
-      if (failure !== undefined || isRestarting) {
-        streak = undefined;
-        await pause(pollInterval);
-        continue;
-      }
-      hasPassed = true;
-      if (streak?.startedAt !== startedAt) streak = { since: Date.now(), startedAt };
-      const remaining = streak.since + healthyFor - Date.now();
-      if (remaining <= 0 && (await isStable(state, requiredUptime(instance)))) return undefined;
-      await pause(remaining > 0 ? Math.min(remaining, watchInterval) : pollInterval);
+
+  const deadline = Date.now() + startTimeout * 1000;
+  const first = await instanceState(engine, container);
+  /** The first of the passes in a row, and when the run began that had it. */
+  let streak: { readonly since: number; readonly startedAt: number } | undefined;
+  let hasPassed = false;
+  for (let state = first; ; state = await instanceState(engine, container)) {
+    signal?.throwIfAborted();
+    const { isRunning, isPaused, isRestarting, restarts, startedAt } = state;
+    const isLate = Date.now() > deadline;
+    if (!isRunning) return exitFailure(state);
+    if (isPaused) return { what: "is paused", hasExited: false };
+    // One more exit is allowed: the app may just have lost its connection to a database that was replaced.
+    if (restarts > first.restarts + 1 || (isRestarting && isLate)) {
+      return { what: `keeps exiting, and was restarted ${restarts} times`, hasExited: true };
     }
-  });
+    const failure = isRestarting ? undefined : await checkOnce(engine, instance, state);
+    if (failure !== undefined && isLate) {
+      const what = `${failure}, and ${startTimeout} s are over`;
+      const advice = healthCommandAdvice(failure);
+      return { what: hasPassed ? afterPass(what) : what, hasExited: false, advice };
+    }
+    if (failure !== undefined || isRestarting) {
+      streak = undefined;
+      await pause(pollInterval);
+      continue;
+    }
+    hasPassed = true;
+    if (streak?.startedAt !== startedAt) streak = { since: Date.now(), startedAt };
+    const remaining = streak.since + healthyFor - Date.now();
+    if (remaining <= 0 && (await isStable(engine, state, requiredUptime(instance))))
+      return undefined;
+    await pause(remaining > 0 ? Math.min(remaining, watchInterval) : pollInterval);
+  }
 }
 
 /**
@@ -133,24 +133,24 @@ export function awaitHealthy(
  *
  * @param startedAt when the run began that was healthy.
  */
-export function confirmHealthy(
+export async function confirmHealthy(
   instance: CheckedInstance,
   startedAt: number,
 ): Promise<HealthFailure | undefined> {
-  return onEngine(instance.engine, async () => {
-    for (let attempt = 1; ; attempt++) {
-      const state = await instanceState(instance.container);
-      if (!state.isRunning || state.isRestarting) {
-        const failure = exitFailure(state);
-        return { ...failure, what: afterPass(failure.what) };
-      }
-      if (state.startedAt !== startedAt) return { what: afterPass("exited"), hasExited: true };
-      const failure = state.isPaused ? "is paused" : await checkOnce(instance, state);
-      if (failure === undefined) return undefined;
-      if (attempt === 3) return { what: afterPass(failure), hasExited: false };
-      await pause(pollInterval);
+  for (let attempt = 1; ; attempt++) {
+    const state = await instanceState(instance.engine, instance.container);
+    if (!state.isRunning || state.isRestarting) {
+      const failure = exitFailure(state);
+      return { ...failure, what: afterPass(failure.what) };
     }
-  });
+    if (state.startedAt !== startedAt) return { what: afterPass("exited"), hasExited: true };
+    const failure = state.isPaused
+      ? "is paused"
+      : await checkOnce(instance.engine, instance, state);
+    if (failure === undefined) return undefined;
+    if (attempt === 3) return { what: afterPass(failure), hasExited: false };
+    await pause(pollInterval);
+  }
 }
 
 function afterPass(what: string): string {
@@ -170,19 +170,20 @@ function exitFailure({ exitCode }: InstanceState): HealthFailure {
 
 /** Returns the first health check that fails, as the rest of a sentence that begins with the instance. */
 async function checkOnce(
+  engine: Engine,
   { container, check, askedBy }: CheckedInstance,
   { address, healthCommand }: InstanceState,
 ): Promise<string | undefined> {
-  const probeFailure = check && (await probeApp(address, check, askedBy));
+  const probeFailure = check && (await probeApp(engine, address, check, askedBy));
   if (probeFailure !== undefined)
     return `${probeFailure} at port ${check!.port}${check!.path ?? ""}`;
-  return await runHealthCommand(container, healthCommand, check?.path);
+  return await runHealthCommand(engine, container, healthCommand, check?.path);
 }
 
 /** @param uptime in milliseconds. */
-async function isStable(state: InstanceState, uptime: number): Promise<boolean> {
+async function isStable(engine: Engine, state: InstanceState, uptime: number): Promise<boolean> {
   if (uptime === 0 && state.restarts === 0) return true;
-  const now = await engineTime();
+  const now = await engineTime(engine);
   return now - state.startedAt >= uptime && !isCrashLooping(state, now);
 }
 
@@ -191,6 +192,6 @@ export async function describeFailure(
   { group, id, container, engine }: CheckedInstance,
   { what, advice }: HealthFailure,
 ): Promise<string> {
-  const log = await onEngine(engine, () => describeLogTail(container));
+  const log = await describeLogTail(engine, container);
   return `groups.${group}.app: the instance ${id} ${what}. ${advice === undefined ? "" : `${advice} `}${log}`;
 }

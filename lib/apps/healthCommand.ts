@@ -1,5 +1,6 @@
 /** Health checks by a command: the setting `checkCommand`, or the HEALTHCHECK of an image. */
 import { EngineError } from "../docker/api.ts";
+import type { Engine } from "../docker/engine.ts";
 import { execute } from "../docker/exec.ts";
 import type { InspectedContainer } from "../docker/found.ts";
 import { containerMask } from "../docker/secrets.ts";
@@ -46,18 +47,19 @@ export function healthCommandOf(config: InspectedContainer["Config"]): HealthCom
  * @returns undefined if the command succeeds or does not apply, otherwise the rest of a sentence about the instance.
  */
 export async function runHealthCommand(
+  engine: Engine,
   container: string,
   health: HealthCommand | undefined,
   path: string | undefined,
 ): Promise<string | undefined> {
   if (health === undefined || (health.isFromImage && path !== undefined)) return undefined;
   try {
-    await execute(container, health.command, health.timeout, keptBytes);
+    await execute(engine, container, health.command, health.timeout, keptBytes);
     return undefined;
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     const name = health.isFromImage ? imageCheck : "its checkCommand";
-    const mask = await containerMask(container);
+    const mask = await containerMask(engine, container);
     return `fails ${name} (${onOneLine(shortened(mask(error.reason, true), shownLength))})`;
   }
 }

@@ -1,6 +1,6 @@
-import { engine, type EngineError } from "../docker/api.ts";
+import type { EngineError } from "../docker/api.ts";
+import type { Engine } from "../docker/engine.ts";
 import { inspect } from "../docker/inventory.ts";
-import type { NamedEngine } from "../docker/scope.ts";
 import { requestThroughTunnel, connectFrom, ConnectionError } from "../docker/tunnel.ts";
 import type { App } from "../settings/apps/app.ts";
 import { mainHost } from "../settings/apps/routes.ts";
@@ -16,8 +16,7 @@ export interface InstanceContainer {
   readonly member: string;
   /** The container's ID on the engine. */
   readonly container: string;
-  /** Default: the stack has one engine. */
-  readonly engine?: NamedEngine | undefined;
+  readonly engine: Engine;
 }
 
 /** Docker's default, in seconds. */
@@ -67,11 +66,12 @@ export interface InstanceState {
 
 /** @param shared the names of volumes that do not count, since several containers may use them at the same time. */
 export async function instanceState(
+  engine: Engine,
   container: string,
   shared: readonly string[] = [],
 ): Promise<InstanceState> {
   const { Created, State, RestartCount, Config, HostConfig, NetworkSettings, Mounts } =
-    await inspect(container);
+    await inspect(engine, container);
   const [endpoint] = Object.values(NetworkSettings.Networks ?? {});
   return {
     isRunning: State.Running,
@@ -109,9 +109,17 @@ export function dnsName(container: string): string {
  *
  * @param setting the path of the app's setting, for error messages.
  */
-export async function startContainer(container: string, setting: string): Promise<void> {
+export async function startContainer(
+  engine: Engine,
+  container: string,
+  setting: string,
+): Promise<void> {
   try {
-    await engine({ method: "POST", path: `/containers/${container}/start`, timeout: 60_000 });
+    await engine.client.request({
+      method: "POST",
+      path: `/containers/${container}/start`,
+      timeout: 60_000,
+    });
   } catch (error) {
     const [, program, reason] =
       /exec: "(.*?)": (.*?)(: unknown)?$/.exec((error as EngineError).reason) ?? [];
@@ -150,12 +158,13 @@ const maxLineLength = 8192;
  * @returns undefined if the check passes, otherwise a description of the failure.
  */
 export async function probeApp(
+  engine: Engine,
   address: string,
   { port, path, host = anyHost }: AppCheck,
   from: string,
 ): Promise<string | undefined> {
   try {
-    const connection = await connectFrom(from, address, port);
+    const connection = await connectFrom(engine, from, address, port);
     if (path === undefined) return void connection.destroy();
     const request = `GET ${path} HTTP/1.1\r\nhost: ${host}\r\nconnection: close\r\n\r\n`;
     const hasLine = (response: string) =>

@@ -1,4 +1,5 @@
 /** A job has no release. Pulumi writes its `files` straight into its volumes, after the obsolete ones were removed here. */
+import type { Engine } from "../docker/engine.ts";
 import { listOwnContainers } from "../docker/inventory.ts";
 import { withContainer } from "../docker/requests.ts";
 import { type Labels, roleLabel } from "../naming/labels.ts";
@@ -21,6 +22,7 @@ export interface JobFiles {
 
 /** @param image the job's own, from which Docker fills a new volume only while that is empty. */
 export async function prepareJobFiles(
+  engine: Engine,
   { group, volumes, digests }: JobFiles,
   image: string,
   labels: Labels,
@@ -29,7 +31,7 @@ export async function prepareJobFiles(
     const place = volumePathOf(path, volumes);
     return place === undefined ? [] : { ...place, digest };
   });
-  const containers = await listOwnContainers(labels);
+  const containers = await listOwnContainers(engine, labels);
   const binds = Object.entries(volumes).map(([path, name]) => `${name}:${path}`);
   const spec = {
     Image: image,
@@ -38,13 +40,19 @@ export async function prepareJobFiles(
     Labels: { ...labels, [roleLabel]: "writer" },
     HostConfig: { NetworkMode: "none", Binds: binds },
   };
-  await withContainer(spec, async (container) => {
+  await withContainer(engine, spec, async (container) => {
     const input = { container, volumes, group, declared, containers };
-    const { obsolete, atFolders, lists } = await planFileChanges(input);
+    const { obsolete, atFolders, lists } = await planFileChanges(engine, input);
     if (obsolete.length > 0)
-      await removeFiles(obsolete, volumes, await toolImageAmong(containers), labels);
+      await removeFiles(
+        engine,
+        obsolete,
+        volumes,
+        await toolImageAmong(engine, containers),
+        labels,
+      );
     // The provider does not replace a folder with a file.
     const placeholders = atFolders.map((path) => ({ path, content: Buffer.of() }));
-    await writeFiles(container, [...lists, ...placeholders]);
+    await writeFiles(engine, container, [...lists, ...placeholders]);
   });
 }

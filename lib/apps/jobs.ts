@@ -3,6 +3,7 @@
  * finish and keeps the result.
  */
 import { removeContainers } from "../cluster/containers/lifecycle.ts";
+import type { Engine } from "../docker/engine.ts";
 import { listOwnContainers } from "../docker/inventory.ts";
 import { groupLabel, jobRole, type Labels, roleLabel } from "../naming/labels.ts";
 
@@ -12,9 +13,10 @@ export interface JobRemovalInput {
 }
 
 /** Removes a job's containers, even if they are running. */
-export async function removeJob({ labels, group }: JobRemovalInput): Promise<void> {
-  const containers = await listOwnContainers(labels);
+export async function removeJob(engine: Engine, { labels, group }: JobRemovalInput): Promise<void> {
+  const containers = await listOwnContainers(engine, labels);
   await removeContainers(
+    engine,
     containers.filter(
       (found) => found.labels[roleLabel] === jobRole && found.labels[groupLabel] === group,
     ),

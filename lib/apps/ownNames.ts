@@ -2,15 +2,19 @@
  * Inside an instance, its group's names lead to the instance itself. Otherwise the previous version would answer a health
  * check such as `pg_isready -h db`, and an app could not listen at its own name.
  */
-import { engine } from "../docker/api.ts";
+import type { Engine } from "../docker/engine.ts";
 import { inspect } from "../docker/inventory.ts";
 
 /**
  * Makes the names resolve to a stopped container's own address, for that container only. Docker calls this a link. The
  * provider cannot declare one, and Docker takes it only when it connects a container to a network.
  */
-export async function linkOwnNames(container: string, names: readonly string[]): Promise<void> {
-  const { Name, State, NetworkSettings } = await inspect(container);
+export async function linkOwnNames(
+  engine: Engine,
+  container: string,
+  names: readonly string[],
+): Promise<void> {
+  const { Name, State, NetworkSettings } = await inspect(engine, container);
   if (State.Running) return;
   const name = Name.replace(/^\//, "");
   const [connection] = Object.entries(NetworkSettings.Networks ?? {});
@@ -22,7 +26,7 @@ export async function linkOwnNames(container: string, names: readonly string[]):
   }
   const [network, { Aliases }] = connection;
   const request = (action: string, options: object = {}) =>
-    engine({
+    engine.client.request({
       method: "POST",
       path: `/networks/${network}/${action}`,
       body: { Container: container, ...options },

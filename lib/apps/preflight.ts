@@ -4,12 +4,10 @@ import type { PlacedMember } from "../cluster/plan/members.ts";
 import { portInUseError, publishedPortErrors, tryPublishing } from "../cluster/preflight/ports.ts";
 import type { DesiredStack } from "../cluster/preflight/singleEngine.ts";
 import { nameConflicts } from "../cluster/preflight/takenNames.ts";
-import { engine } from "../docker/api.ts";
-import { chosenEngine } from "../docker/context.ts";
+import { type Engine, engineNamed } from "../docker/engine.ts";
 import { isEngineOnThisHost } from "../docker/engineInfo.ts";
-import type { FoundContainer, Inventory } from "../docker/found.ts";
+import { type FoundContainer, type Inventory, isOn } from "../docker/found.ts";
 import { chooseBuilder, neededFeature } from "../docker/images/builder.ts";
-import { onEngine } from "../docker/scope.ts";
 import { engineSocket } from "../docker/socket.ts";
 import { UserError } from "../host/errors.ts";
 import { groupLabel, portProxyRole, roleLabel } from "../naming/labels.ts";
@@ -17,6 +15,7 @@ import type { Names } from "../naming/names.ts";
 import { balancedApps, balancerGroup } from "../settings/apps/groups.ts";
 import { hostFoldersOf } from "../settings/apps/mounts.ts";
 import { wantedPorts } from "../settings/apps/ports.ts";
+import { hasEngineList } from "../settings/engines.ts";
 import { publishedPorts } from "../settings/publishedPorts.ts";
 import type { Settings } from "../settings/types.ts";
 import { customLineErrors } from "./balancer/customLines.ts";
@@ -28,7 +27,7 @@ import { portHandoverErrors } from "./portHandovers.ts";
 
 export interface DesiredApps extends Pick<
   DesiredStack,
-  "owner" | "names" | "fallbacks" | "agents" | "recorded"
+  "owner" | "engines" | "names" | "fallbacks" | "agents" | "recorded"
 > {
   readonly settings: Settings;
   readonly apps: readonly GroupApp[];
@@ -47,6 +46,7 @@ export async function findCapabilityErrors(wanted: DesiredApps): Promise<string[
 
 /** What conflicts with the apps or the balancer on the engines. */
 export async function findConflicts(wanted: DesiredApps, inventory: Inventory): Promise<string[]> {
+  const [engine] = wanted.engines;
   const { settings, agents, names } = wanted;
   if (settings.swarm === "services") return [];
   const { containers } = inventory;
@@ -54,7 +54,7 @@ export async function findConflicts(wanted: DesiredApps, inventory: Inventory): 
     ...volumeConflicts(settings, agents.joiners, names, inventory.foreign),
     ...(await shellErrors(wanted, containers)),
   ];
-  if (settings.engines.length > 0) return appErrors;
+  if (hasEngineList(settings)) return appErrors;
   const images = agents.joiners.map(({ container }) => container.image);
   return [
     ...appErrors,
@@ -64,19 +64,20 @@ export async function findConflicts(wanted: DesiredApps, inventory: Inventory): 
       agents.joiners.map(({ name }) => name),
       containers,
     ),
-    ...((await isEngineOnThisHost()) ? await hostErrors(settings, containers) : []),
-    ...(await haproxyLineErrors(settings, containers, images)),
+    ...((await isEngineOnThisHost(engine)) ? await hostErrors(settings, containers) : []),
+    ...(await haproxyLineErrors(engine, settings, containers, images)),
   ];
 }
 
 /** Checks only images that the stack does not have yet, so that deploying other changes needs no BuildKit. */
 async function buildErrors(wanted: DesiredApps): Promise<string[]> {
+  const [engine] = wanted.engines;
   const errors: string[] = [];
   for (const { name: group, app } of wanted.settings.groups) {
     const build = app?.build;
     if (build === undefined || neededFeature(build) === undefined) continue;
     if (wanted.recorded.images.has(builtImage(wanted, { group }, build).ref)) continue;
-    await chooseBuilder(build, `groups.${group}.app.build`).catch((error: unknown) => {
+    await chooseBuilder(engine, build, `groups.${group}.app.build`).catch((error: unknown) => {
       if (!(error instanceof UserError)) throw error;
       errors.push(error.message);
     });
@@ -94,26 +95,25 @@ async function shellErrors(
   const apps = wanted.apps.filter(({ app }) => Object.keys(app.secretEnvironment).length > 0);
   const errors = apps.map(async ({ group, app, instances: [first] }) => {
     const image = app.image ?? builtImage(wanted, { group }, app.build!).ref;
-    const engine = wanted.settings.engines.find(({ name }) => name === first?.engine);
-    const there = containers.filter((container) => container.engine?.name === engine?.name);
-    const isMissing = await onEngine(engine, () => lacksShell(image, there, wanted.owner.labels));
+    const engine = engineNamed(wanted.engines, first!.engine);
+    const there = containers.filter(isOn(engine));
+    const isMissing = await lacksShell(engine, image, there, wanted.owner.labels);
     return isMissing ? [missingShellError(group)] : [];
   });
   return (await Promise.all(errors)).flat();
 }
 
 /** The scheduler starts jobs through the engine's socket. */
-async function socketErrors({ settings, apps }: DesiredApps): Promise<(string | undefined)[]> {
+async function socketErrors({ engines, apps }: DesiredApps): Promise<(string | undefined)[]> {
   const jobs = apps.filter(({ app }) => app.schedule !== undefined);
-  const errors = jobs.map(({ group, instances: [job] }) => {
-    const engine = settings.engines.find(({ name }) => name === job?.engine);
-    return onEngine(engine, async () => {
-      if ((await engineSocket()) !== undefined) return undefined;
-      return (
-        `groups.${group}.app.schedule needs the engine's socket, but the engine is rootless, and ${chosenEngine()?.host ?? "its address"} ` +
-        "does not show where that is; set dockerHost to ssh://USER@HOST/run/user/UID/docker.sock"
-      );
-    });
+  const errors = jobs.map(async ({ group, instances: [job] }) => {
+    const engine = engineNamed(engines, job!.engine);
+
+    if ((await engineSocket(engine)) !== undefined) return undefined;
+    return (
+      `groups.${group}.app.schedule needs the engine's socket, but the engine is rootless, and ${engine.address.host} ` +
+      "does not show where that is; set dockerHost to ssh://USER@HOST/run/user/UID/docker.sock"
+    );
   });
   return await Promise.all(errors);
 }
@@ -186,6 +186,7 @@ async function balancerPortErrors(
 
 /** Custom HAProxy lines that a running balancer rejects, unless another image is about to replace that balancer. */
 export async function haproxyLineErrors(
+  engine: Engine,
   { balancer, groups, subnet }: Pick<Settings, "balancer" | "groups" | "subnet">,
   stackContainers: readonly Pick<FoundContainer, "id" | "isRunning" | "labels">[],
   images: readonly string[],
@@ -196,9 +197,11 @@ export async function haproxyLineErrors(
       isRunning && labels[groupLabel] === balancerGroup && labels[roleLabel] !== portProxyRole,
   );
   if (balancer === undefined || running === undefined) return [];
-  const errors = await customLineErrors(running.id, balancer, balancedApps(groups), subnet);
+  const errors = await customLineErrors(engine, running.id, balancer, balancedApps(groups), subnet);
   if (errors.length === 0) return [];
   const path = `/containers/${running.id}/json`;
-  const { Config } = (await engine({ method: "GET", path })) as { Config: { Image: string } };
+  const { Config } = (await engine.client.request({ method: "GET", path })) as {
+    Config: { Image: string };
+  };
   return images.includes(Config.Image) ? errors : [];
 }

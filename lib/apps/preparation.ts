@@ -1,4 +1,5 @@
 /** What must happen on an engine between the build or pull of an app's image and the creation of its containers. */
+import type { Engine } from "../docker/engine.ts";
 import { createVolume } from "../docker/requests.ts";
 import type { Labels } from "../naming/labels.ts";
 import { shell } from "./entrypoint.ts";
@@ -29,9 +30,14 @@ export interface AppPreparationResult {
   readonly hasShell?: boolean;
 }
 
-export async function prepareApp(input: AppPreparationInput): Promise<AppPreparationResult> {
+export async function prepareApp(
+  engine: Engine,
+  input: AppPreparationInput,
+): Promise<AppPreparationResult> {
   const { image, labels, volumes, needsShell, jobs = [] } = input;
-  for (const volume of volumes) await createVolume(volume.name, volume.labels);
-  for (const job of jobs) await prepareJobFiles(job, image, labels);
-  return needsShell ? { hasShell: (await filesIn(image, shell, labels)) !== undefined } : {};
+  for (const volume of volumes) await createVolume(engine, volume.name, volume.labels);
+  for (const job of jobs) await prepareJobFiles(engine, job, image, labels);
+  return needsShell
+    ? { hasShell: (await filesIn(engine, image, shell, labels)) !== undefined }
+    : {};
 }

@@ -1,18 +1,20 @@
 /** What the Pulumi program tells a release. The state stores it, so a default is never written out. */
+import type { Engine, Engines } from "../docker/engine.ts";
+import type { NamedEngine } from "../docker/host.ts";
+import { engineFrom, enginesFrom, type Stored } from "../docker/storedEngines.ts";
 import type { BalancedApp } from "../settings/apps/balancedApps.ts";
 import type { BalancerTarget } from "./balancer/deliver.ts";
 import type { Balancer } from "../settings/apps/balancer.ts";
 import type { Labels } from "../naming/labels.ts";
 import type { SubnetPlan } from "../docker/subnet.ts";
-import type { NamedEngine } from "../docker/scope.ts";
 import type { App } from "../settings/apps/app.ts";
 import type { AppCheck, InstanceContainer } from "./instances.ts";
 import type { ReleasedApp } from "./releaseSite.ts";
 
 export interface ReleaseInput {
   readonly labels: Labels;
-  /** The engines that have containers of apps; empty if the stack has one. */
-  readonly engines: readonly NamedEngine[];
+  /** The engines that have containers of apps. */
+  readonly engines: Engines;
   readonly apps: readonly AppRelease[];
   /** Default: the stack has no balancer. */
   readonly balancing?: Balancing | undefined;
@@ -61,4 +63,24 @@ export interface Balancing {
   /** The certificates and the private key in PEM, a secret. Default: there is no HTTPS. */
   readonly certificate?: string | undefined;
   readonly balancers: readonly BalancerTarget[];
+}
+
+/** @param only as for {@link enginesFrom}. */
+export function releaseInputFrom(stored: Stored<ReleaseInput>, only: Engine): ReleaseInput {
+  const located = <T extends { readonly engine: NamedEngine | undefined }>(container: T) => ({
+    ...container,
+    engine: engineFrom(container.engine, only),
+  });
+  const { engines, apps, balancing } = stored;
+  return {
+    ...stored,
+    engines: enginesFrom(engines, only),
+    apps: apps.map((app) => ({
+      ...app,
+      instances: app.instances.map(located),
+      release: app.release && located(app.release),
+      proxies: app.proxies?.map(located),
+    })),
+    balancing: balancing && { ...balancing, balancers: balancing.balancers.map(located) },
+  };
 }

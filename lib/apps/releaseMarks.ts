@@ -4,11 +4,11 @@
  * Each Docker engine has these marks in a file of the configuration volume, which members can only read. No property of
  * a container can hold them: a refresh would record it, and the provider would set it back.
  */
+import type { Engine } from "../docker/engine.ts";
 import { appRole, groupLabel, type Labels, memberLabel, roleLabel } from "../naming/labels.ts";
 import { readFiles, writeAgentFiles } from "../cluster/containers/configVolume.ts";
 import { agentsAmong, type FoundContainer } from "../docker/found.ts";
 import { inspect } from "../docker/inventory.ts";
-import { onEngine } from "../docker/scope.ts";
 import { parseJson } from "../host/json.ts";
 
 /** Whether a container is released, by its ID. */
@@ -22,11 +22,11 @@ const never = "0001-01-01T00:00:00Z";
 
 /** @param containers all containers of a state, on any number of engines. The result has only app containers. */
 export async function readMarks(containers: readonly FoundContainer[]): Promise<ReleaseMarks> {
-  const parts = await onTheirEngines(containers, async (agent, instances) => {
-    const files = agent && (await readFiles(agent.id));
+  const parts = await onTheirEngines(containers, async (engine, agent, instances) => {
+    const files = agent && (await readFiles(engine, agent.id));
     const stored = parseMarks(files?.get(marksFile));
     const markOf = async ({ id }: FoundContainer) =>
-      [id, stored.get(id) ?? (await isReleasedWithoutMark(id))] as const;
+      [id, stored.get(id) ?? (await isReleasedWithoutMark(engine, id))] as const;
     return await Promise.all(instances.map(markOf));
   });
   return new Map(parts.flat());
@@ -38,12 +38,12 @@ export async function writeMarks(
   marks: ReleaseMarks,
   labels: Labels,
 ): Promise<void> {
-  await onTheirEngines(containers, async (agent, instances) => {
+  await onTheirEngines(containers, async (engine, agent, instances) => {
     if (agent === undefined) return;
     const content = JSON.stringify(
       Object.fromEntries(instances.map(({ id }) => [id, marks.get(id)])),
     );
-    await writeAgentFiles(agent.id, [[marksFile, content]], labels);
+    await writeAgentFiles(engine, agent.id, [[marksFile, content]], labels);
   });
 }
 
@@ -77,22 +77,26 @@ export function parseMarks(text = ""): ReleaseMarks {
 }
 
 /** For new containers, and for those that predate the marks, when a release only set the restart policy. */
-async function isReleasedWithoutMark(container: string): Promise<boolean> {
-  const { State, HostConfig } = await inspect(container);
+async function isReleasedWithoutMark(engine: Engine, container: string): Promise<boolean> {
+  const { State, HostConfig } = await inspect(engine, container);
   return State.StartedAt !== never && HostConfig.RestartPolicy.Name === "always";
 }
 
 /** Runs `work` on each engine that has app containers, with an agent there that mounts the configuration volume. */
 function onTheirEngines<T>(
   containers: readonly FoundContainer[],
-  work: (agent: FoundContainer | undefined, instances: readonly FoundContainer[]) => Promise<T>,
+  work: (
+    engine: Engine,
+    agent: FoundContainer | undefined,
+    instances: readonly FoundContainer[],
+  ) => Promise<T>,
 ): Promise<T[]> {
-  const byEngine = Map.groupBy(containers, ({ engine }) => engine?.name);
+  const byEngine = Map.groupBy(containers, ({ engine }) => engine.name);
   return Promise.all(
     [...byEngine.values()].flatMap((found) => {
       const instances = found.filter(({ labels }) => labels[roleLabel] === appRole);
       if (instances.length === 0) return [];
-      return [onEngine(instances[0]!.engine, () => work(agentsAmong(found)[0], instances))];
+      return [work(instances[0]!.engine, agentsAmong(found)[0], instances)];
     }),
   );
 }

@@ -4,10 +4,10 @@
  * The release prints its record, which Pulumi stores. Pulumi stores nothing of a command that fails or is interrupted,
  * so the release also writes the record into each engine's configuration volume as soon as a new version is serving.
  */
+import type { NamedEngine } from "../docker/host.ts";
 import type { Labels } from "../naming/labels.ts";
 import { readFiles, writeAgentFiles } from "../cluster/containers/configVolume.ts";
 import { agentsAmong, type FoundContainer } from "../docker/found.ts";
-import { type NamedEngine, onEngine } from "../docker/scope.ts";
 import { isMap, parseJson } from "../host/json.ts";
 import type { AppCheck } from "./instances.ts";
 import type { Version } from "./versions.ts";
@@ -58,9 +58,7 @@ export async function latestRecord(
   record: ReleaseRecord,
   containers: readonly FoundContainer[],
 ): Promise<ReleaseRecord> {
-  const reads = agentOfEachEngine(containers).map(({ id, engine }) =>
-    onEngine(engine, () => readFiles(id)),
-  );
+  const reads = agentOfEachEngine(containers).map(({ id, engine }) => readFiles(engine, id));
   return (await Promise.all(reads)).reduce(newerRecord, record);
 }
 
@@ -71,12 +69,12 @@ export async function storeRecord(
   labels: Labels,
 ): Promise<void> {
   const writes = agentOfEachEngine(containers).map(({ id, engine }) =>
-    onEngine(engine, () => writeAgentFiles(id, [[recordFile, JSON.stringify(record)]], labels)),
+    writeAgentFiles(engine, id, [[recordFile, JSON.stringify(record)]], labels),
   );
   await Promise.all(writes);
 }
 
 function agentOfEachEngine(containers: readonly FoundContainer[]): FoundContainer[] {
-  const byEngine = Map.groupBy(agentsAmong(containers), ({ engine }) => engine?.name);
+  const byEngine = Map.groupBy(agentsAmong(containers), ({ engine }) => engine.name);
   return [...byEngine.values()].map(([agent]) => agent!);
 }

@@ -1,6 +1,7 @@
 /** A release on real Docker engines, with what comes before and after it. */
+import { type Engines, listOnEach } from "../docker/engine.ts";
 import { listOwnContainers } from "../docker/inventory.ts";
-import { onEach } from "../docker/scope.ts";
+import { storedEngines } from "../docker/storedEngines.ts";
 import { printNote } from "../host/printable.ts";
 import { validateCustomLines } from "./balancing.ts";
 import { addPreviousAssets } from "./files.ts";
@@ -11,7 +12,7 @@ import { DockerSite } from "./site.ts";
 import {
   declaredVersion,
   earlierVersions,
-  removedEngines,
+  enginesToClear,
   lastVersions,
   removeOldImages,
 } from "./versions.ts";
@@ -27,8 +28,8 @@ export async function runRelease(
 ): Promise<ReleaseRecord> {
   const { labels, apps } = input;
   await validateCustomLines(input.balancing);
-  const engines = [...input.engines, ...(await removedEngines(input, recorded.engines))];
-  const containers = (await onEach(engines, () => listOwnContainers(labels))).flat();
+  const engines: Engines = [...input.engines, ...(await enginesToClear(input, recorded.engines))];
+  const containers = await listOnEach(engines, (engine) => listOwnContainers(engine, labels));
   const previous = await latestRecord(recorded, containers);
   const earlier = await earlierVersions(previous.versions, containers);
   await addPreviousAssets(input, earlier);
@@ -47,7 +48,7 @@ export async function runRelease(
       serial: (current.serial ?? 0) + 1,
       checks: isComplete ? checks : previous.checks && { ...previous.checks, ...checks },
       versions: lastVersions(version, earlier),
-      engines: input.engines,
+      engines: storedEngines(input.engines),
       unrecorded: input.unrecorded,
     };
     await storeRecord(current, containers, labels);

@@ -3,7 +3,8 @@ import { createHmac } from "node:crypto";
 import { ask, membersSeenBy, type View } from "../cluster/membership/views.ts";
 import { type SwarmTasksInput, waitForTasks } from "../cluster/swarm/convergence.ts";
 import { localViews } from "../cluster/swarm/members.ts";
-import { engine, query } from "../docker/api.ts";
+import { query } from "../docker/api.ts";
+import type { Engine } from "../docker/engine.ts";
 import { taskLog } from "../docker/logs.ts";
 import { listSwarmObjects, readSwarm, type SwarmTask } from "../docker/swarm.ts";
 import { quoted } from "../host/printable.ts";
@@ -30,28 +31,31 @@ const pollInterval = 500;
 const logLines = 10;
 
 /** Waits until all instances of a service are healthy, and otherwise says why not, with the end of a task's log. */
-export async function findServiceFailure(input: ServiceTraffic): Promise<string | undefined> {
+export async function findServiceFailure(
+  engine: Engine,
+  input: ServiceTraffic,
+): Promise<string | undefined> {
   const { group, isBalanced, check, startTimeout, secrets = [] } = input;
-  const tasks = await waitForTasks(input).catch((error: unknown) => error as Error);
+  const tasks = await waitForTasks(engine, input).catch((error: unknown) => error as Error);
   if (tasks instanceof Error) return tasks.message;
   if (!isBalanced && check === undefined) return undefined;
   const addresses = tasks.expected.map(({ address }) => address);
-  const [view] = (await localViews(input.labels)) as [View];
+  const [view] = (await localViews(engine, input.labels)) as [View];
   const [failure] =
     check === undefined
-      ? await commandBalancers(view, {
+      ? await commandBalancers(engine, view, {
           command: "await",
           backend: group,
           addresses,
           timeout: startTimeout,
         })
-      : await probeInstances(addresses, check, view.name, startTimeout);
+      : await probeInstances(engine, addresses, check, view.name, startTimeout);
   if (failure === undefined) return undefined;
   // From the earlier observation, because the task may have exited since.
   const instance = tasks.swarm.tasks.find(
     ({ isRunning, address }) => isRunning && addresses.includes(address!),
   );
-  const log = await taskLog(instance?.id ?? "", logLines, secrets);
+  const log = await taskLog(engine, instance?.id ?? "", logLines, secrets);
   return (
     `${failure[0]} ${isBalanced ? "sends it no requests: " : ""}${failure[1]}. Fix the setting or the app, and run \`up\` again.` +
     (log === "" ? "" : ` The log of an instance ends:\n${quoted(log)}`)
@@ -59,53 +63,65 @@ export async function findServiceFailure(input: ServiceTraffic): Promise<string 
 }
 
 /** Includes the tasks of the previous service. */
-async function runningInstances(input: ServiceTraffic): Promise<SwarmTask[]> {
-  return (await readSwarm(input)).tasks.filter(
+async function runningInstances(engine: Engine, input: ServiceTraffic): Promise<SwarmTask[]> {
+  return (await readSwarm(engine, input)).tasks.filter(
     ({ isRunning, address, labels }) =>
       isRunning && address && labels[roleLabel] === appRole && labels[groupLabel] === input.group,
   );
 }
 
 /** @throws Error with the reason of Swarm or of a balancer, and the end of a task's log. */
-export async function waitForTraffic(input: ServiceTraffic): Promise<void> {
+export async function waitForTraffic(engine: Engine, input: ServiceTraffic): Promise<void> {
   const { group, isBalanced, stopTimeout } = input;
-  const failure = await findServiceFailure(input);
+  const failure = await findServiceFailure(engine, input);
   if (failure !== undefined) {
     throw new Error(
       `groups.${group}.app: the new version does not run, and the previous one was not stopped. ${failure}`,
     );
   }
   if (!isBalanced) return;
-  const current = (await waitForTasks(input)).expected.map(({ address }) => address);
-  const addresses = (await runningInstances(input)).map(({ address }) => address!);
+  const current = (await waitForTasks(engine, input)).expected.map(({ address }) => address);
+  const addresses = (await runningInstances(engine, input)).map(({ address }) => address!);
   const previous = addresses.filter((address) => !current.includes(address));
-  const [view] = (await localViews(input.labels)) as [View];
+  const [view] = (await localViews(engine, input.labels)) as [View];
   // Requests that are still open at the deadline fail when Pulumi deletes the service.
-  await commandBalancers(view, { command: "drain", addresses: previous, timeout: stopTimeout });
+  await commandBalancers(engine, view, {
+    command: "drain",
+    addresses: previous,
+    timeout: stopTimeout,
+  });
 }
 
 /**
  * Waits like {@link waitForTraffic}, and then stops the previous instances. Pulumi deletes their service only if the
  * rest of the `up` succeeds, and balancers do not exclude them forever.
  */
-export async function replacePreviousService(input: ServiceTraffic): Promise<void> {
-  await waitForTraffic(input);
+export async function replacePreviousService(engine: Engine, input: ServiceTraffic): Promise<void> {
+  await waitForTraffic(engine, input);
   const current = input.services.map(({ name }) => name);
   const serviceLabels = { ...input.labels, [roleLabel]: appRole, [groupLabel]: input.group };
-  const services = await listSwarmObjects("service", serviceLabels);
+  const services = await listSwarmObjects(engine, "service", serviceLabels);
   for (const { id } of services.filter(({ name }) => !current.includes(name))) {
-    const { Version, Spec } = (await engine({ method: "GET", path: `/services/${id}` })) as {
+    const { Version, Spec } = (await engine.client.request({
+      method: "GET",
+      path: `/services/${id}`,
+    })) as {
       readonly Version: { readonly Index: number };
       readonly Spec: object;
     };
     const parameters = { version: String(Version.Index), registryAuthFrom: "spec" };
     const body = { ...Spec, Mode: { Replicated: { Replicas: 0 } } };
-    await engine({ method: "POST", path: `/services/${id}/update?${query(parameters)}`, body });
+    await engine.client.request({
+      method: "POST",
+      path: `/services/${id}/update?${query(parameters)}`,
+      body,
+    });
   }
 }
 
 /** The health check failures that remain at the timeout, by instance address. */
 async function probeInstances(
+  engine: Engine,
   addresses: readonly string[],
   check: AppCheck,
   from: string,
@@ -116,7 +132,7 @@ async function probeInstances(
   await Promise.all(
     addresses.map(async (address) => {
       for (;;) {
-        const failure = await probeApp(address, check, from);
+        const failure = await probeApp(engine, address, check, from);
         if (failure === undefined) return;
         if (Date.now() > deadline) return failures.set(address, failure);
         await pause(pollInterval);
@@ -141,6 +157,7 @@ const responseGrace = 5;
  * @returns what went wrong, by the balancer's name; empty if nothing did.
  */
 export async function commandBalancers(
+  engine: Engine,
   view: View,
   request: BalancerRequest<"await"> | BalancerRequest<"drain">,
 ): Promise<Map<string, string>> {
@@ -153,7 +170,11 @@ export async function commandBalancers(
   if (balancers.length === 0) return failures;
   for (let first = 0; first < addresses.length; first += maxAddresses) {
     const batch = addresses.slice(first, first + maxAddresses);
-    const payload = await signCommand(view.name, JSON.stringify({ ...request, addresses: batch }));
+    const payload = await signCommand(
+      engine,
+      view.name,
+      JSON.stringify({ ...request, addresses: batch }),
+    );
     const missing = new Set(balancers.map(({ name }) => name));
     await ask(view, async (agent) => {
       const query = {
@@ -176,8 +197,8 @@ export async function commandBalancers(
 }
 
 /** Signs a command for `components/apps/images/balancer/queries.go`. The key is the agents' RPC token. */
-async function signCommand(agent: string, command: string): Promise<string> {
-  const token = (await readAgentFile(agent, tokenPath))!.trim();
+async function signCommand(engine: Engine, agent: string, command: string): Promise<string> {
+  const token = (await readAgentFile(engine, agent, tokenPath))!.trim();
   const text = `${Math.floor(Date.now() / 1000)} ${command}`;
   return `${createHmac("sha256", token).update(text).digest("hex")} ${text}`;
 }

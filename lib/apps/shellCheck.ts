@@ -1,5 +1,6 @@
 /** `secretEnvironment` needs a shell in the app's image. */
 import { getArchive } from "../docker/archive.ts";
+import type { Engine } from "../docker/engine.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { currentImage } from "../docker/images/currentImage.ts";
 import { findImage, ignoreEngineError } from "../docker/images/pull.ts";
@@ -21,26 +22,27 @@ export function missingShellError(group: string): string {
  * @param containers the stack's containers on this engine.
  */
 export async function lacksShell(
+  engine: Engine,
   image: string,
   containers: readonly FoundContainer[],
   labels: Labels,
 ): Promise<boolean> {
   const isMissingIn = async (container: string) => {
-    const found = await getArchive(container, shell);
+    const found = await getArchive(engine, container, shell);
     // The engine gives the same answer if the container is gone.
-    await inspect(container);
+    await inspect(engine, container);
     return found === undefined;
   };
   const probe = async () => {
-    const { Id: id } = (await findImage(image)) ?? {};
+    const { Id: id } = (await findImage(engine, image)) ?? {};
     if (id === undefined) return false;
     const deployed = containers.find((container) => container.labels[appLabel] === image);
-    const hasImage = deployed !== undefined && (await inspect(deployed.id)).Image === id;
+    const hasImage = deployed !== undefined && (await inspect(engine, deployed.id)).Image === id;
     const isMissing = await (hasImage
       ? isMissingIn(deployed.id)
-      : withUnstartedContainer(id, labels, isMissingIn));
+      : withUnstartedContainer(engine, id, labels, isMissingIn));
     // The tag may have moved to an image that has one.
-    return isMissing && (await currentImage(image, false))?.onEngine !== undefined;
+    return isMissing && (await currentImage(engine, image, false))?.onEngine !== undefined;
   };
   return (await probe().catch(ignoreEngineError)) ?? false;
 }

@@ -1,10 +1,9 @@
 /** The Docker implementation of {@link Site}: a stack's app containers and the routing to them. */
 import { isDeepStrictEqual } from "node:util";
 import { setRestartPolicy } from "../docker/containerChanges.ts";
-import { agentsAmong, type FoundContainer } from "../docker/found.ts";
+import { agentsAmong, type FoundContainer, isOn } from "../docker/found.ts";
 import { inspect } from "../docker/inventory.ts";
 import { stopContainer } from "../docker/requests.ts";
-import { onEngine } from "../docker/scope.ts";
 import { printNote } from "../host/printable.ts";
 import { forEachParallel, serializeByKey } from "../host/run.ts";
 import { groupLabel, memberLabel, stopFirstLabel } from "../naming/labels.ts";
@@ -83,7 +82,7 @@ export class DockerSite implements Site {
       containers
         .filter(({ id }) => marks.has(id))
         .map(async (found): Promise<FoundInstance> => {
-          const details = await onEngine(found.engine, () => instanceState(found.id, shared));
+          const details = await instanceState(found.engine, found.id, shared);
           const group = found.labels[groupLabel] ?? "";
           return { ...found, group, isReleased: marks.get(found.id)!, details };
         }),
@@ -119,21 +118,21 @@ export class DockerSite implements Site {
 
   async start(id: string): Promise<void> {
     const { group, isReleased, details, engine } = this.#found.get(id)!;
-    await onEngine(engine, async () => {
-      const hasVolumes = details.volumes.length > 0 || this.#apps.get(group)?.sharedVolumes;
-      if (hasVolumes && !isReleased && !this.#passed.has(id)) {
-        // One container at a time, since groups may share a volume.
-        await this.#serializeByKey(installStagedFiles, () => installStagedFiles(id));
-      }
-      if (!isReleased) await linkOwnNames(id, [group, ...(this.#apps.get(group)?.aliases ?? [])]);
-      await startContainer(id, `groups.${group}.app`);
-    });
+
+    const hasVolumes = details.volumes.length > 0 || this.#apps.get(group)?.sharedVolumes;
+    if (hasVolumes && !isReleased && !this.#passed.has(id)) {
+      // One container at a time, since groups may share a volume.
+      await this.#serializeByKey(installStagedFiles, () => installStagedFiles(engine, id));
+    }
+    if (!isReleased)
+      await linkOwnNames(engine, id, [group, ...(this.#apps.get(group)?.aliases ?? [])]);
+    await startContainer(engine, id, `groups.${group}.app`);
   }
 
   async stop(id: string): Promise<void> {
     // Use the container's own timeout: the setting may have changed, or the app may have been removed.
     const { engine, details } = this.#found.get(id)!;
-    await onEngine(engine, () => stopContainer(id, details.stopTimeout));
+    await stopContainer(engine, id, details.stopTimeout);
   }
 
   async restoreFiles(candidates: readonly string[]): Promise<void> {
@@ -145,13 +144,9 @@ export class DockerSite implements Site {
     const settled = new Set<string>();
     for (const { id, group, engine } of newestFirst) {
       if (!candidates.includes(id)) settled.add(group);
-      const [agent] = agentsAmong(
-        containers.filter((container) => container.engine?.name === engine?.name),
-      );
+      const [agent] = agentsAmong(containers.filter(isOn(engine)));
       if (settled.has(group) || agent === undefined) continue;
-      await onEngine(engine, async () =>
-        restoreReplacedFiles(id, (await inspect(agent.id)).Image, input.labels),
-      );
+      await restoreReplacedFiles(engine, id, (await inspect(engine, agent.id)).Image, input.labels);
     }
   }
 
@@ -175,7 +170,7 @@ export class DockerSite implements Site {
     const policy = restartsAlways ? "always" : "no";
     const differing = ids.filter((id) => this.#restartsAlways.get(id) !== restartsAlways);
     await forEachParallel(differing, parallelUpdates, async (id) => {
-      await onEngine(this.#found.get(id)!.engine, () => setRestartPolicy(id, policy));
+      await setRestartPolicy(this.#found.get(id)!.engine, id, policy);
       this.#restartsAlways.set(id, restartsAlways);
     });
   }
@@ -222,7 +217,7 @@ export class DockerSite implements Site {
     const neighbours = agentsAmong(this.#args.containers).filter(
       (agent) =>
         agent.isRunning &&
-        agent.engine?.name === engine?.name &&
+        agent.engine.name === engine.name &&
         agent.networks?.some((network) => networks.includes(network)),
     );
     const prober = neighbours.find(({ name }) => name === member) ?? neighbours[0];
@@ -248,7 +243,7 @@ export class DockerSite implements Site {
       if (isDeepStrictEqual(instances, this.#routes.get(group))) return;
       this.#routes.delete(group);
       for (const { container, engine } of this.#apps.get(group)!.proxies ?? []) {
-        await onEngine(engine, () => routeTo(container, group, instances));
+        await routeTo(engine, container, group, instances);
       }
       this.#routes.set(group, instances);
     });
@@ -267,7 +262,7 @@ export class DockerSite implements Site {
 
   async drain(id: string): Promise<void> {
     const { group, engine, labels } = this.#found.get(id)!;
-    const { address, stopTimeout } = await onEngine(engine, () => instanceState(id));
+    const { address, stopTimeout } = await instanceState(engine, id);
     if (address === "") return;
     const open = await drain(address, stopTimeout, {
       balancers: this.#args.input.balancing?.balancers ?? [],

@@ -1,6 +1,6 @@
 /** Checks a whole site: its instances, and the balancers in front of them. */
+import type { Engine } from "../docker/engine.ts";
 import { type BalancerStatus, balancerStatus } from "./balancer/control.ts";
-import { onEngine } from "../docker/scope.ts";
 import { forEachParallel, pollUntil } from "../host/run.ts";
 import { awaitHealthy, type CheckedInstance, describeFailure } from "./health.ts";
 import type { Balancing } from "./releaseInput.ts";
@@ -24,7 +24,7 @@ export async function findUnhealthy(
     else healthy.add(instance.id);
   });
   const balancerChecks = balancers.map(({ container, engine }) =>
-    onEngine(engine, () => balancerFailures(container, healthy)),
+    balancerFailures(engine, container, healthy),
   );
   return [
     ...instances.flatMap((instance) => failures.get(instance) ?? []),
@@ -33,7 +33,11 @@ export async function findUnhealthy(
 }
 
 /** @param healthy the instances that should get its requests, for example `web-1`. */
-async function balancerFailures(balancer: string, healthy: ReadonlySet<string>): Promise<string[]> {
+async function balancerFailures(
+  engine: Engine,
+  balancer: string,
+  healthy: ReadonlySet<string>,
+): Promise<string[]> {
   const failuresIn = (found: BalancerStatus | undefined) => {
     if (found === undefined || found.failure !== undefined)
       return [`${balancer}: HAProxy does not answer; \`docker restart ${balancer}\` restarts it.`];
@@ -44,6 +48,6 @@ async function balancerFailures(balancer: string, healthy: ReadonlySet<string>):
   return await pollUntil(
     (failures) => failures.length === 0,
     noticeTime,
-    async () => failuresIn(await balancerStatus(balancer).catch(() => undefined)),
+    async () => failuresIn(await balancerStatus(engine, balancer).catch(() => undefined)),
   );
 }

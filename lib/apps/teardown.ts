@@ -1,5 +1,4 @@
 import { refuseBlockingContainers, type TeardownInput } from "../cluster/teardown/teardown.ts";
-import { onEach } from "../docker/scope.ts";
 import { migrateAnonymousVolumes } from "./dataFolders.ts";
 import { awaitRunningRelease } from "./releaseLock.ts";
 
@@ -13,9 +12,9 @@ export const preparedVariable = "SERF_DESTROY_PREPARED";
  * @throws UserError if a container that Pulumi does not manage would make the destroy fail halfway.
  */
 export async function prepareDestroy(input: TeardownInput): Promise<void> {
-  const { labels, engines = [] } = input;
+  const { labels, engines } = input;
   if (process.env[preparedVariable]) return;
   await awaitRunningRelease(labels);
   await refuseBlockingContainers(input);
-  await onEach(engines, () => migrateAnonymousVolumes(labels));
+  await Promise.all(engines.map((engine) => migrateAnonymousVolumes(engine, labels)));
 }

@@ -2,8 +2,9 @@
  * The versions of a site: the images that its apps ran together. The release records them, so that `npm run rollback`
  * can return to the previous version and the images of older versions can be removed.
  */
-import { engine, pingEngine } from "../docker/api.ts";
+import { type Engine, type Engines, pingEngine } from "../docker/engine.ts";
 import type { FoundContainer } from "../docker/found.ts";
+import type { NamedEngine } from "../docker/host.ts";
 import { addKeptTags, removeKeptTags } from "../docker/images/keptTags.ts";
 import {
   type EngineImage,
@@ -14,7 +15,7 @@ import {
 } from "../docker/images/pull.ts";
 import { inspect, listImages, stackImage } from "../docker/inventory.ts";
 import { requestIgnoringGone } from "../docker/requests.ts";
-import { type NamedEngine, onEach, onEngine, removedFrom } from "../docker/scope.ts";
+import { removedEngines } from "../docker/storedEngines.ts";
 import {
   appLabel,
   appRole,
@@ -48,15 +49,12 @@ const removedEngineTimeout = 6000;
  * The engines that were removed from the settings since the last release and still have its containers. An unreachable
  * engine is lost: the user has confirmed that, or the `up` would have been refused.
  */
-export async function removedEngines(
+export async function enginesToClear(
   { engines }: Pick<ReleaseInput, "engines">,
   earlier: readonly NamedEngine[] = [],
-): Promise<readonly NamedEngine[]> {
-  // Without the setting `engines`, it is unknown which of the earlier engines is the remaining one.
-  const removed = engines.length === 0 ? [] : removedFrom(earlier, engines);
-  const pings = removed.map((removedEngine) =>
-    onEngine(removedEngine, () => pingEngine(removedEngineTimeout)),
-  );
+): Promise<Engine[]> {
+  const removed = removedEngines(earlier, engines);
+  const pings = removed.map((engine) => pingEngine(engine, removedEngineTimeout));
   const results = await Promise.allSettled(pings);
   return removed.filter((_, index) => results[index]!.status === "fulfilled");
 }
@@ -135,16 +133,14 @@ async function versionOf(
   instances: readonly AppInstance[],
   earlier: readonly Version[],
 ): Promise<Version> {
-  const found = instances.map(({ group, container, engine, isPulled = false }) =>
-    onEngine(engine, async () => {
-      const { Image: id, Config } = await inspect(container);
-      const image = await findImage(id);
-      const known = earlier.flatMap((version) => version[group]?.reference ?? []);
-      const reference = image ? referenceOf(image, known, engine === undefined) : id;
-      const name = Config.Labels?.[appLabel] ?? id;
-      return [group, { name, reference, isPulled, spec: Config.Labels?.[specLabel] }] as const;
-    }),
-  );
+  const found = instances.map(async ({ group, container, engine, isPulled = false }) => {
+    const { Image: id, Config } = await inspect(engine, container);
+    const image = await findImage(engine, id);
+    const known = earlier.flatMap((version) => version[group]?.reference ?? []);
+    const reference = image ? referenceOf(image, known, engine.name === undefined) : id;
+    const name = Config.Labels?.[appLabel] ?? id;
+    return [group, { name, reference, isPulled, spec: Config.Labels?.[specLabel] }] as const;
+  });
   return Object.fromEntries(await Promise.all(found));
 }
 
@@ -173,7 +169,16 @@ function referenceOf(
  */
 export async function removeOldImages(
   labels: Labels,
-  engines: readonly NamedEngine[],
+  engines: Engines,
+  kept: readonly Version[],
+  earlier: readonly Version[],
+): Promise<void> {
+  await Promise.all(engines.map((engine) => removeOldImagesOn(engine, labels, kept, earlier)));
+}
+
+async function removeOldImagesOn(
+  engine: Engine,
+  labels: Labels,
   kept: readonly Version[],
   earlier: readonly Version[],
 ): Promise<void> {
@@ -181,36 +186,34 @@ export async function removeOldImages(
   const imagesOf = (versions: readonly Version[]) => versions.flatMap(Object.values<AppImage>);
   // Containerd's image store forgets an image's repository when its tag moves on. The digest is the ID there.
   const findByReference = async ({ reference }: AppImage) =>
-    (await findImage(reference)) ?? (await findImage(reference.split("@").at(-1)!));
+    (await findImage(engine, reference)) ?? (await findImage(engine, reference.split("@").at(-1)!));
   const findAll = async (images: readonly AppImage[]) =>
     (await Promise.all(images.map(findByReference))).filter((image) => image !== undefined);
   const known = new Set(imagesOf(earlier).map(({ name }) => normalizeImageName(name)));
-  await onEach(engines, async () => {
-    // The images of jobs and of the scheduler belong to no version.
-    const containers = await engine({ method: "GET", path: "/containers/json?all=1" });
-    const used = (containers as readonly { readonly ImageID: string }[]).map(
-      ({ ImageID }) => ImageID,
-    );
-    const needed = new Set([...(await findAll(imagesOf(kept))).map(({ Id }) => Id), ...used]);
-    const local = imagesOf(kept).flatMap(({ reference }) =>
-      reference.includes("@") ? [] : reference,
-    );
-    await addKeptTags(labels, local);
-    await removeKeptTags(labels, [...needed]);
-    const pulled = (await findAll(imagesOf(earlier).filter(({ isPulled }) => isPulled)))
-      .filter(
-        ({ Id, RepoTags }) => !needed.has(Id) && (RepoTags ?? []).every((tag) => known.has(tag)),
-      )
-      .map(({ Id }) => Id);
-    const built = (await listImages(labels)).flatMap((found) => {
-      const isOwn = found.labels[stateLabel] === labels[stateLabel];
-      const { id, names } = stackImage(found, labels) ?? {};
-      if (!isOwn || id === undefined || names === undefined || needed.has(id)) return [];
-      if (!names.every((name) => isAppImage(prefix, name))) return [];
-      return names.length > 0 ? names : [id];
-    });
-    for (const image of new Set([...built, ...pulled])) {
-      await requestIgnoringGone({ method: "DELETE", path: `/images/${image}` });
-    }
+  // The images of jobs and of the scheduler belong to no version.
+  const containers = await engine.client.request({ method: "GET", path: "/containers/json?all=1" });
+  const used = (containers as readonly { readonly ImageID: string }[]).map(
+    ({ ImageID }) => ImageID,
+  );
+  const needed = new Set([...(await findAll(imagesOf(kept))).map(({ Id }) => Id), ...used]);
+  const local = imagesOf(kept).flatMap(({ reference }) =>
+    reference.includes("@") ? [] : reference,
+  );
+  await addKeptTags(engine, labels, local);
+  await removeKeptTags(engine, labels, [...needed]);
+  const pulled = (await findAll(imagesOf(earlier).filter(({ isPulled }) => isPulled)))
+    .filter(
+      ({ Id, RepoTags }) => !needed.has(Id) && (RepoTags ?? []).every((tag) => known.has(tag)),
+    )
+    .map(({ Id }) => Id);
+  const built = (await listImages(engine, labels)).flatMap((found) => {
+    const isOwn = found.labels[stateLabel] === labels[stateLabel];
+    const { id, names } = stackImage(found, labels) ?? {};
+    if (!isOwn || id === undefined || names === undefined || needed.has(id)) return [];
+    if (!names.every((name) => isAppImage(prefix, name))) return [];
+    return names.length > 0 ? names : [id];
   });
+  for (const image of new Set([...built, ...pulled])) {
+    await requestIgnoringGone(engine, { method: "DELETE", path: `/images/${image}` });
+  }
 }

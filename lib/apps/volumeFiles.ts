@@ -8,6 +8,7 @@
  */
 import { basename, dirname, normalize } from "node:path/posix";
 import { type ArchivedFile, filesOfArchive, getArchive, putArchive } from "../docker/archive.ts";
+import type { Engine } from "../docker/engine.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { inspect, listOwnContainers } from "../docker/inventory.ts";
 import {
@@ -46,61 +47,64 @@ export function stagedPath(path: string): string {
 }
 
 /** Makes the volumes of a container that has not run yet match its staged files. */
-export async function installStagedFiles(id: string): Promise<void> {
-  const own = (await inspect(id)).Config.Labels ?? {};
+export async function installStagedFiles(engine: Engine, id: string): Promise<void> {
+  const own = (await inspect(engine, id)).Config.Labels ?? {};
   const labels = labelsOf(own[projectLabel]!, own[stackLabel]!, own[stateLabel]);
-  const containers = await listOwnContainers(labels);
+  const containers = await listOwnContainers(engine, labels);
   const container = containers.find((found) => found.id === id)!;
   const { volumes = {} } = container;
-  const staged = await stagedFilesOf(id);
-  const { obsolete, lists } = await planFileChanges({
+  const staged = await stagedFilesOf(engine, id);
+  const { obsolete, lists } = await planFileChanges(engine, {
     container: id,
     volumes,
     group: own[groupLabel]!,
     declared: listed(staged, container),
     containers,
-    unlisted: () => stagedByPredecessors(container, containers),
+    unlisted: () => stagedByPredecessors(engine, container, containers),
   });
   const written: ArchivedFile[] = [];
   for (const file of [...lists, ...staged]) {
-    const existing = await readFile(id, file.path);
+    const existing = await readFile(engine, id, file.path);
     // Another instance may have put it into a shared volume, and be reading it now.
     if (!existing?.content.equals(file.content) || existing.mode !== file.mode) written.push(file);
   }
-  await addToBackup(id, [...obsolete, ...written.map(({ path }) => path)]);
+  await addToBackup(engine, id, [...obsolete, ...written.map(({ path }) => path)]);
   if (obsolete.length > 0) {
-    await removeFiles(obsolete, volumes, await toolImageAmong(containers), labels);
+    await removeFiles(engine, obsolete, volumes, await toolImageAmong(engine, containers), labels);
   }
-  await writeFiles(id, written);
+  await writeFiles(engine, id, written);
 }
 
 /** @param toolImage as for {@link removeFiles}. */
 export async function restoreReplacedFiles(
+  engine: Engine,
   container: string,
   toolImage: string,
   labels: Labels,
 ): Promise<void> {
-  const backup = await readBackup(container);
+  const backup = await readBackup(engine, container);
   // Sorted, so that a folder is back before its files.
   const paths = Object.keys(backup).sort();
   if (paths.length === 0) return;
-  const { volumes = {} } = (await listOwnContainers(labels)).find(({ id }) => id === container)!;
+  const { volumes = {} } = (await listOwnContainers(engine, labels)).find(
+    ({ id }) => id === container,
+  )!;
   const added: string[] = [];
   for (const path of paths.filter((path) => backup[path] === null)) {
     // The app may have put a folder there, which is its data.
-    if (await readFile(container, path)) added.push(path);
+    if (await readFile(engine, container, path)) added.push(path);
   }
-  await removeFiles(added, volumes, toolImage, labels);
+  await removeFiles(engine, added, volumes, toolImage, labels);
   for (const path of paths) {
     const archive = backup[path];
-    if (archive) await putArchive(container, dirname(path), Buffer.from(archive, "base64"));
+    if (archive) await putArchive(engine, container, dirname(path), Buffer.from(archive, "base64"));
   }
-  await writeBackup(container, {});
+  await writeBackup(engine, container, {});
 }
 
 /** With the paths that they get in the container. */
-export async function stagedFilesOf(container: string): Promise<ArchivedFile[]> {
-  const staged = await filesOfArchive(await getArchive(container, stagingFolder));
+export async function stagedFilesOf(engine: Engine, container: string): Promise<ArchivedFile[]> {
+  const staged = await filesOfArchive(await getArchive(engine, container, stagingFolder));
   return staged.map((file) => ({ ...file, path: file.path.slice(basename(stagingFolder).length) }));
 }
 
@@ -113,6 +117,7 @@ function listed(staged: readonly ArchivedFile[], { volumes = {} }: FoundContaine
 
 /** What the group's other instances have installed. Versions that kept no list in the volume have left only this trace. */
 async function stagedByPredecessors(
+  engine: Engine,
   { id, labels }: FoundContainer,
   containers: readonly FoundContainer[],
 ): Promise<ListedFile[]> {
@@ -124,26 +129,31 @@ async function stagedByPredecessors(
       other.labels[groupLabel] === labels[groupLabel],
   );
   const files: ListedFile[] = [];
-  for (const other of predecessors) files.push(...listed(await stagedFilesOf(other.id), other));
+  for (const other of predecessors)
+    files.push(...listed(await stagedFilesOf(engine, other.id), other));
   return files;
 }
 
-async function addToBackup(container: string, paths: readonly string[]): Promise<void> {
+async function addToBackup(
+  engine: Engine,
+  container: string,
+  paths: readonly string[],
+): Promise<void> {
   if (paths.length === 0) return;
-  const backup = { ...(await readBackup(container)) };
+  const backup = { ...(await readBackup(engine, container)) };
   // After an earlier attempt to start, the backup already has the original.
   for (const path of paths.filter((path) => !Object.hasOwn(backup, path))) {
-    backup[path] = (await readPath(container, path))?.toString("base64") ?? null;
+    backup[path] = (await readPath(engine, container, path))?.toString("base64") ?? null;
   }
-  await writeBackup(container, backup);
+  await writeBackup(engine, container, backup);
 }
 
-async function readBackup(container: string): Promise<Backup> {
-  const file = await readFile(container, backupFile);
+async function readBackup(engine: Engine, container: string): Promise<Backup> {
+  const file = await readFile(engine, container, backupFile);
   return file === undefined ? {} : (JSON.parse(file.content.toString()) as Backup);
 }
 
-function writeBackup(container: string, backup: Backup): Promise<void> {
+function writeBackup(engine: Engine, container: string, backup: Backup): Promise<void> {
   const content = Buffer.from(JSON.stringify(backup));
-  return writeFiles(container, [{ path: backupFile, content, mode: 0o600 }]);
+  return writeFiles(engine, container, [{ path: backupFile, content, mode: 0o600 }]);
 }

@@ -1,8 +1,9 @@
 /** Reads, writes and removes single files in the volumes of a container, whether or not it runs. */
 import { basename, dirname, join, relative } from "node:path/posix";
 import { extract, type Header } from "tar-stream";
-import { engine, EngineError } from "../docker/api.ts";
+import { EngineError } from "../docker/api.ts";
 import { type ArchivedFile, filesOfArchive, getArchive, putFiles } from "../docker/archive.ts";
+import type { Engine } from "../docker/engine.ts";
 import { agentsAmong, type FoundContainer } from "../docker/found.ts";
 import { inspect } from "../docker/inventory.ts";
 import { withContainer } from "../docker/requests.ts";
@@ -27,9 +28,13 @@ export function volumePathOf(path: string, volumes: MountedVolumes): VolumePath 
 }
 
 /** What is at a path, as a tar archive; undefined if there is nothing. */
-export async function readPath(container: string, path: string): Promise<Buffer | undefined> {
+export async function readPath(
+  engine: Engine,
+  container: string,
+  path: string,
+): Promise<Buffer | undefined> {
   try {
-    return await getArchive(container, path);
+    return await getArchive(engine, container, path);
   } catch (error) {
     // The engine reports a file in place of a parent folder as an error of its own.
     if (error instanceof EngineError && error.reason.includes("not a directory")) return undefined;
@@ -38,14 +43,22 @@ export async function readPath(container: string, path: string): Promise<Buffer 
 }
 
 /** Undefined if there is no regular file at the path. */
-export async function readFile(container: string, path: string): Promise<ArchivedFile | undefined> {
-  const [file] = await filesOfArchive(await readPath(container, path));
+export async function readFile(
+  engine: Engine,
+  container: string,
+  path: string,
+): Promise<ArchivedFile | undefined> {
+  const [file] = await filesOfArchive(await readPath(engine, container, path));
   return file?.path === basename(path) ? file : undefined;
 }
 
 /** The paths of all but the folders below a folder; undefined if there is no folder at the path. */
-export async function listFolder(container: string, path: string): Promise<string[] | undefined> {
-  const archive = await readPath(container, path);
+export async function listFolder(
+  engine: Engine,
+  container: string,
+  path: string,
+): Promise<string[] | undefined> {
+  const archive = await readPath(engine, container, path);
   if (archive === undefined) return undefined;
   const entries = extract();
   entries.end(archive);
@@ -61,9 +74,13 @@ export async function listFolder(container: string, path: string): Promise<strin
 }
 
 /** @param files with absolute paths. */
-export async function writeFiles(container: string, files: readonly ArchivedFile[]): Promise<void> {
+export async function writeFiles(
+  engine: Engine,
+  container: string,
+  files: readonly ArchivedFile[],
+): Promise<void> {
   const entries = files.map((file) => ({ ...file, path: file.path.slice(1) }));
-  if (entries.length > 0) await putFiles(container, "/", entries);
+  if (entries.length > 0) await putFiles(engine, container, "/", entries);
 }
 
 /**
@@ -71,6 +88,7 @@ export async function writeFiles(container: string, files: readonly ArchivedFile
  * @param toolImage an image with `rm`: the engine's API cannot remove a file.
  */
 export async function removeFiles(
+  engine: Engine,
   paths: readonly string[],
   volumes: MountedVolumes,
   toolImage: string,
@@ -91,9 +109,13 @@ export async function removeFiles(
       Binds: [...names].map((name) => `${name}:/volumes/${name}`),
     },
   };
-  const { StatusCode: code } = await withContainer(remover, async (id) => {
-    await engine({ method: "POST", path: `/containers/${id}/start`, timeout: 60_000 });
-    const result = await engine({
+  const { StatusCode: code } = await withContainer(engine, remover, async (id) => {
+    await engine.client.request({
+      method: "POST",
+      path: `/containers/${id}/start`,
+      timeout: 60_000,
+    });
+    const result = await engine.client.request({
       method: "POST",
       path: `/containers/${id}/wait`,
       timeout: 60_000,
@@ -108,6 +130,9 @@ export async function removeFiles(
 }
 
 /** The image of an agent, for {@link removeFiles}. Every engine with an app has the app's member. */
-export async function toolImageAmong(containers: readonly FoundContainer[]): Promise<string> {
-  return (await inspect(agentsAmong(containers)[0]!.id)).Image;
+export async function toolImageAmong(
+  engine: Engine,
+  containers: readonly FoundContainer[],
+): Promise<string> {
+  return (await inspect(engine, agentsAmong(containers)[0]!.id)).Image;
 }

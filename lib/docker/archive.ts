@@ -1,7 +1,8 @@
 /** Reads and writes the files of a container, running or not, including its volumes. */
 import { buffer } from "node:stream/consumers";
 import { extract, pack } from "tar-stream";
-import { engine, query } from "./api.ts";
+import { query } from "./api.ts";
+import type { Engine } from "./engine.ts";
 import { requestIfExists } from "./requests.ts";
 
 export interface ArchivedFile {
@@ -17,15 +18,25 @@ export interface ArchivedFile {
 const timeout = 600_000;
 
 /** A file or a folder as a tar archive; undefined if the container does not have it. */
-export async function getArchive(container: string, path: string): Promise<Buffer | undefined> {
+export async function getArchive(
+  engine: Engine,
+  container: string,
+  path: string,
+): Promise<Buffer | undefined> {
   const request = `/containers/${container}/archive?${query({ path })}`;
-  return (await requestIfExists({ method: "GET", path: request, timeout })) as Buffer | undefined;
+  return (await requestIfExists(engine, { method: "GET", path: request, timeout })) as
+    Buffer | undefined;
 }
 
 /** Unpacks a tar archive into a folder that exists. */
-export async function putArchive(container: string, folder: string, body: Buffer): Promise<void> {
+export async function putArchive(
+  engine: Engine,
+  container: string,
+  folder: string,
+  body: Buffer,
+): Promise<void> {
   const path = `/containers/${container}/archive?${query({ path: folder })}`;
-  await engine({ method: "PUT", path, body, timeout });
+  await engine.client.request({ method: "PUT", path, body, timeout });
 }
 
 /** The regular files in an archive. Their paths begin with the name of the archived file or folder. */
@@ -44,6 +55,7 @@ export async function filesOfArchive(archive: Buffer | undefined): Promise<Archi
 
 /** @param files with paths relative to the folder. Missing parent folders are created. */
 export async function putFiles(
+  engine: Engine,
   container: string,
   folder: string,
   files: readonly ArchivedFile[],
@@ -51,5 +63,5 @@ export async function putFiles(
   const archive = pack();
   for (const { path, content, mode = 0o644 } of files) archive.entry({ name: path, mode }, content);
   archive.finalize();
-  await putArchive(container, folder, await buffer(archive));
+  await putArchive(engine, container, folder, await buffer(archive));
 }

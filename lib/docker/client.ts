@@ -1,8 +1,7 @@
 /** Checks which installed docker clients are compatible with the current engine. */
-import { CommandError, docker, run } from "../host/run.ts";
+import { CommandError, run } from "../host/run.ts";
 import { findExecutables } from "../host/searchPath.ts";
-import { apiVersion } from "./api.ts";
-import { currentEnvironment } from "./scope.ts";
+import { type Engine, environmentFor, runDocker } from "./engine.ts";
 
 /** The API version 1.N that the clients 29.0 to 29.2 need. Older and newer ones work with Docker 20.10. */
 const commonApi = 44;
@@ -11,10 +10,10 @@ const commonApi = 44;
 const tooNew = /client version \S+ is too new\. Maximum supported API version is ([\d.]+\d)/;
 
 /** Why the docker client cannot use the engine, although this project's own requests succeed. */
-export async function clientError(): Promise<string | undefined> {
-  if ((await apiVersion()) >= commonApi) return undefined;
+export async function clientError(engine: Engine): Promise<string | undefined> {
+  if ((await engine.client.apiVersion()) >= commonApi) return undefined;
   try {
-    await docker(["version", "--format", "{{.Client.Version}}"], 30_000, currentEnvironment());
+    await runDocker(engine, ["version", "--format", "{{.Client.Version}}"], 30_000);
     return undefined;
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
@@ -31,19 +30,20 @@ export async function clientError(): Promise<string | undefined> {
  * The first docker client on the `PATH` that can build with BuildKit on this engine. Clients before version 23 have
  * built-in support; later clients need the buildx plugin.
  */
-export async function buildKitClient(): Promise<string | undefined> {
+export async function buildKitClient(engine: Engine): Promise<string | undefined> {
   const [, ...others] = findExecutables("docker");
   for (const client of ["docker", ...others]) {
-    if (await hasBuildKit(client).catch(() => false)) return client;
+    if (await hasBuildKit(engine, client).catch(() => false)) return client;
   }
   return undefined;
 }
 
-async function hasBuildKit(client: string): Promise<boolean> {
+async function hasBuildKit(engine: Engine, client: string): Promise<boolean> {
   const runClient = (...args: string[]) =>
-    run(client, args, { env: currentEnvironment(), timeout: 30_000 });
+    run(client, args, { env: environmentFor(engine), timeout: 30_000 });
   if (parseInt(await runClient("version", "--format", "{{.Client.Version}}")) < 23) return true;
-  if ((await apiVersion()) >= commonApi) return (await runClient("buildx", "version")) !== "";
+  if ((await engine.client.apiVersion()) >= commonApi)
+    return (await runClient("buildx", "version")) !== "";
   // buildx 0.31 and 0.32 refuse an older engine, too.
   return !tooNew.test(await runClient("buildx", "inspect", "default"));
 }

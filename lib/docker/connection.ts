@@ -3,9 +3,7 @@ import type { ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { UserError } from "../host/errors.ts";
-import { chosenEngine } from "./context.ts";
-import { defaultHost, type EngineHost, parseEngineHost } from "./host.ts";
-import { currentEnvironment } from "./scope.ts";
+import { type EngineHost, parseEngineHost } from "./host.ts";
 import { connectBySsh } from "./ssh.ts";
 
 // An import statement would evaluate all exports of the module, including the client for `fetch`, which takes
@@ -26,19 +24,8 @@ const maxSshConnections = 4;
 
 const agent = new Agent({ keepAlive: true });
 
-const connections = new Map<string, EngineConnection>();
-
-/** The connection to the selected engine; see context.ts. Throws if the selection is invalid. */
-export function connectEngine(): EngineConnection {
-  const env = currentEnvironment();
-  const variableSuffixes = ["HOST", "TLS_VERIFY", "TLS", "CERT_PATH", "CONTEXT", "CONFIG"];
-  const key = variableSuffixes.map((name) => env[`DOCKER_${name}`] ?? "").join("\n");
-  const connection = connections.get(key) ?? connectTo(chosenEngine());
-  connections.set(key, connection);
-  return connection;
-}
-
-function connectTo({ host, certPath }: EngineHost = { host: defaultHost }) {
+/** @throws UserError if a file for TLS is missing. */
+export function connectTo({ host, certPath }: EngineHost): EngineConnection {
   const address = parseEngineHost(host)!;
   if (address.kind === "unix") return createConnection({ agent, socketPath: address.path });
   if (address.kind === "ssh") {

@@ -1,32 +1,37 @@
 /** Changes to containers that may exit by themselves at any moment, such as a crashing app or a job. */
 import { pause } from "../host/run.ts";
-import { engine, EngineError } from "./api.ts";
+import { EngineError } from "./api.ts";
+import type { Engine } from "./engine.ts";
 import { inspect } from "./inventory.ts";
 
 /** Milliseconds. Enough for a busy engine to notice that a container has exited. */
 const retryTimeout = 5000;
 const retryInterval = 100;
 
-export function setRestartPolicy(container: string, policy: "always" | "no"): Promise<void> {
+export function setRestartPolicy(
+  engine: Engine,
+  container: string,
+  policy: "always" | "no",
+): Promise<void> {
   const body = { RestartPolicy: { Name: policy } };
   return retryWhileExiting(async () => {
-    await engine({ method: "POST", path: `/containers/${container}/update`, body });
+    await engine.client.request({ method: "POST", path: `/containers/${container}/update`, body });
   });
 }
 
 /** Does nothing if the container has exited and Docker does not restart it. */
-export function pauseContainer(container: string): Promise<void> {
+export function pauseContainer(engine: Engine, container: string): Promise<void> {
   return retryWhileExiting(async () => {
-    if (!(await inspect(container)).State.Running) return;
-    await engine({ method: "POST", path: `/containers/${container}/pause` });
+    if (!(await inspect(engine, container)).State.Running) return;
+    await engine.client.request({ method: "POST", path: `/containers/${container}/pause` });
   });
 }
 
 /** Does nothing if the container is not paused. */
-export function unpauseContainer(container: string): Promise<void> {
+export function unpauseContainer(engine: Engine, container: string): Promise<void> {
   return retryWhileExiting(async () => {
-    if ((await inspect(container)).State.Status !== "paused") return;
-    await engine({ method: "POST", path: `/containers/${container}/unpause` });
+    if ((await inspect(engine, container)).State.Status !== "paused") return;
+    await engine.client.request({ method: "POST", path: `/containers/${container}/unpause` });
   });
 }
 

@@ -4,15 +4,11 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { UserError } from "../host/errors.ts";
 import { allowedEngineHosts, type EngineHost, formatEngineHost, parseEngineHost } from "./host.ts";
-import { currentEngine, currentEnvironment } from "./scope.ts";
 
 export interface ChosenEngine extends EngineHost {
   /** What selected it, for messages, for example `DOCKER_HOST`. */
   readonly source: string;
 }
-
-/** The environment variable that names the origin of `DOCKER_HOST`, for messages. Default: the user set it. */
-export const hostSource = "SERF_DOCKER_HOST_SOURCE";
 
 /**
  * Finds the engine as the docker client does: `DOCKER_HOST`, else the context in `DOCKER_CONTEXT` or in the
@@ -21,7 +17,7 @@ export const hostSource = "SERF_DOCKER_HOST_SOURCE";
  *
  * @returns undefined if none is selected, which means the local socket.
  */
-export function chosenEngine(env = currentEnvironment()): ChosenEngine | undefined {
+export function chosenEngine(env: NodeJS.ProcessEnv): ChosenEngine | undefined {
   const dockerHost = env["DOCKER_HOST"];
   if (!dockerHost) {
     const context = env["DOCKER_CONTEXT"] || clientConfig(env).currentContext;
@@ -33,10 +29,7 @@ export function chosenEngine(env = currentEnvironment()): ChosenEngine | undefin
     // The docker client's address if TLS is requested without a host.
     return { host: "tcp://localhost:2376", source: tlsVariable, certPath: certFolder(env) };
   }
-  const namedEngine = currentEngine();
-  const source = namedEngine
-    ? `The engine ${namedEngine.name}`
-    : (env[hostSource] ?? "DOCKER_HOST");
+  const source = "DOCKER_HOST";
   const address = parseEngineHost(dockerHost);
   if (address === undefined) {
     throw new UserError(
@@ -66,7 +59,7 @@ interface ClientConfig {
   readonly credHelpers?: Readonly<Record<string, string>>;
 }
 
-export function clientConfig(env = currentEnvironment()): ClientConfig {
+export function clientConfig(env = process.env): ClientConfig {
   const file = join(clientFolder(env), "config.json");
   // The docker client accepts an empty file, too.
   if (!existsSync(file) || readFileSync(file, "utf8").trim() === "") return {};

@@ -1,9 +1,9 @@
 import { readFileSync, realpathSync } from "node:fs";
 import { hostname, release } from "node:os";
 import { UserError } from "../host/errors.ts";
-import { engine, EngineError, query } from "./api.ts";
-import { chosenEngine } from "./context.ts";
-import { defaultHost, parseEngineHost } from "./host.ts";
+import { type EngineClient, EngineError, query } from "./api.ts";
+import type { Engine } from "./engine.ts";
+import { parseEngineHost } from "./host.ts";
 
 export interface EngineInfo {
   readonly name: string;
@@ -51,30 +51,29 @@ interface EngineDetails {
   readonly interfaces: string[];
 }
 
-const detailsByHost = new Map<string, Promise<EngineDetails>>();
+const detailsByClient = new WeakMap<EngineClient, Promise<EngineDetails>>();
 
-/** Information about the engine's host, cached per engine. Throws like {@link engine}. */
-export async function engineInfo(): Promise<EngineInfo> {
-  return (await cachedDetails()).facts;
+/** Information about the engine's host, cached per engine. Throws like {@link EngineClient.request}. */
+export async function engineInfo(engine: Engine): Promise<EngineInfo> {
+  return (await cachedDetails(engine)).facts;
 }
 
 /** The time on the engine's host in milliseconds. Its clock may differ from this machine's. */
-export async function engineTime(): Promise<number> {
-  const { clockOffset } = await cachedDetails();
+export async function engineTime(engine: Engine): Promise<number> {
+  const { clockOffset } = await cachedDetails(engine);
   return Date.now() + clockOffset;
 }
 
-function cachedDetails(): Promise<EngineDetails> {
-  const host = chosenEngine()?.host ?? defaultHost;
-  const details = detailsByHost.get(host) ?? fetchDetails();
-  detailsByHost.set(host, details);
+function cachedDetails(engine: Engine): Promise<EngineDetails> {
+  const details = detailsByClient.get(engine.client) ?? fetchDetails(engine);
+  detailsByClient.set(engine.client, details);
   return details;
 }
 
-async function fetchDetails(): Promise<EngineDetails> {
+async function fetchDetails(engine: Engine): Promise<EngineDetails> {
   const interfacesBefore = readInterfaces();
   const filters = query({ filters: { driver: ["bridge"] } });
-  const get = (path: string) => engine({ method: "GET", path, timeout: 6000 });
+  const get = (path: string) => engine.client.request({ method: "GET", path, timeout: 6000 });
   const [info, networks] = (await Promise.all([get("/info"), get(`/networks?${filters}`)])) as [
     Info,
     readonly Network[],
@@ -111,8 +110,8 @@ interface Network {
 }
 
 /** The engine's socket, if the engine may be on this host. */
-function localSocket(): string | undefined {
-  const address = parseEngineHost(chosenEngine()?.host ?? defaultHost);
+function localSocket(engine: Engine): string | undefined {
+  const address = parseEngineHost(engine.address.host);
   return process.platform === "linux" && address?.kind === "unix" ? address.path : undefined;
 }
 
@@ -120,11 +119,11 @@ function localSocket(): string | undefined {
  * Why the engine is outside this host or its network namespace, as the rest of a sentence. Undefined if the engine is
  * local or does not respond.
  */
-export async function whyEngineIsRemote(): Promise<string | undefined> {
+export async function whyEngineIsRemote(engine: Engine): Promise<string | undefined> {
   try {
-    const socket = localSocket();
+    const socket = localSocket(engine);
     if (socket === undefined) return undefined;
-    const { facts, interfaces } = await cachedDetails();
+    const { facts, interfaces } = await cachedDetails(engine);
     const host = { name: hostname(), kernel: release(), interfaces };
     return remoteEngineReason(facts, host, hasListener(socket));
   } catch (error) {
@@ -137,8 +136,8 @@ export async function whyEngineIsRemote(): Promise<string | undefined> {
  * Whether the engine is on this Linux host, in its network namespace. Also true for an unresponsive engine behind a
  * local socket.
  */
-export async function isEngineOnThisHost(): Promise<boolean> {
-  return localSocket() !== undefined && (await whyEngineIsRemote()) === undefined;
+export async function isEngineOnThisHost(engine: Engine): Promise<boolean> {
+  return localSocket(engine) !== undefined && (await whyEngineIsRemote(engine)) === undefined;
 }
 
 function readInterfaces(): string[] {

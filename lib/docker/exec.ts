@@ -1,5 +1,6 @@
 import { Duplex } from "node:stream";
-import { engine, EngineError, type EngineRequest, upgrade } from "./api.ts";
+import { EngineError, type EngineRequest } from "./api.ts";
+import type { Engine } from "./engine.ts";
 import { frameReader, type Streams } from "./frames.ts";
 
 /**
@@ -8,15 +9,16 @@ import { frameReader, type Streams } from "./frames.ts";
  * @param maxBytes how much of the end of each stream is kept. Default: everything.
  */
 export async function execute(
+  engine: Engine,
   container: string,
   command: readonly string[],
   timeout = 10_000,
   maxBytes = Infinity,
 ): Promise<string> {
-  const { id, start } = await createExec(container, { Cmd: command }, timeout);
-  const { stdout, stderr } = await readOutput(start, maxBytes);
+  const { id, start } = await createExec(engine, container, { Cmd: command }, timeout);
+  const { stdout, stderr } = await readOutput(engine, start, maxBytes);
   const path = `/exec/${id}/json`;
-  const { ExitCode: code } = (await engine({ method: "GET", path, timeout })) as {
+  const { ExitCode: code } = (await engine.client.request({ method: "GET", path, timeout })) as {
     ExitCode: number | null;
   };
   if (code === 0) return stdout;
@@ -24,7 +26,11 @@ export async function execute(
   throw new EngineError(`${command.join(" ")} in ${container}`, reason);
 }
 
-async function readOutput(start: EngineRequest, maxBytes: number): Promise<Streams<string>> {
+async function readOutput(
+  engine: Engine,
+  start: EngineRequest,
+  maxBytes: number,
+): Promise<Streams<string>> {
   const readFrames = frameReader();
   const append = (kept: Buffer, more: Buffer) => Buffer.concat([kept, more]).subarray(-maxBytes);
   let [stdout, stderr] = [Buffer.alloc(0), Buffer.alloc(0)];
@@ -32,7 +38,7 @@ async function readOutput(start: EngineRequest, maxBytes: number): Promise<Strea
     const frames = readFrames(chunk);
     [stdout, stderr] = [append(stdout, frames.stdout), append(stderr, frames.stderr)];
   };
-  await engine({ ...start, onData });
+  await engine.client.request({ ...start, onData });
   return { stdout: stdout.toString(), stderr: stderr.toString() };
 }
 
@@ -42,12 +48,18 @@ async function readOutput(start: EngineRequest, maxBytes: number): Promise<Strea
  * writing to standard error, and does not keep this process running.
  */
 export async function containerStream(
+  engine: Engine,
   container: string,
   command: readonly string[],
   timeout = 10_000,
 ): Promise<Duplex> {
-  const { start } = await createExec(container, { Cmd: command, AttachStdin: true }, timeout);
-  const socket = await upgrade(start);
+  const { start } = await createExec(
+    engine,
+    container,
+    { Cmd: command, AttachStdin: true },
+    timeout,
+  );
+  const socket = await engine.client.upgrade(start);
   socket.unref();
   const stream = new Duplex({
     // Output is pushed as it arrives.
@@ -77,6 +89,7 @@ export async function containerStream(
 
 /** Creates an exec instance with its output attached. `start` is the request that starts the instance. */
 async function createExec(
+  engine: Engine,
   container: string,
   execOptions: { readonly Cmd: readonly string[]; readonly AttachStdin?: boolean },
   timeout: number,
@@ -84,6 +97,8 @@ async function createExec(
   const path = `/containers/${container}/exec`;
   const post = { method: "POST", timeout } as const;
   const body = { ...execOptions, AttachStdout: true, AttachStderr: true };
-  const { Id: id } = (await engine({ ...post, path, body })) as { readonly Id: string };
+  const { Id: id } = (await engine.client.request({ ...post, path, body })) as {
+    readonly Id: string;
+  };
   return { id, start: { ...post, path: `/exec/${id}/start`, body: { Detach: false, Tty: false } } };
 }

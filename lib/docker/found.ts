@@ -1,5 +1,5 @@
 import { agentRoles, roleLabel } from "../naming/labels.ts";
-import type { NamedEngine } from "./scope.ts";
+import type { Engine } from "./engine.ts";
 
 export type FoundLabels = Readonly<Record<string, string>>;
 
@@ -9,8 +9,7 @@ export interface FoundVolume {
   readonly labels: FoundLabels;
   /** The creation time in milliseconds, by the engine's clock. */
   readonly created?: number | undefined;
-  /** The object's engine, if the stack has several. */
-  readonly engine?: NamedEngine | undefined;
+  readonly engine: Engine;
 }
 
 export interface FoundContainer extends FoundVolume {
@@ -131,6 +130,11 @@ export interface Inventory {
   readonly networks: readonly FoundNetwork[];
   readonly images: readonly FoundImage[];
   readonly volumes: readonly FoundVolume[];
+}
+
+/** A filter for the objects on one of a stack's engines. */
+export function isOn({ name }: Engine): (object: Pick<FoundVolume, "engine">) => boolean {
+  return ({ engine }) => engine.name === name;
 }
 
 /** The running containers with agents, the seed's first. */

@@ -5,6 +5,11 @@ export interface EngineHost {
   readonly certPath?: string | undefined;
 }
 
+/** An entry of the setting `engines`. */
+export interface NamedEngine extends EngineHost {
+  readonly name: string;
+}
+
 export type EngineAddress =
   | { readonly kind: "unix"; readonly path: string }
   | {

@@ -11,7 +11,8 @@ import {
 } from "../naming/labels.ts";
 import { namesOf } from "../naming/names.ts";
 import { UserError } from "../host/errors.ts";
-import { engine, query, pingEngine } from "./api.ts";
+import { query } from "./api.ts";
+import { type Engine, type Engines, noAnswerMessage, pingEngine } from "./engine.ts";
 import type {
   EngineEndpoint,
   FoundContainer,
@@ -22,7 +23,6 @@ import type {
   InspectedContainer,
   Inventory,
 } from "./found.ts";
-import { currentEngine, type NamedEngine, onEach, onEngine } from "./scope.ts";
 
 /** Timeout in milliseconds for pinging one of a stack's engines. */
 export const answerTime = 8000;
@@ -32,9 +32,15 @@ export const answerTime = 8000;
  *
  * @param labels the labels that containers and images must have.
  */
-export async function listAll(engines: readonly NamedEngine[], labels: FoundLabels) {
-  const perEngine = await onEach(engines, () =>
-    Promise.all([listContainers(labels), listImages(labels), listVolumes()]),
+export async function listAll(engines: Engines, labels: FoundLabels) {
+  const perEngine = await Promise.all(
+    engines.map((engine) =>
+      Promise.all([
+        listContainers(engine, labels),
+        listImages(engine, labels),
+        listVolumes(engine),
+      ]),
+    ),
   );
   return {
     containers: perEngine.flatMap(([containers]) => containers),
@@ -47,14 +53,11 @@ export async function listAll(engines: readonly NamedEngine[], labels: FoundLabe
  * Lists the Docker objects on all engines of a stack, and separates those that a state owns from the rest. Networks are
  * read from the first engine only.
  */
-export async function readInventories(
-  engines: readonly NamedEngine[],
-  owner: Owner,
-): Promise<Inventory> {
-  await Promise.all(engines.map(requireReachable));
+export async function readInventories(engines: Engines, owner: Owner): Promise<Inventory> {
+  await Promise.all(engines.filter(({ name }) => name !== undefined).map(requireReachable));
   const [{ containers, images, volumes }, networks] = await Promise.all([
     listAll(engines, {}),
-    onEngine(engines[0], listNetworks),
+    listNetworks(engines[0]),
   ]);
 
   const isOwn = (container: FoundContainer) =>
@@ -90,11 +93,10 @@ export async function readInventories(
   };
 }
 
-async function requireReachable(target: NamedEngine): Promise<void> {
-  await onEngine(target, () => pingEngine(answerTime)).catch((error: unknown) => {
-    throw new UserError(
-      `The engine ${target.name} is ${target.host}, but no Docker engine answers there: ${(error as Error).message}`,
-    );
+/** Names the engine, since the error of a request does not say which of several has failed. */
+async function requireReachable(engine: Engine): Promise<void> {
+  await pingEngine(engine, answerTime).catch((error: unknown) => {
+    throw new UserError(noAnswerMessage(engine, error));
   });
 }
 
@@ -119,8 +121,8 @@ export function stackImage(image: FoundImage, labels: Labels): FoundImage | unde
 }
 
 /** The containers with all these labels, including those that are not running. */
-export function listContainers(labels: FoundLabels): Promise<FoundContainer[]> {
-  return findContainers(filters(labels));
+export function listContainers(engine: Engine, labels: FoundLabels): Promise<FoundContainer[]> {
+  return findContainers(engine, filters(labels));
 }
 
 /**
@@ -129,13 +131,14 @@ export function listContainers(labels: FoundLabels): Promise<FoundContainer[]> {
  * @param includeStopped whether to include containers that are not running. Default: true.
  */
 export async function findContainers(
+  engine: Engine,
   filters: Readonly<Record<string, readonly string[]>>,
   includeStopped = true,
 ): Promise<FoundContainer[]> {
   const path = `/containers/json?${query({ ...(includeStopped && { all: "1" }), filters })}`;
-  const listed = (await engine({ method: "GET", path })) as ApiContainer[];
+  const listed = (await engine.client.request({ method: "GET", path })) as ApiContainer[];
   return listed.map(({ Id, Names, State, Labels, Ports, NetworkSettings, Created, Mounts }) => ({
-    engine: currentEngine(),
+    engine,
     id: Id,
     name: (Names[0] ?? "").replace(/^\//, ""),
     isRunning: State === "running",
@@ -157,9 +160,9 @@ export async function findContainers(
 }
 
 /** @throws EngineError when the container does not exist. */
-export async function inspect(container: string): Promise<InspectedContainer> {
+export async function inspect(engine: Engine, container: string): Promise<InspectedContainer> {
   const path = `/containers/${container}/json`;
-  return (await engine({ method: "GET", path })) as InspectedContainer;
+  return (await engine.client.request({ method: "GET", path })) as InspectedContainer;
 }
 
 interface ApiContainer {
@@ -177,13 +180,13 @@ interface ApiContainer {
 }
 
 /** The containers of a stack's state. A stack that predates state IDs owns the containers without a state label. */
-export async function listOwnContainers(labels: Labels): Promise<FoundContainer[]> {
-  const listed = await listContainers(labels);
+export async function listOwnContainers(engine: Engine, labels: Labels): Promise<FoundContainer[]> {
+  const listed = await listContainers(engine, labels);
   return listed.filter((container) => container.labels[stateLabel] === labels[stateLabel]);
 }
 
-export async function listNetworks(): Promise<FoundNetwork[]> {
-  const listed = (await engine({ method: "GET", path: "/networks" })) as {
+export async function listNetworks(engine: Engine): Promise<FoundNetwork[]> {
+  const listed = (await engine.client.request({ method: "GET", path: "/networks" })) as {
     readonly Id: string;
     readonly Name: string;
     readonly Labels: FoundLabels | null;
@@ -191,6 +194,7 @@ export async function listNetworks(): Promise<FoundNetwork[]> {
     readonly IPAM: { readonly Config: readonly { readonly Subnet?: string }[] | null };
   }[];
   return listed.map(({ Id, Name, Labels, Created, IPAM }) => ({
+    engine,
     id: Id,
     name: Name,
     labels: Labels ?? {},
@@ -199,9 +203,9 @@ export async function listNetworks(): Promise<FoundNetwork[]> {
   }));
 }
 
-export async function listImages(labels: FoundLabels): Promise<FoundImage[]> {
+export async function listImages(engine: Engine, labels: FoundLabels): Promise<FoundImage[]> {
   const path = `/images/json?${query({ filters: filters(labels) })}`;
-  const listed = (await engine({ method: "GET", path })) as {
+  const listed = (await engine.client.request({ method: "GET", path })) as {
     readonly Id: string;
     readonly RepoTags: readonly string[] | null;
     readonly Labels: FoundLabels | null;
@@ -215,14 +219,14 @@ export async function listImages(labels: FoundLabels): Promise<FoundImage[]> {
 }
 
 /** @param onlyUnused whether to list only volumes that no container uses, running or stopped. */
-export async function listVolumes(onlyUnused = false): Promise<FoundVolume[]> {
+export async function listVolumes(engine: Engine, onlyUnused = false): Promise<FoundVolume[]> {
   const path = `/volumes${onlyUnused ? `?${query({ filters: { dangling: ["true"] } })}` : ""}`;
-  const { Volumes: listed } = (await engine({ method: "GET", path })) as {
+  const { Volumes: listed } = (await engine.client.request({ method: "GET", path })) as {
     readonly Volumes:
       readonly { Name: string; Labels: FoundLabels | null; CreatedAt?: string }[] | null;
   };
   return (listed ?? []).map(({ Name, Labels, CreatedAt }) => ({
-    engine: currentEngine(),
+    engine,
     name: Name,
     labels: Labels ?? {},
     // A plugin's volume may have no creation time.

@@ -4,7 +4,8 @@
  */
 import { type Mask, maskOf } from "../host/masking.ts";
 import { quoted } from "../host/printable.ts";
-import { engine, EngineError, query } from "./api.ts";
+import { EngineError, query } from "./api.ts";
+import type { Engine } from "./engine.ts";
 import { demultiplex } from "./frames.ts";
 import { containerMask } from "./secrets.ts";
 
@@ -12,8 +13,12 @@ import { containerMask } from "./secrets.ts";
 const searchedLines = 200;
 
 /** A sentence with the last lines of a container's log: masked, shortened and safe to print. */
-export async function describeLogTail(container: string, lines = 12): Promise<string> {
-  const log = withoutStackFrames(await containerLog(container, searchedLines));
+export async function describeLogTail(
+  engine: Engine,
+  container: string,
+  lines = 12,
+): Promise<string> {
+  const log = withoutStackFrames(await containerLog(engine, container, searchedLines));
   const ending = log.split("\n").slice(-lines).join("\n");
   return ending === "" ? "Its log is empty." : `Its log ends:\n${quoted(ending)}`;
 }
@@ -29,10 +34,10 @@ export function withoutStackFrames(log: string): string {
 }
 
 /** The last lines of a container's output, masked; empty if there are none or the container does not exist. */
-export async function containerLog(container: string, lines = 8): Promise<string> {
+export async function containerLog(engine: Engine, container: string, lines = 8): Promise<string> {
   // First, because a container that is removed in between would seem to have no secrets.
-  const mask = await containerMask(container);
-  return await readLog(`/containers/${container}`, lines, mask);
+  const mask = await containerMask(engine, container);
+  return await readLog(engine, `/containers/${container}`, lines, mask);
 }
 
 /**
@@ -40,20 +45,28 @@ export async function containerLog(container: string, lines = 8): Promise<string
  *
  * @param secrets the values of the service's secrets, which Swarm does not reveal.
  */
-export function taskLog(task: string, lines: number, secrets: readonly string[]): Promise<string> {
-  return readLog(`/tasks/${task}`, lines, maskOf(secrets), 5000);
+export function taskLog(
+  engine: Engine,
+  task: string,
+  lines: number,
+  secrets: readonly string[],
+): Promise<string> {
+  return readLog(engine, `/tasks/${task}`, lines, maskOf(secrets), 5000);
 }
 
 async function readLog(
+  engine: Engine,
   source: string,
   lines: number,
   mask: Mask,
   timeout = 30_000,
 ): Promise<string> {
   const path = `${source}/logs?${query({ stdout: "1", stderr: "1", tail: String(lines) })}`;
-  const log = await engine({ method: "GET", path, timeout }).catch((error: unknown) => {
-    if (!(error instanceof EngineError)) throw error;
-  });
+  const log = await engine.client
+    .request({ method: "GET", path, timeout })
+    .catch((error: unknown) => {
+      if (!(error instanceof EngineError)) throw error;
+    });
   if (!Buffer.isBuffer(log)) return "";
   const { stdout, stderr } = demultiplex(log);
   return [stdout, stderr]

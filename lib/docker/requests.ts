@@ -1,23 +1,28 @@
 /** Requests for Docker objects that may be gone, or may exist already. */
-import { engine, EngineError, type EngineRequest } from "./api.ts";
+import { EngineError, type EngineRequest } from "./api.ts";
+import type { Engine } from "./engine.ts";
 import { inspect } from "./inventory.ts";
 
 /** Milliseconds. Enough for an agent's container to stop. */
 const slowRequestTimeout = 40_000;
 
-export async function removeIfExists(path: string): Promise<void> {
-  await requestIfExists({ method: "DELETE", path, timeout: 60_000 });
+export async function removeIfExists(engine: Engine, path: string): Promise<void> {
+  await requestIfExists(engine, { method: "DELETE", path, timeout: 60_000 });
 }
 
 /** Sends a request, ignoring the error if the object was removed or is being removed. */
-export async function requestIgnoringGone(request: EngineRequest): Promise<void> {
-  await requestIfExists({ ...request, timeout: slowRequestTimeout }, [404, 409]);
+export async function requestIgnoringGone(engine: Engine, request: EngineRequest): Promise<void> {
+  await requestIfExists(engine, { ...request, timeout: slowRequestTimeout }, [404, 409]);
 }
 
-/** Like {@link engine}, but returns undefined if the response has one of the `missing` status codes. */
-export async function requestIfExists(request: EngineRequest, missing = [404]): Promise<unknown> {
+/** Like `client.request`, but returns undefined if the response has one of the `missing` status codes. */
+export async function requestIfExists(
+  engine: Engine,
+  request: EngineRequest,
+  missing = [404],
+): Promise<unknown> {
   try {
-    return await engine(request);
+    return await engine.client.request(request);
   } catch (error) {
     if (error instanceof EngineError && missing.includes(error.status ?? 0)) return undefined;
     throw error;
@@ -31,21 +36,24 @@ export async function requestIfExists(request: EngineRequest, missing = [404]): 
  * @param spec the body of the engine's create request.
  */
 export async function withContainer<T>(
+  engine: Engine,
   spec: object,
   work: (container: string) => Promise<T>,
 ): Promise<T> {
   const path = "/containers/create";
-  const { Id: id } = (await engine({ method: "POST", path, body: spec })) as { Id: string };
+  const { Id: id } = (await engine.client.request({ method: "POST", path, body: spec })) as {
+    Id: string;
+  };
   try {
     return await work(id);
   } finally {
-    await requestIgnoringGone({ method: "DELETE", path: `/containers/${id}?force=1&v=1` });
+    await requestIgnoringGone(engine, { method: "DELETE", path: `/containers/${id}?force=1&v=1` });
   }
 }
 
 /** @throws EngineError when the container does not exist. */
-export async function stateOf(container: string) {
-  const { Name, State, RestartCount } = await inspect(container);
+export async function stateOf(engine: Engine, container: string) {
+  const { Name, State, RestartCount } = await inspect(engine, container);
   return { name: Name.replace(/^\//, ""), isRunning: State.Running, restarts: RestartCount };
 }
 
@@ -54,15 +62,24 @@ export async function stateOf(container: string) {
  *
  * @param seconds the longest stop timeout that the container may have.
  */
-export async function stopContainer(container: string, seconds: number): Promise<void> {
+export async function stopContainer(
+  engine: Engine,
+  container: string,
+  seconds: number,
+): Promise<void> {
   const timeout = (seconds + 30) * 1000;
-  await requestIfExists({ method: "POST", path: `/containers/${container}/stop`, timeout });
+  await requestIfExists(engine, { method: "POST", path: `/containers/${container}/stop`, timeout });
 }
 
 /** Creates a volume with these labels. An existing volume keeps its labels. */
 export async function createVolume(
+  engine: Engine,
   name: string,
   labels: Readonly<Record<string, string>>,
 ): Promise<void> {
-  await engine({ method: "POST", path: "/volumes/create", body: { Name: name, Labels: labels } });
+  await engine.client.request({
+    method: "POST",
+    path: "/volumes/create",
+    body: { Name: name, Labels: labels },
+  });
 }

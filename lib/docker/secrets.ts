@@ -2,6 +2,7 @@
 import { type Mask, maskOf } from "../host/masking.ts";
 import { EngineError } from "./api.ts";
 import { filesOfArchive, getArchive } from "./archive.ts";
+import type { Engine } from "./engine.ts";
 
 /** Where the secrets of a container are, as with Docker Compose and Swarm. */
 export const secretsFolder = "/run/secrets";
@@ -13,8 +14,9 @@ const agentFolder = "/etc/serf/config";
  * The values of a container's secrets, whether it runs or not. The configuration may have newer values, and most
  * commands do not decrypt it. The engine does not return the secrets of a Swarm's task.
  */
-export async function secretsIn(container: string): Promise<string[]> {
-  const read = async (folder: string) => await filesOfArchive(await getArchive(container, folder));
+export async function secretsIn(engine: Engine, container: string): Promise<string[]> {
+  const read = async (folder: string) =>
+    await filesOfArchive(await getArchive(engine, container, folder));
   const [own, ofAgent] = await Promise.all([read(secretsFolder), read(agentFolder)]);
   const keys = ofAgent
     .filter(({ path }) => /\/(keyring|rpc-token)$/.test(path))
@@ -23,9 +25,9 @@ export async function secretsIn(container: string): Promise<string[]> {
 }
 
 /** Masks the secrets of a container. If they cannot be read, any output could be one, so the reason replaces it. */
-export async function containerMask(container: string): Promise<Mask> {
+export async function containerMask(engine: Engine, container: string): Promise<Mask> {
   try {
-    return maskOf(await secretsIn(container));
+    return maskOf(await secretsIn(engine, container));
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     const reason = `[not shown, because the secrets to mask could not be read: ${error.reason}]`;

@@ -3,7 +3,8 @@ import { UserError } from "../host/errors.ts";
 import { pause } from "../host/run.ts";
 import type { Labels } from "../naming/labels.ts";
 import { taskName } from "../naming/names.ts";
-import { engine, EngineError, query } from "./api.ts";
+import { EngineError, query } from "./api.ts";
+import type { Engine } from "./engine.ts";
 import type { FoundLabels } from "./found.ts";
 import { removeIfExists } from "./requests.ts";
 
@@ -23,6 +24,8 @@ export interface SwarmObject {
 
 /** A task, in the shape of its container. The Serf member has the name of that container. */
 export interface SwarmTask {
+  /** The manager that lists the task. */
+  readonly engine: Engine;
   readonly id: string;
   readonly name: string;
   readonly isRunning: boolean;
@@ -62,21 +65,26 @@ export interface SwarmPart {
 }
 
 /** @throws EngineError when the engine does not answer, is not a manager, or the Swarm has no leader. */
-export async function readSwarm({ network, labels }: SwarmPart): Promise<Swarm> {
+export async function readSwarm(engine: Engine, { network, labels }: SwarmPart): Promise<Swarm> {
   const [services, tasks, nodes] = await Promise.all([
-    listSwarmObjects("service", labels),
-    list("/tasks", labels) as Promise<readonly ApiTask[]>,
-    listNodes(),
+    listSwarmObjects(engine, "service", labels),
+    list(engine, "/tasks", labels) as Promise<readonly ApiTask[]>,
+    listNodes(engine),
   ]);
-  return { services, tasks: tasks.map((task) => taskFrom(task, services, nodes, network)), nodes };
+  return {
+    services,
+    tasks: tasks.map((task) => taskFrom(engine, task, services, nodes, network)),
+    nodes,
+  };
 }
 
 /** @param labels only objects with all of these labels are listed. Default: no filter. */
 export async function listSwarmObjects(
+  engine: Engine,
   kind: keyof typeof paths,
   labels: FoundLabels = {},
 ): Promise<SwarmObject[]> {
-  const listed = (await list(paths[kind], labels)) as {
+  const listed = (await list(engine, paths[kind], labels)) as {
     readonly ID: string;
     readonly CreatedAt: string;
     readonly Spec: { readonly Name: string; readonly Labels?: FoundLabels | null };
@@ -92,12 +100,15 @@ export async function listSwarmObjects(
   }));
 }
 
-export async function removeSwarmObjects(objects: readonly SwarmObject[]): Promise<void> {
-  for (const { kind, id } of objects) await removeIfExists(`${paths[kind]}/${id}`);
+export async function removeSwarmObjects(
+  engine: Engine,
+  objects: readonly SwarmObject[],
+): Promise<void> {
+  for (const { kind, id } of objects) await removeIfExists(engine, `${paths[kind]}/${id}`);
 }
 
-export async function listNodes(): Promise<SwarmNode[]> {
-  const listed = (await list("/nodes")) as {
+export async function listNodes(engine: Engine): Promise<SwarmNode[]> {
+  const listed = (await list(engine, "/nodes")) as {
     readonly ID: string;
     readonly Spec: { readonly Availability: string; readonly Labels?: FoundLabels | null };
     readonly Description: { readonly Hostname: string };
@@ -112,10 +123,10 @@ export async function listNodes(): Promise<SwarmNode[]> {
   }));
 }
 
-async function list(path: string, labels: FoundLabels = {}): Promise<unknown> {
+async function list(engine: Engine, path: string, labels: FoundLabels = {}): Promise<unknown> {
   const label = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
   const filters = label.length === 0 ? "" : `?${query({ filters: { label } })}`;
-  return await engine({ method: "GET", path: path + filters });
+  return await engine.client.request({ method: "GET", path: path + filters });
 }
 
 /** The fields of the Docker API's task object that are used here. */
@@ -140,6 +151,7 @@ export interface ApiTask {
 }
 
 export function taskFrom(
+  engine: Engine,
   task: ApiTask,
   services: readonly SwarmObject[],
   nodes: readonly SwarmNode[],
@@ -152,6 +164,7 @@ export function taskFrom(
   // Swarm gives a task of a global service, which has no slot, its node's ID instead.
   const slot = String(task.Slot ?? NodeID);
   return {
+    engine,
     id,
     name: taskName(
       services.find((candidate) => candidate.id === service)?.name ?? service,
@@ -180,8 +193,8 @@ export interface SwarmMembership {
   readonly NodeID?: string;
 }
 
-export async function swarmMembership(): Promise<SwarmMembership> {
-  const info = await engine({ method: "GET", path: "/info" });
+export async function swarmMembership(engine: Engine): Promise<SwarmMembership> {
+  const info = await engine.client.request({ method: "GET", path: "/info" });
   return (info as { readonly Swarm: SwarmMembership }).Swarm;
 }
 
@@ -189,15 +202,15 @@ export async function swarmMembership(): Promise<SwarmMembership> {
 const leaderTimeout = 60_000;
 
 /** Waits until the Swarm has a leader. Without a leader, the Swarm's state cannot be read. */
-export async function requireLeader(): Promise<void> {
+export async function requireLeader(engine: Engine): Promise<void> {
   const deadline = Date.now() + leaderTimeout;
   for (;;) {
     try {
-      await engine({ method: "GET", path: "/nodes" });
+      await engine.client.request({ method: "GET", path: "/nodes" });
       return;
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
-      const membership = await swarmMembership().catch(() => undefined);
+      const membership = await swarmMembership(engine).catch(() => undefined);
       if (membership?.ControlAvailable === false || Date.now() > deadline) {
         throw new UserError(
           `The engine cannot say what its Swarm has, so nothing was changed: ${error.message}\n` +

@@ -4,6 +4,7 @@
  */
 import type { Duplex } from "node:stream";
 import { memberProgram } from "../naming/names.ts";
+import type { Engine } from "./engine.ts";
 import { containerStream } from "./exec.ts";
 import { legacyTunnelCommand } from "./legacyTunnel.ts";
 
@@ -25,8 +26,13 @@ export class ConnectionError extends Error {
 const connectedMarker = "tunnel: connected\n";
 
 /** @throws ConnectionError; EngineError if the engine does not answer, or the container does not run. */
-export async function connectFrom(container: string, host: string, port: number): Promise<Duplex> {
-  return (await openTunnel(container, ["connect", `${host}:${port}`])).stream;
+export async function connectFrom(
+  engine: Engine,
+  container: string,
+  host: string,
+  port: number,
+): Promise<Duplex> {
+  return (await openTunnel(engine, container, ["connect", `${host}:${port}`])).stream;
 }
 
 /**
@@ -35,15 +41,16 @@ export async function connectFrom(container: string, host: string, port: number)
  * @param timeout milliseconds for each step of connecting.
  */
 export async function openTunnel(
+  engine: Engine,
   container: string,
   command: TunnelCommand,
   timeout = 10_000,
 ): Promise<Tunnel> {
   try {
-    return await startTunnel(container, [memberProgram, ...command], timeout);
+    return await startTunnel(engine, container, [memberProgram, ...command], timeout);
   } catch (error) {
     if (!isProgramMissing((error as Error).message)) throw error;
-    return await startTunnel(container, legacyTunnelCommand(command), timeout);
+    return await startTunnel(engine, container, legacyTunnelCommand(command), timeout);
   }
 }
 
@@ -53,11 +60,12 @@ function isProgramMissing(text: string): boolean {
 }
 
 async function startTunnel(
+  engine: Engine,
   container: string,
   command: readonly string[],
   timeout: number,
 ): Promise<Tunnel> {
-  const stream = await containerStream(container, command, timeout);
+  const stream = await containerStream(engine, container, command, timeout);
   const timer = setTimeout(
     () => stream.destroy(new ConnectionError("connection timed out")),
     timeout,

@@ -53,15 +53,6 @@ export function runWithErrorOutput(
   });
 }
 
-/** Runs the docker client, which uses the user's contexts and `DOCKER_HOST`, as {@link run} does. */
-export function docker(
-  args: readonly string[],
-  timeout?: number,
-  env: NodeJS.ProcessEnv = process.env,
-): Promise<string> {
-  return run("docker", args, { timeout, env: clientEnvironment(env) });
-}
-
 /**
  * Removes the variables that make the docker client treat images differently from Pulumi's provider and the engine's
  * API.

@@ -128,8 +128,8 @@ export function placeOf({ name }: { readonly name: string }): string {
 }
 
 /** The name of a per-engine resource. `engine` is undefined in a single-engine stack. */
-export function perEngineName(engine: { readonly name: string } | undefined, name: string): string {
-  return engine === undefined ? name : `${name}-${engine.name}`;
+export function perEngineName(engine: { readonly name: string | undefined }, name: string): string {
+  return engine.name === undefined ? name : `${name}-${engine.name}`;
 }
 
 /** The volume names on an engine. `engine` is undefined in a single-engine stack. */

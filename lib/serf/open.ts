@@ -1,6 +1,7 @@
 /** Opens connections to an agent's RPC. An idle connection does not keep this process running. */
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
+import type { Engine } from "../docker/engine.ts";
 import { openTunnel } from "../docker/tunnel.ts";
 import type { RpcOptions } from "./connection.ts";
 import { SerfRpc } from "./rpc.ts";
@@ -20,8 +21,12 @@ type Options = Pick<RpcOptions, "timeout" | "signal">;
  * @throws RpcError or ConnectionError when the agent does not answer, EngineError when the engine does not, or the
  * container does not run.
  */
-export async function openInContainer(container: string, options?: Options): Promise<SerfRpc> {
-  return (await openWithFiles(container, [], options)).rpc;
+export async function openInContainer(
+  engine: Engine,
+  container: string,
+  options?: Options,
+): Promise<SerfRpc> {
+  return (await openWithFiles(engine, container, [], options)).rpc;
 }
 
 /**
@@ -32,11 +37,12 @@ export async function openInContainer(container: string, options?: Options): Pro
  * @returns also the files' contents by path; empty for a file that could not be read.
  */
 export async function openWithFiles(
+  engine: Engine,
   container: string,
   paths: readonly string[],
   options: Options = {},
 ): Promise<{ rpc: SerfRpc; files: ReadonlyMap<string, string> }> {
-  const { stream, head } = await openTunnel(container, ["rpc", ...paths], options.timeout);
+  const { stream, head } = await openTunnel(engine, container, ["rpc", ...paths], options.timeout);
   const [, token] = /^token (.*)$/m.exec(head) ?? [];
   const files = [...head.matchAll(/^file (\S*) (.*)$/gm)].map(
     ([, content = "", path = ""]) => [path, Buffer.from(content, "base64").toString()] as const,
@@ -47,11 +53,12 @@ export async function openWithFiles(
 
 /** Reads a file in the container of a running agent, whose image may have no `cat`. Undefined if there is no such file. */
 export async function readAgentFile(
+  engine: Engine,
   container: string,
   path: string,
   timeout?: number,
 ): Promise<string | undefined> {
-  const { rpc, files } = await openWithFiles(container, [path], { timeout });
+  const { rpc, files } = await openWithFiles(engine, container, [path], { timeout });
   await rpc.close();
   return files.get(path);
 }

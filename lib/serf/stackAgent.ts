@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
+import type { Engine } from "../docker/engine.ts";
 import { portsIn, tcpListen } from "../host/procNet.ts";
 import { labelsOf } from "../naming/labels.ts";
 import { type Names, namesOf, project, withoutSuffix } from "../naming/names.ts";
@@ -76,9 +77,10 @@ export async function removeFiles(dir: string): Promise<void> {
 }
 
 /** The agent of a stack for which only the folder is known. The token is read from the stack's containers. */
-export function agentIn(dir: string): StackAgent {
+export function agentIn(engine: Engine, dir: string): StackAgent {
   const stack = basename(dir);
-  const token = async () => await readRpcToken(await listContainers(labelsOf(project, stack)));
+  const token = async () =>
+    await readRpcToken(await listContainers(engine, labelsOf(project, stack)));
   return { name: namesOf(project, stack).host, dir, token };
 }
 
@@ -86,7 +88,8 @@ export function agentIn(dir: string): StackAgent {
 export async function readRpcToken(
   containers: readonly FoundContainer[],
 ): Promise<string | undefined> {
-  const readToken = ({ name }: FoundContainer) => readAgentFile(name, tokenPath, 3000);
+  const readToken = ({ name, engine }: FoundContainer) =>
+    readAgentFile(engine, name, tokenPath, 3000);
   return await firstAnswer(runningAgentContainers(containers), readToken).catch(() => undefined);
 }
 

@@ -1,18 +1,27 @@
 import { isAbsolute } from "node:path";
-import { allowedEngineHosts, formatEngineHost, parseEngineHost } from "../docker/host.ts";
-import type { NamedEngine } from "../docker/scope.ts";
+import {
+  allowedEngineHosts,
+  formatEngineHost,
+  type NamedEngine,
+  parseEngineHost,
+} from "../docker/host.ts";
 import { matching, type SettingsReader } from "./values/reader.ts";
 import { exactString, isPlainKey, readText, readStringMap } from "./strings.ts";
 
-export interface Engine extends NamedEngine {
+export interface EngineSetting extends NamedEngine {
   /** The labels that a group's `on` is matched against. Default: none. */
   readonly labels: Readonly<Record<string, string>>;
 }
 
+/** Whether the members are containers on the engines of the setting `engines`, even if it has only one. */
+export function hasEngineList({ engines }: { readonly engines: readonly NamedEngine[] }): boolean {
+  return engines.length > 0;
+}
+
 export function enginesFor(
   { on }: { readonly on: Readonly<Record<string, string>> },
-  engines: readonly Engine[],
-): readonly Engine[] {
+  engines: readonly EngineSetting[],
+): readonly EngineSetting[] {
   return engines.filter(({ labels }) =>
     Object.entries(on).every(([label, value]) => labels[label] === value),
   );
@@ -53,12 +62,12 @@ export const engineSettings = {
     description: "The labels that a group's `on` is matched against",
     meaning: "none",
   },
-} satisfies Record<keyof Engine, object>;
+} satisfies Record<keyof EngineSetting, object>;
 
 export const engineKeys = new Intl.ListFormat("en-GB").format(Object.keys(engineSettings));
 
-export function readEngines(reader: SettingsReader, key: string): Engine[] {
-  const engines = reader.withinEach(key, engineKeys).flatMap((engineReader): Engine[] => {
+export function readEngines(reader: SettingsReader, key: string): EngineSetting[] {
+  const engines = reader.withinEach(key, engineKeys).flatMap((engineReader): EngineSetting[] => {
     const [name, host] = (["name", "host"] as const).map((field) => {
       const isText =
         readText(engineReader, field, engineReader.values[field] ?? "", exactString) !== undefined;

@@ -1,4 +1,6 @@
+import { clientEngine, engineAt, type Engines } from "../docker/engine.ts";
 import { type EngineHost, isLocalEngine } from "../docker/host.ts";
+import { listedEngine } from "../docker/storedEngines.ts";
 import { byUsage } from "../host/advice.ts";
 import { advertiseErrors, withAdvertisedDefaults } from "./advertiseRules.ts";
 import { allocate, auto, noUsedAddresses, together, type UsedAddresses } from "./allocate.ts";
@@ -6,7 +8,7 @@ import { withEnvFiles } from "./apps/envFiles.ts";
 import { balancedApps, balancerGroup, maxInstances } from "./apps/groups.ts";
 import { wantedPorts } from "./apps/ports.ts";
 import { publishedPorts } from "./publishedPorts.ts";
-import type { Engine } from "./engines.ts";
+import type { EngineSetting } from "./engines.ts";
 import { defaultGroup } from "./groups.ts";
 import { groupHandlerErrors, parseHandlers } from "./handlers.ts";
 import { contradictions } from "./rules.ts";
@@ -135,7 +137,9 @@ function withConfiguredPorts(
 }
 
 /** The valid entries of the `engines` setting. */
-export function configuredEngines(values: Readonly<Record<string, string>>): readonly Engine[] {
+export function configuredEngines(
+  values: Readonly<Record<string, string>>,
+): readonly EngineSetting[] {
   return readAll(table, new SettingsReader(values)).engines;
 }
 
@@ -144,4 +148,16 @@ export function configuredEngine(values: Readonly<Record<string, string>>): Engi
   const configured = readAll(table, new SettingsReader(values));
   const { engines, dockerHost: host, dockerCertPath: certPath } = configured;
   return engines[0] ?? (host === undefined ? undefined : { host, certPath });
+}
+
+/**
+ * The engines that a configuration selects. They are needed before it is validated, so invalid settings are ignored.
+ *
+ * @throws UserError if it selects none, and the docker client's is invalid.
+ */
+export function selectEngines(values: Readonly<Record<string, string>>): Engines {
+  const [first, ...others] = configuredEngines(values).map(listedEngine);
+  if (first !== undefined) return [first, ...others];
+  const address = configuredEngine(values);
+  return [address === undefined ? clientEngine() : engineAt(address, "dockerHost")];
 }

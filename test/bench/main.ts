@@ -2,6 +2,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { chosenEngine } from "../../lib/docker/context.ts";
+import { clientEngine } from "../../lib/docker/engine.ts";
 import { isLocalEngine } from "../../lib/docker/host.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { run } from "../../lib/host/run.ts";
@@ -52,12 +53,12 @@ await main(async () => {
     );
   }
   await interruptible(async () => {
-    await claimEntries("bench", neighbours);
+    await claimEntries(clientEngine(), "bench", neighbours);
     try {
       const { env } = await toolchain();
       await onCleanEngine(env, (copy, setting) => measure(options, copy, setting));
     } finally {
-      await releaseEntries("bench");
+      await releaseEntries(clientEngine(), "bench");
     }
   });
   return 0;

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { clientError } from "../../../lib/docker/client.ts";
+import { type Engine, runDocker } from "../../../lib/docker/engine.ts";
 import { fallbackImages, imageNames } from "../../../lib/docker/images/fallbackImages.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { packageFolder } from "../../../lib/host/packageFolder.ts";
-import { docker } from "../../../lib/host/run.ts";
 import { makeHaproxyImage, makeSerfBaseImages } from "../tools/debianImages.ts";
 import { during, say } from "../tools/progress.ts";
 import type { Part, Provider } from "./part.ts";
@@ -16,22 +16,28 @@ const fallbacks = {
 };
 
 /** The images that Serf is compiled in and runs in. */
-export const baseImageProvider = imageProvider(
-  "docker",
-  fallbacks,
-  "Debian's busybox and this machine's Go",
-  makeSerfBaseImages,
-);
+export function baseImageProvider(engine: Engine): Provider {
+  return imageProvider(
+    engine,
+    "docker",
+    fallbacks,
+    "Debian's busybox and this machine's Go",
+    makeSerfBaseImages,
+  );
+}
 
 const haproxy = { HAPROXY_IMAGE: fallbackImages.haproxyImage };
 
 /** The base image of the balancer. Only stacks with a balancer need it. */
-export const haproxyImageProvider = imageProvider(
-  "components/apps/images/balancer",
-  haproxy,
-  "Debian's haproxy",
-  makeHaproxyImage,
-);
+export function haproxyImageProvider(engine: Engine): Provider {
+  return imageProvider(
+    engine,
+    "components/apps/images/balancer",
+    haproxy,
+    "Debian's haproxy",
+    makeHaproxyImage,
+  );
+}
 
 /**
  * Provides the images that a Dockerfile pins, or fallback images when no registry is reachable. `fallbacks` is keyed by
@@ -39,10 +45,11 @@ export const haproxyImageProvider = imageProvider(
  * pinned image.
  */
 function imageProvider(
+  engine: Engine,
   context: string,
   fallbacks: Readonly<Record<string, string>>,
   source: string,
-  createFallbacks: () => Promise<void>,
+  createFallbacks: (engine: Engine) => Promise<void>,
 ): Provider {
   const pinned = Object.keys(fallbacks).map((name) => pinnedImage(context, name));
   const pullCommands = pinned.map((image) => `\`docker pull ${image}\``).join(", ");
@@ -60,19 +67,19 @@ function imageProvider(
   };
   return {
     look: async () => {
-      const present = new Set(await imageNames().catch(() => []));
+      const present = new Set(await imageNames(engine).catch(() => []));
       // The Docker engine omits the tag from an image name that has a digest.
       const names = pinned.map((image) => image.replace(/:[^:@/]+(?=@)/, ""));
       if (names.every((name) => present.has(name))) return pinnedPart;
       return fallbackNames.every((image) => present.has(image)) ? fallbackPart : undefined;
     },
     provide: async () => {
-      const clientProblem = await clientError();
+      const clientProblem = await clientError(engine);
       if (clientProblem !== undefined)
         throw new UserError(`Base images are missing, and ${clientProblem}.`);
       try {
         for (const image of pinned) {
-          const pull = () => docker(["pull", image], 600_000);
+          const pull = () => runDocker(engine, ["pull", image], 600_000);
           await during(`pulling ${image.replace(/@.*/, "")}`, pull);
         }
         return pinnedPart;
@@ -88,7 +95,7 @@ function imageProvider(
             `${pullCommands} switches to the official images`,
         );
       }
-      await during("making base images", () => createFallbacks());
+      await during("making base images", () => createFallbacks(engine));
       return fallbackPart;
     },
     missing: () => `Base images are missing on the engine: ${pullCommands}.`,

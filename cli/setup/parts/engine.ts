@@ -1,7 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, openSync } from "node:fs";
-import { pingEngine } from "../../../lib/docker/api.ts";
-import { chosenEngine } from "../../../lib/docker/context.ts";
+import { type Engine, pingEngine } from "../../../lib/docker/engine.ts";
 import { defaultHost } from "../../../lib/docker/host.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { pause, run } from "../../../lib/host/run.ts";
@@ -16,11 +15,13 @@ const engineLog = "/var/log/dockerd.log";
 const noClient = "A Docker engine answers, but its client, the program docker, is not installed";
 
 /** A running Docker engine: the user's, or Debian's package where it can be installed and started. */
-export const engineProvider: Provider = {
-  look: () => findRunningEngine("already running"),
-  provide: provideEngine,
-  missing: () => `No Docker engine answers. Start one, or install it as ${documentation} says.`,
-};
+export function engineProvider(engine: Engine): Provider {
+  return {
+    look: () => findRunningEngine(engine, "already running"),
+    provide: () => provideEngine(engine),
+    missing: () => `No Docker engine answers. Start one, or install it as ${documentation} says.`,
+  };
+}
 
 /** The Docker CLI builds the images and copies the host agent out of an image. */
 export const clientProvider: Provider = {
@@ -30,14 +31,17 @@ export const clientProvider: Provider = {
 };
 
 /** @throws UserError if the user has selected a non-default Docker engine that does not respond. */
-async function findRunningEngine(source: string): Promise<Part | undefined> {
+async function findRunningEngine(engine: Engine, source: string): Promise<Part | undefined> {
   const name = "Docker engine";
-  const { host = defaultHost, source: choice = "" } = chosenEngine() ?? {};
+  const {
+    address: { host },
+    source: choice = "",
+  } = engine;
   if (host === defaultHost) {
-    const version = await localVersion().catch(() => undefined);
+    const version = await localVersion(engine).catch(() => undefined);
     return version === undefined ? undefined : { tools: [{ name, version, source }] };
   }
-  const version = await pingEngine(6000).catch((error: unknown) => {
+  const version = await pingEngine(engine, 6000).catch((error: unknown) => {
     throw new UserError(
       `${choice} is ${host}, but no Docker engine answers there: ${(error as Error).message}. ` +
         "Start that engine, or choose another.",
@@ -46,10 +50,10 @@ async function findRunningEngine(source: string): Promise<Part | undefined> {
   return { tools: [{ name, version, source: `${choice}, ${host}` }] };
 }
 
-const localVersion = () => pingEngine(5000);
+const localVersion = (engine: Engine) => pingEngine(engine, 5000);
 
-async function provideEngine(): Promise<Part> {
-  const reason = await whyNotInstallable();
+async function provideEngine(engine: Engine): Promise<Part> {
+  const reason = await whyNotInstallable(engine);
   if (reason !== undefined) {
     throw new UserError(`No Docker engine answers, and ${reason} See ${documentation}`);
   }
@@ -59,8 +63,11 @@ async function provideEngine(): Promise<Part> {
     await installBuildx();
   }
   if (!isOnPath("docker")) await provideClient();
-  await during("starting the Docker engine", startEngine);
-  const part = await findRunningEngine(wasInstalled ? "started" : "Debian's package docker.io");
+  await during("starting the Docker engine", () => startEngine(engine));
+  const part = await findRunningEngine(
+    engine,
+    wasInstalled ? "started" : "Debian's package docker.io",
+  );
   if (part === undefined) throw new UserError(`The Docker engine exited; see ${engineLog}.`);
   return part;
 }
@@ -84,11 +91,12 @@ async function installBuildx(): Promise<void> {
 }
 
 /** Why the engine cannot be installed and started here, as the second half of a sentence. */
-async function whyNotInstallable(): Promise<string | undefined> {
-  const chosen = chosenEngine();
-  if (chosen !== undefined)
-    return `${chosen.source} is ${chosen.host}. Start that engine, or choose none.`;
-  const versionOrError = await localVersion().catch((error: unknown) => (error as Error).message);
+async function whyNotInstallable(engine: Engine): Promise<string | undefined> {
+  if (engine.source !== undefined)
+    return `${engine.source} is ${engine.address.host}. Start that engine, or choose none.`;
+  const versionOrError = await localVersion(engine).catch(
+    (error: unknown) => (error as Error).message,
+  );
   if (versionOrError.includes("EACCES")) {
     return "this user has no access to it. Run as a member of the group docker.";
   }
@@ -97,19 +105,22 @@ async function whyNotInstallable(): Promise<string | undefined> {
 }
 
 /** Starts the local Docker engine unless it is running: through systemd if present, else with `command`. */
-export async function startEngine(command: readonly string[] = ["dockerd"]): Promise<void> {
+export async function startEngine(
+  engine: Engine,
+  command: readonly string[] = ["dockerd"],
+): Promise<void> {
   const hasSystemd = existsSync("/run/systemd/system");
   if (hasSystemd) await run("systemctl", ["start", "docker"], { timeout: 60_000 });
-  let engine: ChildProcess | undefined;
+  let daemon: ChildProcess | undefined;
   const deadline = Date.now() + 60_000;
   while (Date.now() < deadline) {
-    if ((await localVersion().catch(() => "")) !== "") return;
+    if ((await localVersion(engine).catch(() => "")) !== "") return;
     // An engine that is still stopping has its files locked, so a new one exits at once: try again.
-    if (!hasSystemd && (engine === undefined || engine.exitCode !== null)) {
+    if (!hasSystemd && (daemon === undefined || daemon.exitCode !== null)) {
       const log = openSync(engineLog, "a");
       const [file, ...args] = command;
-      engine = spawn(file!, args, { detached: true, stdio: ["ignore", log, log] });
-      engine.on("error", () => undefined).unref();
+      daemon = spawn(file!, args, { detached: true, stdio: ["ignore", log, log] });
+      daemon.on("error", () => undefined).unref();
       closeSync(log);
     }
     await pause(200);

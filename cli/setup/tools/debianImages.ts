@@ -3,9 +3,10 @@ import { existsSync } from "node:fs";
 import { cp, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
+import { type Engine, runDocker } from "../../../lib/docker/engine.ts";
 import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { docker, run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/host/run.ts";
 import { retryAfterAptUpdate } from "./debian.ts";
 import { findGo } from "./goToolchain.ts";
 import { buildSavings } from "./goTools.ts";
@@ -17,7 +18,7 @@ const goTests = /^(?:api|doc|misc|test)$|(?:^|\/)testdata$|_test\.go$/;
 const certificates = "/etc/ssl/certs/ca-certificates.crt";
 
 /** @param busybox the path of a static busybox, here and below. Default: Debian's. */
-export async function makeSerfBaseImages(busybox?: string): Promise<void> {
+export async function makeSerfBaseImages(engine: Engine, busybox?: string): Promise<void> {
   const go = await findGo().catch((error: unknown) => {
     throw new UserError(
       "No image registry can be reached, and without Go no base image for compiling Serf can be made: " +
@@ -25,13 +26,15 @@ export async function makeSerfBaseImages(busybox?: string): Promise<void> {
     );
   });
   await withBusyboxRoot(busybox, async (root) => {
-    await importImage(root, fallbackImages.runtimeImage, { PATH: "/usr/local/bin:/bin:/usr/bin" });
+    await importImage(engine, root, fallbackImages.runtimeImage, {
+      PATH: "/usr/local/bin:/bin:/usr/bin",
+    });
     await cp(go.root, join(root, "usr/local/go"), {
       recursive: true,
       filter: (path) => !goTests.test(relative(go.root, path)),
     });
     await cp(certificates, join(root, certificates), { dereference: true });
-    await importImage(root, fallbackImages.builderImage, {
+    await importImage(engine, root, fallbackImages.builderImage, {
       PATH: "/usr/local/go/bin:/bin:/usr/bin",
       GOPROXY: go.proxy,
       ...buildSavings,
@@ -39,12 +42,12 @@ export async function makeSerfBaseImages(busybox?: string): Promise<void> {
   });
 }
 
-export async function makeHaproxyImage(busybox?: string): Promise<void> {
+export async function makeHaproxyImage(engine: Engine, busybox?: string): Promise<void> {
   await withBusyboxRoot(busybox, async (root) => {
     const unpacked = await unpack(`${root}-haproxy`, await withLibraries(["haproxy"]));
     await cp(join(unpacked, "usr/sbin/haproxy"), join(root, "usr/local/sbin/haproxy"));
     await copyLibraries(unpacked, root);
-    await importImage(root, fallbackImages.haproxyImage, {
+    await importImage(engine, root, fallbackImages.haproxyImage, {
       PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
     });
   });
@@ -134,6 +137,7 @@ async function unpack(folder: string, packages: readonly string[]): Promise<stri
 }
 
 async function importImage(
+  engine: Engine,
   root: string,
   image: string,
   env: Readonly<Record<string, string>>,
@@ -142,5 +146,5 @@ async function importImage(
   const timeout = 120_000;
   await run("tar", ["-cf", archive, "--owner=0", "--group=0", "-C", root, "."], { timeout });
   const settings = Object.entries(env).map(([name, value]) => `--change=ENV ${name}=${value}`);
-  await docker(["import", ...settings, archive, image], timeout);
+  await runDocker(engine, ["import", ...settings, archive, image], timeout);
 }

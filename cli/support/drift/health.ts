@@ -14,7 +14,6 @@ import { appRole, groupLabel, memberLabel, roleLabel } from "../../../lib/naming
 import { hasWorkload, whyWorkloadIsNotReady } from "../../../lib/cluster/containers/readiness.ts";
 import { agentsAmong, type FoundContainer } from "../../../lib/docker/found.ts";
 import { engineTime } from "../../../lib/docker/engineInfo.ts";
-import { onEngine } from "../../../lib/docker/scope.ts";
 import { type DriftRow, engineRow } from "./rows.ts";
 import type { DriftObservation } from "./inspect.ts";
 
@@ -28,11 +27,14 @@ export interface RestartedInstance {
 export async function restartedInstances(
   containers: readonly FoundContainer[],
 ): Promise<RestartedInstance[]> {
-  const found = await queryContainers(runningInstances(containers), async ({ id, labels }) => {
-    const state = await instanceState(id);
-    const isLooping = state.restarts > 0 && isCrashLooping(state, await engineTime());
-    return { member: labels[memberLabel]!, restarts: state.restarts, isCrashLooping: isLooping };
-  });
+  const found = await queryContainers(
+    runningInstances(containers),
+    async ({ id, labels, engine }) => {
+      const state = await instanceState(engine, id);
+      const isLooping = state.restarts > 0 && isCrashLooping(state, await engineTime(engine));
+      return { member: labels[memberLabel]!, restarts: state.restarts, isCrashLooping: isLooping };
+    },
+  );
   return found.filter(({ restarts }) => restarts > 0);
 }
 
@@ -47,13 +49,21 @@ export interface UnhealthyInstance {
 export async function unhealthyInstances(
   containers: readonly FoundContainer[],
 ): Promise<UnhealthyInstance[]> {
-  const found = await queryContainers(runningInstances(containers), async ({ id, labels }) => {
-    const { isReportedUnhealthy, healthCommand } = await instanceState(id);
-    if (!isReportedUnhealthy) return [];
-    const { checks } = await latestRecord(readRecord(undefined), containers);
-    const failure = await runHealthCommand(id, healthCommand, checks?.[labels[groupLabel]!]?.path);
-    return failure === undefined ? [] : [{ member: labels[memberLabel]!, failure }];
-  });
+  const found = await queryContainers(
+    runningInstances(containers),
+    async ({ id, labels, engine }) => {
+      const { isReportedUnhealthy, healthCommand } = await instanceState(engine, id);
+      if (!isReportedUnhealthy) return [];
+      const { checks } = await latestRecord(readRecord(undefined), containers);
+      const failure = await runHealthCommand(
+        engine,
+        id,
+        healthCommand,
+        checks?.[labels[groupLabel]!]?.path,
+      );
+      return failure === undefined ? [] : [{ member: labels[memberLabel]!, failure }];
+    },
+  );
   return found.flat();
 }
 
@@ -83,24 +93,21 @@ function runningInstances(containers: readonly FoundContainer[]): FoundContainer
 }
 
 /**
- * Queries each container on its Docker engine. Skips containers that do not respond or that an `up` removes meanwhile.
+ * Queries each container. Skips containers that do not respond or that an `up` removes meanwhile.
  */
 export async function queryContainers<T>(
   containers: readonly FoundContainer[],
   query: (container: FoundContainer) => Promise<T>,
 ): Promise<T[]> {
-  const requests = containers.map((container) =>
-    onEngine(container.engine, () => query(container)),
-  );
-  const results = await Promise.allSettled(requests);
+  const results = await Promise.allSettled(containers.map(query));
   return results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
 }
 
 /** What the balancers report together. */
 export async function readBalancers(balancers: readonly FoundContainer[]) {
-  const found = await queryContainers(balancers, async ({ name }) => ({
+  const found = await queryContainers(balancers, async ({ name, engine }) => ({
     name,
-    ...(await balancerStatus(name)),
+    ...(await balancerStatus(engine, name)),
   }));
   const answering = found.filter(
     ({ isConfigured, failure }) => isConfigured && failure === undefined,

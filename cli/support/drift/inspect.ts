@@ -17,6 +17,7 @@ import { readLastUp } from "../../../lib/cluster/state/lastUp.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { observeSwarm, type SwarmFormationInput } from "../../../lib/cluster/swarm/convergence.ts";
 import type { DeclaredService } from "../../../lib/cluster/swarm/members.ts";
+import type { Engine } from "../../../lib/docker/engine.ts";
 import { isEngineOnThisHost } from "../../../lib/docker/engineInfo.ts";
 import {
   type FoundContainer,
@@ -75,14 +76,14 @@ export async function inspectForDrift(
   target: Stack,
   comparesKeys = false,
 ): Promise<DriftObservation> {
-  const { stack, settings, resources } = target;
+  const { stack, engine, engines, resources } = target;
   const { formation, resources: decoded } = readRecordedState(resources);
   const { appServices } = recordedApps(decoded);
-  if (formation !== undefined) return await inspectServices(formation, appServices);
+  if (formation !== undefined) return await inspectServices(engine, formation, appServices);
   const lastUp = readLastUp(resources);
   const names = namesOf(currentProject(), stack);
   const host = hostView(names, lastUp.host?.rpcPort ?? 0);
-  const inventory = await readInventories(settings.engines, ownerOf(target));
+  const inventory = await readInventories(engines, ownerOf(target));
   const snapshot = await observeCluster(inventory, {
     host,
     expectedFor: ({ name }) => lastUp.agents.get(name),
@@ -94,9 +95,10 @@ export async function inspectForDrift(
   const hasKeys = comparesKeys && lastUp.storage?.gossipKey !== noKey;
   const keys =
     hasKeys && members
-      ? await listGossipKeys(stack, members.length + (others?.length ?? 0))
+      ? await listGossipKeys(engine, stack, members.length + (others?.length ?? 0))
       : undefined;
   const peers = await checkPeers(
+    engine,
     lastUp.expected?.[0] ?? { name: names.seed },
     lastUp.storage?.fleets.flatMap(({ peers = [] }) => peers) ?? [],
   );
@@ -114,7 +116,7 @@ export async function inspectForDrift(
       ({ labels }) => labels[groupLabel] === balancerGroup,
     ),
     faults: [
-      ...engineRows(lastUp, snapshot, await isEngineOnThisHost()),
+      ...engineRows(lastUp, snapshot, await isEngineOnThisHost(engine)),
       ...membershipRows(lastUp, snapshot),
       ...(hasKeys ? keyRows(lastUp, snapshot, keys) : []),
     ],
@@ -122,10 +124,11 @@ export async function inspectForDrift(
 }
 
 async function inspectServices(
+  engine: Engine,
   declared: SwarmFormationInput,
   apps: readonly DeclaredService[],
 ): Promise<DriftObservation> {
-  const observation = await observeSwarm(declared);
+  const observation = await observeSwarm(engine, declared);
   const { expected, swarm, views, error } = observation;
   const balancerLabels = { ...declared.labels, [groupLabel]: balancerGroup };
   return {
@@ -135,7 +138,7 @@ async function inspectServices(
     views: views.map(({ view }) => view),
     // Balancers on other nodes are not reachable from here.
     balancers: runningAgentContainers(
-      error === undefined ? await listContainers(balancerLabels) : [],
+      error === undefined ? await listContainers(engine, balancerLabels) : [],
     ),
     faults: swarmRows(observation, apps),
   };
@@ -145,8 +148,8 @@ async function inspectServices(
 const keyAttempts = 3;
 
 /** Undefined when no agent returns the keys: that is a difference, not an error. */
-async function listGossipKeys(stack: string, members: number) {
-  return await throughAgent(stack, async ({ rpc }) => {
+async function listGossipKeys(engine: Engine, stack: string, members: number) {
+  return await throughAgent(engine, stack, async ({ rpc }) => {
     for (let attempt = 1; ; attempt++) {
       const keys = await rpc.listKeys(members);
       if (attempt === keyAttempts || keys.answered >= keys.members) return keys;
@@ -171,7 +174,7 @@ export async function unrecorded(target: Stack): Promise<{
   const { labels: ownerLabels, recorded } = ownerOf(target);
   const isLost = !readRecordedState(target.resources).hasResources;
   const labels = isLost ? labelsOf(currentProject(), target.stack) : ownerLabels;
-  const objects = await readObjects(labels, target.settings.engines);
+  const objects = await readObjects(labels, target.engines);
   // A job's last run may be that of an earlier release.
   const isJobRun = ({ labels }: Labelled) => !isLost && labels[roleLabel] === jobRole;
   const unknown = selectObjects(objects, (found) => !recorded.has(found.id) && !isJobRun(found));

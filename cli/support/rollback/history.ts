@@ -4,10 +4,10 @@ import { awaitRunningRelease } from "../../../lib/apps/releaseLock.ts";
 import { latestRecord } from "../../../lib/apps/releaseRecord.ts";
 import type { AppImage, Version } from "../../../lib/apps/versions.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
+import { listOnEach } from "../../../lib/docker/engine.ts";
 import type { FoundContainer } from "../../../lib/docker/found.ts";
 import { findImage } from "../../../lib/docker/images/pull.ts";
 import { listOwnContainers } from "../../../lib/docker/inventory.ts";
-import { onEach, onEngine } from "../../../lib/docker/scope.ts";
 import { upCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { groupLabel } from "../../../lib/naming/labels.ts";
@@ -36,9 +36,9 @@ export async function readHistory(
   const target = await invocation.withTools();
   const { labels } = ownerOf(target);
   await awaitRunningRelease(labels);
-  const containers = (
-    await onEach(target.settings.engines, () => listOwnContainers(labels))
-  ).flat();
+  const containers = await listOnEach(target.engines, (engine) =>
+    listOwnContainers(engine, labels),
+  );
   const { versions } = await latestRecord(recordedApps(resources).releaseRecord, containers);
   if (versions.length === 0) {
     throw new UserError(
@@ -52,11 +52,12 @@ export async function readHistory(
 export async function refuseMissingImages(
   restored: Version,
   { containers }: History,
+  { engines }: Stack,
 ): Promise<void> {
   for (const [group, { name, reference }] of Object.entries(restored)) {
     if (!reference.startsWith("sha256:")) continue;
     const instance = containers.find(({ labels }) => labels[groupLabel] === group);
-    if ((await onEngine(instance?.engine, () => findImage(reference))) !== undefined) continue;
+    if ((await findImage(instance?.engine ?? engines[0], reference)) !== undefined) continue;
     throw new UserError(
       `The previous image of ${group}, ${name}, has been removed from the engine, for example by \`docker image prune\`. Restore ` +
         `the folder from which it was built, and run ${upCommand()}.`,

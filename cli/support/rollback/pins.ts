@@ -2,10 +2,12 @@
 import { isDeepStrictEqual } from "node:util";
 import { isMap, parse, parseDocument } from "yaml";
 import type { AppImage, Version } from "../../../lib/apps/versions.ts";
+import type { Engine } from "../../../lib/docker/engine.ts";
 import { findImage } from "../../../lib/docker/images/pull.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { configFile, readYaml } from "../../../lib/host/projectFiles.ts";
 import { project } from "../../../lib/naming/names.ts";
+import { hasEngineList } from "../../../lib/settings/engines.ts";
 import { replaceFile } from "../stack/salt.ts";
 import type { Stack } from "../stack/state.ts";
 
@@ -16,14 +18,17 @@ export interface Pins {
 }
 
 /** @throws UserError if the file cannot be changed. Nothing is written yet. */
-export async function preparePins({ stack, settings }: Stack, restored: Version): Promise<Pins> {
+export async function preparePins(
+  { stack, settings, engine }: Stack,
+  restored: Version,
+): Promise<Pins> {
   const file = configFile(stack);
   const images: Record<string, string> = {};
   for (const [group, image] of Object.entries(restored)) {
     const configured = settings.groups.find(({ name }) => name === group)?.app?.image;
     // Other engines have a built image only by its digest.
     const hasName =
-      settings.engines.length === 0 && image.name !== configured && (await isStillNamed(image));
+      !hasEngineList(settings) && image.name !== configured && (await isStillNamed(engine, image));
     images[group] = hasName ? image.name : image.reference;
   }
   const before = readYaml(file);
@@ -35,8 +40,11 @@ export async function preparePins({ stack, settings }: Stack, restored: Version)
   };
 }
 
-async function isStillNamed({ name, reference }: AppImage): Promise<boolean> {
-  const [byName, byReference] = await Promise.all([findImage(name), findImage(reference)]);
+async function isStillNamed(engine: Engine, { name, reference }: AppImage): Promise<boolean> {
+  const [byName, byReference] = await Promise.all([
+    findImage(engine, name),
+    findImage(engine, reference),
+  ]);
   return byName !== undefined && byName.Id === byReference?.Id;
 }
 

@@ -2,6 +2,8 @@
 import { resolve } from "node:path";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
+import { enginesFrom } from "../../../lib/docker/storedEngines.ts";
 import { commandStackVariable, scriptLine } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { isInstalled } from "../../../lib/host/packageFolder.ts";
@@ -12,7 +14,7 @@ import { allowedStackNames, isStackName, project } from "../../../lib/naming/nam
 import { main } from "../../setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "../../setup/npmOptions.ts";
 import { findCluster } from "./clusters.ts";
-import { namesEngine, useEngineOf } from "./engineOfStack.ts";
+import { enginesOf, namesEngine, pulumiEnvironment } from "./engineOfStack.ts";
 import { StackSettings } from "./settings.ts";
 import { noState, readProgramState, readStack, refuseUnusable, type Stack } from "./state.ts";
 
@@ -103,7 +105,7 @@ export function command<const Own extends Options>(
     try {
       const target = isInOtherProgram()
         ? await loadProgramCluster(
-            await findCluster(parsed.isNamed ? parsed.stack : undefined),
+            await findCluster(clientEngine(), parsed.isNamed ? parsed.stack : undefined),
             line,
           )
         : await loadProjectStack(parsed.stack, line);
@@ -119,11 +121,13 @@ export function command<const Own extends Options>(
 /** Another program has no stack settings, so only commands that read the state learn of multiple engines. */
 async function loadProgramCluster(stack: string, line: CommandLine): Promise<CommandStack> {
   const state = line.state === undefined ? noState : await readProgramState(stack);
-  const engines = readRecordedState(state.resources).engineHosts;
+  const listed = readRecordedState(state.resources).engineHosts;
   const settings = new StackSettings({
-    [`${project}:engines`]: { value: JSON.stringify(engines) },
+    [`${project}:engines`]: { value: JSON.stringify(listed) },
   });
-  const target = { ...state, stack, env: process.env, settings };
+  const engine = clientEngine();
+  const engines = enginesFrom(settings.engines, engine);
+  const target = { ...state, stack, env: process.env, settings, engine, engines };
   const readAgain = () => loadProgramCluster(stack, line);
   return { ...target, withTools: () => Promise.resolve(target), readAgain };
 }
@@ -134,12 +138,16 @@ async function loadProjectStack(stack: string, line: CommandLine): Promise<Comma
   const setup = await import("../../setup/toolchain.ts");
   const isLocal = line.bringsUp && !namesEngine(stack);
   const { env } = await (isLocal ? setup.pulumiToolsFirst() : setup.pulumiTools());
-  const target = await readStack(stack, env, line.state !== undefined);
-  await useEngineOf(stack, target.settings);
+  const configured = await readStack(stack, env, line.state !== undefined);
+  const engines = await enginesOf(stack, configured.settings);
+  const target = { ...configured, ...engines, env: pulumiEnvironment(env, engines) };
   const haproxy = line.bringsUp === true && target.settings.hasBalancer;
   return {
     ...target,
-    withTools: async () => ({ ...target, env: (await setup.toolchain({ haproxy })).env }),
+    withTools: async () => {
+      const tools = await setup.toolchain(target.engine, { haproxy });
+      return { ...target, env: pulumiEnvironment(tools.env, target) };
+    },
     readAgain: () => loadProjectStack(stack, line),
   };
 }

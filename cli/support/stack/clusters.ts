@@ -1,4 +1,5 @@
 /** Finds the clusters of a program that has installed this package, and the containers of a cluster. */
+import { type Engine, listOnEach } from "../../../lib/docker/engine.ts";
 import {
   projectLabel,
   roleLabel,
@@ -14,7 +15,6 @@ import { compareNames } from "../../../lib/serf/members.ts";
 import { namesOf, withoutSuffix } from "../../../lib/naming/names.ts";
 import { agentsAmong, type FoundContainer } from "../../../lib/docker/found.ts";
 import { listContainers } from "../../../lib/docker/inventory.ts";
-import { onEach } from "../../../lib/docker/scope.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { currentProject, type Stack } from "./state.ts";
 
@@ -23,8 +23,8 @@ import { currentProject, type Stack } from "./state.ts";
  *
  * @param named the label's value or its suffix: `dev-app` or `app`. Default: the only cluster.
  */
-export async function findCluster(named: string | undefined): Promise<string> {
-  const containers = await listContainers({ [projectLabel]: currentProject() });
+export async function findCluster(engine: Engine, named: string | undefined): Promise<string> {
+  const containers = await listContainers(engine, { [projectLabel]: currentProject() });
   return selectCluster(
     agentsAmong(containers).map(({ labels }) => labels[stackLabel]!),
     named,
@@ -64,13 +64,13 @@ export interface StackContainer extends FoundContainer {
  * @param wanted the names of groups, such as `web`, and of members, such as `web-1` or `serf-dev-web-1`. Default: all.
  */
 export async function stackContainers(
-  { stack, settings }: Stack,
+  { stack, engines }: Stack,
   wanted: readonly string[] = [],
 ): Promise<StackContainer[]> {
   const { prefix } = namesOf(currentProject(), stack);
   const labels = labelsOf(currentProject(), stack);
-  const found = await onEach(settings.engines, () => listContainers(labels));
-  const containers = found.flat().flatMap((container): StackContainer[] => {
+  const found = await listOnEach(engines, (engine) => listContainers(engine, labels));
+  const containers = found.flatMap((container): StackContainer[] => {
     const { name, labels } = container;
     const { [roleLabel]: role, [groupLabel]: group, [memberLabel]: member = name } = labels;
     if (group === undefined) return [];

@@ -1,19 +1,22 @@
 import { existsSync } from "node:fs";
+import {
+  clientEngine,
+  type Engine,
+  engineAt,
+  noAnswerMessage,
+  pingEngine,
+} from "../../../lib/docker/engine.ts";
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
 import { project, namesOf } from "../../../lib/naming/names.ts";
 import { statesOf, whose } from "../../../lib/cluster/observe/leftovers.ts";
-import { pingEngine } from "../../../lib/docker/api.ts";
-import { chosenEngine, hostSource } from "../../../lib/docker/context.ts";
 import {
   allowedEngineHosts,
   type EngineHost,
-  engineEnvironment,
   formatEngineHost,
   parseEngineHost,
 } from "../../../lib/docker/host.ts";
 import { listContainers, listVolumes } from "../../../lib/docker/inventory.ts";
-import { onEngine } from "../../../lib/docker/scope.ts";
 import { backendName, isSameBackend } from "../../../lib/host/backend.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { printNote } from "../../../lib/host/printable.ts";
@@ -22,27 +25,39 @@ import { configFile, yamlText } from "../../../lib/host/projectFiles.ts";
 import type { StackSettings } from "./settings.ts";
 import { ownerOf, type Stack } from "./state.ts";
 
-/**
- * Points this process and its children at the Docker engine in the stack's configuration, or at the first that responds
- * if there are several. Without a configured engine, the Docker client's default applies.
- */
-export async function useEngineOf(stack: string, settings: StackSettings): Promise<void> {
-  const { engines } = settings;
+type StackEngines = Pick<Stack, "engines" | "engine">;
+
+/** The Docker engines in a stack's configuration, or else the docker client's. */
+export async function enginesOf(stack: string, settings: StackSettings): Promise<StackEngines> {
+  const [first, ...others] = settings.engines.map((listed) =>
+    engineAt(listed, `The engine ${listed.name} of stack ${stack}`, listed.name),
+  );
+  if (first === undefined) {
+    const address = configuredEngine(settings);
+    const engine = address ? engineAt(address, `dockerHost of stack ${stack}`) : clientEngine();
+    return { engines: [engine], engine };
+  }
+  const engines = [first, ...others] as const;
   // While one engine is down, the commands use another.
-  const named = await firstAnswer(engines, async (candidate) => {
-    await onEngine(candidate, () => pingEngine(3000));
-    return candidate;
-  }).catch(() => engines[0]);
-  const engine = named ?? configuredEngine(settings);
-  if (engine !== undefined) {
-    const source = named === undefined ? "dockerHost" : `The engine ${named.name}`;
-    Object.assign(process.env, engineEnvironment(engine));
-    process.env[hostSource] = `${source} of stack ${stack}`;
-  }
-  const hosts = [chosenEngine()?.host, ...engines.map(({ host }) => host)];
-  if (hosts.some((host) => host?.startsWith("ssh:"))) {
-    process.env["PULUMI_PARALLEL"] ||= String(sshParallelism);
-  }
+  const answering = await firstAnswer(engines, async (engine) => {
+    await pingEngine(engine, 3000);
+    return engine;
+  }).catch(() => undefined);
+  return { engines, engine: answering ?? first };
+}
+
+/** The commands of older states do not have their engine in their own environment, so Pulumi has to pass it on. */
+export function pulumiEnvironment(
+  env: NodeJS.ProcessEnv,
+  { engine, engines }: StackEngines,
+): NodeJS.ProcessEnv {
+  const usesSsh = engines.some(({ address }) => address.host.startsWith("ssh:"));
+  const isLimited = usesSsh && !env["PULUMI_PARALLEL"];
+  return {
+    ...env,
+    ...engine.variables,
+    ...(isLimited && { PULUMI_PARALLEL: String(sshParallelism) }),
+  };
 }
 
 /**
@@ -68,20 +83,19 @@ function configuredEngine(settings: StackSettings): EngineHost | undefined {
   return { host: formatEngineHost(address), certPath: settings.value("dockerCertPath") };
 }
 
-export async function requireEngine(): Promise<void> {
-  await pingEngine(8000).catch((error: unknown) => {
-    const { source, host } = chosenEngine() ?? { source: "The engine", host: "the local socket's" };
-    throw new UserError(
-      `${source} is ${host}, but no Docker engine answers there: ${(error as Error).message}`,
-    );
+export async function requireEngine(engine: Engine): Promise<void> {
+  await pingEngine(engine, 8000).catch((error: unknown) => {
+    throw new UserError(noAnswerMessage(engine, error));
   });
 }
 
 /** Warns on standard error if the displayed cluster belongs to somebody else's stack of the same name. */
-export async function warnIfForeignCluster({ stack, env }: Stack): Promise<void> {
+export async function warnIfForeignCluster({ stack, env, engine }: Stack): Promise<void> {
   if (isInOtherProgram()) return;
   const { lease: ownershipRecord } = namesOf(project, stack);
-  const [state] = statesOf((await listVolumes()).filter(({ name }) => name === ownershipRecord));
+  const [state] = statesOf(
+    (await listVolumes(engine)).filter(({ name }) => name === ownershipRecord),
+  );
   if (state?.backend === undefined || isSameBackend(state.backend, backendName(env))) return;
   printNote(`This is ${whose(stack, state)}, which is not the current state.`);
 }
@@ -96,11 +110,12 @@ export async function requireOwnCluster(
   target: Stack,
   outcome = "Nothing was sent",
 ): Promise<void> {
+  const { engine } = target;
   const { stack, stateError } = target;
   // Without the state, the cluster's owner cannot be determined.
   if (stateError !== undefined) return;
   const { labels } = ownerOf(target);
-  const states = statesOf(await listContainers(labelsOf(project, stack)));
+  const states = statesOf(await listContainers(engine, labelsOf(project, stack)));
   const foreign = states.find(
     ({ identity }) => identity !== undefined && identity !== labels[stateLabel],
   );

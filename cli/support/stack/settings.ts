@@ -2,8 +2,8 @@
 import { mkdir, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import type { NamedEngine } from "../../../lib/docker/host.ts";
 import { project } from "../../../lib/naming/names.ts";
-import type { NamedEngine } from "../../../lib/docker/scope.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { ownFolder, configFile } from "../../../lib/host/projectFiles.ts";
 import type { AppGroup } from "../../../lib/settings/apps/groups.ts";
@@ -41,7 +41,7 @@ export class StackSettings {
     return /"maintenance": ?"?true\b/.test(this.value("balancer") ?? "");
   }
 
-  /** The engines of a stack that has several; empty if there is one. Those that are invalid are left out. */
+  /** The valid entries of the setting `engines`. */
   get engines(): readonly NamedEngine[] {
     return configuredEngines({ engines: this.value("engines") ?? "" });
   }

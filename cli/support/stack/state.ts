@@ -2,6 +2,7 @@
 import { isAppVolume } from "../../../lib/cluster/observe/leftovers.ts";
 import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
 import { readRecordedState, recordedOwner } from "../../../lib/cluster/state/recorded.ts";
+import type { Engine, Engines } from "../../../lib/docker/engine.ts";
 import { ownCommand, scriptLine, stackTitle, upCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { projectName } from "../../../lib/host/projectFiles.ts";
@@ -34,11 +35,18 @@ export interface StackState {
 export const noState: StackState = { resources: [], exists: false };
 
 /** A stack with its configuration and state. */
-export interface Stack extends StackState {
+export interface ConfiguredStack extends StackState {
   /** The stack's name; in an installed package, the cluster's `serf.stack` label. */
   readonly stack: string;
   readonly env: NodeJS.ProcessEnv;
   readonly settings: StackSettings;
+}
+
+/** A stack with its Docker engines. */
+export interface Stack extends ConfiguredStack {
+  readonly engines: Engines;
+  /** The first of them that answers. */
+  readonly engine: Engine;
 }
 
 export async function readState(stack: string, env: NodeJS.ProcessEnv): Promise<StackState> {
@@ -54,7 +62,7 @@ export async function readStack(
   stack: string,
   env: NodeJS.ProcessEnv,
   needsState = true,
-): Promise<Stack> {
+): Promise<ConfiguredStack> {
   const [settings, state] = await Promise.all([
     readSettings(stack, env),
     needsState ? readState(stack, env) : noState,
@@ -162,7 +170,7 @@ export function notUpError(stack: string): UserError {
 }
 
 /** The owner of a state's objects, under the name that the stack had when it was brought up. */
-export function ownerOf({ stack, resources }: Stack): Owner {
+export function ownerOf({ stack, resources }: ConfiguredStack): Owner {
   return recordedOwner({ project: currentProject(), stack }, readRecordedState(resources));
 }
 
@@ -172,7 +180,10 @@ export function ownerOf({ stack, resources }: Stack): Owner {
  *
  * @param removesAppData whether the user asked to remove app volumes; `retainData` overrides this.
  */
-export function keptVolumes(target: Stack, removesAppData = false): (volume: string) => boolean {
+export function keptVolumes(
+  target: ConfiguredStack,
+  removesAppData = false,
+): (volume: string) => boolean {
   const { settings, resources } = target;
   const { labels } = ownerOf(target);
   const belongsToApp = (volume: string) => isAppVolume(labels, volume);

@@ -2,7 +2,6 @@
 import { EngineError } from "../../../lib/docker/api.ts";
 import { execute } from "../../../lib/docker/exec.ts";
 import type { FoundContainer } from "../../../lib/docker/found.ts";
-import { onEngine } from "../../../lib/docker/scope.ts";
 import { ownCommand } from "../../../lib/host/advice.ts";
 
 /** A job as `components/apps/images/scheduler/main.go` prints it, with times of its time zone. */
@@ -40,7 +39,7 @@ export async function jobsOf(
 ): Promise<{ readonly jobs: JobStatus[]; readonly schedulerErrors: string[] }> {
   const schedulerErrors: string[] = [];
   const answers = schedulers.map(async ({ id, engine, name }) => {
-    const list = onEngine(engine, () => execute(id, ["run", "--list"]));
+    const list = execute(engine, id, ["run", "--list"]);
     const answer = await list.catch((error: unknown) => {
       const reason = error instanceof EngineError ? error.reason : (error as Error).message;
       schedulerErrors.push(`${name} cannot list its jobs, and may not run them: ${reason}`);

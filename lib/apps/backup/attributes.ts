@@ -4,8 +4,8 @@
  */
 import { once } from "node:events";
 import { join } from "node:path";
-import { engine } from "../../docker/api.ts";
 import { filesOfArchive, getArchive } from "../../docker/archive.ts";
+import type { Engine } from "../../docker/engine.ts";
 import { buildImage } from "../../docker/images/build.ts";
 import { hashBuild } from "../../docker/images/buildContext.ts";
 import { findImage } from "../../docker/images/pull.ts";
@@ -39,15 +39,16 @@ export type ProvideImage = () => Promise<string>;
  * @param chooseBuilder returns the image to compile in, or undefined for the pinned one.
  */
 export async function provideAttributesImage(
+  engine: Engine,
   chooseBuilder: () => Promise<string | undefined>,
 ): Promise<string> {
   const context = join(packageFolder, "components/apps/images/attributes");
   const image = `serf-base/attributes:${hashBuild(context, {})}`;
-  if ((await findImage(image)) !== undefined) return image;
+  if ((await findImage(engine, image)) !== undefined) return image;
   const builder = await chooseBuilder();
   printNote(`Building ${image}, which copies ACLs and extended attributes. That is needed once.`);
   const buildArgs = builder === undefined ? {} : { BUILDER_IMAGE: builder };
-  await buildImage({ context, image, buildArgs, labels: {} });
+  await buildImage(engine, { context, image, buildArgs, labels: {} });
   return image;
 }
 
@@ -56,19 +57,20 @@ const runTimeout = 86_400_000;
 
 /** Runs the program in a container that was created from its image. */
 export async function runAttributes(
+  engine: Engine,
   container: string,
   signal: AbortSignal,
 ): Promise<AttributeReport> {
   const path = `/containers/${container}`;
-  await engine({ method: "POST", path: `${path}/start`, timeout: 60_000 });
+  await engine.client.request({ method: "POST", path: `${path}/start`, timeout: 60_000 });
   signal.throwIfAborted();
   // After an interruption, the removal of the container ends the request.
   await Promise.race([
-    engine({ method: "POST", path: `${path}/wait`, timeout: runTimeout }),
+    engine.client.request({ method: "POST", path: `${path}/wait`, timeout: runTimeout }),
     once(signal, "abort"),
   ]);
   signal.throwIfAborted();
-  const [file] = await filesOfArchive(await getArchive(container, "/report.json"));
+  const [file] = await filesOfArchive(await getArchive(engine, container, "/report.json"));
   if (file === undefined) throw new Error("the program that copies them was killed");
   const report = JSON.parse(file.content.toString()) as AttributeReport;
   if (report.error !== undefined) throw new Error(onOneLine(report.error));

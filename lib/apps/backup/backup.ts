@@ -4,6 +4,7 @@ import { rename, rm, writeFile } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 import { putFiles } from "../../docker/archive.ts";
+import type { Engine } from "../../docker/engine.ts";
 import { engineInfo } from "../../docker/engineInfo.ts";
 import type { FoundVolume } from "../../docker/found.ts";
 import { UserError } from "../../host/errors.ts";
@@ -30,6 +31,7 @@ export interface BackupSource {
  * @returns whether all containers that were paused are running again.
  */
 export async function writeBackup(
+  engine: Engine,
   source: BackupSource,
   file: string,
   signal: AbortSignal,
@@ -37,7 +39,7 @@ export async function writeBackup(
   const partial = `${file}.${process.pid}.partial`;
   let hasResumed: boolean;
   try {
-    hasResumed = await writeArchive(source, partial, signal);
+    hasResumed = await writeArchive(engine, source, partial, signal);
     await verifyArchive(partial, "no backup was written");
   } catch (error) {
     await rm(partial, { force: true });
@@ -56,6 +58,7 @@ export async function writeBackup(
 }
 
 async function writeArchive(
+  engine: Engine,
   source: BackupSource,
   file: string,
   signal: AbortSignal,
@@ -69,12 +72,14 @@ async function writeArchive(
   const program = image instanceof Error ? undefined : { image, action: "save" as const };
   const copyThrough = async (container: string) => {
     const details =
-      image instanceof Error ? withoutAttributes(image) : await saveAttributes(container, signal);
+      image instanceof Error
+        ? withoutAttributes(image)
+        : await saveAttributes(engine, container, signal);
     for (const omission of details.omissions ?? []) printNote(omission);
     const manifest: Manifest = {
       format: 1,
       group,
-      engine: volumes[0]!.engine?.name,
+      engine: volumes[0]!.engine.name,
       volumes: volumes.map(({ name, labels }) => ({
         name: shortName(name),
         path: labels[pathLabel],
@@ -82,28 +87,33 @@ async function writeArchive(
       })),
       ...details,
     };
-    await putFiles(container, "/", [
+    await putFiles(engine, container, "/", [
       { path: manifestFile, content: Buffer.from(JSON.stringify(manifest)) },
     ]);
-    await copy([`${container}:/${rootFolder}`, "-"], ({ stdout }) => {
+    await copy(engine, [`${container}:/${rootFolder}`, "-"], ({ stdout }) => {
       const output = createWriteStream(file, { mode: 0o600, flush: true });
       // The fastest level, since the app is paused meanwhile.
       return pipeline(stdout, createGzip({ level: 1 }), output, { signal });
     });
   };
   return await withVolumes(
+    engine,
     new Map(names.map((name) => [shortName(name), name])),
-    (container) => whilePaused(names, container, () => copyThrough(container)),
+    (container) => whilePaused(engine, names, container, () => copyThrough(container)),
     program,
   );
 }
 
 type Details = Pick<Manifest, "hasAttributes" | "omissions" | "idMaps">;
 
-async function saveAttributes(container: string, signal: AbortSignal): Promise<Details> {
-  const { remapsUsers } = await engineInfo();
+async function saveAttributes(
+  engine: Engine,
+  container: string,
+  signal: AbortSignal,
+): Promise<Details> {
+  const { remapsUsers } = await engineInfo(engine);
   try {
-    const report = await runAttributes(container, signal);
+    const report = await runAttributes(engine, container, signal);
     const idMaps = { uid: parseIdMap(report.uidMap), gid: parseIdMap(report.gidMap) };
     return {
       hasAttributes: report.copied.count > 0,

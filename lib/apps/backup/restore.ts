@@ -4,6 +4,7 @@ import { normalize } from "node:path/posix";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { extract } from "tar-stream";
+import type { Engine } from "../../docker/engine.ts";
 import { findContainers, listVolumes } from "../../docker/inventory.ts";
 import { createVolume, removeIfExists } from "../../docker/requests.ts";
 import { destroyCommand } from "../../host/advice.ts";
@@ -39,13 +40,14 @@ export interface RestoreTarget {
  * @param manifest with the group and the volumes to restore. The archive may have more.
  */
 export async function restoreBackup(
+  engine: Engine,
   file: string,
   manifest: Manifest,
   { prefix, labels, provideImage }: RestoreTarget,
   signal: AbortSignal,
 ): Promise<string[]> {
   const volumes = new Map(manifest.volumes.map(({ name }) => [name, `${prefix}-${name}`]));
-  const existing = await emptyVolumesAmong([...volumes.values()], labels);
+  const existing = await emptyVolumesAmong(engine, [...volumes.values()], labels);
   const program = manifest.hasAttributes
     ? { image: await provideImage().catch(refuseWithoutAttributes), action: "restore" as const }
     : undefined;
@@ -55,21 +57,21 @@ export async function restoreBackup(
       const volume = volumes.get(name)!;
       if (existing.includes(volume)) continue;
       created.push(volume);
-      await createVolume(volume, {
+      await createVolume(engine, volume, {
         ...labels,
         [groupLabel]: manifest.group,
         ...(path !== undefined && { [pathLabel]: path }),
       });
     }
     const fill = async (container: string) => {
-      await unpack(file, manifest, container, signal);
-      if (program !== undefined) await restoreAttributes(container, signal);
+      await unpack(engine, file, manifest, container, signal);
+      if (program !== undefined) await restoreAttributes(engine, container, signal);
     };
-    await withVolumes(volumes, fill, program);
+    await withVolumes(engine, volumes, fill, program);
   } catch (error) {
     const incomplete = [...existing];
     for (const name of created)
-      await removeIfExists(`/volumes/${name}`).catch(() => incomplete.push(name));
+      await removeIfExists(engine, `/volumes/${name}`).catch(() => incomplete.push(name));
     if (incomplete.length === 0) throw error;
     throw new UserError(
       `${(error as Error).message}. These volumes may now have a part of the data; remove them before the app starts: ${incomplete.join(" ")}`,
@@ -89,6 +91,7 @@ function refuseWithoutAttributes(error: unknown): never {
 
 /** Copies the manifest's volumes and the attributes into the container, with the owners that containers saw. */
 async function unpack(
+  engine: Engine,
   file: string,
   manifest: Manifest,
   container: string,
@@ -110,7 +113,7 @@ async function unpack(
     }
     return { uid: uid ?? nobody, gid: gid ?? nobody };
   };
-  await copy(["-", `${container}:/`], ({ stdin }) =>
+  await copy(engine, ["-", `${container}:/`], ({ stdin }) =>
     pipeline(
       createReadStream(file),
       createGunzip(),
@@ -125,8 +128,12 @@ async function unpack(
   );
 }
 
-async function restoreAttributes(container: string, signal: AbortSignal): Promise<void> {
-  const { failed } = await runAttributes(container, signal).catch((error: unknown) => {
+async function restoreAttributes(
+  engine: Engine,
+  container: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { failed } = await runAttributes(engine, container, signal).catch((error: unknown) => {
     signal.throwIfAborted();
     throw new UserError(`ACLs and extended attributes cannot be set: ${(error as Error).message}`);
   });
@@ -142,8 +149,12 @@ async function restoreAttributes(container: string, signal: AbortSignal): Promis
  *
  * @throws UserError if one is another stack's, is in use or has data.
  */
-async function emptyVolumesAmong(names: readonly string[], labels: Labels): Promise<string[]> {
-  const existing = (await listVolumes()).filter(({ name }) => names.includes(name));
+async function emptyVolumesAmong(
+  engine: Engine,
+  names: readonly string[],
+  labels: Labels,
+): Promise<string[]> {
+  const existing = (await listVolumes(engine)).filter(({ name }) => names.includes(name));
   const stack = labelsOf(labels[projectLabel], labels[stackLabel]);
   // The app would mount a volume without labels, so it counts as the stack's.
   const foreign = existing.find(
@@ -155,16 +166,16 @@ async function emptyVolumesAmong(names: readonly string[], labels: Labels): Prom
     );
   }
   const existingNames = existing.map(({ name }) => name);
-  await refuseUnlessEmpty(existingNames);
+  await refuseUnlessEmpty(engine, existingNames);
   return existingNames;
 }
 
-async function refuseUnlessEmpty(volumes: readonly string[]): Promise<void> {
+async function refuseUnlessEmpty(engine: Engine, volumes: readonly string[]): Promise<void> {
   const used: string[] = [];
   const filled: string[] = [];
   for (const volume of volumes) {
-    if ((await findContainers({ volume: [volume] }, false)).length > 0) used.push(volume);
-    else if (await hasData(volume)) filled.push(volume);
+    if ((await findContainers(engine, { volume: [volume] }, false)).length > 0) used.push(volume);
+    else if (await hasData(engine, volume)) filled.push(volume);
   }
   const [first, ...others] = [...used, ...filled];
   if (first === undefined) return;
@@ -177,15 +188,19 @@ async function refuseUnlessEmpty(volumes: readonly string[]): Promise<void> {
 }
 
 /** Reads the volume only up to its first file or folder. */
-function hasData(volume: string): Promise<boolean> {
+function hasData(engine: Engine, volume: string): Promise<boolean> {
   const found = new Error("The volume has an entry.");
-  return withVolumes(new Map([["volume", volume]]), async (container) => {
-    const read = copy([`${container}:/${volumesFolder}/volume`, "-"], async ({ stdout }) => {
-      for await (const entry of stdout.pipe(extract())) {
-        if (entry.header.name !== "volume/") throw found;
-        entry.resume();
-      }
-    });
+  return withVolumes(engine, new Map([["volume", volume]]), async (container) => {
+    const read = copy(
+      engine,
+      [`${container}:/${volumesFolder}/volume`, "-"],
+      async ({ stdout }) => {
+        for await (const entry of stdout.pipe(extract())) {
+          if (entry.header.name !== "volume/") throw found;
+          entry.resume();
+        }
+      },
+    );
     try {
       await read;
       return false;

@@ -6,6 +6,7 @@ import { namesOf } from "../../naming/names.ts";
 import {
   type GroupVolume,
   groupVolumes,
+  type KnownVolume,
   type MountingContainer,
   type StackGroups,
 } from "../groupVolumes.ts";
@@ -33,14 +34,14 @@ export function volumesToBackUp(stack: string, group: string, all: readonly Grou
   }
   const mounted = own.filter(({ isMounted }) => isMounted);
   const engines = [
-    ...new Set((mounted.length > 0 ? mounted : own).map(({ engine }) => engine?.name)),
+    ...new Set((mounted.length > 0 ? mounted : own).map(({ engine }) => engine.name)),
   ];
   if (engines.length > 1) {
     throw new UserError(
       `${group} has volumes on the engines ${engines.join(", ")}, and a backup is taken on one; use a job that dumps the data instead.`,
     );
   }
-  const isTaken = ({ engine }: GroupVolume) => engine?.name === engines[0];
+  const isTaken = ({ engine }: GroupVolume) => engine.name === engines[0];
   return { taken: own.filter(isTaken), leftOut: own.filter((volume) => !isTaken(volume)) };
 }
 
@@ -56,7 +57,7 @@ export function volumesToRestore(
   containers: readonly MountingContainer[],
   manifest: Manifest,
   group: string,
-): { readonly part: Manifest; readonly others: readonly GroupVolume[] } {
+): { readonly part: Manifest; readonly others: readonly GroupVolume<KnownVolume>[] } {
   const { prefix } = namesOf(stack.labels[projectLabel], stack.labels[stackLabel]);
   const wouldBe = manifest.volumes.map(({ name, path, group: archivedGroup }) => ({
     name: `${prefix}-${name}`,

@@ -3,9 +3,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { engine } from "../../docker/api.ts";
+import { type Engine, environmentFor } from "../../docker/engine.ts";
 import { requestIgnoringGone } from "../../docker/requests.ts";
-import { currentEnvironment } from "../../docker/scope.ts";
 import { UserError } from "../../host/errors.ts";
 import { printNote } from "../../host/printable.ts";
 import { run } from "../../host/run.ts";
@@ -27,11 +26,12 @@ interface Program {
  * @param program default: the container never starts, so it has an empty image. A stack that is down has none.
  */
 export async function withVolumes<T>(
+  engine: Engine,
   volumes: ReadonlyMap<string, string>,
   work: (container: string) => Promise<T>,
   program?: Program,
 ): Promise<T> {
-  const options = { env: currentEnvironment(), input: emptyArchive, timeout: 60_000 };
+  const options = { env: environmentFor(engine), input: emptyArchive, timeout: 60_000 };
   const image = program?.image ?? (await run("docker", ["import", "-"], options)).trim();
   const mounts = [...volumes].map(([name, volume]) => ({
     Type: "volume",
@@ -45,18 +45,22 @@ export async function withVolumes<T>(
   };
   let container: string | undefined;
   try {
-    const created = await engine({ method: "POST", path: "/containers/create", body });
+    const created = await engine.client.request({
+      method: "POST",
+      path: "/containers/create",
+      body,
+    });
     container = (created as { readonly Id: string }).Id;
     return await work(container);
   } finally {
-    if (container !== undefined) await cleanUp("container", container);
-    if (program === undefined) await cleanUp("image", image);
+    if (container !== undefined) await cleanUp(engine, "container", container);
+    if (program === undefined) await cleanUp(engine, "image", image);
   }
 }
 
 /** An engine that has just copied a lot may be slow to answer. That must not undo the copy, or hide why it failed. */
-async function cleanUp(kind: "container" | "image", id: string): Promise<void> {
-  await requestIgnoringGone({ method: "DELETE", path: `/${kind}s/${id}?force=1` }).catch(
+async function cleanUp(engine: Engine, kind: "container" | "image", id: string): Promise<void> {
+  await requestIgnoringGone(engine, { method: "DELETE", path: `/${kind}s/${id}?force=1` }).catch(
     (error: unknown) => {
       printNote(
         `A temporary ${kind} may be left (${(error as Error).message}); \`docker ${kind} rm --force ${id}\` removes it.`,
@@ -67,10 +71,11 @@ async function cleanUp(kind: "container" | "image", id: string): Promise<void> {
 
 /** Runs `docker cp`, where `-` stands for a tar archive on the streams that `work` gets. */
 export async function copy<T>(
+  engine: Engine,
   [from, to]: readonly [string, string],
   work: (streams: { readonly stdin: Writable; readonly stdout: Readable }) => Promise<T>,
 ): Promise<T> {
-  const client = spawn("docker", ["cp", from, to], { env: currentEnvironment() });
+  const client = spawn("docker", ["cp", from, to], { env: environmentFor(engine) });
   const [result, exit, stderr] = await Promise.allSettled([
     work(client).catch((error: unknown) => {
       client.kill("SIGKILL");

@@ -1,6 +1,7 @@
 /** Keeps containers from writing to volumes while they are copied. */
 import { EngineError } from "../../docker/api.ts";
 import { pauseContainer, unpauseContainer } from "../../docker/containerChanges.ts";
+import type { Engine } from "../../docker/engine.ts";
 import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
 import { findContainers, inspect, listContainers } from "../../docker/inventory.ts";
 import { UserError } from "../../host/errors.ts";
@@ -24,6 +25,7 @@ type State = InspectedContainer["State"];
  * @throws UserError if one ran anyway: Docker cannot pause a container that is stopped or waits for its restart.
  */
 export async function whilePaused(
+  engine: Engine,
   volumes: readonly string[],
   copier: string,
   copy: () => Promise<void>,
@@ -31,21 +33,21 @@ export async function whilePaused(
   const paused: FoundContainer[] = [];
   let resumed: boolean[];
   try {
-    const writers = await findWriters(volumes, copier);
+    const writers = await findWriters(engine, volumes, copier);
     const before = new Map<string, State | undefined>();
     for (const writer of writers) {
       // The listed state may be out of date: jobs can start until the scheduler is paused.
-      if ((await stateOf(writer))?.Status === "running") {
+      if ((await stateOf(engine, writer))?.Status === "running") {
         print(`Pausing ${writer.name} until the copy is complete.`);
         paused.push(writer);
-        await pauseContainer(writer.id).catch(ignoreRemoved);
+        await pauseContainer(engine, writer.id).catch(ignoreRemoved);
       }
-      before.set(writer.id, await stateOf(writer));
+      before.set(writer.id, await stateOf(engine, writer));
     }
     await copy();
-    const added = (await findWriters(volumes, copier)).filter(({ id }) => !before.has(id));
+    const added = (await findWriters(engine, volumes, copier)).filter(({ id }) => !before.has(id));
     for (const writer of [...writers, ...added]) {
-      if (!mayHaveRun(before.get(writer.id), await stateOf(writer))) continue;
+      if (!mayHaveRun(before.get(writer.id), await stateOf(engine, writer))) continue;
       throw new UserError(
         `${writer.name} ran during the copy, so no backup was written. Try again; if it keeps restarting, run ` +
           `\`docker stop ${writer.name}\` first.`,
@@ -58,17 +60,21 @@ export async function whilePaused(
 }
 
 /** The containers that can write to a volume, running or not. A scheduler that could start one comes first. */
-async function findWriters(volumes: readonly string[], copier: string): Promise<FoundContainer[]> {
+async function findWriters(
+  engine: Engine,
+  volumes: readonly string[],
+  copier: string,
+): Promise<FoundContainer[]> {
   const writers: FoundContainer[] = [];
-  for (const container of await findContainers({ volume: volumes })) {
-    const { Mounts = [] } = (await inspect(container.id).catch(ignoreRemoved)) ?? {};
+  for (const container of await findContainers(engine, { volume: volumes })) {
+    const { Mounts = [] } = (await inspect(engine, container.id).catch(ignoreRemoved)) ?? {};
     const canWrite = Mounts.some(({ Name = "", RW }) => RW && volumes.includes(Name));
     if (canWrite && container.id !== copier) writers.push(container);
   }
   const job = writers.find(({ labels }) => labels[roleLabel] === jobRole);
   if (job === undefined) return writers;
   const stack = labelsOf(job.labels[projectLabel]!, job.labels[stackLabel]!);
-  return [...(await listContainers({ ...stack, [roleLabel]: schedulerRole })), ...writers];
+  return [...(await listContainers(engine, { ...stack, [roleLabel]: schedulerRole })), ...writers];
 }
 
 /** A state is undefined while the container does not exist. */
@@ -81,14 +87,14 @@ function mayHaveRun(before: State | undefined, after: State | undefined): boolea
   return [before.Status, after.Status].includes("running") || after.StartedAt !== before.StartedAt;
 }
 
-async function stateOf({ id }: FoundContainer): Promise<State | undefined> {
-  return (await inspect(id).catch(ignoreRemoved))?.State;
+async function stateOf(engine: Engine, { id }: FoundContainer): Promise<State | undefined> {
+  return (await inspect(engine, id).catch(ignoreRemoved))?.State;
 }
 
 /** A failure here must not cost the backup, which may be complete. */
-async function resume({ id, name }: FoundContainer): Promise<boolean> {
+async function resume({ id, name, engine }: FoundContainer): Promise<boolean> {
   try {
-    await unpauseContainer(id).catch(ignoreRemoved);
+    await unpauseContainer(engine, id).catch(ignoreRemoved);
     return true;
   } catch (error) {
     printNote(

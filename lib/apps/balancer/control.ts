@@ -1,5 +1,6 @@
 /** The requests that a running balancer answers; see `components/apps/images/balancer/control.go`. */
 import { EngineError } from "../../docker/api.ts";
+import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
 import { configFolder } from "../../serf/config.ts";
 import { withoutCustomReasons } from "../reasonPhrases.ts";
@@ -42,6 +43,7 @@ export class OutdatedBalancerError extends EngineError {}
  * @throws EngineError with the balancer's reason, or with the engine's status if the container does not run.
  */
 export async function askBalancer<Command extends keyof Commands>(
+  engine: Engine,
   container: string,
   request: BalancerRequest<Command>,
   timeout?: number,
@@ -49,7 +51,7 @@ export async function askBalancer<Command extends keyof Commands>(
   // One argument can have at most 128 KiB.
   const pieces = JSON.stringify(request).match(/[^]{1,30000}/gu)!;
   try {
-    const result = await execute(container, ["balancerctl", ...pieces], timeout);
+    const result = await execute(engine, container, ["balancerctl", ...pieces], timeout);
     return JSON.parse(result) as Commands[Command][1];
   } catch (error) {
     if (!(error instanceof EngineError) || isStopped(error)) throw error;
@@ -68,11 +70,13 @@ export function isStopped(error: unknown): boolean {
   return error instanceof EngineError && [404, 409].includes(error.status ?? 0);
 }
 
-export async function balancerStatus(container: string): Promise<BalancerStatus> {
-  const status = await askBalancer(container, { command: "status" }).catch((error: unknown) => {
-    if (error instanceof OutdatedBalancerError) return outdatedStatus(container);
-    throw error;
-  });
+export async function balancerStatus(engine: Engine, container: string): Promise<BalancerStatus> {
+  const status = await askBalancer(engine, container, { command: "status" }).catch(
+    (error: unknown) => {
+      if (error instanceof OutdatedBalancerError) return outdatedStatus(engine, container);
+      throw error;
+    },
+  );
   const servers = status.servers?.map((server) => ({
     ...server,
     check: withoutCustomReasons(server.check),
@@ -81,12 +85,12 @@ export async function balancerStatus(container: string): Promise<BalancerStatus>
 }
 
 /** What an upgrade has to know: one outdated balancer serves while the other is replaced. Its servers stay unknown. */
-async function outdatedStatus(container: string): Promise<BalancerStatus> {
+async function outdatedStatus(engine: Engine, container: string): Promise<BalancerStatus> {
   const script = `
     test -e ${configFolder}/${balancerConfigFile} && echo configured
     test -e "$SERF_DATA/ports" && echo ready
     balancer servers > /dev/null || echo silent`;
-  const facts = (await execute(container, ["sh", "-c", script])).split("\n");
+  const facts = (await execute(engine, container, ["sh", "-c", script])).split("\n");
   const isConfigured = facts.includes("configured");
   return {
     isConfigured,
@@ -96,8 +100,8 @@ async function outdatedStatus(container: string): Promise<BalancerStatus> {
 }
 
 /** Why one of several balancers is not accepting connections from the port proxies; undefined if it is. */
-export async function whyNotReady(container: string): Promise<string | undefined> {
-  const status = await balancerStatus(container).catch(() => undefined);
+export async function whyNotReady(engine: Engine, container: string): Promise<string | undefined> {
+  const status = await balancerStatus(engine, container).catch(() => undefined);
   return status?.isReady ? undefined : (status?.failure ?? "it does not know its servers yet");
 }
 

@@ -1,4 +1,5 @@
 /** Validates the custom lines with HAProxy itself, before anything is changed. */
+import type { Engine } from "../../docker/engine.ts";
 import type { SubnetPlan } from "../../docker/subnet.ts";
 import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import type { Balancer } from "../../settings/apps/balancer.ts";
@@ -11,6 +12,7 @@ import { askBalancer, isStopped, OutdatedBalancerError, type Refusal } from "./c
  * @returns a sentence for each line that HAProxy refuses.
  */
 export async function customLineErrors(
+  engine: Engine,
   container: string,
   balancer: Balancer,
   apps: readonly BalancedApp[],
@@ -20,7 +22,7 @@ export async function customLineErrors(
   if (owners.length === 0) return [];
   // There may be no certificate yet.
   const config = balancerConfig({ ...balancer, tls: undefined, maintenance: false }, apps, subnet);
-  const refusal = await askBalancer(container, { command: "check", config }).catch(
+  const refusal = await askBalancer(engine, container, { command: "check", config }).catch(
     (error: unknown) => {
       if (isStopped(error) || error instanceof OutdatedBalancerError) return null;
       throw error;

@@ -5,15 +5,14 @@ import {
   writeFiles,
   type WriterArgs,
 } from "../../cluster/containers/configVolume.ts";
-import type { NamedEngine } from "../../docker/scope.ts";
+import type { Engine } from "../../docker/engine.ts";
 import { balancerConfigFile, certificateFile } from "./config.ts";
 import { askBalancer, isStopped } from "./control.ts";
 
 /** A balancer's container, and how to write its configuration. */
 export interface BalancerTarget extends Pick<WriterArgs, "image" | "volumes"> {
   readonly container: string;
-  /** Default: the stack has one engine. */
-  readonly engine?: NamedEngine | undefined;
+  readonly engine: Engine;
   /** A new generation has the files written again; see `lib/cluster/observe/generations.ts`. */
   readonly generation: string;
 }
@@ -40,10 +39,13 @@ const applyTimeout = 30_000;
  * @throws EngineError with HAProxy's reason for rejecting the files. The previous configuration stays active, even
  * after a container restart.
  */
-export async function deliverConfig(input: BalancerConfigInput): Promise<() => Promise<void>> {
+export async function deliverConfig(
+  engine: Engine,
+  input: BalancerConfigInput,
+): Promise<() => Promise<void>> {
   const { config, certificate, containers } = input;
-  return await withWriter(input, async (writer) => {
-    const previousFiles = await readFiles(writer);
+  return await withWriter(engine, input, async (writer) => {
+    const previousFiles = await readFiles(engine, writer);
     const wanted = new Map([[balancerConfigFile, config]]);
     // Erase the private key of a certificate that is no longer used.
     if (previousFiles.has(certificateFile) || certificate !== undefined) {
@@ -51,30 +53,31 @@ export async function deliverConfig(input: BalancerConfigInput): Promise<() => P
     }
     const previous = [...previousFiles].filter(([name]) => wanted.has(name));
     try {
-      await write(writer, wanted);
-      await apply(containers, input.checked);
+      await write(engine, writer, wanted);
+      await apply(engine, containers, input.checked);
     } catch (error) {
-      await write(writer, previous);
+      await write(engine, writer, previous);
       // Also in the balancers that failed: one that only timed out may still switch to the new configuration.
-      await apply(containers).catch(() => undefined);
+      await apply(engine, containers).catch(() => undefined);
       throw error;
     }
     return async () => {
       if (!previousFiles.has(balancerConfigFile)) return;
-      await withWriter(input, (laterWriter) => write(laterWriter, previous));
-      await apply(containers);
+      await withWriter(engine, input, (laterWriter) => write(engine, laterWriter, previous));
+      await apply(engine, containers);
     };
   });
 }
 
 /** Waits for all balancers, even if one fails, so that none is still reading when the files are restored. */
 async function apply(
+  engine: Engine,
   containers: readonly string[],
   checked: BalancerConfigInput["checked"] = {},
 ): Promise<void> {
   const results = await Promise.allSettled(
     containers.map((container) =>
-      askBalancer(container, { command: "apply", checked }, applyTimeout),
+      askBalancer(engine, container, { command: "apply", checked }, applyTimeout),
     ),
   );
   for (const result of results) {
@@ -87,11 +90,12 @@ async function apply(
  * The private key is readable by a group that only the balancer's image adds to the agents' own; see its Dockerfile.
  */
 async function write(
+  engine: Engine,
   writer: string,
   files: Iterable<readonly [name: string, content: string]>,
 ): Promise<void> {
   for (const [name, content] of files) {
     const access = name === certificateFile ? { uid: 0, gid: 7947, mode: 0o440 } : undefined;
-    await writeFiles(writer, [[name, content]], access);
+    await writeFiles(engine, writer, [[name, content]], access);
   }
 }

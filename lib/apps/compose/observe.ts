@@ -1,4 +1,5 @@
 /** Asks the Docker engine for what a Compose file does not say. Nothing is pulled or started. */
+import type { Engine } from "../../docker/engine.ts";
 import { findImage, ignoreEngineError } from "../../docker/images/pull.ts";
 import { findContainers, listVolumes } from "../../docker/inventory.ts";
 import { readDockerfile } from "./dockerfile.ts";
@@ -20,14 +21,17 @@ interface MoreConfig {
 }
 
 /** Undefined if the engine does not answer. */
-export function observeEngine(project: ComposeProject): Promise<EngineFacts | undefined> {
-  return observe(project).catch(ignoreEngineError);
+export function observeEngine(
+  engine: Engine,
+  project: ComposeProject,
+): Promise<EngineFacts | undefined> {
+  return observe(engine, project).catch(ignoreEngineError);
 }
 
-async function observe(project: ComposeProject): Promise<EngineFacts> {
-  const volumes = await listVolumes();
+async function observe(engine: Engine, project: ComposeProject): Promise<EngineFacts> {
+  const volumes = await listVolumes(engine);
   const label = `com.docker.compose.project=${project.name}`;
-  const containers = await findContainers({ label: [label] });
+  const containers = await findContainers(engine, { label: [label] });
   const names = Object.entries(project.services ?? {}).flatMap(([service, { build }]) => [
     imageNameOf(project, service),
     normalizeImage((build && readDockerfile(build)?.base) ?? ""),
@@ -35,7 +39,7 @@ async function observe(project: ComposeProject): Promise<EngineFacts> {
   const images = new Map<string, ImageFacts>();
   // A name becomes part of the request's path.
   for (const name of new Set(names.filter((name) => /^[a-z0-9]([\w/:@-]|\.(?!\.))*$/.test(name)))) {
-    const image = await findImage(name).catch(ignoreEngineError);
+    const image = await findImage(engine, name).catch(ignoreEngineError);
     if (image === undefined) continue;
     const { Entrypoint, Cmd, User, Volumes } = image.Config;
     const { ExposedPorts, Healthcheck } = image.Config as MoreConfig;

@@ -9,7 +9,12 @@ import {
 } from "../../naming/labels.ts";
 import { AppVolumes } from "../appVolumes.ts";
 import type { Mount } from "../dataGuard.ts";
-import { type GroupVolume, groupVolumes, type StackGroups } from "../groupVolumes.ts";
+import {
+  type GroupVolume,
+  groupVolumes,
+  type KnownVolume,
+  type StackGroups,
+} from "../groupVolumes.ts";
 import type { RecordedApps } from "../recorded.ts";
 import { newerRecord } from "../releaseRecord.ts";
 
@@ -103,12 +108,12 @@ export class AppState {
       containers.findLast(({ labels, isRunning }) => isRunning && labels[memberLabel] === member) ??
       containers.find(({ id }) => id === this.recorded.releasedContainers.get(member));
     return (
-      found && { engine: found.engine?.name, mounts: mountsOf(Object.entries(found.volumes ?? {})) }
+      found && { engine: found.engine.name, mounts: mountsOf(Object.entries(found.volumes ?? {})) }
     );
   }
 
   /** The volumes with the groups' data. Without an engine, those that the state's containers mount. */
-  groupVolumes(stack: StackGroups): GroupVolume[] {
+  groupVolumes(stack: StackGroups): GroupVolume<KnownVolume>[] {
     const recorded = [...this.recorded.apps.values()].map(({ labels, volumes }) => ({
       labels: Object.fromEntries(labels),
       volumes: Object.fromEntries(volumes),
@@ -135,7 +140,7 @@ export class AppState {
       const found = this.#found.inventory?.volumes.find(({ name }) => name === volume.name);
       const isKept =
         !wanted.has(volume.name) && (this.#generations.isOffline || found !== undefined);
-      return isKept ? [[resource, { ...volume, engine: found?.engine?.name }] as const] : [];
+      return isKept ? [[resource, { ...volume, engine: found?.engine.name }] as const] : [];
     });
   }
 }

@@ -10,7 +10,7 @@ import type {
 } from "../../cluster/plan/extension.ts";
 import type { Container } from "../../cluster/state/addresses.ts";
 import type { RecordedState } from "../../cluster/state/recorded.ts";
-import type { NamedEngine } from "../../docker/scope.ts";
+import { type Engine, engineNamed, type Engines } from "../../docker/engine.ts";
 import { groupLabel } from "../../naming/labels.ts";
 import { joinerName, serviceName } from "../../naming/names.ts";
 import {
@@ -144,11 +144,8 @@ function certificateMount(prefix: string): AgentMount {
   return { volume, path: certificateFolder, isReadOnly: false };
 }
 
-/** The engine that has the balancer, in a stack with several. */
-export function balancerEngine(
-  { engines }: Pick<Settings, "engines">,
-  { joiners }: Pick<Agents, "joiners">,
-): NamedEngine | undefined {
+/** The engine that has the balancer; the first if there is no balancer. */
+export function balancerEngine(engines: Engines, { joiners }: Pick<Agents, "joiners">): Engine {
   const balancer = joiners.find(({ group }) => group === balancerGroup);
-  return engines.find(({ name }) => name === balancer?.engine);
+  return balancer === undefined ? engines[0] : engineNamed(engines, balancer.engine);
 }

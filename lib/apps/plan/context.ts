@@ -10,7 +10,10 @@ import { AppState } from "./appState.ts";
 import type { GroupApp } from "./groupApps.ts";
 
 /** What decides which image an app gets. It is known before the members are observed. */
-export interface ImageContext extends Pick<MemberPlanInput, "names" | "nameOf" | "fallbacks"> {
+export interface ImageContext extends Pick<
+  MemberPlanInput,
+  "engines" | "names" | "nameOf" | "fallbacks"
+> {
   readonly settings: Settings;
   readonly recordedApps: RecordedApps;
   /** The images that the apps get back if this is a rollback. */

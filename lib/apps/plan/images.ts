@@ -133,7 +133,7 @@ export function imageRefOf(context: ImageContext, source: AppSource): string {
 
 /** The name of the resource of an app's pulled image, without the cluster's prefix. */
 export function imageResource(group: string, engine: string | undefined): string {
-  return perEngineName(engine === undefined ? undefined : { name: engine }, `${group}-app`);
+  return perEngineName({ name: engine }, `${group}-app`);
 }
 
 /** Whether the settings name this image of a version, and the state still has it under that name. */

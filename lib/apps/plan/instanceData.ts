@@ -11,7 +11,7 @@ import {
   type OrphanedVolume,
   wasMountedAt,
 } from "../dataGuard.ts";
-import { type GroupVolume, imageVolumeName } from "../groupVolumes.ts";
+import { type GroupVolume, imageVolumeName, type KnownVolume } from "../groupVolumes.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
 import { imageRefOf } from "./images.ts";
@@ -139,7 +139,7 @@ function unlabelledOrphans(
   { names, appState }: AppContext,
   group: string,
   declared: readonly Mount[],
-  known: readonly GroupVolume[],
+  known: readonly GroupVolume<KnownVolume>[],
 ): OrphanedVolume[] {
   const start = `${names.prefix}-`;
   const unknown = (appState.volumes.stored ?? []).filter(
@@ -172,7 +172,7 @@ function successorFromSameImage(
   context: AppContext,
   { app }: GroupApp,
   { id }: PlacedMember,
-  { name, group, path, isMounted }: GroupVolume,
+  { name, group, path, isMounted }: GroupVolume<KnownVolume>,
 ): Mount | undefined {
   const { names, recordedApps, appState } = context;
   if (!isMounted || path === undefined || appState.volumes.recorded(name)) return undefined;

@@ -1,8 +1,9 @@
 /** Plans which members a rolling change replaces, and in which stages. */
-import { type NamedEngine, removedFrom } from "../../docker/scope.ts";
+import type { Engines } from "../../docker/engine.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { startArguments } from "../../serf/config.ts";
 import { runningHostAgent } from "../../serf/process.ts";
+import { hasEngineList } from "../../settings/engines.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import type { Rolling } from "../membership/rollout.ts";
 import { Generations } from "../observe/generations.ts";
@@ -15,24 +16,24 @@ export interface ChangedMembers {
   readonly replaced: readonly (readonly string[])[];
 }
 
-/** @param recorded the engines that hold Docker objects of the stack, if the stack has several engines. */
+/** @param engines also those that are being removed, whose members count until they have left. */
 export function rolloutSettings(
-  { convergenceTimeout: timeout, maxUnavailable }: ClusterSettings,
+  settings: ClusterSettings,
   dir: string,
   labels: Labels,
-  { engines, seed: { name, address }, joiners, hosts, views }: Agents,
-  recorded: readonly NamedEngine[],
+  { seed: { name, address }, joiners, hosts, views }: Agents,
+  engines: Engines,
 ): Rolling | undefined {
+  const { convergenceTimeout: timeout, maxUnavailable } = settings;
   const serial = joiners.filter(({ whyNotReady }) => whyNotReady).map((joiner) => joiner.name);
   if (maxUnavailable === undefined && serial.length === 0) return undefined;
-  const [host] = engines.length > 0 ? [] : hosts;
+  const [host] = hasEngineList(settings) ? [] : hosts;
   return {
     labels,
     maxUnavailable: maxUnavailable ?? Infinity,
     timeout,
     seed: { name, address },
-    // Members on a removed engine still count until they have left.
-    engines: [...engines, ...removedFrom(recorded, engines)],
+    engines,
     serial,
     ...(host && {
       host: {
@@ -47,11 +48,12 @@ export function rolloutSettings(
 }
 
 export function changedMembers(
-  { maxUnavailable }: Pick<ClusterSettings, "maxUnavailable">,
+  settings: Pick<ClusterSettings, "maxUnavailable" | "engines">,
   dir: string,
-  { engines, seed, joiners, hosts, isHostProcess, endpoint }: Agents,
+  { seed, joiners, hosts, isHostProcess, endpoint }: Agents,
   generations: Generations,
 ): ChangedMembers {
+  const { maxUnavailable } = settings;
   const namesToReplace = (members: readonly PlannedMember[]) =>
     members
       .filter(({ name, container }) => generations.isReplaced(name, specOf(container)))
@@ -63,7 +65,7 @@ export function changedMembers(
     };
   }
   // With several engines, each engine's joiners are replaced first; see EngineHosts for the reason.
-  const isHostEarly = engines.length > 0 && hosts.length > 0;
+  const isHostEarly = hasEngineList(settings) && hosts.length > 0;
   const stages = isHostEarly
     ? [joiners, [...hosts, seed]]
     : [[...joiners, seed], ...(isHostProcess ? [] : [hosts])];

@@ -1,8 +1,8 @@
 import { basename } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { type Pack, pack } from "tar-stream";
-import { engine } from "../../docker/api.ts";
 import { filesOfArchive, putArchive } from "../../docker/archive.ts";
+import type { Engine } from "../../docker/engine.ts";
 import { inspect } from "../../docker/inventory.ts";
 import { withContainer } from "../../docker/requests.ts";
 import { roleLabel } from "../../naming/labels.ts";
@@ -19,30 +19,40 @@ export interface WriterArgs {
 
 /** Runs `work` with a temporary container that mounts the volumes and is never started. */
 export function withWriter<T>(
+  engine: Engine,
   { image, volumes, labels }: WriterArgs,
   work: (container: string) => Promise<T>,
 ): Promise<T> {
   const Mounts = engineMounts(volumes).map((mount) => ({ ...mount, ReadOnly: false }));
   const Labels = { ...labels, [roleLabel]: "writer" };
-  return withContainer({ Image: image, Labels, HostConfig: { NetworkMode: "none", Mounts } }, work);
+  return withContainer(
+    engine,
+    { Image: image, Labels, HostConfig: { NetworkMode: "none", Mounts } },
+    work,
+  );
 }
 
 /** Writes files into an agent's configuration volume, which the agent's own container mounts read-only. */
 export async function writeAgentFiles(
+  engine: Engine,
   agent: string,
   files: Files,
   labels: WriterArgs["labels"],
 ): Promise<void> {
-  const { Config, Mounts } = await inspect(agent);
+  const { Config, Mounts } = await inspect(engine, agent);
   const volumeAt = (path: string) => Mounts.find((mount) => mount.Destination === path)!.Name!;
   const volumes = { config: volumeAt(configFolder), data: volumeAt(dataFolder) };
-  await withWriter({ image: Config.Image, volumes, labels }, (writer) => writeFiles(writer, files));
+  await withWriter(engine, { image: Config.Image, volumes, labels }, (writer) =>
+    writeFiles(engine, writer, files),
+  );
 }
 
 /** The contents of the files in the configuration volume, by name. */
-export async function readFiles(container: string): Promise<Map<string, string>> {
+export async function readFiles(engine: Engine, container: string): Promise<Map<string, string>> {
   const path = `/containers/${container}/archive?path=${configFolder}`;
-  const files = await filesOfArchive((await engine({ method: "GET", path })) as Buffer);
+  const files = await filesOfArchive(
+    (await engine.client.request({ method: "GET", path })) as Buffer,
+  );
   return new Map(files.map(({ path, content }) => [basename(path), content.toString()]));
 }
 
@@ -54,6 +64,7 @@ const agentOnlyAccess = { ...owner, mode: 0o440 };
 
 /** Writes files into the configuration volume, by default readable by the agents only. */
 export async function writeFiles(
+  engine: Engine,
   container: string,
   files: Files,
   access = agentOnlyAccess,
@@ -64,17 +75,26 @@ export async function writeFiles(
   for (const [name, content] of files) {
     archive.entry({ name: `${configFolder.slice(1)}/${name}`, ...access }, content);
   }
-  await uploadArchive(container, "/", archive);
+  await uploadArchive(engine, container, "/", archive);
 }
 
 /** Like {@link writeFiles}, for a container in which only the configuration volume is writable. */
-export async function writeConfigFiles(container: string, files: Files): Promise<void> {
+export async function writeConfigFiles(
+  engine: Engine,
+  container: string,
+  files: Files,
+): Promise<void> {
   const archive = pack();
   for (const [name, content] of files) archive.entry({ name, ...agentOnlyAccess }, content);
-  await uploadArchive(container, configFolder, archive);
+  await uploadArchive(engine, container, configFolder, archive);
 }
 
-async function uploadArchive(container: string, path: string, archive: Pack): Promise<void> {
+async function uploadArchive(
+  engine: Engine,
+  container: string,
+  path: string,
+  archive: Pack,
+): Promise<void> {
   archive.finalize();
-  await putArchive(container, path, await buffer(archive));
+  await putArchive(engine, container, path, await buffer(archive));
 }

@@ -1,8 +1,7 @@
 /** Detects drift between a running container and its description, in settings that users can change in place. */
-import { engine } from "../../docker/api.ts";
+import type { Engine } from "../../docker/engine.ts";
 import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
 import { requestIfExists } from "../../docker/requests.ts";
-import { onEngine } from "../../docker/scope.ts";
 import { forEachParallel } from "../../host/run.ts";
 import type { ContainerInputs } from "./args.ts";
 import { isAgentVariable, processLimit } from "./description.ts";
@@ -158,22 +157,24 @@ export async function findDriftedContainers(
     const inputs = expectedFor(container);
     return inputs === undefined ? [] : [{ ...container, inputs }];
   });
-  const byEngine = Map.groupBy(managed, ({ engine }) => engine?.name);
+  const byEngine = Map.groupBy(managed, ({ engine }) => engine.name);
   const editsByEngine = await Promise.all(
-    [...byEngine.values()].map((group) =>
-      onEngine(group[0]!.engine, () => findEditsOnEngine(group)),
-    ),
+    [...byEngine.values()].map((group) => findEditsOnEngine(group[0]!.engine, group)),
   );
   return new Map(editsByEngine.flat());
 }
 
 async function findEditsOnEngine(
+  engine: Engine,
   containers: readonly { id: string; name: string; inputs: ContainerInputs }[],
 ): Promise<(readonly [name: string, edits: Edit[]])[]> {
   const inspected = new Map<string, InspectedContainer>();
   await forEachParallel(containers, maxParallelInspections, async ({ id }) => {
     // Skips a container that is being removed.
-    const details = await requestIfExists({ method: "GET", path: `/containers/${id}/json` });
+    const details = await requestIfExists(engine, {
+      method: "GET",
+      path: `/containers/${id}/json`,
+    });
     if (details !== undefined) inspected.set(id, details as InspectedContainer);
   });
   const edited = containers.flatMap(({ id, name, inputs }) => {
@@ -182,7 +183,10 @@ async function findEditsOnEngine(
     return edits.length === 0 ? [] : [[name, edits] as const];
   });
   if (edited.length === 0) return [];
-  const info = (await engine({ method: "GET", path: "/info" })) as Record<string, unknown>;
+  const info = (await engine.client.request({ method: "GET", path: "/info" })) as Record<
+    string,
+    unknown
+  >;
   const unsupportedLimits = Object.entries(optionalLimits).flatMap(([key, limits]) =>
     info[key] === false ? limits : [],
   );

@@ -1,16 +1,19 @@
 /** Finds foreign containers that use a stack's network or volumes. */
+import { type Engine, listOnEach } from "../../docker/engine.ts";
+import type { NamedEngine } from "../../docker/host.ts";
+import { enginesFrom, removedEngines } from "../../docker/storedEngines.ts";
 import { carries, type Labels, roleLabel } from "../../naming/labels.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { findContainers } from "../../docker/inventory.ts";
-import { type NamedEngine, onEach, removedFrom } from "../../docker/scope.ts";
 import { agentContainers } from "./lifecycle.ts";
 
 /** The foreign containers on a network. Stopped containers are not attached, so they are not listed. */
 export async function foreignContainersOnNetwork(
+  engine: Engine,
   network: string,
   labels: Labels,
 ): Promise<FoundContainer[]> {
-  return guestsAmong(await findContainers({ network: [network] }, false), labels);
+  return guestsAmong(await findContainers(engine, { network: [network] }, false), labels);
 }
 
 function guestsAmong(containers: readonly FoundContainer[], labels: Labels): FoundContainer[] {
@@ -39,13 +42,14 @@ export interface BlockingContainer {
  * @param outcome what happens to the networks and volumes, for example `is removed`.
  */
 export async function findBlockingContainers(
+  engine: Engine,
   { networks, volumes }: RemovedObjects,
   labels: Labels,
   outcome: string,
 ): Promise<BlockingContainer[]> {
   const onNetworks = networks.map(async (network) => {
     const problem = `is on the network ${network}, which ${outcome}; disconnect it with`;
-    return (await foreignContainersOnNetwork(network, labels)).map(({ id, name }) => ({
+    return (await foreignContainersOnNetwork(engine, network, labels)).map(({ id, name }) => ({
       id,
       advice: `the container ${name} ${problem} \`docker network disconnect ${network} ${name}\``,
     }));
@@ -53,7 +57,7 @@ export async function findBlockingContainers(
   const onVolumes = volumes.map(async (volume) => {
     const problem = `mounts the volume ${volume}, which ${outcome}; remove it with`;
     // Stopped containers also keep a volume in use.
-    const containers = await findContainers({ volume: [volume] });
+    const containers = await findContainers(engine, { volume: [volume] });
     return guestsAmong(containers, labels).map(({ id, name }) => ({
       id,
       advice: `the container ${name} ${problem} \`docker rm --force ${name}\``,
@@ -82,11 +86,12 @@ export interface EngineRosterResult {
 
 /** @param previous the previous result; states of the first version hold only the engines. */
 export async function findLeavingMembers(
+  engine: Engine,
   { engines, labels }: EngineRosterInput,
   previous: EngineRosterResult | readonly NamedEngine[],
 ): Promise<EngineRosterResult> {
-  const removedEngines = removedFrom("engines" in previous ? previous.engines : previous, engines);
-  const agents =
-    removedEngines.length === 0 ? [] : await onEach(removedEngines, () => agentContainers(labels));
-  return { engines, leaving: agents.flat().map(({ name }) => name) };
+  const recorded = "engines" in previous ? previous.engines : previous;
+  const removed = removedEngines(recorded, enginesFrom(engines, engine));
+  const agents = await listOnEach(removed, (engine) => agentContainers(engine, labels));
+  return { engines, leaving: agents.map(({ name }) => name) };
 }

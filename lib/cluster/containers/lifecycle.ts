@@ -1,9 +1,9 @@
-import { engine, EngineError, pingEngine } from "../../docker/api.ts";
+import { EngineError } from "../../docker/api.ts";
+import { type Engine, pingEngine } from "../../docker/engine.ts";
 import { containerLog } from "../../docker/logs.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
 import { requestIgnoringGone, stateOf } from "../../docker/requests.ts";
-import { onEngine } from "../../docker/scope.ts";
 import { quoted } from "../../host/printable.ts";
 import { forEachParallel, pause } from "../../host/run.ts";
 import { isAgentRole, type Labels, roleLabel, workloadLabel } from "../../naming/labels.ts";
@@ -18,11 +18,17 @@ const signals = {
   workload: { leave: "61", reload: "62" },
 };
 
-type Member = Pick<FoundContainer, "id" | "labels">;
+type Member = Pick<FoundContainer, "id" | "labels" | "engine">;
 
-async function signalAgent({ id, labels }: Member, purpose: "leave" | "reload"): Promise<void> {
+async function signalAgent(
+  { id, labels, engine }: Member,
+  purpose: "leave" | "reload",
+): Promise<void> {
   const signal = signals[workloadLabel in labels ? "workload" : "agent"][purpose];
-  await requestIgnoringGone({ method: "POST", path: `/containers/${id}/kill?signal=${signal}` });
+  await requestIgnoringGone(engine, {
+    method: "POST",
+    path: `/containers/${id}/kill?signal=${signal}`,
+  });
 }
 
 /** Up to this many containers can simply be stopped at once. */
@@ -31,8 +37,8 @@ const fewContainers = 8;
 /** The first Docker version in which the containers of a network can safely stop at the same moment. */
 const endpointBugFixedIn = 28;
 
-export async function agentContainers(labels: Labels): Promise<FoundContainer[]> {
-  return (await listOwnContainers(labels)).filter((container) =>
+export async function agentContainers(engine: Engine, labels: Labels): Promise<FoundContainer[]> {
+  return (await listOwnContainers(engine, labels)).filter((container) =>
     isAgentRole(container.labels[roleLabel]),
   );
 }
@@ -44,16 +50,19 @@ export async function agentContainers(labels: Labels): Promise<FoundContainer[]>
  * network one by one: when many stop at the same moment, such an engine can lose count of the network's endpoints, and
  * then refuses to remove the network until it is restarted (https://github.com/moby/moby/issues/42119).
  */
-export async function removeContainers(containers: readonly FoundContainer[]): Promise<void> {
+export async function removeContainers(
+  engine: Engine,
+  containers: readonly FoundContainer[],
+): Promise<void> {
   const running = containers.filter(({ isRunning }) => isRunning);
   const areMany = running.length > fewContainers;
-  const hasEndpointFix = areMany && Number.parseInt(await pingEngine()) >= endpointBugFixedIn;
+  const hasEndpointFix = areMany && Number.parseInt(await pingEngine(engine)) >= endpointBugFixedIn;
   let disconnectQueue = Promise.resolve();
   const disconnectNext = ({ id, networks = [] }: FoundContainer) =>
     (disconnectQueue = disconnectQueue.then(async () => {
       for (const network of networks) {
         // Some networks, such as the host network, cannot be disconnected; the container leaves them when it stops.
-        await disconnect(id, network).catch(() => undefined);
+        await disconnect(engine, id, network).catch(() => undefined);
       }
     }));
   if (areMany) {
@@ -64,14 +73,22 @@ export async function removeContainers(containers: readonly FoundContainer[]): P
     if (areMany && !hasEndpointFix && container.isRunning) await disconnectNext(container);
     const path = `/containers/${container.id}`;
     const grace = workloadLabel in container.labels ? workloadStopGrace : stopGrace;
-    await requestIgnoringGone({ method: "POST", path: `${path}/stop?t=${grace}` });
-    await requestIgnoringGone({ method: "DELETE", path: `${path}?force=1&v=1` });
+    await requestIgnoringGone(engine, { method: "POST", path: `${path}/stop?t=${grace}` });
+    await requestIgnoringGone(engine, { method: "DELETE", path: `${path}?force=1&v=1` });
   });
 }
 
-export async function disconnect(container: string, network: string): Promise<void> {
+export async function disconnect(
+  engine: Engine,
+  container: string,
+  network: string,
+): Promise<void> {
   const body = { Container: container, Force: true };
-  await requestIgnoringGone({ method: "POST", path: `/networks/${network}/disconnect`, body });
+  await requestIgnoringGone(engine, {
+    method: "POST",
+    path: `/networks/${network}/disconnect`,
+    body,
+  });
 }
 
 /** Makes the agent in a container reload its configuration. */
@@ -83,8 +100,8 @@ export function reloadAgent(container: Member): Promise<void> {
 const agentLogPrefix = "serf | ";
 
 /** The last lines of a member's log. Of an agent beside a workload only errors count, since it has the last word. */
-export async function memberLog(container: string): Promise<string> {
-  const lines = (await containerLog(container, 200)).split("\n");
+export async function memberLog(engine: Engine, container: string): Promise<string> {
+  const lines = (await containerLog(engine, container, 200)).split("\n");
   const isRelevant = (line: string) =>
     !line.startsWith(agentLogPrefix) || /\[ERR|==> (Error|Failed|Invalid)/.test(line);
   return lines.filter(isRelevant).slice(-12).join("\n");
@@ -99,17 +116,17 @@ const maxLogs = 3;
  * @param containers names or IDs. Missing and normally running containers are skipped.
  * @returns a string to append to an error message, one container per line; empty if there are none.
  */
-export async function logsOfExited(containers: readonly string[]): Promise<string> {
+export async function logsOfExited(engine: Engine, containers: readonly string[]): Promise<string> {
   const descriptions: string[] = [];
   for (const container of containers) {
     if (descriptions.length === maxLogs) break;
-    const state = await stateOf(container).catch((error: unknown) => {
+    const state = await stateOf(engine, container).catch((error: unknown) => {
       if (!(error instanceof EngineError)) throw error;
     });
     if (!state || (state.isRunning && state.restarts === 0)) continue;
     const { name, restarts } = state;
     const status = restarts > 0 ? `exited and was restarted ${restarts} times` : "is not running";
-    const log = await memberLog(container);
+    const log = await memberLog(engine, container);
     const logTail = log === "" ? "is empty." : `ends:\n${quoted(log)}`;
     descriptions.push(`\nThe container ${name} ${status}, and its log ${logTail}`);
   }
@@ -125,16 +142,20 @@ export async function logsOfExited(containers: readonly string[]): Promise<strin
 /** The containers that their engine could not start because of a network error. */
 export async function findStranded(containers: readonly FoundContainer[]) {
   const exited = containers.filter(({ state }) => state === "exited");
-  return await filterOnEngines(exited, async (id) =>
-    (await inspect(id)).State.Error.includes("network"),
+  return await filterAsync(exited, async ({ id, engine }) =>
+    (await inspect(engine, id)).State.Error.includes("network"),
   );
 }
 
 /** @returns the containers that started; the others must be replaced. */
 export async function startStranded(containers: readonly FoundContainer[]) {
-  return await filterOnEngines(containers, async (id) => {
+  return await filterAsync(containers, async ({ id, engine }) => {
     try {
-      await engine({ method: "POST", path: `/containers/${id}/start`, timeout: startTimeout });
+      await engine.client.request({
+        method: "POST",
+        path: `/containers/${id}/start`,
+        timeout: startTimeout,
+      });
       return true;
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
@@ -143,13 +164,11 @@ export async function startStranded(containers: readonly FoundContainer[]) {
   });
 }
 
-async function filterOnEngines(
+async function filterAsync(
   containers: readonly FoundContainer[],
-  predicate: (id: string) => Promise<boolean>,
+  predicate: (container: FoundContainer) => Promise<boolean>,
 ): Promise<FoundContainer[]> {
-  const matches = await Promise.all(
-    containers.map(({ id, engine }) => onEngine(engine, () => predicate(id))),
-  );
+  const matches = await Promise.all(containers.map(predicate));
   return containers.filter((_, index) => matches[index]);
 }
 
@@ -167,21 +186,24 @@ export interface ProcessLimitsInput {
 const maxParallelUpdates = 8;
 
 /** @throws Error with the tail of the container's log if the container has exited. */
-export async function limitProcesses({ containers, limit }: ProcessLimitsInput): Promise<void> {
+export async function limitProcesses(
+  engine: Engine,
+  { containers, limit }: ProcessLimitsInput,
+): Promise<void> {
   await forEachParallel(containers, maxParallelUpdates, async (container) => {
     const path = `/containers/${container}/update`;
     try {
-      await engine({ method: "POST", path, body: { PidsLimit: limit } });
+      await engine.client.request({ method: "POST", path, body: { PidsLimit: limit } });
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
-      if (await hasNoProcessLimits()) return;
-      throw new Error(error.message + (await logsOfExited([container])), { cause: error });
+      if (await hasNoProcessLimits(engine)) return;
+      throw new Error(error.message + (await logsOfExited(engine, [container])), { cause: error });
     }
   });
 }
 
 /** A rootless engine may have no cgroups. It then ignores the other limits, but fails to update the process limit. */
-async function hasNoProcessLimits(): Promise<boolean> {
-  const info = await engine({ method: "GET", path: "/info" }).catch(() => ({}));
+async function hasNoProcessLimits(engine: Engine): Promise<boolean> {
+  const info = await engine.client.request({ method: "GET", path: "/info" }).catch(() => ({}));
   return (info as { readonly PidsLimit?: boolean }).PidsLimit === false;
 }

@@ -1,4 +1,5 @@
 /** Prepares an engine right before a member's container is created. */
+import type { Engine } from "../../docker/engine.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { listOwnContainers } from "../../docker/inventory.ts";
 import { createVolume, stopContainer } from "../../docker/requests.ts";
@@ -17,14 +18,14 @@ export interface MemberPreparationInput {
   readonly generation: string;
 }
 
-export async function prepareMember(input: MemberPreparationInput): Promise<void> {
+export async function prepareMember(engine: Engine, input: MemberPreparationInput): Promise<void> {
   const { labels, volumes, volumeLabels, displaces, claims } = input;
-  for (const name of volumes) await createVolume(name, volumeLabels);
+  for (const name of volumes) await createVolume(engine, name, volumeLabels);
   const holdsClaimedPort = ({ name, published }: FoundContainer) =>
     name !== claims?.member &&
     published.some((binding) => claims?.ports.includes(binding.split(":").at(-1)!));
-  const displaced = (await listOwnContainers(labels)).filter(
+  const displaced = (await listOwnContainers(engine, labels)).filter(
     (container) => displaces.includes(container.name) || holdsClaimedPort(container),
   );
-  await Promise.all(displaced.map(({ id }) => stopContainer(id, 1)));
+  await Promise.all(displaced.map(({ id }) => stopContainer(engine, id, 1)));
 }

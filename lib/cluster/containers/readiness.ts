@@ -3,7 +3,6 @@ import { EngineError } from "../../docker/api.ts";
 import { execute } from "../../docker/exec.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { stateOf } from "../../docker/requests.ts";
-import { onEngine } from "../../docker/scope.ts";
 import { onOneLine, quoted } from "../../host/printable.ts";
 import { forEachParallel, pause } from "../../host/run.ts";
 import { workloadLabel } from "../../naming/labels.ts";
@@ -22,7 +21,7 @@ export async function whyWorkloadIsNotReady({
   engine,
 }: Container): Promise<string | undefined> {
   try {
-    const reason = await onEngine(engine, () => execute(name, [memberProgram, "ready"]));
+    const reason = await execute(engine, name, [memberProgram, "ready"]);
     return onOneLine(reason.trim()) || undefined;
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
@@ -61,7 +60,7 @@ export async function awaitWorkloads(
       const reason = await whyWorkloadIsNotReady(container);
       if (reason === undefined) return;
       failures.set(container, reason);
-      const { restarts } = await onEngine(engine, () => stateOf(name));
+      const { restarts } = await stateOf(engine, name);
       if (!initialRestarts.has(name)) initialRestarts.set(name, restarts);
       const hasKeptExiting = restarts >= maxRestarts && restarts > initialRestarts.get(name)!;
       if (hasKeptExiting) crashing.set(container, `its container exited ${restarts} times`);
@@ -81,7 +80,7 @@ export async function awaitWorkloads(
 
 async function describe(failures: ReadonlyMap<Container, string>): Promise<string> {
   const descriptions = [...failures].map(async ([{ name, engine }, reason], index) => {
-    const log = index < maxLogs ? await onEngine(engine, () => memberLog(name)) : "";
+    const log = index < maxLogs ? await memberLog(engine, name) : "";
     return `\n${name}: ${reason}.${log === "" ? "" : ` Its log ends:\n${quoted(log)}`}`;
   });
   return (await Promise.all(descriptions)).join("");

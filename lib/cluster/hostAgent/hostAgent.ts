@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { readFile, writeFile, mkdir, readlink, rename, rm, symlink } from "node:fs/promises";
 import { basename, resolve } from "node:path";
+import { type Engine, runDocker } from "../../docker/engine.ts";
 import {
   type AgentOptions,
   differsOnlyInReloadable,
@@ -31,7 +32,7 @@ import type { Member } from "../../serf/members.ts";
 import { logsOfExited, removeContainers } from "../containers/lifecycle.ts";
 import { listContainers, listOwnContainers } from "../../docker/inventory.ts";
 import { printNote } from "../../host/printable.ts";
-import { pause, docker } from "../../host/run.ts";
+import { pause } from "../../host/run.ts";
 import type { Secrets } from "../membership/configurations.ts";
 import { recordDeclaredTags, reloadHostAgent } from "../membership/hostReload.ts";
 import { ownAddressAdvice } from "../membership/peers.ts";
@@ -67,7 +68,7 @@ export interface HostAgentInput
  * Reloads a running agent if that is enough to apply the change, and otherwise restarts the agent, even if it runs in
  * another clone. Returns when the agent sees another live member, or itself if it is the first member.
  */
-export async function startHostAgent(input: HostAgentInput): Promise<void> {
+export async function startHostAgent(engine: Engine, input: HostAgentInput): Promise<void> {
   const files = agentFiles(resolve(input.dir));
   const keyringPath = input.gossipKey === noKey ? "" : basename(files.keyring);
   const overrides = { rpcPort: input.rpcPort, keyringPath };
@@ -82,8 +83,8 @@ export async function startHostAgent(input: HostAgentInput): Promise<void> {
   ) {
     await reloadHostAgent(view, config);
   } else {
-    await stopExistingAgents(input);
-    await provideBinary(input.image, files.dir, input.labels);
+    await stopExistingAgents(engine, input);
+    await provideBinary(engine, input.image, files.dir, input.labels);
     // Not written after a reload: a running agent updates its keyring itself when the key rotates.
     await writeFile(files.keyring, keyringFile([input.gossipKey]), { mode: 0o600 });
     await writeFile(files.token, input.rpcToken, { mode: 0o600 });
@@ -91,11 +92,11 @@ export async function startHostAgent(input: HostAgentInput): Promise<void> {
     await startAgent(files, config, startup);
   }
   await writeFile(files.client, clientScript(input.rpcPort), { mode: 0o700 });
-  await awaitJoin(input, view);
+  await awaitJoin(engine, input, view);
 }
 
 /** Stops the stack's agent wherever it runs. */
-async function stopExistingAgents(input: HostAgentInput): Promise<void> {
+async function stopExistingAgents(engine: Engine, input: HostAgentInput): Promise<void> {
   const agents = await stopStackAgent({ ...input, token: () => input.rpcToken });
   const foreign = agents.find(isForeignAgentInClone);
   if (foreign !== undefined) {
@@ -112,8 +113,11 @@ async function stopExistingAgents(input: HostAgentInput): Promise<void> {
         "container, and it stays where it is.",
     );
   }
-  const containers = await listOwnContainers(input.labels);
-  await removeContainers(containers.filter(({ labels }) => labels[roleLabel] === "host"));
+  const containers = await listOwnContainers(engine, input.labels);
+  await removeContainers(
+    engine,
+    containers.filter(({ labels }) => labels[roleLabel] === "host"),
+  );
 }
 
 /** A Serf CLI wrapper for users that sets this agent's RPC address and token. */
@@ -128,7 +132,7 @@ exec "$dir/serf-binary" "$@"
 /** Milliseconds between two attempts to join; the agent itself uses the same interval. */
 const joinInterval = 1000;
 
-async function awaitJoin(input: HostAgentInput, view: HostView): Promise<void> {
+async function awaitJoin(engine: Engine, input: HostAgentInput, view: HostView): Promise<void> {
   const { dir } = view;
   const ownName = input.advertised?.memberName ?? input.name;
   // The first member is in the cluster by itself.
@@ -151,10 +155,13 @@ async function awaitJoin(input: HostAgentInput, view: HostView): Promise<void> {
     if (Date.now() > deadline) {
       const log = await logTail(dir);
       await stopAgent(dir);
-      const seeds = await listContainers({ ...input.labels, [roleLabel]: "seed" });
+      const seeds = await listContainers(engine, { ...input.labels, [roleLabel]: "seed" });
       throw new Error(
         `The host's agent did not join through ${input.join} within ${input.timeout} s. Its log ends:\n${log}` +
-          (await logsOfExited(seeds.map(({ name }) => name))) +
+          (await logsOfExited(
+            engine,
+            seeds.map(({ name }) => name),
+          )) +
           (input.advertised ? `\n${ownAddressAdvice(input.advertised.address)}` : ""),
       );
     }
@@ -170,12 +177,13 @@ export type HostAgentIdentity = Pick<
 
 /** Lets the agent leave the cluster, in whichever clone it runs, and removes its files. */
 export async function stopHostAgent(
+  engine: Engine,
   input: HostAgentIdentity | Pick<HostAgentInput, "dir">,
 ): Promise<void> {
   // When a container replaces the process, only the folder is known.
   const hasIdentity = "rpcToken" in input;
   const agents = await stopStackAgent(
-    hasIdentity ? { ...input, token: () => input.rpcToken } : agentIn(input.dir),
+    hasIdentity ? { ...input, token: () => input.rpcToken } : agentIn(engine, input.dir),
   );
   if (!agents.some(isForeignAgentInClone)) await removeFiles(input.dir);
   const endpoint = hasIdentity ? `-bind=${gossipEndpoint(input)}` : "";
@@ -192,11 +200,17 @@ export async function stopHostAgent(
 const busyTimeout = 120_000;
 
 /** Copies the Serf binary from an image into an agent's folder if it is missing, and removes the previous binary. */
-export async function provideBinary(image: string, dir: string, labels: Labels): Promise<void> {
+export async function provideBinary(
+  engine: Engine,
+  image: string,
+  dir: string,
+  labels: Labels,
+): Promise<void> {
   const { binary } = agentFiles(dir);
   const fileName = binaryName(image);
   await mkdir(dir, { recursive: true, mode: 0o700 });
-  if (!existsSync(resolve(dir, fileName))) await copyBinary(image, resolve(dir, fileName), labels);
+  if (!existsSync(resolve(dir, fileName)))
+    await copyBinary(engine, image, resolve(dir, fileName), labels);
   const previousTarget = await readlink(binary).catch(() => undefined);
   if (previousTarget === fileName) return;
   await rm(binary, { force: true });
@@ -204,15 +218,24 @@ export async function provideBinary(image: string, dir: string, labels: Labels):
   if (previousTarget !== undefined) await rm(resolve(dir, previousTarget), { force: true });
 }
 
-async function copyBinary(image: string, path: string, labels: Labels): Promise<void> {
+async function copyBinary(
+  engine: Engine,
+  image: string,
+  path: string,
+  labels: Labels,
+): Promise<void> {
   const writerLabels = Object.entries({ ...labels, [roleLabel]: "writer" });
   const options = writerLabels.flatMap(([key, value]) => ["--label", `${key}=${value}`]);
   const createArgs = ["create", "--network=none", ...options, image];
-  const container = (await docker(createArgs, busyTimeout)).trim();
+  const container = (await runDocker(engine, createArgs, busyTimeout)).trim();
   try {
-    await docker(["cp", `${container}:/usr/local/libexec/serf`, `${path}.new`], busyTimeout);
+    await runDocker(
+      engine,
+      ["cp", `${container}:/usr/local/libexec/serf`, `${path}.new`],
+      busyTimeout,
+    );
     await rename(`${path}.new`, path);
   } finally {
-    await docker(["rm", container], busyTimeout);
+    await runDocker(engine, ["rm", container], busyTimeout);
   }
 }

@@ -1,4 +1,5 @@
 /** Decides which members are alive, for convergence, rolling changes, drift and the tests. */
+import type { Engine } from "../../docker/engine.ts";
 import { byUsage, ownCommand } from "../../host/advice.ts";
 import { onOneLine, printNote } from "../../host/printable.ts";
 import type { Labels } from "../../naming/labels.ts";
@@ -113,16 +114,21 @@ export async function joinMissing(
 
 /** Disconnects foreign containers that have become members from the cluster's network. The containers keep running. */
 export async function expelContainers(
+  engine: Engine,
   differences: readonly Difference[],
   network: string,
   labels: Labels,
 ): Promise<void> {
   const unexpected = differences.filter(({ problem }) => problem === "unexpected");
   if (unexpected.length === 0) return;
-  for (const { id, name, addresses = {} } of await foreignContainersOnNetwork(network, labels)) {
+  for (const { id, name, addresses = {} } of await foreignContainersOnNetwork(
+    engine,
+    network,
+    labels,
+  )) {
     const member = unexpected.find(({ address }) => address === addresses[network]);
     if (member === undefined) continue;
-    await disconnect(id, network);
+    await disconnect(engine, id, network);
     printNote(
       `The container ${name}, which had joined as ${onOneLine(member.name)} but does not belong to this stack, was ` +
         `disconnected from the network ${network}. To let it join, add that name to the setting guests.`,

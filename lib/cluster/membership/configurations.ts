@@ -1,5 +1,6 @@
 /** Updates the configuration files and gossip keys of agents in containers while the agents keep running. */
 import { basename } from "node:path";
+import type { Engine } from "../../docker/engine.ts";
 import {
   configFile,
   groupConfig,
@@ -49,6 +50,7 @@ export interface Secrets {
  * @returns how many configurations were written.
  */
 export async function updateConfigurations(
+  engine: Engine,
   input: ConfigurationsInput,
   { gossipKey, rpcToken }: Secrets,
 ): Promise<number> {
@@ -65,14 +67,17 @@ export async function updateConfigurations(
   const fileNames = [...configs.keys(), ...(hasKeys ? [tokenName, keyringName] : [])];
   const sealEntry = (files: ReadonlyMap<string, string>) =>
     [sealFile(part), createSeal(files, fileNames, generation)] as const;
-  return await withWriter(input, async (writer) => {
-    const [existingFiles, agents] = await Promise.all([readFiles(writer), runningAgents(labels)]);
+  return await withWriter(engine, input, async (writer) => {
+    const [existingFiles, agents] = await Promise.all([
+      readFiles(engine, writer),
+      runningAgents(engine, labels),
+    ]);
     const hasReaders = agents.some((agent) => hasKeys || configs.has(configFileOf(agent)));
     if (!hasReaders && !existingFiles.has(sealFile(part))) {
       // No agent can read one file before the others, so a single request writes all of them.
       const files = new Map(configs);
       if (hasKeys) files.set(tokenName, rpcToken).set(keyringName, keyringFile([gossipKey]));
-      await writeFiles(writer, [...files, sealEntry(files)]);
+      await writeFiles(engine, writer, [...files, sealEntry(files)]);
       return configs.size;
     }
     // Without an intact seal, an interrupted run may have written files that no agent has reloaded.
@@ -84,11 +89,12 @@ export async function updateConfigurations(
     const keyring = existingFiles.get(keyringName);
     if (hasKeys) files.set(tokenName, rpcToken);
     if (hasKeys && keyring !== undefined) files.set(keyringName, keyring);
-    await writeFiles(writer, files);
-    const running = await runningAgents(labels);
+    await writeFiles(engine, writer, files);
+    const running = await runningAgents(engine, labels);
     const affected = running.filter((agent) => changed.includes(configFileOf(agent)));
     await Promise.all(affected.map(reloadAgent));
     await awaitTagRemoval(
+      engine,
       affected.map((agent) => ({
         ...namedAgent(agent),
         before: existingFiles.get(configFileOf(agent)),
@@ -96,18 +102,18 @@ export async function updateConfigurations(
       })),
     );
     if (hasKeys) {
-      await rotateTo(gossipKey, {
+      await rotateTo(engine, gossipKey, {
         keys: parseKeyring(keyring),
-        write: (keys) => writeFiles(writer, [[keyringName, keyringFile(keys)]]),
+        write: (keys) => writeFiles(engine, writer, [[keyringName, keyringFile(keys)]]),
         agents: running.map(({ name }) => name),
         ownAgents: running.map(namedAgent),
       });
     }
-    await writeFiles(writer, [sealEntry(await readFiles(writer))]);
+    await writeFiles(engine, writer, [sealEntry(await readFiles(engine, writer))]);
     return changed.length;
   });
 }
 
-async function runningAgents(labels: Labels): Promise<FoundContainer[]> {
-  return runningAgentContainers(await listContainers({ ...labels }));
+async function runningAgents(engine: Engine, labels: Labels): Promise<FoundContainer[]> {
+  return runningAgentContainers(await listContainers(engine, { ...labels }));
 }

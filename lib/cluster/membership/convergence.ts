@@ -1,6 +1,8 @@
 /** The convergence check for members in containers: an `up` finishes when they have formed a cluster. */
+import { type Engine, type Engines, listOnEach } from "../../docker/engine.ts";
 import type { FoundContainer } from "../../docker/found.ts";
-import { type NamedEngine, onEach } from "../../docker/scope.ts";
+import type { NamedEngine } from "../../docker/host.ts";
+import { enginesFrom, type Stored } from "../../docker/storedEngines.ts";
 import { assignment, byUsage } from "../../host/advice.ts";
 import { withLock } from "../../host/lock.mjs";
 import { pause } from "../../host/run.ts";
@@ -30,7 +32,7 @@ import {
 import { reloadHostAgent } from "./hostReload.ts";
 import { asListed } from "./own.ts";
 import { ownAddressAdvice } from "./peers.ts";
-import { ask, repairInterval, synchronize, type View, containerView } from "./views.ts";
+import { ask, containerView, repairInterval, synchronize, type View, viewFrom } from "./views.ts";
 
 export interface ConvergenceInput {
   readonly expected: readonly ExpectedMember[];
@@ -42,8 +44,7 @@ export interface ConvergenceInput {
   readonly leaving?: readonly string[] | undefined;
   /** The cluster's network; other containers that have become members are disconnected from it. */
   readonly network: string;
-  /** The engines on which the members run. Default: this process's engine. */
-  readonly engines?: readonly NamedEngine[];
+  readonly engines: Engines;
   readonly labels: Labels;
   /** The names of external agents that may join but are not waited for. Default: none. */
   readonly guests?: readonly string[];
@@ -52,6 +53,20 @@ export interface ConvergenceInput {
   readonly timeout: number;
   /** Not used: a change makes Pulumi wait again. */
   readonly incarnations: readonly string[];
+}
+
+/** The state has `engines` only for a stack with that setting. */
+export type StoredConvergenceInput = Stored<Omit<ConvergenceInput, "engines">> & {
+  readonly engines?: readonly NamedEngine[];
+};
+
+/** @param only as for {@link enginesFrom}. */
+export function convergenceInputFrom(
+  stored: StoredConvergenceInput,
+  only: Engine,
+): ConvergenceInput {
+  const views = stored.views.map((view) => viewFrom(view, only));
+  return { ...stored, views, engines: enginesFrom(stored.engines, only) };
 }
 
 /** Milliseconds between two checks. */
@@ -74,11 +89,11 @@ const fewMembers = 10;
  * @throws Error at the deadline, with what each view is missing and the tails of logs.
  */
 export async function waitForCluster(input: ConvergenceInput): Promise<readonly Member[]> {
-  const { engines = [], expected, formerHostDir, leaving = [] } = input;
+  const { engines, expected, formerHostDir, leaving = [] } = input;
   let { views } = input;
   // The first connection to an agent is the slowest, so it is opened in the background.
   for (const view of views) void ask(view, () => Promise.resolve()).catch(() => undefined);
-  const previousHost = formerHostDir === undefined ? [] : [agentIn(formerHostDir)];
+  const previousHost = formerHostDir === undefined ? [] : [agentIn(engines[0], formerHostDir)];
   const agents = await agentsOf(input);
   const isExpected = (name: string) => expected.some((member) => member.name === name);
   const presentNames = [...agents, ...previousHost].map(({ name }) => name);
@@ -120,7 +135,9 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
     }
     const now = Date.now();
     if (now > deadline) {
-      const logs = await onEach(engines, () => logsOfExited(failingMembers(states)));
+      const logs = await Promise.all(
+        engines.map((engine) => logsOfExited(engine, failingMembers(states))),
+      );
       throw new Error(describeStates(input, states) + logs.join(""));
     }
     if (states.some(({ error }) => error !== undefined)) {
@@ -139,8 +156,8 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   }
 }
 
-async function agentsOf({ engines = [], labels }: ConvergenceInput): Promise<FoundContainer[]> {
-  return (await onEach(engines, () => agentContainers(labels))).flat();
+async function agentsOf({ engines, labels }: ConvergenceInput): Promise<FoundContainer[]> {
+  return await listOnEach(engines, (engine) => agentContainers(engine, labels));
 }
 
 /**
@@ -166,7 +183,7 @@ async function allViews(input: ConvergenceInput): Promise<View[]> {
 
 /** Joins members that have not found each other, reloads members with wrong tags, and expels foreign containers. */
 async function repair(input: ConvergenceInput, states: readonly ViewState[]): Promise<void> {
-  const { network, engines = [], labels } = input;
+  const { network, engines, labels } = input;
   const running = await runningMembers(input);
   await Promise.all(states.map((state) => joinMissing(state, running)));
   // A reload restores declared tags that were changed at run time.
@@ -176,11 +193,13 @@ async function repair(input: ConvergenceInput, states: readonly ViewState[]): Pr
     await reloadHostAgent(view).catch(() => undefined);
   }
   const differences = states.flatMap(({ differences }) => differences);
-  await onEach(engines, async () => {
-    const containers = mistagged.length === 0 ? [] : await agentContainers(labels);
-    await Promise.all(containers.filter(({ name }) => mistagged.includes(name)).map(reloadAgent));
-    await expelContainers(differences, network, labels);
-  });
+  await Promise.all(
+    engines.map(async (engine) => {
+      const containers = mistagged.length === 0 ? [] : await agentContainers(engine, labels);
+      await Promise.all(containers.filter(({ name }) => mistagged.includes(name)).map(reloadAgent));
+      await expelContainers(engine, differences, network, labels);
+    }),
+  );
 }
 
 /** A table of what each view is missing, and what to do about it. */
@@ -246,12 +265,18 @@ export interface GracefulLeaveInput {
 }
 
 /** Lets a member leave gracefully once its rollout slot is free, and removes its container. */
-export async function leaveInOrder({ name, turn, labels }: GracefulLeaveInput): Promise<void> {
+export async function leaveInOrder(
+  engine: Engine,
+  { name, turn, labels }: GracefulLeaveInput,
+): Promise<void> {
   // Pulumi runs these helper scripts concurrently, on the same machine and as the same user.
   const lock = lockPath(labels, `leaving-${turn}`);
   const leave = async () => {
-    const agents = await agentContainers(labels);
-    await removeContainers(agents.filter((agent) => agent.name === name));
+    const agents = await agentContainers(engine, labels);
+    await removeContainers(
+      engine,
+      agents.filter((agent) => agent.name === name),
+    );
   };
   await withLock(lock, leave, { isQuiet: true });
 }

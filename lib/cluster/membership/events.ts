@@ -1,13 +1,15 @@
 /** Sends the events that a stack declares for changes of its members. */
+import type { Engine } from "../../docker/engine.ts";
+import type { Stored } from "../../docker/storedEngines.ts";
 import type { Member } from "../../serf/members.ts";
 import { hashOf } from "../containers/description.ts";
 import type { DeclaredEvent } from "../../settings/events.ts";
-import { ask, type View } from "./views.ts";
+import { ask, type View, viewFrom } from "./views.ts";
 import { printNote } from "../../host/printable.ts";
 
 export interface MemberEventsInput {
   readonly events: readonly DeclaredEvent[];
-  readonly sender: View;
+  readonly sender: Stored<View>;
   readonly members: readonly Member[];
   /** Changes whenever a member is recreated or restarted. */
   readonly incarnations: readonly string[];
@@ -20,10 +22,12 @@ export interface MemberEventsResult {
 
 /** Sends the events, unless the members match the previous result, in which case only the event list has changed. */
 export async function sendEvents(
+  engine: Engine,
   input: MemberEventsInput,
   previous: Partial<MemberEventsResult>,
 ): Promise<MemberEventsResult> {
-  const { events, incarnations, members, sender } = input;
+  const { events, incarnations, members } = input;
+  const sender = viewFrom(input.sender, engine);
   const digest = hashOf([members, incarnations]);
   if (previous.digest === digest) return { digest };
   for (const { name, payload, coalesce } of events) {

@@ -1,5 +1,5 @@
 /** Finds handlers that cannot run in an image, before any member gets them. */
-import { engine } from "../../docker/api.ts";
+import type { Engine } from "../../docker/engine.ts";
 import { containerLog } from "../../docker/logs.ts";
 import { withContainer } from "../../docker/requests.ts";
 import { onOneLine } from "../../host/printable.ts";
@@ -18,7 +18,7 @@ export interface HandlerCheckInput {
 }
 
 /** @throws Error that names each handler whose script or interpreter the image lacks. */
-export async function checkHandlers(input: HandlerCheckInput): Promise<void> {
+export async function checkHandlers(engine: Engine, input: HandlerCheckInput): Promise<void> {
   const { image, subject, handlers, path, labels } = input;
   const names = Object.keys(handlers);
   const spec = {
@@ -28,12 +28,16 @@ export async function checkHandlers(input: HandlerCheckInput): Promise<void> {
     Labels: { ...labels, [roleLabel]: "trial" },
     HostConfig: { NetworkMode: "none", LogConfig: { Type: "json-file" } },
   };
-  const { code, output } = await withContainer(spec, async (container) => {
+  const { code, output } = await withContainer(engine, spec, async (container) => {
     const post = (action: string) =>
-      engine({ method: "POST", path: `/containers/${container}/${action}`, timeout: 60_000 });
+      engine.client.request({
+        method: "POST",
+        path: `/containers/${container}/${action}`,
+        timeout: 60_000,
+      });
     await post("start");
     const { StatusCode: code } = (await post("wait")) as { readonly StatusCode: number };
-    return { code, output: await containerLog(container, names.length) };
+    return { code, output: await containerLog(engine, container, names.length) };
   });
   if (code === 0) return;
   const problems = output.split("\n").map((line) => {

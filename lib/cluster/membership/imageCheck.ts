@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { basename } from "node:path";
-import { engine } from "../../docker/api.ts";
+import type { Engine } from "../../docker/engine.ts";
 import { containerLog } from "../../docker/logs.ts";
 import type { ContainerLimits } from "../../docker/limits.ts";
 import { stateOf, withContainer } from "../../docker/requests.ts";
@@ -22,7 +22,7 @@ import {
   engineContainer,
   agentTmpfsOptions,
 } from "../containers/description.ts";
-import { membersSeenBy } from "./views.ts";
+import { containerView, membersSeenBy } from "./views.ts";
 
 export interface ImageCheckInput {
   readonly image: string;
@@ -36,17 +36,17 @@ export interface ImageCheckInput {
 const trial = { name: "trial", address: "127.0.0.1", group: "trial" };
 
 /** Starts an agent in a container without a network, with the same restrictions and limits as a member. */
-export async function checkImage(input: ImageCheckInput): Promise<void> {
-  await withContainer(trialContainer(input), async (container) => {
+export async function checkImage(engine: Engine, input: ImageCheckInput): Promise<void> {
+  await withContainer(engine, trialContainer(input), async (container) => {
     const token = randomBytes(16).toString("hex");
-    await writeConfigFiles(container, [
+    await writeConfigFiles(engine, container, [
       [configFile(trial.group), groupConfig({ tags: {}, join: [] }, token)],
       [basename(tokenPath), token],
       [basename(keyringPath), keyringFile([newKey()])],
     ]);
-    const failure = await startAndCheck(container, input.timeout);
+    const failure = await startAndCheck(engine, container, input.timeout);
     if (failure !== undefined) {
-      const log = await containerLog(container);
+      const log = await containerLog(engine, container);
       throw new Error(
         `The image ${input.image} was tried, and ${failure}, so no member was replaced.` +
           (log === "" ? " Its log is empty." : ` Its log ends:\n${quoted(log)}`),
@@ -80,17 +80,25 @@ function trialContainer({ image, limits, labels }: ImageCheckInput): object {
 }
 
 /** @returns why the agent failed to start, or undefined once it responds. */
-async function startAndCheck(container: string, timeout: number): Promise<string | undefined> {
+async function startAndCheck(
+  engine: Engine,
+  container: string,
+  timeout: number,
+): Promise<string | undefined> {
   const deadline = Date.now() + timeout * 1000;
   try {
-    await engine({ method: "POST", path: `/containers/${container}/start`, timeout: 60_000 });
+    await engine.client.request({
+      method: "POST",
+      path: `/containers/${container}/start`,
+      timeout: 60_000,
+    });
   } catch (error) {
     return `its container does not start (${(error as Error).message})`;
   }
   for (;;) {
-    const members = await membersSeenBy({ kind: "container", name: container }).catch(() => []);
+    const members = await membersSeenBy(containerView({ name: container, engine })).catch(() => []);
     if (members.some(({ status }) => status === "alive")) return undefined;
-    if (!(await stateOf(container)).isRunning) return "its agent ended";
+    if (!(await stateOf(engine, container)).isRunning) return "its agent ended";
     if (Date.now() > deadline) return `its agent did not answer within ${timeout} s`;
     await pause(100);
   }

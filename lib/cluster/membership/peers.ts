@@ -1,5 +1,6 @@
 /** Whether a stack's seed reaches its `peers` and the other machines. The seed itself keeps joining the peers; see docker/member/peers.go. */
 import { EngineError } from "../../docker/api.ts";
+import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
 import { ConnectionError } from "../../docker/tunnel.ts";
 import { parseJson } from "../../host/json.ts";
@@ -27,16 +28,19 @@ export interface PeerStatus {
 
 /** Empty unless the seed is advertised. */
 export async function checkPeers(
+  engine: Engine,
   seed: NamedAgent,
   peers: readonly string[],
 ): Promise<PeerStatus[]> {
   if (seed.memberName === undefined) return [];
-  const joins = await checkJoins(seed.name, peers);
-  const silent = await silentAddresses(seed.name, seed.memberName).catch((error: unknown) => {
-    // A seed that does not answer is drift of the stack itself.
-    if ([ConnectionError, EngineError, RpcError].some((type) => error instanceof type)) return [];
-    throw error;
-  });
+  const joins = await checkJoins(engine, seed.name, peers);
+  const silent = await silentAddresses(engine, seed.name, seed.memberName).catch(
+    (error: unknown) => {
+      // A seed that does not answer is drift of the stack itself.
+      if ([ConnectionError, EngineError, RpcError].some((type) => error instanceof type)) return [];
+      throw error;
+    },
+  );
   return [...joins, ...silent];
 }
 
@@ -47,8 +51,12 @@ const pingTimeouts = [2, 4];
  * The addresses at which no live member acknowledges the seed's query. Serf also probes members over TCP and through other members,
  * so they stay alive although the seed's queries and gossip do not reach them.
  */
-async function silentAddresses(container: string, memberName: string): Promise<PeerStatus[]> {
-  const rpc = await openInContainer(container);
+async function silentAddresses(
+  engine: Engine,
+  container: string,
+  memberName: string,
+): Promise<PeerStatus[]> {
+  const rpc = await openInContainer(engine, container);
   try {
     const alive = (await rpc.members()).filter(({ status }) => status === "alive");
     const addressOf = new Map(alive.map(({ name, address }) => [name, address]));
@@ -71,9 +79,13 @@ async function silentAddresses(container: string, memberName: string): Promise<P
   }
 }
 
-async function checkJoins(seed: string, peers: readonly string[]): Promise<PeerStatus[]> {
+async function checkJoins(
+  engine: Engine,
+  seed: string,
+  peers: readonly string[],
+): Promise<PeerStatus[]> {
   if (peers.length === 0) return [];
-  const answer = await execute(seed, [memberProgram, "peers", ...peers], 20_000).catch(
+  const answer = await execute(engine, seed, [memberProgram, "peers", ...peers], 20_000).catch(
     (error: unknown) => {
       if (!(error instanceof EngineError)) throw error;
       return "";

@@ -1,7 +1,8 @@
+import type { Engine } from "../../docker/engine.ts";
 import { isMap, parseJson } from "../../host/json.ts";
 import { pause } from "../../host/run.ts";
 import { type NamedAgent, ownMembers } from "./own.ts";
-import { closeViews, membersSeenBy } from "./views.ts";
+import { closeViews, containerView, membersSeenBy } from "./views.ts";
 
 /** An agent that was told to reload, with the text of its configuration file. */
 export interface ReloadedAgent extends NamedAgent {
@@ -16,7 +17,10 @@ const timeout = 10_000;
  * Waits until agents have dropped the tags that their configuration no longer has. The convergence check cannot, since it
  * takes any undeclared tag for the member's own. A timeout is no error: the member may have set the tag itself.
  */
-export async function awaitTagRemoval(agents: readonly ReloadedAgent[]): Promise<void> {
+export async function awaitTagRemoval(
+  engine: Engine,
+  agents: readonly ReloadedAgent[],
+): Promise<void> {
   const removed = new Map(
     agents.map(({ name, before, after }) => {
       const declared = tagKeysIn(after);
@@ -27,7 +31,7 @@ export async function awaitTagRemoval(agents: readonly ReloadedAgent[]): Promise
   if (name === undefined) return;
   const deadline = Date.now() + timeout;
   while (Date.now() < deadline) {
-    const members = await membersSeenBy({ kind: "container", name }).catch(() => undefined);
+    const members = await membersSeenBy(containerView({ name, engine })).catch(() => undefined);
     const isPending =
       members &&
       ownMembers(members, agents).some(

@@ -1,8 +1,8 @@
 /** The rollout order: which members are replaced next if only a limited number of members may be down at once. */
+import type { Engines } from "../../docker/engine.ts";
 import type { AgentIdentity } from "../../serf/config.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { compareNames, type Member } from "../../serf/members.ts";
-import type { NamedEngine } from "../../docker/scope.ts";
 import type { View } from "./views.ts";
 import { quoted } from "../../host/printable.ts";
 
@@ -13,8 +13,7 @@ export interface Rolling {
   /** Seconds until all members must be up again after each step. */
   readonly timeout: number;
   readonly seed: AgentIdentity;
-  /** Where the members run; empty if the stack has one engine. */
-  readonly engines: readonly NamedEngine[];
+  readonly engines: Engines;
   /** The host's agent, with the folder of its files if it is a process. Default: the host does not join. */
   readonly host?: AgentIdentity & {
     readonly port: number;

@@ -1,5 +1,6 @@
 /** Rotates the gossip key of a running cluster. */
 import { isDeepStrictEqual } from "node:util";
+import type { Engine } from "../../docker/engine.ts";
 import { printNote } from "../../host/printable.ts";
 import { firstAnswer, pause } from "../../host/run.ts";
 import { ownKeyringPath } from "../../serf/config.ts";
@@ -30,13 +31,13 @@ interface Keyring {
  *
  * @throws Error when a member does not answer; then every member keeps all keys.
  */
-export async function rotateTo(key: string, keyring: Keyring): Promise<void> {
+export async function rotateTo(engine: Engine, key: string, keyring: Keyring): Promise<void> {
   const { write, agents, ownAgents = [] } = keyring;
   if (key === noKey) {
     await write([]);
     return;
   }
-  const inUse = await keysInUse(key, keyring);
+  const inUse = await keysInUse(engine, key, keyring);
   const oldKeys = [...new Set([...inUse, ...keyring.keys])].filter((oldKey) => oldKey !== key);
   if (oldKeys.length === 0 && isDeepStrictEqual(keyring.keys, [key])) return;
   if (suffixesOf(ownAgents).length > 0 && isDeepStrictEqual(keyring.keys, [key])) {
@@ -49,7 +50,7 @@ export async function rotateTo(key: string, keyring: Keyring): Promise<void> {
     return;
   }
   // A busy agent is slow even for requests that it can answer locally.
-  const open = (name: string) => openInContainer(name, { timeout: 30_000 });
+  const open = (name: string) => openInContainer(engine, name, { timeout: 30_000 });
   const rpc = (await firstAnswer(agents.slice(0, 5), open))!;
   try {
     const required = await reachableMembers(rpc, keyring);
@@ -71,11 +72,12 @@ export async function rotateTo(key: string, keyring: Keyring): Promise<void> {
 
 /** The keys of an agent that has the desired key, or else the keys of the first agent that responds. */
 async function keysInUse(
+  engine: Engine,
   key: string,
   { agents, path = ownKeyringPath }: Keyring,
 ): Promise<readonly string[]> {
   const readKeys = async (name: string) =>
-    parseKeyring(await readAgentFile(name, path, 5000).catch(() => undefined));
+    parseKeyring(await readAgentFile(engine, name, path, 5000).catch(() => undefined));
   const [firstKeys = []] = await Promise.all(agents.slice(0, 1).map(readKeys));
   if (firstKeys.includes(key)) return firstKeys;
   const keyrings = [firstKeys, ...(await Promise.all(agents.slice(1, 5).map(readKeys)))];

@@ -1,21 +1,21 @@
 import { readFile } from "node:fs/promises";
+import type { Engine } from "../../docker/engine.ts";
+import { engineFrom, type Stored, storedEngine } from "../../docker/storedEngines.ts";
 import { agentFiles } from "../../serf/process.ts";
 import type { Member } from "../../serf/members.ts";
 import type { Names } from "../../naming/names.ts";
 import type { FoundContainer } from "../../docker/found.ts";
-import { type NamedEngine, onEngine } from "../../docker/scope.ts";
 import { openInContainer, connectToHostAgent } from "../../serf/open.ts";
 import { SerfRpc } from "../../serf/rpc.ts";
 
 /** An agent whose view of the cluster can be read: an agent in a container, or the host agent process. */
-export type View =
-  | {
-      readonly kind: "container";
-      readonly name: string;
-      /** Its engine, if the stack has several. */
-      readonly engine?: NamedEngine;
-    }
-  | HostView;
+export type View = ContainerView | HostView;
+
+interface ContainerView {
+  readonly kind: "container";
+  readonly name: string;
+  readonly engine: Engine;
+}
 
 export interface HostView {
   readonly kind: "host";
@@ -27,7 +27,16 @@ export interface HostView {
 }
 
 export function containerView({ name, engine }: Pick<FoundContainer, "name" | "engine">): View {
-  return { kind: "container", name, ...(engine && { engine }) };
+  return { kind: "container", name, engine };
+}
+
+export function storedView(view: View): Stored<View> {
+  return view.kind === "host" ? view : { ...view, engine: storedEngine(view.engine) };
+}
+
+/** @param only as for {@link engineFrom}. */
+export function viewFrom(view: Stored<View>, only: Engine): View {
+  return view.kind === "host" ? view : { ...view, engine: engineFrom(view.engine, only) };
 }
 
 /** The view of a stack's host agent, if the agent runs as a process. */
@@ -80,7 +89,7 @@ async function getConnection(view: View, timeout?: number): Promise<SerfRpc> {
 async function connect(view: View, timeout?: number): Promise<SerfRpc> {
   const { name } = view;
   if (view.kind === "container") {
-    return await onEngine(view.engine, () => openInContainer(name, { timeout }));
+    return await openInContainer(view.engine, name, { timeout });
   }
   const token = await readFile(agentFiles(view.dir).token, "utf8");
   return await SerfRpc.open(connectToHostAgent(view.rpcPort), { name, token, timeout });

@@ -1,8 +1,8 @@
 /** Watches a cluster while its members are replaced. */
+import { listOnEach } from "../../docker/engine.ts";
 import { gossipEndpoint } from "../../serf/config.ts";
 import { agentsAmong } from "../../docker/found.ts";
 import { listOwnContainers } from "../../docker/inventory.ts";
-import { onEach } from "../../docker/scope.ts";
 import { pause } from "../../host/run.ts";
 import { hasWorkload, whyWorkloadIsNotReady } from "../containers/readiness.ts";
 import { gossipPortLabel } from "../../naming/labels.ts";
@@ -86,9 +86,8 @@ async function joinMissing(
 ): Promise<void> {
   const joinable = new Set<string>();
   for (const { name, view, isRunning, hasWorkload } of present) {
-    const engine = view.kind === "container" ? view.engine : undefined;
-    const isStarting =
-      hasWorkload && newMembers.includes(name) && (await whyWorkloadIsNotReady({ name, engine }));
+    const isNewWorkload = view.kind === "container" && hasWorkload && newMembers.includes(name);
+    const isStarting = isNewWorkload && (await whyWorkloadIsNotReady(view));
     if (isRunning && !isStarting) joinable.add(name);
   }
   const missingFrom = (view: MembersView) =>
@@ -101,7 +100,7 @@ async function joinMissing(
 }
 
 async function presentMembers({ labels, seed, host, engines }: Rolling): Promise<Present[]> {
-  const containers = (await onEach(engines, () => listOwnContainers(labels))).flat();
+  const containers = await listOnEach(engines, (engine) => listOwnContainers(engine, labels));
   const present = agentsAmong(containers).map((container) => {
     const { name, isRunning, address = "", labels } = container;
     const identity = [host, seed].find((member) => member?.name === name);

@@ -1,4 +1,5 @@
 /** Preflight check that the kernel's neighbour table is large enough for a stack. */
+import type { Engine } from "../../docker/engine.ts";
 import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { assignment, byUsage, setAdvice } from "../../host/advice.ts";
@@ -22,11 +23,15 @@ import { canSetLimits, readLedger, readLimits } from "./limits.ts";
  * @returns preflight errors in the format of `findSingleEngineErrors`, warnings, and the generation of the stack's
  *   claim. The generation is undefined if there is no claim, or if the table is too small.
  */
-export async function checkNeighbourTable(settings: ClusterSettings, labels: Labels) {
+export async function checkNeighbourTable(
+  engine: Engine,
+  settings: ClusterSettings,
+  labels: Labels,
+) {
   const { groups, tuneKernel } = settings;
   const agents = agentsOnHost(groups);
   const neededEntries = requiredEntries(agents);
-  const limits = (await isEngineOnThisHost()) ? await readLimits() : undefined;
+  const limits = (await isEngineOnThisHost(engine)) ? await readLimits() : undefined;
   if (limits === undefined) {
     return {
       errors: tuneKernel ? [cannotTuneError()] : [],
@@ -35,7 +40,7 @@ export async function checkNeighbourTable(settings: ClusterSettings, labels: Lab
     };
   }
   const claimant = claimantOf(labels);
-  const [ledger, containers] = await Promise.all([readLedger(), listContainers({})]);
+  const [ledger, containers] = await Promise.all([readLedger(), listContainers(engine, {})]);
   const otherEntries = totalDemand(ledger?.claims ?? {}, demandOf(containers), claimant);
   const canSet = await canSetLimits();
   const isEnough = neededEntries + otherEntries <= limits.gc_thresh3;

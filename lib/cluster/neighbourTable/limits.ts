@@ -1,6 +1,7 @@
 /** Reads and sets the limits of this kernel's neighbour table, and the record of the claims. */
 import { existsSync } from "node:fs";
 import { access, constants, readFile, rename, rm, writeFile } from "node:fs/promises";
+import type { Engine } from "../../docker/engine.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import { listContainers } from "../../docker/inventory.ts";
@@ -51,7 +52,7 @@ export async function readLedger(): Promise<Ledger | undefined> {
 }
 
 /** Records a claim, and raises the limits if they are too low. Fails if this user cannot do that. */
-export async function claimEntries(claimant: string, claim: Claim): Promise<void> {
+export async function claimEntries(engine: Engine, claimant: string, claim: Claim): Promise<void> {
   if (!(await canSetLimits())) {
     if (claim.entries <= (await requireLimits()).gc_thresh3) return;
     throw new Error(`Only root can change ${sysctlPrefix}gc_thresh3; run this as root.`);
@@ -59,7 +60,7 @@ export async function claimEntries(claimant: string, claim: Claim): Promise<void
   await withLock(`${ledgerFile}.lock`, async () => {
     const current = await requireLimits();
     const request = { boot: await bootId(), claimant, claim };
-    const running = demandOf(await listContainers({}));
+    const running = demandOf(await listContainers(engine, {}));
     const { ledger, limits } = claimTable(await readLedger(), current, request, running);
     // The ledger comes first, so that an interrupted run leaves no unknown value behind.
     await writeLedger(ledger);
@@ -68,9 +69,9 @@ export async function claimEntries(claimant: string, claim: Claim): Promise<void
 }
 
 /** Undoes {@link claimEntries}, as far as the other claims allow. */
-export async function releaseEntries(claimant: string): Promise<void> {
+export async function releaseEntries(engine: Engine, claimant: string): Promise<void> {
   // A stack on another host's engine has no claim here, and most stacks have none at all.
-  if (!(await isEngineOnThisHost())) return;
+  if (!(await isEngineOnThisHost(engine))) return;
   const ledger = await readLedger();
   if (ledger === undefined) return;
   if (!(await canSetLimits())) {
@@ -81,7 +82,7 @@ export async function releaseEntries(claimant: string): Promise<void> {
     const ledger = await readLedger();
     if (ledger === undefined) return;
     const current = await requireLimits();
-    const running = demandOf(await listContainers({}));
+    const running = demandOf(await listContainers(engine, {}));
     const released = releaseTable(ledger, current, claimant, running);
     await setLimits(released.limits, current);
     await writeLedger(released.ledger);

@@ -1,10 +1,15 @@
 /** Finds and removes the Docker objects of all stacks with a given name, whichever state they belong to. */
-import { chosenEngine } from "../../docker/context.ts";
-import type { FoundContainer, FoundImage, FoundNetwork, FoundVolume } from "../../docker/found.ts";
+import type { Engines } from "../../docker/engine.ts";
+import {
+  type FoundContainer,
+  type FoundImage,
+  type FoundNetwork,
+  type FoundVolume,
+  isOn,
+} from "../../docker/found.ts";
 import { clientArguments } from "../../docker/host.ts";
 import { isManagedContainer, listAll, listNetworks, stackImage } from "../../docker/inventory.ts";
 import { removeIfExists } from "../../docker/requests.ts";
-import { currentEngine, type NamedEngine, onEach } from "../../docker/scope.ts";
 import type { SwarmObject } from "../../docker/swarm.ts";
 import { backendAddress } from "../../host/backend.ts";
 import {
@@ -28,19 +33,16 @@ export interface DockerObjects {
   readonly volumes: readonly FoundVolume[];
   readonly images: readonly FoundImage[];
   readonly swarm: readonly SwarmObject[];
-  /** The Docker engines that have the objects; empty if the stack has only one engine. */
-  readonly engines: readonly NamedEngine[];
+  /** The Docker engines that have the objects. */
+  readonly engines: Engines;
 }
 
 /** @param labels without a state identity, they match the objects of all states. */
-export async function readObjects(
-  labels: Labels,
-  engines: readonly NamedEngine[],
-): Promise<DockerObjects> {
+export async function readObjects(labels: Labels, engines: Engines): Promise<DockerObjects> {
   const [{ containers, volumes, images }, networks, swarm] = await Promise.all([
     listAll(engines, labels),
-    listNetworks(),
-    objectsInSwarm({ ...labels }),
+    listNetworks(engines[0]),
+    objectsInSwarm(engines[0], { ...labels }),
   ]);
   const isOurs = (found: Pick<FoundVolume, "labels">) => carries(found.labels, labels);
   return {
@@ -100,26 +102,27 @@ export function describeObjects({
  */
 export async function removeObjects(labels: Labels, objects: DockerObjects): Promise<void> {
   const { containers, networks, volumes, images, engines } = objects;
-  await onEach(engines, async () => {
-    const engineName = currentEngine()?.name;
-    await removeContainers(containers.filter(({ engine }) => engine?.name === engineName));
-  });
+  await Promise.all(
+    engines.map((engine) => removeContainers(engine, containers.filter(isOn(engine)))),
+  );
   const { network } = namesOf(labels[projectLabel], labels[stackLabel]);
-  await removeFromSwarm({ network, labels }, objects.swarm);
-  for (const { id } of networks) await removeIfExists(`/networks/${id}`);
+  await removeFromSwarm(engines[0], { network, labels }, objects.swarm);
+  for (const { id, engine } of networks) await removeIfExists(engine, `/networks/${id}`);
   // Remove images by name, so that an image that a user has also tagged survives under the other tag.
   const names = images.flatMap(({ id, names }) => (names.length > 0 ? names : [id]));
-  await onEach(engines, async () => {
-    // Another engine may have a volume of the same name that belongs to another state.
-    const here = volumes.filter(({ engine }) => engine?.name === currentEngine()?.name);
-    for (const { name } of here) await removeIfExists(`/volumes/${name}`);
-    for (const name of names) await removeIfExists(`/images/${name}?force=1`);
-  });
+  await Promise.all(
+    engines.map(async (engine) => {
+      // Another engine may have a volume of the same name that belongs to another state.
+      const here = volumes.filter(isOn(engine));
+      for (const { name } of here) await removeIfExists(engine, `/volumes/${name}`);
+      for (const name of names) await removeIfExists(engine, `/images/${name}?force=1`);
+    }),
+  );
 }
 
 /** The states that own the given Docker objects. */
 export function statesOf(
-  objects: readonly (Pick<FoundVolume, "labels"> & Pick<FoundNetwork, "created">)[],
+  objects: readonly Pick<FoundVolume, "labels" | "created">[],
 ): FoundState[] {
   const states = Map.groupBy(objects, ({ labels }) => labels[stateLabel]);
   return [...states].map(([identity, stateObjects]) => {
@@ -189,12 +192,15 @@ export function inheritedVolumes(objects: DockerObjects, labels: Labels): FoundV
 /** Says which volumes are kept, and how to delete them: a sentence for each stack and engine that has some. */
 export function keptVolumeNotes(volumes: readonly FoundVolume[]): string[] {
   const byEngineAndStack = Map.groupBy(volumes, ({ engine, labels }) =>
-    [engine?.name, labels[stackLabel]].join(),
+    [engine.name, labels[stackLabel]].join(),
   );
   return [...byEngineAndStack.values()].map((kept) => {
     const names = kept.map(({ name }) => name);
-    const { engine = chosenEngine(), labels } = kept[0]!;
-    const client = ["docker", ...(engine === undefined ? [] : clientArguments(engine))];
+    const { engine, labels } = kept[0]!;
+    const client = [
+      "docker",
+      ...(engine.source === undefined ? [] : clientArguments(engine.address)),
+    ];
     const command = [...client, "volume", "rm", ...names].join(" ");
     return (
       `Stack ${labels[stackLabel]!} keeps data in the ${names.length === 1 ? "volume" : "volumes"} ${names.join(", ")}, for ` +

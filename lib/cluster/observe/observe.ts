@@ -14,7 +14,6 @@ import {
   type FoundContainer,
   type Inventory,
 } from "../../docker/found.ts";
-import { onEngine } from "../../docker/scope.ts";
 import { firstAnswer, forEachParallel } from "../../host/run.ts";
 import { byName, findUnexpectedMembers, withGracefulLeaves } from "../membership/compare.ts";
 import {
@@ -119,14 +118,12 @@ async function filesOf(
   containers: readonly FoundContainer[],
   view: AgentView | undefined,
 ): Promise<ReadonlyMap<string, string> | undefined> {
-  const byEngine = Map.groupBy(containers, ({ engine }) => engine?.name);
+  const byEngine = Map.groupBy(containers, ({ engine }) => engine.name);
   const found = await Promise.all(
     [...byEngine].map(async ([name, engineContainers]) =>
-      view !== undefined && view.engine?.name === name
+      view !== undefined && view.engine.name === name
         ? view.files
-        : await firstResponse(engineContainers, ({ id, engine }) =>
-            onEngine(engine, () => readFiles(id)),
-          ),
+        : await firstResponse(engineContainers, ({ id, engine }) => readFiles(engine, id)),
     ),
   );
   const readable = found.filter((files) => files !== undefined);
@@ -169,7 +166,7 @@ async function readAgentView(
   timeout = answerTimeout,
 ): Promise<AgentView> {
   const paths = [configFolder, ownKeyringPath];
-  const { rpc, files } = await onEngine(engine, () => openWithFiles(name, paths, { timeout }));
+  const { rpc, files } = await openWithFiles(engine, name, paths, { timeout });
   try {
     const keyring = files.get(ownKeyringPath);
     if (keyring === undefined) throw new Error(`${name} has no ${ownKeyringPath}`);

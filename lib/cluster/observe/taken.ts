@@ -2,6 +2,7 @@
 import { access, constants, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import type { Engine } from "../../docker/engine.ts";
 import { portsLabel, type Labelled, type Owner, owns } from "../../naming/labels.ts";
 import { prefixOf } from "../../docker/subnet.ts";
 import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
@@ -22,12 +23,12 @@ import { readProcNet } from "../../host/procNet.ts";
 /**
  * The subnets and ports that others use, according to the Docker engine and, if it is on this Linux host, the kernel.
  */
-export async function readUsedAddresses(owner: Owner): Promise<UsedAddresses> {
+export async function readUsedAddresses(engine: Engine, owner: Owner): Promise<UsedAddresses> {
   const [containers, networks, volumes, host] = await Promise.all([
-    listContainers({}),
-    listNetworks(),
-    listVolumes(),
-    isEngineOnThisHost().then((isHere) => (isHere ? readProcNet() : noUsedAddresses)),
+    listContainers(engine, {}),
+    listNetworks(engine),
+    listVolumes(engine),
+    isEngineOnThisHost(engine).then((isHere) => (isHere ? readProcNet() : noUsedAddresses)),
   ]);
   return usedAddressesIn({ containers, networks, volumes, host }, owner);
 }

@@ -1,4 +1,5 @@
 /** Finds what an interrupted `up` has created but not recorded. Pulumi would create it again, and fail. */
+import type { Engines } from "../../docker/engine.ts";
 import type { Inventory } from "../../docker/found.ts";
 import type { SwarmObject } from "../../docker/swarm.ts";
 import {
@@ -12,6 +13,13 @@ import {
 } from "../../naming/labels.ts";
 import { type DockerObjects, selectObjects } from "./leftovers.ts";
 
+export interface StackObjects {
+  /** The engines that were read. */
+  readonly engines: Engines;
+  readonly inventory: Inventory;
+  readonly services: readonly SwarmObject[];
+}
+
 type Found = Labelled & Partial<Pick<SwarmObject, "kind" | "created"> & { readonly state: string }>;
 
 /**
@@ -23,10 +31,10 @@ type Found = Labelled & Partial<Pick<SwarmObject, "kind" | "created"> & { readon
  */
 export function findUnrecorded(
   owner: Owner,
-  { containers, networks, volumes }: Inventory,
-  services: readonly SwarmObject[],
+  { engines, inventory, services }: StackObjects,
   isDestroy: boolean,
-): Omit<DockerObjects, "engines"> {
+): DockerObjects {
+  const { containers, networks, volumes } = inventory;
   const recordedServices = services.filter(({ id }) => owner.recorded.has(id));
   const isNewerThanRecorded = ({ kind, labels, created = 0 }: Found) =>
     kind === "service" &&
@@ -46,7 +54,7 @@ export function findUnrecorded(
       volumes: volumes.filter(({ labels }) => labels[ownerLabel] !== undefined),
       images: [],
       swarm: services,
-      engines: [],
+      engines,
     },
     (found) => owns(owner, found) && !owner.recorded.has(found.id) && !isSpared(found),
   );

@@ -1,6 +1,6 @@
 /** Plans the members of a stack that run in containers, and the agent of the host. */
+import { engineNamed, type Engines } from "../../docker/engine.ts";
 import { registryImageName, registryOf } from "../../docker/images/registry.ts";
-import type { NamedEngine } from "../../docker/scope.ts";
 import { type Names, volumesOn } from "../../naming/names.ts";
 import { orUnknown, type RecordedResource } from "../../naming/resourceTypes.ts";
 import {
@@ -15,6 +15,7 @@ import {
 } from "../../serf/config.ts";
 import { type FallbackImages, type ImageChoice, imageChoice, imageRef } from "../../serf/image.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
+import { hasEngineList } from "../../settings/engines.ts";
 import { agentOptionsOf, handlersOf } from "../../settings/groups.ts";
 import { eventHandlers } from "../../settings/handlers.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
@@ -39,8 +40,6 @@ export interface PlannedMember
 }
 
 export interface Agents extends JoinPlan {
-  /** The Docker engines on which the members run; empty if there is only one. */
-  readonly engines: readonly NamedEngine[];
   readonly seed: PlannedMember;
   readonly joiners: readonly PlannedMember[];
   readonly hosts: readonly PlannedMember[];
@@ -71,6 +70,7 @@ interface JoinPlan {
 
 export interface MemberPlanInput {
   readonly settings: ClusterSettings;
+  readonly engines: Engines;
   readonly names: Names;
   /** Returns the name of one of the cluster's resources in the Pulumi stack, for example of `seed`. */
   readonly nameOf: (resource: string) => string;
@@ -84,14 +84,9 @@ export interface MemberPlanInput {
 type RecordedMembers = RecordedPlacement & { readonly resources?: readonly RecordedResource[] };
 
 export function planAgents(input: MemberPlanInput, recorded: RecordedMembers): Agents {
-  const { settings, names, nameOf, extension } = input;
+  const { settings, engines, names, nameOf, extension } = input;
   const placed = placeMembers(settings, names, recorded, nameOf);
-  const engines = settings.engines.map(({ name, host, certPath }): NamedEngine => ({
-    name,
-    host,
-    ...(certPath !== undefined && { certPath }),
-  }));
-  const hasSeveralEngines = engines.length > 0;
+  const hasSeveralEngines = hasEngineList(settings);
   const isHostProcess = !hasSeveralEngines && settings.hostAgentIn === "process";
   const plan = memberPlanner(input);
 
@@ -113,12 +108,9 @@ export function planAgents(input: MemberPlanInput, recorded: RecordedMembers): A
     ? {}
     : { network: hostNetwork, port: hostAgentPort, rpcPort };
   const hosts = placed.hosts.map((host) => plan(host, hostOverrides));
-  const viewOf = ({ name, engine }: PlannedMember) => {
-    const namedEngine = engines.find((candidate) => candidate.name === engine);
-    return containerView({ name, ...(namedEngine && { engine: namedEngine }) });
-  };
+  const viewOf = ({ name, engine }: PlannedMember) =>
+    containerView({ name, engine: engineNamed(engines, engine) });
   return {
-    engines,
     seed,
     joiners,
     hosts,
@@ -163,7 +155,7 @@ function planWorkload(
 
 /** Returns a function that gives a member its group's tags and image. Each image is hashed only once. */
 function memberPlanner({ settings, names, fallbacks, extension, workloadImages }: MemberPlanInput) {
-  const { engines, groups, tags } = settings;
+  const { groups, tags } = settings;
   const serfImage = (choice: ImageChoice) => imageRef(names.prefix, imageChoice(choice, fallbacks));
   const mainImage = serfImage(settings);
   const images = new Map(
@@ -183,7 +175,9 @@ function memberPlanner({ settings, names, fallbacks, extension, workloadImages }
       name: member.name,
       address: member.address,
       group: member.group,
-      image: engines.length > 0 ? orUnknown(registryImageName(registryOf(settings), image)) : image,
+      image: hasEngineList(settings)
+        ? orUnknown(registryImageName(registryOf(settings), image))
+        : image,
       network: names.network,
       volumes: volumesOn(names.volumes, member.engine),
       limits: settings.limits,

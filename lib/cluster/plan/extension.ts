@@ -1,4 +1,5 @@
 /** The interface through which a layer, such as the apps, extends the cluster without the cluster depending on it. */
+import type { Engine } from "../../docker/engine.ts";
 import type { ContainerLimits } from "../../docker/limits.ts";
 import type { AgentContainer, PublishedPort } from "../containers/description.ts";
 
@@ -38,7 +39,7 @@ export interface MemberExtension {
   readonly whyNotReady?: ReadinessCheck;
 }
 
-export type ReadinessCheck = (container: string) => Promise<string | undefined>;
+export type ReadinessCheck = (engine: Engine, container: string) => Promise<string | undefined>;
 
 /** A service with one task on each node, which publishes ports there. Its tasks are replaced one at a time. */
 export interface ServiceExtension {

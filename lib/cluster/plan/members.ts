@@ -1,8 +1,9 @@
 import type { FoundVolume } from "../../docker/found.ts";
-import type { NamedEngine } from "../../docker/scope.ts";
+import type { NamedEngine } from "../../docker/host.ts";
+import { storedEngine } from "../../docker/storedEngines.ts";
 import { addressOfIndex, indexOfAddress, prefixFor, type SubnetPlan } from "../../docker/subnet.ts";
 import { engineHostName, joinerId, type Names } from "../../naming/names.ts";
-import { type Engine, enginesFor } from "../../settings/engines.ts";
+import { type EngineSetting, enginesFor } from "../../settings/engines.ts";
 import { type JoinerGroup, joinerNames } from "../../settings/groups.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 
@@ -166,11 +167,11 @@ function addressOwnersIn(
  */
 export function spread(
   groups: readonly (Pick<JoinerGroup, "on"> & { readonly joiners: readonly string[] })[],
-  engines: readonly Engine[],
+  engines: readonly EngineSetting[],
   recorded: ReadonlyMap<string, Partial<NamedEngine>>,
 ): Map<string, string> {
   const placed = new Map<string, string>();
-  const load = (engine: Engine, names: Iterable<string>) =>
+  const load = (engine: EngineSetting, names: Iterable<string>) =>
     [...names].filter((name) => placed.get(name) === engine.name).length;
   for (const group of groups) {
     const allowed = enginesFor(group, engines);
@@ -211,8 +212,8 @@ export function enginesWithData(
   return new Map(
     oldestFirst.flatMap(({ name, engine }) => {
       const joiner = joinerIn(name, `${prefix}-${resourcePrefix}`) ?? joinerIn(name, `${prefix}-`);
-      const isJoinerVolume = joiner !== undefined && engine !== undefined;
-      return isJoinerVolume ? [[`${prefix}-${joiner}`, engine] as const] : [];
+      const stored = storedEngine(engine);
+      return joiner !== undefined && stored ? [[`${prefix}-${joiner}`, stored] as const] : [];
     }),
   );
 }
@@ -222,8 +223,8 @@ export function enginesWithData(
  */
 function findConfiguredEngine(
   { name, host }: Partial<NamedEngine>,
-  engines: readonly Engine[],
-): Engine | undefined {
+  engines: readonly EngineSetting[],
+): EngineSetting | undefined {
   if (name !== undefined) return engines.find((engine) => engine.name === name);
   return engines.find((engine) => engine.host === host) ?? engines[0];
 }

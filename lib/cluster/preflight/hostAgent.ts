@@ -1,3 +1,4 @@
+import type { Engine } from "../../docker/engine.ts";
 import type { EngineInfo } from "../../docker/engineInfo.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { connectFrom } from "../../docker/tunnel.ts";
@@ -15,18 +16,19 @@ import { portError, portInUseError, tryTcp, tryUdp, swarmPortUse } from "./ports
 export interface AgentEngine {
   /** Whether the Docker engine runs on this machine. The ports of a remote host cannot be tested from here. */
   readonly isHere: boolean;
-  readonly engine: EngineInfo;
+  readonly info: EngineInfo;
 }
 
 export async function hostAgentErrors(
+  engine: Engine,
   settings: ClusterSettings,
   names: Names,
   ownContainers: readonly FoundContainer[],
-  { isHere, engine }: AgentEngine,
+  { isHere, info }: AgentEngine,
 ): Promise<string[]> {
   if (!settings.hostAgent) return [];
   const agents = await findAgents({
-    ...agentIn(names.hostAgentDir),
+    ...agentIn(engine, names.hostAgentDir),
     token: () => readRpcToken(ownContainers),
   });
   const isUp =
@@ -38,18 +40,17 @@ export async function hostAgentErrors(
     ? settings.advertise === undefined && (await isPortTaken(settings, ownContainers, isUp))
     : !isUp;
   const portUser =
-    swarmPortUse(hostAgentPort, engine) ??
-    (isHere ? describePortUser(settings, agents) : undefined);
+    swarmPortUse(hostAgentPort, info) ?? (isHere ? describePortUser(settings, agents) : undefined);
   const code = isHere && !isUp ? await tryTcp("127.0.0.1", rpcPort) : undefined;
   const processAdvice = isHere ? `${assignment("hostAgentIn", "process")} or ` : "";
   return [
     !isHere &&
       !isUp &&
-      (await hasRemoteAgentProcess(settings, names, ownContainers)) &&
+      (await hasRemoteAgentProcess(engine, settings, names, ownContainers)) &&
       "the host's agent is a process on the engine's host, where only a command on that machine can end it; " +
         `${setAdvice("hostAgentIn", "container")} and ${upCommand()} there, then continue here`,
     hostAgentIn === "container" &&
-      engine.remapsUsers &&
+      info.remapsUsers &&
       "the engine remaps the users of containers (userns-remap), so it refuses containers on the host's own " +
         `network, which the host's agent needs; ${byUsage("run", "set")} ${processAdvice}${assignment("hostAgent", false)}`,
     isTaken && portUser && portError("hostAgentPort", hostAgentPort, portUser),
@@ -62,6 +63,7 @@ export async function hostAgentErrors(
  * members still report an agent that was just removed as alive.
  */
 async function hasRemoteAgentProcess(
+  engine: Engine,
   { advertise, hostAgentPort: port, subnet }: ClusterSettings,
   names: Names,
   ownContainers: readonly FoundContainer[],
@@ -72,7 +74,7 @@ async function hasRemoteAgentProcess(
   const isHost = ({ name, status }: Member) =>
     withoutSuffix(name) === names.host && status === "alive";
   if (!ownMembers(members, [namedAgent(member)]).some(isHost)) return false;
-  const connection = await connectFrom(member.id, advertise ?? subnet.gateway, port).catch(
+  const connection = await connectFrom(engine, member.id, advertise ?? subnet.gateway, port).catch(
     () => undefined,
   );
   connection?.destroy();

@@ -1,11 +1,9 @@
 /** Preflight checks for a stack on several Docker engines or with Swarm services, run before anything is created. */
-import { pingEngine } from "../../docker/api.ts";
-import { chosenEngine } from "../../docker/context.ts";
+import { type Engine, engineAt, listOnEach, pingEngine } from "../../docker/engine.ts";
 import { isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import type { FoundContainer, Inventory } from "../../docker/found.ts";
-import { defaultHost, type EngineHost } from "../../docker/host.ts";
+import type { EngineHost } from "../../docker/host.ts";
 import { listContainers, listNetworks } from "../../docker/inventory.ts";
-import { onEach, onEngine } from "../../docker/scope.ts";
 import {
   listSwarmObjects,
   listNodes,
@@ -29,10 +27,11 @@ export async function findSeveralEnginesErrors(
   inventory: Inventory,
   layerErrors: readonly string[],
 ): Promise<string[]> {
-  const { settings, names, owner, agents } = wanted;
-  const { engines } = settings;
-  const memberships = await onEach(engines, swarmMembership);
-  const nodes = memberships[0]!.ControlAvailable ? (await listNodes()).map(({ id }) => id) : [];
+  const { settings, engines, names, owner, agents } = wanted;
+  const memberships = await Promise.all(engines.map(swarmMembership));
+  const nodes = memberships[0]!.ControlAvailable
+    ? (await listNodes(engines[0])).map(({ id }) => id)
+    : [];
   const membershipErrors = swarmErrors(settings, memberships, nodes);
   if (membershipErrors.length > 0) return membershipErrors;
   const { foreign, networks } = inventory;
@@ -43,14 +42,16 @@ export async function findSeveralEnginesErrors(
     names.network,
   ]);
   if (stateErrors.length > 0) return stateErrors;
-  const guests = await onEach(engines, () => foreignContainerErrors(wanted, inventory));
+  const guests = await listOnEach(engines, (engine) =>
+    foreignContainerErrors(engine, wanted, inventory),
+  );
   const where = "one of the engines";
   return [
     ...nameConflicts(where, "container", containers, foreign.containers),
     ...nameConflicts(where, "volume", [...volumes, names.lease], foreign.volumes),
     ...nameConflicts(where, "network", [names.network], foreignNetworks(owner, networks)),
-    ...subnetErrors(wanted, networks, await isEngineOnThisHost()),
-    ...guests.flat(),
+    ...subnetErrors(wanted, networks, await isEngineOnThisHost(engines[0])),
+    ...guests,
     ...layerErrors,
   ];
 }
@@ -81,8 +82,9 @@ export async function findSwarmErrors(
   wanted: DesiredStack,
   inventory: Inventory,
 ): Promise<string[]> {
+  const [engine] = wanted.engines;
   const { names, owner, services } = wanted;
-  const { LocalNodeState: state, ControlAvailable: isManager } = await swarmMembership();
+  const { LocalNodeState: state, ControlAvailable: isManager } = await swarmMembership(engine);
   if (!isManager) {
     return [
       state === "active"
@@ -93,16 +95,18 @@ export async function findSwarmErrors(
   }
   const stateErrors = otherStateErrors(owner.labels, inventory.namesakes, [names.network]);
   if (stateErrors.length > 0) return stateErrors;
-  const found = (await listSwarmObjects("service")).filter((service) => !owns(owner, service));
+  const found = (await listSwarmObjects(engine, "service")).filter(
+    (service) => !owns(owner, service),
+  );
   const foreign = found.map(({ name }) => name);
   const serviceNames = services.map(({ name }) => name);
   const { networks } = inventory;
   return [
-    ...placementErrors(services, await listNodes()),
+    ...placementErrors(services, await listNodes(engine)),
     ...nameConflicts("the Swarm", "service", serviceNames, foreign),
     ...nameConflicts("the engine", "network", [names.network], foreignNetworks(owner, networks)),
-    ...subnetErrors(wanted, networks, await isEngineOnThisHost()),
-    ...(await foreignContainerErrors(wanted, inventory)),
+    ...subnetErrors(wanted, networks, await isEngineOnThisHost(engine)),
+    ...(await foreignContainerErrors(engine, wanted, inventory)),
   ];
 }
 
@@ -130,11 +134,12 @@ type OwnObjects = Pick<Inventory, "containers" | "networks" | "volumes">;
  * several addresses, so the objects on the current engine are compared first.
  */
 export async function checkPreviousEngine(
+  engine: Engine,
   { engineHost: previous, ids }: Pick<RecordedState, "engineHost" | "ids">,
   inventory: OwnObjects,
 ): Promise<Findings> {
   if (previous === undefined || ids.size === 0) return noFindings;
-  if (previous.host === (chosenEngine()?.host ?? defaultHost)) {
+  if (previous.host === engine.address.host) {
     if (!mayBeOnAnotherMachine(previous.host, process.env) || hasRecordedObjects(ids, inventory))
       return noFindings;
     const warning =
@@ -170,7 +175,7 @@ export async function checkPreviousEngines(
       const hadContainers = recordedEngines.some(
         (engine) => engine.name === (singleEngine ? undefined : name),
       );
-      const hasContainers = found.some(({ engine }) => engine?.name === name);
+      const hasContainers = found.some(({ engine }) => engine.name === name);
       if (configured === undefined || !hadContainers || hasContainers) return noFindings;
       const actualEngine = singleEngine ? found[0]?.engine : undefined;
       const error = singleEngine
@@ -179,7 +184,12 @@ export async function checkPreviousEngines(
           "engine another name";
       if (actualEngine !== undefined) return { errors: [error], warnings: [] };
       if (configured.host === previous.host) return noFindings;
-      return await refuseIfStillDeployed(previous, ids, () => listContainers({}), error);
+      return await refuseIfStillDeployed(
+        previous,
+        ids,
+        (engine) => listContainers(engine, {}),
+        error,
+      );
     },
   );
   const all = await Promise.all(findings);
@@ -199,14 +209,13 @@ const noFindings: Findings = { errors: [], warnings: [] };
 async function refuseIfStillDeployed(
   previous: EngineHost,
   ids: ReadonlySet<string>,
-  list: () => Promise<readonly { readonly id: string }[]>,
+  list: (engine: Engine) => Promise<readonly { readonly id: string }[]>,
   error: string,
 ): Promise<Findings> {
   try {
-    const found = await onEngine({ name: previous.host, ...previous }, async () => {
-      await pingEngine(pingTimeout);
-      return await list();
-    });
+    const engine = engineAt(previous, "The previous engine");
+    await pingEngine(engine, pingTimeout);
+    const found = await list(engine);
     return found.some(({ id }) => ids.has(id)) ? { errors: [error], warnings: [] } : noFindings;
   } catch {
     const warning =

@@ -1,5 +1,6 @@
 /** Preflight checks of the Docker engine and its host, run before anything is created. */
 import { networkInterfaces } from "node:os";
+import type { Engine } from "../../docker/engine.ts";
 import { engineInfo, isEngineOnThisHost } from "../../docker/engineInfo.ts";
 import type { FoundContainer, FoundNetwork, Inventory } from "../../docker/found.ts";
 import { overlaps } from "../../docker/subnet.ts";
@@ -45,22 +46,28 @@ export async function findSingleEngineErrors(
   inventory: Inventory,
   layerErrors: readonly string[],
 ): Promise<string[]> {
-  const { settings, names, owner, agents } = wanted;
+  const {
+    settings,
+    engines: [engine],
+    names,
+    owner,
+    agents,
+  } = wanted;
   const wantedNames = [...containerNames(wanted), names.network];
   const stateErrors = otherStateErrors(owner.labels, inventory.namesakes, wantedNames);
   if (stateErrors.length > 0) return stateErrors;
-  const agentEngine = { isHere: await isEngineOnThisHost(), engine: await engineInfo() };
+  const agentEngine = { isHere: await isEngineOnThisHost(engine), info: await engineInfo(engine) };
   const { containers } = inventory;
   const images = [...containersOf(agents).values()].map(({ image }) => image);
   return [
     ...takenNames(wanted, { ...inventory, wantedImages: images }),
     ...subnetErrors(wanted, inventory.networks, agentEngine.isHere),
     ...rollingErrors(settings, names, inventory),
-    ...(await foreignContainerErrors(wanted, inventory)),
+    ...(await foreignContainerErrors(engine, wanted, inventory)),
     ...(settings.advertise !== undefined && agentEngine.isHere
       ? await advertisedAddressErrors(wanted, containers)
       : await gossipPortErrors(settings, containers, agentEngine)),
-    ...(await hostAgentErrors(settings, names, containers, agentEngine)),
+    ...(await hostAgentErrors(engine, settings, names, containers, agentEngine)),
     ...(agentEngine.isHere
       ? await publishedPortErrors(publishedPorts(settings.groups, ["workload"]), containers)
       : []),
@@ -114,11 +121,11 @@ function rollingErrors(
 async function gossipPortErrors(
   { publishAddress: address, gossipPort: port }: ClusterSettings,
   ownContainers: readonly FoundContainer[],
-  { isHere, engine }: AgentEngine,
+  { isHere, info }: AgentEngine,
 ): Promise<string[]> {
   // While the engine keeps restarting the seed's container, it holds its ports only part of the time.
   if (ownContainers.some(({ state }) => state === "restarting")) return [];
-  const swarmUse = swarmPortUse(port, engine);
+  const swarmUse = swarmPortUse(port, info);
   const swarmError = swarmUse && portError("gossipPort", port, swarmUse);
   if (!isHere) return swarmError === undefined ? [] : [swarmError];
   const [tcp, udp] = await Promise.all([
@@ -148,6 +155,7 @@ export function describePreflightErrors(errors: readonly string[]): string {
  * and then fail. Foreign containers are allowed otherwise.
  */
 export async function foreignContainerErrors(
+  engine: Engine,
   wanted: DesiredStack,
   inventory: Inventory,
 ): Promise<string[]> {
@@ -156,8 +164,8 @@ export async function foreignContainerErrors(
   const successor = `by one with subnet ${wanted.settings.subnet.cidr}`;
   const reason = "has to be replaced";
   const guests = await Promise.all([
-    blockingContainerErrors({ networks, volumes: [] }, labels, `${reason} ${successor}`),
-    blockingContainerErrors({ networks: [], volumes }, labels, reason),
+    blockingContainerErrors(engine, { networks, volumes: [] }, labels, `${reason} ${successor}`),
+    blockingContainerErrors(engine, { networks: [], volumes }, labels, reason),
   ]);
   return guests.flat();
 }

@@ -65,7 +65,7 @@ export function readLastUp(resources: readonly RecordedResource[]): LastUp {
   const convergence = stdinOf("convergence") as ConvergenceInput | undefined;
   // All Docker engines have the same files, so only those of the first are compared.
   const [firstEngine] = convergence?.engines ?? [];
-  const storageConfig = configurations(perEngineName(firstEngine, "storage"));
+  const storageConfig = configurations(perEngineName({ name: firstEngine?.name }, "storage"));
   return {
     containers: containers.filter(({ role }) => ![undefined, releaseRole].includes(role)),
     networks: resourcesOfType(networkType).map(({ id, name, inputs }) => {
@@ -91,9 +91,9 @@ export function readLastUp(resources: readonly RecordedResource[]): LastUp {
     storage: storageConfig && {
       ...storageConfig,
       fleets: ["storage", "joiners", "host-config", "hosts-config"].flatMap(
-        (name) => configurations(perEngineName(firstEngine, name))?.fleets ?? [],
+        (name) => configurations(perEngineName({ name: firstEngine?.name }, name))?.fleets ?? [],
       ),
-      ...(stdinOf(perEngineName(firstEngine, "storage")) as Secrets),
+      ...(stdinOf(perEngineName({ name: firstEngine?.name }, "storage")) as Secrets),
     },
   };
 }

@@ -1,8 +1,7 @@
 /** Reads a stack's state, for the Pulumi program and for the CLI commands. */
 import type { types } from "@pulumi/docker";
-import { defaultHost, type EngineHost } from "../../docker/host.ts";
+import { defaultHost, type EngineHost, type NamedEngine } from "../../docker/host.ts";
 import type { ImageBuild } from "../../docker/images/build.ts";
-import type { NamedEngine } from "../../docker/scope.ts";
 import {
   backendLabel,
   engineLabel,

@@ -1,4 +1,6 @@
 /** The convergence check for Swarm services: an `up` finishes when the tasks have formed a cluster. */
+import type { Engine } from "../../docker/engine.ts";
+import type { Stored } from "../../docker/storedEngines.ts";
 import type { Profile } from "../../serf/config.ts";
 import type { Member } from "../../serf/members.ts";
 import { placeOf } from "../../naming/names.ts";
@@ -14,7 +16,7 @@ import {
   missingFrom,
   type ViewState,
 } from "../membership/compare.ts";
-import { repairInterval, ask, membersSeenBy, type View } from "../membership/views.ts";
+import { ask, membersSeenBy, repairInterval, storedView, type View } from "../membership/views.ts";
 import { taskLog } from "../../docker/logs.ts";
 import { readSwarm, type Swarm, type SwarmPart } from "../../docker/swarm.ts";
 import {
@@ -50,12 +52,16 @@ export interface SwarmObservation extends SwarmComparison {
  * @param deletesOthers whether Pulumi is about to delete all other services, whose members may remain. Default: false.
  */
 export async function observeSwarm(
+  engine: Engine,
   input: SwarmTasksInput,
   findViews = localViews,
   deletesOthers = false,
 ): Promise<SwarmObservation> {
   try {
-    const [swarm, views] = await Promise.all([readSwarm(input), findViews(input.labels)]);
+    const [swarm, views] = await Promise.all([
+      readSwarm(engine, input),
+      findViews(engine, input.labels),
+    ]);
     const compared = compareSwarm(input.services, swarm);
     const { expected, paused, undeclared } = compared;
     const leaving = new Set(deletesOthers ? undeclared : []);
@@ -107,7 +113,7 @@ export interface SwarmFormationInput extends SwarmTasksInput {
 
 /** The members, and the agent on this engine that sees them. */
 export interface SwarmFormationResult {
-  readonly view: View;
+  readonly view: Stored<View>;
   readonly members: Member[];
 }
 
@@ -127,18 +133,21 @@ const rollbackTimeout = 30_000;
  *
  * @throws Error with what is missing and Swarm's reasons, if Swarm rolls back a service or the deadline passes.
  */
-export async function waitForFormation(input: SwarmFormationInput): Promise<SwarmFormationResult> {
+export async function waitForFormation(
+  engine: Engine,
+  input: SwarmFormationInput,
+): Promise<SwarmFormationResult> {
   const deadline = Date.now() + input.timeout * 1000;
   let nextHeal = Date.now() + repairInterval;
   let rollbackDeadline: number | undefined;
   for (;;) {
     // Pulumi deletes what is no longer declared at the end.
-    const observation = await observeSwarm(input, localViews, true);
+    const observation = await observeSwarm(engine, input, localViews, true);
     if (hasConverged(observation)) {
       const [state] = observation.views as readonly [ViewState];
       await prune(state, observation);
       const members = state.members.filter(({ status }) => status === "alive");
-      return { view: state.view, members };
+      return { view: storedView(state.view), members };
     }
     if (isRefused(observation)) {
       rollbackDeadline ??= Date.now() + rollbackTimeout;
@@ -146,9 +155,9 @@ export async function waitForFormation(input: SwarmFormationInput): Promise<Swar
         view.error !== undefined || missingFrom(view).length > 0;
       const isComplete = observation.views.length > 0 && !observation.views.some(isIncomplete);
       if (isComplete || Date.now() > rollbackDeadline)
-        return await throwNotConverged(input, observation);
+        return await throwNotConverged(engine, input, observation);
     }
-    if (Date.now() > deadline) return await throwNotConverged(input, observation);
+    if (Date.now() > deadline) return await throwNotConverged(engine, input, observation);
     if (Date.now() > nextHeal) {
       nextHeal = Date.now() + repairInterval;
       await Promise.all(observation.views.map((view) => joinMissing(view, observation.expected)));
@@ -158,20 +167,25 @@ export async function waitForFormation(input: SwarmFormationInput): Promise<Swar
 }
 
 /** Waits until every service runs what was declared, whatever its agents see. Throws like {@link waitForFormation}. */
-export async function waitForTasks(input: SwarmTasksInput): Promise<SwarmObservation> {
+export async function waitForTasks(
+  engine: Engine,
+  input: SwarmTasksInput,
+): Promise<SwarmObservation> {
   const isDecided = (current: SwarmObservation) => isSettled(current) || isRefused(current);
   const observation = await pollUntil(isDecided, input.timeout * 1000, () =>
-    observeSwarm(input, () => Promise.resolve([])),
+    observeSwarm(engine, input, () => Promise.resolve([])),
   );
-  return isSettled(observation) ? observation : await throwNotConverged(input, observation);
+  return isSettled(observation) ? observation : await throwNotConverged(engine, input, observation);
 }
 
 /** Milliseconds to wait for a complete cluster: on a busy host, agents respond late and suspect each other. */
 const formationGrace = 10_000;
 
 /** Whether the cluster is complete, now or within {@link formationGrace}. */
-export async function isFormed(input: SwarmTasksInput): Promise<boolean> {
-  return hasConverged(await pollUntil(hasConverged, formationGrace, () => observeSwarm(input)));
+export async function isFormed(engine: Engine, input: SwarmTasksInput): Promise<boolean> {
+  return hasConverged(
+    await pollUntil(hasConverged, formationGrace, () => observeSwarm(engine, input)),
+  );
 }
 
 /** Milliseconds within which members must have left and been removed from the member list. */
@@ -202,10 +216,11 @@ async function prune({ view, members }: ViewState, { expected }: SwarmObservatio
 
 /** Throws an error that explains why the Swarm has not converged. */
 async function throwNotConverged(
+  engine: Engine,
   { timeout, secrets = [] }: SwarmTasksInput,
   observation: SwarmObservation,
 ): Promise<never> {
-  const logs = await logsOf([...observation.refused, ...observation.pending], secrets);
+  const logs = await logsOf(engine, [...observation.refused, ...observation.pending], secrets);
   const { refused, pending, views, error } = observation;
   if (refused.length > 0) {
     const rows = refused.map(({ service, problem }) => [service, problem]);
@@ -230,13 +245,14 @@ async function throwNotConverged(
 
 /** The log tails of failed tasks, to append to an error. */
 async function logsOf(
+  engine: Engine,
   failures: readonly ServiceFailure[],
   secrets: readonly string[],
 ): Promise<string> {
   // All logs are read, because a task that Docker could not start has none.
   const failed = failures.filter(({ task }) => task !== undefined);
   const logs = failed.map(async ({ service, task }) => {
-    const log = await taskLog(task!, 10, secrets);
+    const log = await taskLog(engine, task!, 10, secrets);
     return log === "" ? "" : `\nThe log of a failed task of ${service} ends:\n${quoted(log)}`;
   });
   const nonEmpty = (await Promise.all(logs)).filter((log) => log !== "");

@@ -1,9 +1,9 @@
 /** Finds and removes a stack's Swarm objects by their labels. */
+import { type Engine, runDocker } from "../../docker/engine.ts";
 import type { FoundLabels } from "../../docker/found.ts";
 import { type RegistryLogin, withLogin } from "../../docker/images/logins.ts";
 import { listContainers } from "../../docker/inventory.ts";
 import { requestIfExists } from "../../docker/requests.ts";
-import { currentEnvironment } from "../../docker/scope.ts";
 import {
   listSwarmObjects,
   readSwarm,
@@ -13,40 +13,50 @@ import {
   type SwarmObject,
   type SwarmPart,
 } from "../../docker/swarm.ts";
-import { docker, pollUntil } from "../../host/run.ts";
+import { pollUntil } from "../../host/run.ts";
 import { type Labels, ownerLabel, projectLabel } from "../../naming/labels.ts";
 import { project } from "../../naming/names.ts";
 
 /** The Swarm objects with all these labels; none if the Docker engine is not a manager. */
 export async function objectsInSwarm(
+  engine: Engine,
   labels: FoundLabels,
   kinds: readonly SwarmObject["kind"][] = ["service", "secret", "configuration"],
 ): Promise<SwarmObject[]> {
-  const { ControlAvailable: isManager } = await swarmMembership();
+  const { ControlAvailable: isManager } = await swarmMembership(engine);
   if (!isManager) return [];
-  await requireLeader();
-  return (await Promise.all(kinds.map((kind) => listSwarmObjects(kind, labels)))).flat();
+  await requireLeader(engine);
+  return (await Promise.all(kinds.map((kind) => listSwarmObjects(engine, kind, labels)))).flat();
 }
 
 /** The labels of the ownership records of all Swarm service stacks; empty if the Docker engine is not a manager. */
-export async function listSwarmOwnershipRecords(): Promise<FoundLabels[]> {
-  const configurations = await objectsInSwarm({ [projectLabel]: project }, ["configuration"]);
+export async function listSwarmOwnershipRecords(engine: Engine): Promise<FoundLabels[]> {
+  const configurations = await objectsInSwarm(engine, { [projectLabel]: project }, [
+    "configuration",
+  ]);
   return configurations
     .map(({ labels }) => labels)
     .filter((labels) => labels[ownerLabel] !== undefined);
 }
 
 export async function removeFromSwarm(
+  engine: Engine,
   part: SwarmPart,
   objects: readonly SwarmObject[],
 ): Promise<void> {
   const services = objects.filter(({ kind }) => kind === "service");
-  await removeSwarmObjects(services);
+  await removeSwarmObjects(engine, services);
   // A task that is still stopping keeps its secrets in use. If other services remain, their tasks keep running.
-  if (services.length > 0 && (await listSwarmObjects("service", part.labels)).length === 0) {
-    await waitForRemoval(part);
+  if (
+    services.length > 0 &&
+    (await listSwarmObjects(engine, "service", part.labels)).length === 0
+  ) {
+    await waitForRemoval(engine, part);
   }
-  await removeSwarmObjects(objects.filter(({ kind }) => kind !== "service"));
+  await removeSwarmObjects(
+    engine,
+    objects.filter(({ kind }) => kind !== "service"),
+  );
 }
 
 export interface SwarmLoginInput {
@@ -58,12 +68,15 @@ export interface SwarmLoginInput {
  * Passes registry credentials to services, without replacing tasks. Swarm keeps the credentials of a service's last
  * update, and needs them whenever it starts a task on a node without the image.
  */
-export async function updateRegistryAuth({ labels, login }: SwarmLoginInput): Promise<void> {
-  const services = await listSwarmObjects("service", labels);
+export async function updateRegistryAuth(
+  engine: Engine,
+  { labels, login }: SwarmLoginInput,
+): Promise<void> {
+  const services = await listSwarmObjects(engine, "service", labels);
   await withLogin(login, async (options) => {
     for (const { id } of services) {
       const update = ["service", "update", "--detach", "--quiet", "--with-registry-auth", id];
-      await docker([...options, ...update], 60_000, currentEnvironment());
+      await runDocker(engine, [...options, ...update], 60_000);
     }
   });
 }
@@ -72,11 +85,11 @@ export async function updateRegistryAuth({ labels, login }: SwarmLoginInput): Pr
 const removalTimeout = 90_000;
 
 /** Waits until no Swarm node has anything left of a stack's deleted services. */
-export async function waitForRemoval(input: SwarmPart): Promise<void> {
+export async function waitForRemoval(engine: Engine, input: SwarmPart): Promise<void> {
   const remaining = await pollUntil(
     ({ length }) => length === 0,
     removalTimeout,
-    () => listRemaining(input),
+    () => listRemaining(engine, input),
   );
   if (remaining.length === 0) return;
   throw new Error(
@@ -89,12 +102,12 @@ export async function waitForRemoval(input: SwarmPart): Promise<void> {
 const terminalStates = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
 
 /** One line for each task, container or node that is not clean yet. */
-async function listRemaining({ network, labels }: SwarmPart): Promise<string[]> {
+async function listRemaining(engine: Engine, { network, labels }: SwarmPart): Promise<string[]> {
   const path = `/networks/${network}?verbose=true`;
   const [{ tasks }, containers, networkDetails] = await Promise.all([
-    readSwarm({ network, labels }),
-    listContainers({ ...labels }),
-    requestIfExists({ method: "GET", path }) as Promise<
+    readSwarm(engine, { network, labels }),
+    listContainers(engine, { ...labels }),
+    requestIfExists(engine, { method: "GET", path }) as Promise<
       { readonly Services?: Readonly<Record<string, unknown>> | null } | undefined
     >,
   ]);

@@ -1,4 +1,5 @@
 /** Which members a Swarm's tasks should be, and which tasks are missing. */
+import type { Engine } from "../../docker/engine.ts";
 import { specLabel, type Labels, roleLabel } from "../../naming/labels.ts";
 import { type ExpectedMember, compareNames } from "../../serf/members.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
@@ -124,8 +125,8 @@ function memberOf(
 }
 
 /** At most three agents on this Docker engine whose views are compared, the host agent first. */
-export async function localViews(labels: Labels): Promise<View[]> {
-  const agents = runningAgentContainers(await listContainers({ ...labels }));
+export async function localViews(engine: Engine, labels: Labels): Promise<View[]> {
+  const agents = runningAgentContainers(await listContainers(engine, { ...labels }));
   const isHost = ({ labels }: FoundContainer) => labels[roleLabel] === "host";
   const hostFirst = agents.toSorted((a, b) => Number(isHost(b)) - Number(isHost(a)));
   return hostFirst.slice(0, 3).map(containerView);

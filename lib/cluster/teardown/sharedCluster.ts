@@ -1,3 +1,4 @@
+import type { Engine } from "../../docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
 import { gossipEndpoint } from "../../serf/config.ts";
 import { openInContainer } from "../../serf/open.ts";
@@ -20,19 +21,29 @@ const timeout = 5000;
  * Removes all members of a stack. If others share its cluster, they must see them as left, not as failed. When many agents
  * leave at once, their messages may reach only each other, so one stays until it has passed them on.
  */
-export async function removeMembers(containers: readonly FoundContainer[]): Promise<void> {
+export async function removeMembers(
+  engine: Engine,
+  containers: readonly FoundContainer[],
+): Promise<void> {
   const isShared = suffixesOf(containers.map(namedAgent)).length > 0;
   const [last] = isShared ? runningAgentContainers(containers) : [];
-  await removeContainers(containers.filter((container) => container !== last));
+  await removeContainers(
+    engine,
+    containers.filter((container) => container !== last),
+  );
   if (last === undefined) return;
   // The destroy goes on without an agent that does not answer.
-  await announceLeaves(last.name, containers).catch(() => undefined);
-  await removeContainers([last]);
+  await announceLeaves(engine, last.name, containers).catch(() => undefined);
+  await removeContainers(engine, [last]);
 }
 
-async function announceLeaves(last: string, containers: readonly FoundContainer[]): Promise<void> {
+async function announceLeaves(
+  engine: Engine,
+  last: string,
+  containers: readonly FoundContainer[],
+): Promise<void> {
   const agents = containers.map(namedAgent);
-  const rpc = await openInContainer(last, { timeout });
+  const rpc = await openInContainer(engine, last, { timeout });
   try {
     const members = await rpc.members();
     const others = otherMembers(members, agents).filter(({ status }) => status === "alive");

@@ -1,5 +1,7 @@
 /** The destroy steps that no provider performs. Delete commands run them, so they work with plain `pulumi destroy`. */
+import { type Engine, type Engines, listOnEach } from "../../docker/engine.ts";
 import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
+import type { NamedEngine } from "../../docker/host.ts";
 import {
   findContainers,
   isManagedContainer,
@@ -8,7 +10,7 @@ import {
   listVolumes,
 } from "../../docker/inventory.ts";
 import { removeIfExists } from "../../docker/requests.ts";
-import { currentEngine, type NamedEngine, onEach, onEngine } from "../../docker/scope.ts";
+import { enginesFrom } from "../../docker/storedEngines.ts";
 import { UserError } from "../../host/errors.ts";
 import { printNote } from "../../host/printable.ts";
 import { CommandError, run } from "../../host/run.ts";
@@ -27,12 +29,21 @@ import { removeMembers } from "./sharedCluster.ts";
 
 export interface TeardownInput {
   readonly labels: Labels;
-  /** Default: the stack has one engine. */
-  readonly engines?: readonly NamedEngine[];
+  readonly engines: Engines;
   /** Whether the agents' data volume is retained. Default: true, since older states do not record the setting. */
   readonly retainData?: boolean;
   /** The Pulumi stack that contains the cluster. Default: the stack named in the labels. */
   readonly pulumiStack?: string;
+}
+
+/** Older states have no `engines`. */
+export type StoredTeardownInput = Omit<TeardownInput, "engines"> & {
+  readonly engines?: readonly NamedEngine[];
+};
+
+/** @param only as for {@link enginesFrom}. */
+export function teardownInputFrom(stored: StoredTeardownInput, only: Engine): TeardownInput {
+  return { ...stored, engines: enginesFrom(stored.engines, only) };
 }
 
 /** The first step of a destroy, for states that have no resource for it. */
@@ -40,8 +51,8 @@ type PrepareDestroy = (input: TeardownInput) => Promise<void>;
 
 /** @throws UserError if a container that Pulumi does not manage would make the destroy fail halfway. */
 export async function refuseBlockingContainers(input: TeardownInput): Promise<void> {
-  const { labels, engines = [], pulumiStack = labels[stackLabel] } = input;
-  const guests = (await onEach(engines, () => guestsOnThisEngine(input))).flat();
+  const { labels, engines, pulumiStack = labels[stackLabel] } = input;
+  const guests = await listOnEach(engines, (engine) => guestsOn(engine, input));
   if (guests.length === 0) return;
   // A Pulumi program may have its own containers on the network. Pulumi deletes them later in the same destroy.
   const state = await exportedState(pulumiStack);
@@ -60,18 +71,18 @@ export async function refuseBlockingContainers(input: TeardownInput): Promise<vo
   );
 }
 
-async function guestsOnThisEngine({ labels, retainData = true }: TeardownInput) {
+async function guestsOn(engine: Engine, { labels, retainData = true }: TeardownInput) {
   const names = namesOf(labels[projectLabel], labels[stackLabel]);
-  const { config, data } = volumesOn(names.volumes, currentEngine()?.name);
+  const { config, data } = volumesOn(names.volumes, engine.name);
   const removedVolumes = [config, ...(retainData ? [] : [data])];
-  const [networks, volumes] = await Promise.all([listNetworks(), listVolumes()]);
+  const [networks, volumes] = await Promise.all([listNetworks(engine), listVolumes(engine)]);
   const ownedNames = (objects: readonly FoundVolume[]) =>
     filterOwned(objects, labels).map(({ name }) => name);
   const removed = {
     networks: ownedNames(networks),
     volumes: ownedNames(volumes).filter((name) => removedVolumes.includes(name)),
   };
-  return await findBlockingContainers(removed, labels, "is removed with the stack");
+  return await findBlockingContainers(engine, removed, labels, "is removed with the stack");
 }
 
 /** The stack's state as JSON; undefined if Pulumi is not on the `PATH`, or cannot export it. */
@@ -85,55 +96,56 @@ async function exportedState(stack: string): Promise<string | undefined> {
 
 /** Lets the agents that read a configuration volume leave at once, and removes their containers. */
 export async function removeAgentsUsingVolume(
+  engine: Engine,
   labels: Labels,
   volume: string,
   prepareDestroy: PrepareDestroy,
 ): Promise<void> {
-  const readers = new Set((await findContainers({ volume: [volume] })).map(({ id }) => id));
-  const agents = await agentContainers(labels);
+  const readers = new Set((await findContainers(engine, { volume: [volume] })).map(({ id }) => id));
+  const agents = await agentContainers(engine, labels);
   const leaving = agents.filter(({ id }) => readers.has(id));
   // Otherwise an `up` is removing an engine, or has moved the members to other volumes.
   const isDestroy =
     volume === namesOf(labels[projectLabel], labels[stackLabel]).volumes.config &&
     leaving.length === agents.length;
   // Older states, and states whose first `up` failed, have no earlier step that prepares the destroy.
-  if (isDestroy) await prepareDestroy({ labels });
-  await removeMembers(leaving);
-  if (isDestroy) await removeDisposableContainers(labels);
+  if (isDestroy) await prepareDestroy({ labels, engines: [engine] });
+  await removeMembers(engine, leaving);
+  if (isDestroy) await removeDisposableContainers(engine, labels);
 }
 
 /** Like {@link removeAgentsUsingVolume}, on all engines. Only called by states of formats 1 and 2. */
 export async function removeAllAgents(
-  { labels, engines = [] }: TeardownInput,
+  { labels, engines }: TeardownInput,
   prepareDestroy: PrepareDestroy,
 ): Promise<void> {
   await prepareDestroy({ labels, engines });
-  await onEach(engines, async () => removeContainers(await agentContainers(labels)));
+  await Promise.all(
+    engines.map(async (engine) => removeContainers(engine, await agentContainers(engine, labels))),
+  );
 }
 
 /**
  * Removes the containers and networks that still carry this state's identity after Pulumi has deleted every recorded
  * resource. The next state has a different identity, and would refuse to deploy while they exist.
  */
-export async function removeUnrecorded({ labels, engines = [] }: TeardownInput): Promise<void> {
+export async function removeUnrecorded({ labels, engines }: TeardownInput): Promise<void> {
   // Without an identity, ownership cannot be proven.
   if (labels[stateLabel] === undefined) return;
-  const agents = await onEach(engines, () => agentContainers(labels));
+  const agents = await listOnEach(engines, (engine) => agentContainers(engine, labels));
   // An `up` deletes this step as well, if the members become services or an older version of the program runs.
-  if (agents.flat().some(({ isRunning }) => isRunning)) return;
-  await onEach(engines, () => removeDisposableContainers(labels));
-  await onEngine(engines[0], async () => {
-    for (const { id } of filterOwned(await listNetworks(), labels))
-      await removeIfExists(`/networks/${id}`);
-  });
+  if (agents.some(({ isRunning }) => isRunning)) return;
+  await Promise.all(engines.map((engine) => removeDisposableContainers(engine, labels)));
+  for (const { id } of filterOwned(await listNetworks(engines[0]), labels))
+    await removeIfExists(engines[0], `/networks/${id}`);
 }
 
-/** Removes the state's containers on this engine, except those in which an app has run. */
-async function removeDisposableContainers(labels: Labels): Promise<void> {
+/** Removes the state's containers on an engine, except those in which an app has run. */
+async function removeDisposableContainers(engine: Engine, labels: Labels): Promise<void> {
   const isDisposable = ({ labels, state }: FoundContainer) =>
     state === "created" || !isWorkloadRole(labels[roleLabel]);
-  const containers = await listOwnContainers(labels);
-  await removeContainers(containers.filter(isManagedContainer).filter(isDisposable));
+  const containers = await listOwnContainers(engine, labels);
+  await removeContainers(engine, containers.filter(isManagedContainer).filter(isDisposable));
 }
 
 function filterOwned<T extends FoundVolume>(objects: readonly T[], labels: Labels): T[] {

@@ -1,3 +1,4 @@
+import type { Engine } from "../../docker/engine.ts";
 import { buildImage, type ImageBuild } from "../../docker/images/build.ts";
 import { findImage } from "../../docker/images/pull.ts";
 import { onOneLine, printNote } from "../../host/printable.ts";
@@ -8,15 +9,15 @@ export interface MemberImageBuild extends ImageBuild {
 }
 
 /** Builds any image. A Dockerfile cannot read what its base image runs, so that of a workload is told. */
-export async function buildMemberImage({
-  workloadImage,
-  ...build
-}: MemberImageBuild): Promise<void> {
+export async function buildMemberImage(
+  engine: Engine,
+  { workloadImage, ...build }: MemberImageBuild,
+): Promise<void> {
   if (workloadImage === undefined) {
-    await buildImage(build);
+    await buildImage(engine, build);
     return;
   }
-  const image = await findImage(workloadImage);
+  const image = await findImage(engine, workloadImage);
   if (image === undefined) {
     throw new Error(
       `${build.setting!} needs the image ${workloadImage}, which was just removed; run \`up\` again.`,
@@ -29,7 +30,7 @@ export async function buildMemberImage({
     WORKLOAD_PROGRAM: JSON.stringify({ Entrypoint, Cmd, StopSignal }),
     WORKLOAD_USER: User || "0",
   };
-  await buildImage({ ...build, buildArgs });
+  await buildImage(engine, { ...build, buildArgs });
   const volumes = Object.keys(Volumes ?? {});
   if (volumes.length === 0) return;
   printNote(

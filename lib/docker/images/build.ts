@@ -13,6 +13,7 @@ import { clientEnvironment, CommandError, run } from "../../host/run.ts";
 import { type Labels, projectLabel, roleLabel, stackLabel } from "../../naming/labels.ts";
 import { isAppImage, namesOf } from "../../naming/names.ts";
 import { query } from "../api.ts";
+import { type Engine, environmentFor } from "../engine.ts";
 import { listContainers, listImages } from "../inventory.ts";
 import { requestIfExists, requestIgnoringGone } from "../requests.ts";
 import { type ImageSource, contextFiles } from "./buildContext.ts";
@@ -39,11 +40,11 @@ const buildTimeout = 900_000;
  * both `default` (https://github.com/docker/cli/blob/v28.5.2/cmd/docker/builder.go does the same unless a builder is
  * named).
  */
-export async function buildImage(build: ImageBuild): Promise<void> {
+export async function buildImage(engine: Engine, build: ImageBuild): Promise<void> {
   const subject = build.setting ?? `The image ${build.image}`;
-  const builder = await chooseBuilder(build, subject);
+  const builder = await chooseBuilder(engine, build, subject);
   const env = {
-    ...clientEnvironment(process.env),
+    ...clientEnvironment(environmentFor(engine)),
     BUILDX_BUILDER: "default",
     // In containerd's image store an attestation gives even a cached build a new ID, which would count as a new version.
     BUILDX_NO_DEFAULT_ATTESTATIONS: "1",
@@ -146,36 +147,39 @@ export interface ImageRemovalInput {
  * Removes an image of a stack, and the stack's untagged images. Once the stack has no containers, also removes the
  * repository's images that earlier updates kept because they were in use.
  */
-export async function removeImage({ image, labels }: ImageRemovalInput): Promise<void> {
+export async function removeImage(
+  engine: Engine,
+  { image, labels }: ImageRemovalInput,
+): Promise<void> {
   // Containers inherit the image's labels; the role label distinguishes members from other containers.
   const label = [...Object.entries(labels).map(([key, value]) => `${key}=${value}`), roleLabel];
   const path = `/containers/json?${query({ all: "1", filters: { ancestor: [image], label } })}`;
-  const dependents = (await requestIfExists({ method: "GET", path }, [400, 404])) as
+  const dependents = (await requestIfExists(engine, { method: "GET", path }, [400, 404])) as
     unknown[] | undefined;
   // Members still use the image: the change to another one stopped halfway and was reverted.
   if (dependents !== undefined && dependents.length > 0) return;
   // Only the stack's images: the name may since have moved to somebody else's image.
-  const names = (await listImages(labels)).flatMap(({ names }) => names);
-  const containers = await listContainers({ ...labels });
+  const names = (await listImages(engine, labels)).flatMap(({ names }) => names);
+  const containers = await listContainers(engine, { ...labels });
   const isStackEmpty = containers.every((container) => container.labels[roleLabel] === undefined);
   // The release keeps the images of recent versions for rollbacks; see `lib/apps/versions.ts`.
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
   if (!isStackEmpty && isAppImage(prefix, image)) return;
-  if (isStackEmpty) await removeKeptTags(labels);
+  if (isStackEmpty) await removeKeptTags(engine, labels);
   // An image that a container still uses is kept.
-  for (const name of unusedNames(image, names, isStackEmpty)) await remove(name, labels);
+  for (const name of unusedNames(image, names, isStackEmpty)) await remove(engine, name, labels);
   // An image that was pushed still has its digest when its last name is gone.
-  const untagged = (await listImages(labels)).filter(({ names }) => names.length === 0);
-  for (const { id } of untagged) await remove(id, labels);
+  const untagged = (await listImages(engine, labels)).filter(({ names }) => names.length === 0);
+  for (const { id } of untagged) await remove(engine, id, labels);
 }
 
 /** @param reference a name, or the ID of an image without one. */
-async function remove(reference: string, labels: Labels): Promise<void> {
+async function remove(engine: Engine, reference: string, labels: Labels): Promise<void> {
   try {
-    await requestIgnoringGone({ method: "DELETE", path: `/images/${reference}` });
+    await requestIgnoringGone(engine, { method: "DELETE", path: `/images/${reference}` });
   } catch (error) {
     // A concurrent removal in the same destroy may have been faster, which the engine reports in several ways.
-    const remaining = (await listImages(labels)).flatMap(({ id, names }) =>
+    const remaining = (await listImages(engine, labels)).flatMap(({ id, names }) =>
       names.length > 0 ? names : id,
     );
     if (remaining.includes(reference)) throw error;

@@ -4,8 +4,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { UserError } from "../../host/errors.ts";
-import { apiVersion } from "../api.ts";
 import { buildKitClient } from "../client.ts";
+import type { Engine } from "../engine.ts";
 import { type ImageSource } from "./buildContext.ts";
 import { expandHome } from "../../host/localFiles.ts";
 import {
@@ -49,11 +49,15 @@ export function neededFeature(build: Build): BuildKitFeature | undefined {
  * @param subject the setting with the build, for messages.
  * @throws UserError that says what to install if this machine cannot run the build.
  */
-export async function chooseBuilder(build: Build, subject: string): Promise<Builder> {
+export async function chooseBuilder(
+  engine: Engine,
+  build: Build,
+  subject: string,
+): Promise<Builder> {
   requireSshKeys(build, subject);
   const feature = neededFeature(build);
   const isDisabled = process.env["DOCKER_BUILDKIT"] === "0";
-  const client = isDisabled ? undefined : await buildKitClient();
+  const client = isDisabled ? undefined : await buildKitClient(engine);
   if (client === undefined) {
     if (feature === undefined) return { client: "docker", usesBuildKit: false };
     const remedy = isDisabled
@@ -62,22 +66,23 @@ export async function chooseBuilder(build: Build, subject: string): Promise<Buil
         "docker-buildx, from Docker's repository docker-buildx-plugin";
     throw new UserError(`${subject} uses ${feature.name}, which needs BuildKit, but ${remedy}`);
   }
-  return { client, usesBuildKit: true, ...(await chooseFrontend(build, feature, subject)) };
+  return { client, usesBuildKit: true, ...(await chooseFrontend(engine, build, feature, subject)) };
 }
 
 async function chooseFrontend(
+  engine: Engine,
   build: Build,
   feature: BuildKitFeature | undefined,
   subject: string,
 ): Promise<Pick<Builder, "frontend" | "dockerfile">> {
   const text = readFileSync(dockerfileOf(build), "utf8");
   const declaredFrontend = frontendOf(text);
-  const isEngineTooOld = feature?.isRecent && (await apiVersion()) < recentApi;
+  const isEngineTooOld = feature?.isRecent && (await engine.client.apiVersion()) < recentApi;
   const frontend = declaredFrontend ?? (isEngineTooOld ? officialFrontend : undefined);
   // A third-party frontend has no fallback.
   if (frontend === undefined || repositoryOf(frontend.split("@")[0]!) !== "docker/dockerfile")
     return {};
-  if ((await findImage(frontend)) ?? (await registryDigest(frontend))) {
+  if ((await findImage(engine, frontend)) ?? (await registryDigest(engine, frontend))) {
     return declaredFrontend === undefined ? { frontend } : {};
   }
   if (!isEngineTooOld) return { dockerfile: withoutFrontend(text) };

@@ -1,6 +1,7 @@
 /** Resolves the image that a tag currently points to. A push to the registry or a local build can move a tag. */
 import { isDeepStrictEqual } from "node:util";
 import { CommandError } from "../../host/run.ts";
+import type { Engine } from "../engine.ts";
 import type { RegistryLogin } from "./logins.ts";
 import {
   digestsOf,
@@ -32,28 +33,34 @@ export interface CurrentImage {
  * @param login default: the docker client's.
  */
 export async function currentImage(
+  engine: Engine,
   image: string,
   mayPull: boolean,
   login?: RegistryLogin,
 ): Promise<CurrentImage | undefined> {
-  const localImage = await findImage(image).catch(ignoreEngineError);
+  const localImage = await findImage(engine, image).catch(ignoreEngineError);
   if (localImage === undefined) return undefined;
   const localDigests = digestsOf(localImage, image);
-  const origin = await findOrigin(localImage, image, login);
+  const origin = await findOrigin(engine, localImage, image, login);
   // Never pull over a local image: the registry may have an unrelated image with the same name.
   if (origin.digest === undefined) {
     return { id: localImage.Id, isPulled: false, onEngine: localImage, failure: origin.failure };
   }
-  const { digest, failure } = await (mayPull ? pullDigest : askRegistry)(image, login);
+  const { digest, failure } = await (mayPull ? pullDigest : askRegistry)(engine, image, login);
   if (digest === undefined || localDigests.includes(digest)) {
-    const onEngine = mayPull ? await findImage(image) : localImage;
+    const onEngine = mayPull ? await findImage(engine, image) : localImage;
     return { id: digest ?? localDigests[0]!, isPulled: false, onEngine, failure };
   }
-  return { id: digest, isPulled: true, onEngine: mayPull ? await findImage(image) : undefined };
+  return {
+    id: digest,
+    isPulled: true,
+    onEngine: mayPull ? await findImage(engine, image) : undefined,
+  };
 }
 
 /** The digest under which the registry has had an image of the engine; none if the image is local, or may be. */
 async function findOrigin(
+  engine: Engine,
   localImage: EngineImage,
   image: string,
   login?: RegistryLogin,
@@ -61,7 +68,7 @@ async function findOrigin(
   const [digest] = digestsOf(localImage, image);
   if (digest === undefined || !hasUnknownOrigin(localImage)) return { digest };
   const repository = repositoryOf(image);
-  const { failure } = await askRegistry(`${repository}@${digest}`, login);
+  const { failure } = await askRegistry(engine, `${repository}@${digest}`, login);
   if (failure === undefined) return { digest };
   if (failure.kind === "rate limited") return { failure };
   // Registries also refuse a repository that does not exist. Docker Hub's names without a slash are all public.
@@ -69,9 +76,13 @@ async function findOrigin(
   return isLocal ? {} : { failure: { ...failure, kind: "unavailable" } };
 }
 
-async function pullDigest(image: string, login?: RegistryLogin): Promise<RegistryAnswer> {
+async function pullDigest(
+  engine: Engine,
+  image: string,
+  login?: RegistryLogin,
+): Promise<RegistryAnswer> {
   try {
-    return { digest: await pullWithClient(image, login) };
+    return { digest: await pullWithClient(engine, image, login) };
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     const failure = registryFailure(error.stderr.trim() || error.message);
@@ -85,10 +96,14 @@ async function pullDigest(image: string, login?: RegistryLogin): Promise<Registr
  * Whether an image is the same as the one with an ID. A tag also moves when only another platform's image in its index
  * changes, and containerd's image store takes the digest of the index as the ID.
  */
-export async function isSameImage(image: EngineImage | undefined, id: string): Promise<boolean> {
+export async function isSameImage(
+  engine: Engine,
+  image: EngineImage | undefined,
+  id: string,
+): Promise<boolean> {
   if (image === undefined) return false;
   if (image.Id === id) return true;
-  const other = await findImage(id).catch(ignoreEngineError);
+  const other = await findImage(engine, id).catch(ignoreEngineError);
   const content = ({ Created, Config, RootFS }: EngineImage) => [Created, Config, RootFS];
   return other !== undefined && isDeepStrictEqual(content(image), content(other));
 }

@@ -1,4 +1,4 @@
-import { engine } from "../api.ts";
+import type { Engine } from "../engine.ts";
 
 /**
  * The base images that setup builds on a machine that reaches no image registry. Raise the number in a tag when
@@ -11,8 +11,12 @@ export const fallbackImages = {
 } as const;
 
 /** All names of the engine's images, with tags and with digests. */
-export async function imageNames(): Promise<string[]> {
-  const images = (await engine({ method: "GET", path: "/images/json", timeout: 6000 })) as {
+export async function imageNames(engine: Engine): Promise<string[]> {
+  const images = (await engine.client.request({
+    method: "GET",
+    path: "/images/json",
+    timeout: 6000,
+  })) as {
     readonly RepoTags: readonly string[] | null;
     readonly RepoDigests: readonly string[] | null;
   }[];

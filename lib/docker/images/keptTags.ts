@@ -5,7 +5,8 @@
  */
 import { type Labels, projectLabel, stackLabel, stateLabel } from "../../naming/labels.ts";
 import { imageName, namesOf } from "../../naming/names.ts";
-import { engine, query } from "../api.ts";
+import { query } from "../api.ts";
+import type { Engine } from "../engine.ts";
 import { requestIgnoringGone } from "../requests.ts";
 import { imageNames } from "./fallbackImages.ts";
 import { type EngineImage, findImage } from "./pull.ts";
@@ -26,27 +27,37 @@ function isDeletedWhenUntagged({ Descriptor, Config }: EngineImage): boolean {
 }
 
 /** Tags the images that would otherwise be deleted. */
-export async function addKeptTags(labels: Labels, ids: readonly string[]): Promise<void> {
+export async function addKeptTags(
+  engine: Engine,
+  labels: Labels,
+  ids: readonly string[],
+): Promise<void> {
   for (const id of ids) {
-    const image = await findImage(id);
+    const image = await findImage(engine, id);
     if (image === undefined || !isDeletedWhenUntagged(image)) continue;
     const [repo, tag] = nameFor(labels, id).split(":");
-    await engine({ method: "POST", path: `/images/${id}/tag?${query({ repo, tag })}` });
+    await engine.client.request({
+      method: "POST",
+      path: `/images/${id}/tag?${query({ repo, tag })}`,
+    });
   }
 }
 
 /** Removes the kept tags of all images except `needed`. An image without another name is deleted with its tag. */
 export async function removeKeptTags(
+  engine: Engine,
   labels: Labels,
   needed: readonly string[] = [],
 ): Promise<void> {
   const neededTags = needed.map((id) => nameFor(labels, id));
-  const stackTags = (await imageNames()).filter((name) => name.startsWith(namePrefix(labels)));
+  const stackTags = (await imageNames(engine)).filter((name) =>
+    name.startsWith(namePrefix(labels)),
+  );
   for (const name of stackTags.filter((name) => !neededTags.includes(name))) {
-    await requestIgnoringGone({ method: "DELETE", path: `/images/${name}` }).catch(
+    await requestIgnoringGone(engine, { method: "DELETE", path: `/images/${name}` }).catch(
       async (error: unknown) => {
         // A concurrent removal in the same destroy may have deleted the tag already.
-        if ((await imageNames()).includes(name)) throw error;
+        if ((await imageNames(engine)).includes(name)) throw error;
       },
     );
   }

@@ -1,7 +1,7 @@
-import { CommandError, docker } from "../../host/run.ts";
-import { apiVersion, EngineError } from "../api.ts";
+import { CommandError } from "../../host/run.ts";
+import { EngineError } from "../api.ts";
+import { type Engine, runDocker } from "../engine.ts";
 import { requestIfExists } from "../requests.ts";
-import { currentEnvironment } from "../scope.ts";
 import { type RegistryLogin, withLogin } from "./logins.ts";
 
 export interface ImagePullInput {
@@ -36,12 +36,16 @@ export interface EngineImage {
 const identityApi = 53;
 
 /** Undefined if the engine does not have the image, which can happen even if a container was created from it. */
-export async function findImage(reference: string): Promise<EngineImage | undefined> {
+export async function findImage(
+  engine: Engine,
+  reference: string,
+): Promise<EngineImage | undefined> {
   const path = `/images/${reference}/json`;
-  const inspected = (await requestIfExists({ method: "GET", path })) as EngineImage | undefined;
+  const inspected = (await requestIfExists(engine, { method: "GET", path })) as
+    EngineImage | undefined;
   // The engine leaves an empty identity out, as for an image that was loaded or committed.
   const hasEmptyIdentity =
-    inspected && hasUnknownOrigin(inspected) && (await apiVersion()) >= identityApi;
+    inspected && hasUnknownOrigin(inspected) && (await engine.client.apiVersion()) >= identityApi;
   return hasEmptyIdentity ? { ...inspected, Identity: {} } : inspected;
 }
 
@@ -56,12 +60,13 @@ const pullTimeout = 1_800_000;
  * @returns whether it was pulled.
  */
 export async function pullImage(
+  engine: Engine,
   { image, setting }: ImagePullInput,
   login?: RegistryLogin,
 ): Promise<boolean> {
-  if ((await findImage(image)) !== undefined) return false;
+  if ((await findImage(engine, image)) !== undefined) return false;
   try {
-    await pullWithClient(image, login);
+    await pullWithClient(engine, image, login);
     return true;
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
@@ -79,11 +84,12 @@ export async function pullImage(
  * @returns the pulled digest. The engine may list several for one image, and does not say which is the latest.
  */
 export async function pullWithClient(
+  engine: Engine,
   image: string,
   login?: RegistryLogin,
 ): Promise<string | undefined> {
   const output = await withLogin(login, (options) =>
-    docker([...options, "pull", image], pullTimeout, currentEnvironment()),
+    runDocker(engine, [...options, "pull", image], pullTimeout),
   );
   return /^Digest: (\S+)$/m.exec(output)?.[1];
 }

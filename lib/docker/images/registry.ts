@@ -1,4 +1,5 @@
-import { engine, EngineError } from "../api.ts";
+import { EngineError } from "../api.ts";
+import type { Engine } from "../engine.ts";
 import { authHeader, type RegistryLogin } from "./logins.ts";
 import { type RegistryFailure, registryFailure } from "./registryFailure.ts";
 
@@ -16,11 +17,20 @@ const registryTimeout = 5000;
  *
  * @param login default: the docker client's.
  */
-export async function askRegistry(image: string, login?: RegistryLogin): Promise<RegistryAnswer> {
+export async function askRegistry(
+  engine: Engine,
+  image: string,
+  login?: RegistryLogin,
+): Promise<RegistryAnswer> {
   const headers = await authHeader(image, login);
   const path = `/distribution/${image}/json`;
   try {
-    const response = await engine({ method: "GET", path, headers, timeout: registryTimeout });
+    const response = await engine.client.request({
+      method: "GET",
+      path,
+      headers,
+      timeout: registryTimeout,
+    });
     const { Descriptor } = response as { readonly Descriptor: { readonly digest: string } };
     return { digest: Descriptor.digest };
   } catch (error) {
@@ -30,8 +40,8 @@ export async function askRegistry(image: string, login?: RegistryLogin): Promise
 }
 
 /** Undefined if the registry does not have the image, refuses the login or cannot be reached. */
-export async function registryDigest(image: string): Promise<string | undefined> {
-  return (await askRegistry(image)).digest;
+export async function registryDigest(engine: Engine, image: string): Promise<string | undefined> {
+  return (await askRegistry(engine, image)).digest;
 }
 
 /** The registry from which the nodes of a Swarm pull the image, given validated settings. */

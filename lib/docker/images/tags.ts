@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import { UserError } from "../../host/errors.ts";
+import type { Engine } from "../engine.ts";
 import { type CurrentImage, currentImage, isSameImage } from "./currentImage.ts";
 import type { RegistryLogin } from "./logins.ts";
 import {
@@ -36,22 +37,23 @@ export interface ResolvedTag {
 }
 
 /** @throws UserError if the registry refuses to resolve the tag, or the image of a saved plan is gone. */
-export async function resolveTag(lookup: TagLookup): Promise<ResolvedTag> {
+export async function resolveTag(engine: Engine, lookup: TagLookup): Promise<ResolvedTag> {
   const { image, recorded, login, followsTag, planned, mayPull } = lookup;
   const unchanged = { triggers: recorded.triggers };
   if (image === unknownString) return unchanged;
   // Somebody may have removed the image since, and Pulumi would keep using its ID.
-  if (mayPull && (await findImage(recorded.id)) === undefined) await pullImage(lookup, login);
+  if (mayPull && (await findImage(engine, recorded.id)) === undefined)
+    await pullImage(engine, lookup, login);
   const isImmutable = /@|^sha256:/.test(image);
   if (isImmutable || !followsTag) return unchanged;
   if (planned === undefined) {
-    const current = await currentImage(image, mayPull, login);
+    const current = await currentImage(engine, image, mayPull, login);
     const warning = current?.failure && warnOrRefuse(lookup, current.failure);
-    const isSame = await isSameImage(current?.onEngine, recorded.id);
+    const isSame = await isSameImage(engine, current?.onEngine, recorded.id);
     const triggers = isSame ? recorded.triggers : pullTriggers(recorded, current);
     return { triggers, ...(warning !== undefined && { warning }) };
   }
-  return mayPull ? await pullAsPlanned(lookup, planned) : { triggers: planned };
+  return mayPull ? await pullAsPlanned(engine, lookup, planned) : { triggers: planned };
 }
 
 /**
@@ -60,29 +62,37 @@ export async function resolveTag(lookup: TagLookup): Promise<ResolvedTag> {
  *
  * @param deployed undefined if there is no container yet.
  */
-export async function stableId(id: string, deployed: string | undefined): Promise<string> {
+export async function stableId(
+  engine: Engine,
+  id: string,
+  deployed: string | undefined,
+): Promise<string> {
   if (deployed === undefined || deployed === id) return id;
-  return (await isSameImage(await findImage(id).catch(ignoreEngineError), deployed))
+  return (await isSameImage(engine, await findImage(engine, id).catch(ignoreEngineError), deployed))
     ? deployed
     : id;
 }
 
-async function pullAsPlanned(lookup: TagLookup, triggers: readonly string[]): Promise<ResolvedTag> {
+async function pullAsPlanned(
+  engine: Engine,
+  lookup: TagLookup,
+  triggers: readonly string[],
+): Promise<ResolvedTag> {
   const { image, recorded, login } = lookup;
   // New triggers begin with the digest, or the ID, that the tag had when the plan was saved.
   const digest = isDeepStrictEqual(triggers, recorded.triggers) ? undefined : triggers[0];
   if (digest === undefined && image === recorded.name) return { triggers };
   // The resource records what the tag names now, so that the next `up` without a plan follows it.
-  const current = await currentImage(image, true, login);
+  const current = await currentImage(engine, image, true, login);
   if (digest === undefined || digest === current?.id) return { triggers };
   const repoDigest = `${repositoryOf(image)}@${digest}`;
-  const local = await findImage(digest);
+  const local = await findImage(engine, digest);
   if (local === undefined) {
-    await pullImage({ ...lookup, image: repoDigest }, login).catch((error: unknown) => {
+    await pullImage(engine, { ...lookup, image: repoDigest }, login).catch((error: unknown) => {
       throw new UserError(`The image of the saved plan is gone. ${(error as Error).message}`);
     });
   }
-  const { Id: id } = local ?? (await findImage(repoDigest))!;
+  const { Id: id } = local ?? (await findImage(engine, repoDigest))!;
   return { triggers, reviewed: { id, repoDigest } };
 }
 

@@ -1,4 +1,4 @@
-import { docker } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import type { AppName, Version } from "./names.ts";
 
 /** The desired state of one app. */

@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { docker } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import { benchLabel } from "../support/place.ts";
 import { configTemplate, configWithDns } from "./haproxyConfig.ts";
 import { balancerPort, prefix } from "./names.ts";

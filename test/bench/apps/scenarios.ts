@@ -1,4 +1,5 @@
-import { docker, pause, run } from "../../../lib/host/run.ts";
+import { pause, run } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import type { AppContender, Deployment } from "./contender.ts";
 import type { Version } from "./names.ts";
 

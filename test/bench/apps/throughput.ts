@@ -1,7 +1,8 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { docker, run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import { benchLabel } from "../support/place.ts";
 import { folderPrefix } from "../support/projectCopy.ts";
 import type { AppContender } from "./contender.ts";

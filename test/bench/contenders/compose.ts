@@ -1,5 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import {
   configFile,
   configFolder,
@@ -8,7 +9,7 @@ import {
   profileArguments,
 } from "../../../lib/serf/config.ts";
 import { agentTmpfsOptions } from "../../../lib/cluster/containers/description.ts";
-import { engine, query } from "../../../lib/docker/api.ts";
+import { query } from "../../../lib/docker/api.ts";
 import { describeAgent, writeConfigs } from "../support/agents.ts";
 import { runChild } from "../support/child.ts";
 import type { Contender } from "../support/contender.ts";
@@ -92,7 +93,10 @@ export function composeFile({ prefix, joiners, profile, subnet }: Cluster): unkn
 /** The IDs and states of all containers, as a string to compare. */
 async function containers(): Promise<string> {
   const path = `/containers/json?${query({ all: "1", filters: { label: [`${benchLabel}=1`] } })}`;
-  const list = (await engine({ method: "GET", path })) as { Id: string; State: string }[];
+  const list = (await clientEngine().client.request({ method: "GET", path })) as {
+    Id: string;
+    State: string;
+  }[];
   return list
     .map(({ Id, State }) => `${Id} ${State}`)
     .sort()

@@ -1,7 +1,8 @@
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { gossipPort as innerPort, stopGrace } from "../../../lib/serf/config.ts";
 import { withWriter, writeFiles } from "../../../lib/cluster/containers/configVolume.ts";
 import { engineMounts, engineContainer } from "../../../lib/cluster/containers/description.ts";
-import { engine, query } from "../../../lib/docker/api.ts";
+import { query } from "../../../lib/docker/api.ts";
 import { forEachParallel } from "../../../lib/host/run.ts";
 import { type Agent, agents, configFiles } from "../support/agents.ts";
 import { commandTimeout } from "../support/child.ts";
@@ -38,12 +39,18 @@ export function limit(atOnce: number): Contender {
         destroy: async () => {
           await forEachParallel(wanted, stopsAtOnce, async ({ name }) => {
             const path = `/containers/${name}/stop?t=${stopGrace}`;
-            await engine({ method: "POST", path, timeout: commandTimeout });
-            await engine({ method: "DELETE", path: `/containers/${name}?v=1` });
+            await clientEngine().client.request({ method: "POST", path, timeout: commandTimeout });
+            await clientEngine().client.request({
+              method: "DELETE",
+              path: `/containers/${name}?v=1`,
+            });
           });
-          await engine({ method: "DELETE", path: `/networks/${cluster.prefix}` });
+          await clientEngine().client.request({
+            method: "DELETE",
+            path: `/networks/${cluster.prefix}`,
+          });
           for (const volume of Object.values(volumesOf(cluster))) {
-            await engine({ method: "DELETE", path: `/volumes/${volume}` });
+            await clientEngine().client.request({ method: "DELETE", path: `/volumes/${volume}` });
           }
         },
       });
@@ -58,17 +65,17 @@ function volumesOf({ prefix }: Cluster) {
 async function makeNetwork({ prefix, subnet }: Cluster): Promise<void> {
   const range = { Subnet: subnet.cidr, Gateway: subnet.gateway, IPRange: subnet.dynamicRange };
   const body = { Name: prefix, Driver: "bridge", IPAM: { Config: [range] }, Labels: labels };
-  await engine({ method: "POST", path: "/networks/create", body });
+  await clientEngine().client.request({ method: "POST", path: "/networks/create", body });
 }
 
 async function createVolumes(cluster: Cluster): Promise<void> {
   const volumes = volumesOf(cluster);
   for (const volume of Object.values(volumes)) {
     const body = { Name: volume, Labels: labels };
-    await engine({ method: "POST", path: "/volumes/create", body });
+    await clientEngine().client.request({ method: "POST", path: "/volumes/create", body });
   }
-  await withWriter({ image: keptImage, volumes, labels }, (writer) =>
-    writeFiles(writer, configFiles(cluster)),
+  await withWriter(clientEngine(), { image: keptImage, volumes, labels }, (writer) =>
+    writeFiles(clientEngine(), writer, configFiles(cluster)),
   );
 }
 
@@ -89,7 +96,7 @@ async function make(agent: Agent, cluster: Cluster): Promise<void> {
     },
     NetworkingConfig: { EndpointsConfig: { [cluster.prefix]: endpoint } },
   };
-  await engine({
+  await clientEngine().client.request({
     method: "POST",
     path: `/containers/create?${query({ name: agent.name })}`,
     body,
@@ -99,5 +106,5 @@ async function make(agent: Agent, cluster: Cluster): Promise<void> {
 async function start({ name }: Agent): Promise<void> {
   interrupted.throwIfAborted();
   const path = `/containers/${name}/start`;
-  await engine({ method: "POST", path, timeout: commandTimeout });
+  await clientEngine().client.request({ method: "POST", path, timeout: commandTimeout });
 }

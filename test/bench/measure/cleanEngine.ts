@@ -1,6 +1,7 @@
 import { createRequire } from "node:module";
 import { cpus, release, totalmem } from "node:os";
-import { engine, query } from "../../../lib/docker/api.ts";
+import { query } from "../../../lib/docker/api.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { run } from "../../../lib/host/run.ts";
 import { readLimits } from "../../../lib/cluster/neighbourTable/limits.ts";
 import { ours } from "../contenders/ours.ts";
@@ -39,16 +40,24 @@ async function keepImage(copy: ProjectCopy): Promise<void> {
   const { up, own, destroy } = await ours(copy).prepare(await nextCluster(0, "lan"));
   await up();
   const path = `/containers/${own!.seed}/json`;
-  const { Image } = (await engine({ method: "GET", path })) as { Image: string };
+  const { Image } = (await clientEngine().client.request({ method: "GET", path })) as {
+    Image: string;
+  };
   const [repo, tag] = keptImage.split(":") as [string, string];
-  await engine({ method: "POST", path: `/images/${Image}/tag?${query({ repo, tag })}` });
+  await clientEngine().client.request({
+    method: "POST",
+    path: `/images/${Image}/tag?${query({ repo, tag })}`,
+  });
   await destroy();
-  await engine({ method: "GET", path: `/images/${keptImage}/json` });
+  await clientEngine().client.request({ method: "GET", path: `/images/${keptImage}/json` });
 }
 
 /** The facts of the machine that affect the figures, and the versions of the programs that are compared. */
 async function settingOf(env: NodeJS.ProcessEnv): Promise<Setting> {
-  const info = (await engine({ method: "GET", path: "/info" })) as Record<string, string>;
+  const info = (await clientEngine().client.request({ method: "GET", path: "/info" })) as Record<
+    string,
+    string
+  >;
   const table = Object.values((await readLimits()) ?? {}).join("/");
   const first = async (file: string, ...args: string[]) =>
     (await run(file, args, { env, timeout: 30_000 }).catch(() => "missing")).split("\n")[0]!.trim();

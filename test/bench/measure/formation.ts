@@ -1,8 +1,8 @@
 import type { ClientRequest } from "node:http";
 import { createInterface } from "node:readline";
-import { engine, query, negotiateVersion } from "../../../lib/docker/api.ts";
-import { connectEngine } from "../../../lib/docker/connection.ts";
+import { query, negotiateVersion } from "../../../lib/docker/api.ts";
 import { closeViews, containerView } from "../../../lib/cluster/membership/views.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import type { Steps } from "../support/contender.ts";
 import { benchLabel, type Cluster } from "../support/place.ts";
 import { rest } from "../support/run.ts";
@@ -100,10 +100,14 @@ async function listenForStarts(label: string, starts: Starts): Promise<ClientReq
 /** Adds running containers whose start was not reported: a busy engine can drop an event. */
 async function addMissed(label: string, starts: Starts): Promise<void> {
   const running = `/containers/json?${query({ filters: { label: [label] } })}`;
-  for (const { Id } of (await engine({ method: "GET", path: running })) as { Id: string }[]) {
+  for (const { Id } of (await clientEngine().client.request({ method: "GET", path: running })) as {
+    Id: string;
+  }[]) {
     if (starts.has(Id)) continue;
     const path = `/containers/${Id}/json`;
-    const { State } = (await engine({ method: "GET", path })) as { State: { StartedAt: string } };
+    const { State } = (await clientEngine().client.request({ method: "GET", path })) as {
+      State: { StartedAt: string };
+    };
     starts.set(Id, Date.parse(State.StartedAt));
   }
 }

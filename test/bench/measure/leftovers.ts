@@ -1,9 +1,10 @@
 import { readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { carries, labelsOf } from "../../../lib/naming/labels.ts";
 import { namesOf, project } from "../../../lib/naming/names.ts";
-import { engine, EngineError, type EngineRequest } from "../../../lib/docker/api.ts";
+import { EngineError, type EngineRequest } from "../../../lib/docker/api.ts";
 import type { FoundVolume } from "../../../lib/docker/found.ts";
 import {
   listContainers,
@@ -34,10 +35,10 @@ export async function removeLeftovers(): Promise<number> {
 }
 
 async function removeOnce(): Promise<number> {
-  const containers = (await listContainers({})).filter(isOfBench);
+  const containers = (await listContainers(clientEngine(), {})).filter(isOfBench);
   await forEachParallel(containers, 8, ({ id }) => removeContainer(id));
-  const networks = (await listNetworks()).filter(isOfBench);
-  const volumes = (await listVolumes()).filter(isOfBench);
+  const networks = (await listNetworks(clientEngine())).filter(isOfBench);
+  const volumes = (await listVolumes(clientEngine())).filter(isOfBench);
   for (const { name } of volumes) await remove(`/volumes/${name}`);
   await forEachParallel(networks, 4, ({ id }) => removeNetwork(id));
   const gone = networks.filter(({ id }) => !stuck.has(id));
@@ -64,7 +65,7 @@ export async function clean(): Promise<void> {
   await remove(`/images/${keptImage}`);
   for (const labels of [{ [benchLabel]: "1" }, labelsOf(project, stack)]) {
     // Without force, so that an image in use by another container is kept.
-    for (const { id, names } of await listImages(labels)) {
+    for (const { id, names } of await listImages(clientEngine(), labels)) {
       for (const name of names.length > 0 ? names : [id]) await remove(`/images/${name}`);
     }
   }
@@ -88,7 +89,9 @@ async function removeNetwork(id: string): Promise<void> {
     await remove(path);
   } catch (error) {
     if (!(error instanceof EngineError && error.status === 403)) throw error;
-    const { Containers } = (await engine({ method: "GET", path })) as { Containers: object };
+    const { Containers } = (await clientEngine().client.request({ method: "GET", path })) as {
+      Containers: object;
+    };
     if (Object.keys(Containers).length > 0) throw error;
     stuck.add(id);
     say(`${error.message}, but it has none: restart the engine to remove it`);
@@ -102,7 +105,7 @@ function remove(path: string): Promise<void> {
 /** Sends a request, and ignores the error if there was nothing to do. */
 async function settle(request: EngineRequest): Promise<void> {
   try {
-    await engine(request);
+    await clientEngine().client.request(request);
   } catch (error) {
     const isDone = error instanceof EngineError && (error.status === 404 || error.status === 409);
     if (!isDone) throw error;

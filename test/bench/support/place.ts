@@ -1,4 +1,5 @@
 /** The names, subnets and ports of the bench's clusters. Nothing else on the host may use them. */
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import type { Profile } from "../../../lib/serf/config.ts";
 import { planSubnet, type SubnetPlan } from "../../../lib/docker/subnet.ts";
 import { listNetworks } from "../../../lib/docker/inventory.ts";
@@ -32,7 +33,7 @@ let measurements = 0;
  * cannot remove the network until it is restarted; that must not affect the next contender or run.
  */
 export async function nextCluster(joiners: number, profile: Profile): Promise<Cluster> {
-  const taken = new Set((await listNetworks()).flatMap(({ subnets }) => subnets));
+  const taken = new Set((await listNetworks(clientEngine())).flatMap(({ subnets }) => subnets));
   for (;;) {
     measurements += 1;
     const subnet = planSubnet(`10.213.${measurements % 256}.0/24`)!;

@@ -2,10 +2,10 @@ import { readFileSync } from "node:fs";
 import { beforeEach, expect, test, vi } from "vitest";
 import type { ReadablePayload } from "../../../cli/support/events.ts";
 import type { Member } from "../../../lib/serf/members.ts";
-import { docker } from "../../../lib/host/run.ts";
 import type { QueryRecord } from "../../../lib/serf/messages.ts";
 import { connectToHostAgent } from "../../../lib/serf/open.ts";
 import { SerfRpc } from "../../../lib/serf/rpc.ts";
+import { docker } from "../../support/docker.ts";
 import type { Result } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
 

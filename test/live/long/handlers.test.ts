@@ -2,7 +2,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import { eventHandlers, parseHandlers } from "../../../lib/settings/handlers.ts";
-import { docker } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import { Agents, answers, logsOf } from "../support/agents.ts";
 import { fieldOf, membersIn, withStatus } from "../support/project.ts";
 import { temporaryFolder } from "../support/stack.ts";

@@ -1,5 +1,5 @@
 import { afterEach, beforeAll, expect, test } from "vitest";
-import { docker } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import { pack, programFor } from "../support/installedProgram.ts";
 import { temporaryFolder } from "../support/stack.ts";
 

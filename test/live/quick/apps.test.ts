@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { networkInterfaces } from "node:os";
 import { describe, expect, test } from "vitest";
-import { docker } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import { servedDuring } from "../support/load.ts";
 import { containersWith, remainsOf } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";

@@ -4,8 +4,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { verifyArchive } from "../../../lib/apps/backup/archive.ts";
 import { type BackupSource, writeBackup } from "../../../lib/apps/backup/backup.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { inspect } from "../../../lib/docker/inventory.ts";
-import { docker, pause, run } from "../../../lib/host/run.ts";
+import { pause, run } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import { randomNumbers } from "../../support/random.ts";
 import { busyboxImage } from "../support/baseImages.ts";
 import { temporaryFolder } from "../support/stack.ts";
@@ -75,9 +77,9 @@ async function reset(): Promise<void> {
   rmSync(file, { force: true });
 }
 
-const backUp = () => writeBackup(source, file, new AbortController().signal);
+const backUp = () => writeBackup(clientEngine(), source, file, new AbortController().signal);
 const startWriter = () => docker(["start", writer], 60_000);
-const writerStatus = async () => (await inspect(writer)).State.Status;
+const writerStatus = async () => (await inspect(clientEngine(), writer)).State.Status;
 
 async function expectConsistentBackup(): Promise<void> {
   const counters = ["first", "last"].map((name) => `backup/volumes/db-1-data/${name}`);
@@ -87,7 +89,10 @@ async function expectConsistentBackup(): Promise<void> {
 }
 
 test("a container that has started since it was listed is paused for the copy", async () => {
-  before(new RegExp(`^GET /containers/${(await inspect(writer)).Id}/json`), startWriter);
+  before(
+    new RegExp(`^GET /containers/${(await inspect(clientEngine(), writer)).Id}/json`),
+    startWriter,
+  );
   await backUp();
   await expectConsistentBackup();
   expect(await writerStatus()).toBe("running");

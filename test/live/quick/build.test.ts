@@ -1,10 +1,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { apiVersion } from "../../../lib/docker/api.ts";
-import { docker, run } from "../../../lib/host/run.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
+import { run } from "../../../lib/host/run.ts";
 import { buildImage, type ImageBuild, secretVariable } from "../../../lib/docker/images/build.ts";
 import { registryDigest } from "../../../lib/docker/images/registry.ts";
+import { docker } from "../../support/docker.ts";
 import { busyboxImage } from "../support/baseImages.ts";
 import { temporaryFolder } from "../support/stack.ts";
 
@@ -23,7 +24,7 @@ async function build(
 ): Promise<string> {
   const base = await busyboxImage();
   writeFileSync(join(context, "Dockerfile"), `${directive}FROM ${base}\n${steps}\n`);
-  await buildImage({ image, context, buildArgs: {}, labels: {}, ...more });
+  await buildImage(clientEngine(), { image, context, buildArgs: {}, labels: {}, ...more });
   return await docker(["run", "--rm", "--network=none", image, "/result"], 60_000);
 }
 
@@ -55,7 +56,9 @@ test("an SSH key is offered by an agent", async () => {
 });
 
 test("a heredoc builds, unless the engine neither supports it nor can fetch a parser", async () => {
-  const isPossible = (await apiVersion()) > 41 || (await registryDigest("docker/dockerfile:1"));
+  const isPossible =
+    (await clientEngine().client.apiVersion()) > 41 ||
+    (await registryDigest(clientEngine(), "docker/dockerfile:1"));
   const outcome = await build("COPY --chmod=755 <<END /result\n#!/bin/sh\necho here\nEND").catch(
     String,
   );

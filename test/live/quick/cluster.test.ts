@@ -1,8 +1,9 @@
 import { appendFileSync, existsSync, readdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import type { ConvergenceInput } from "../../../lib/cluster/membership/convergence.ts";
-import { docker, run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/host/run.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
+import { docker } from "../../support/docker.ts";
 import type { ExportedResource } from "../support/plainPulumi.ts";
 import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";

@@ -1,12 +1,13 @@
 import { expect, test } from "vitest";
-import { engine } from "../../../lib/docker/api.ts";
 import {
   pauseContainer,
   setRestartPolicy,
   unpauseContainer,
 } from "../../../lib/docker/containerChanges.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { inspect } from "../../../lib/docker/inventory.ts";
-import { docker, pause } from "../../../lib/host/run.ts";
+import { pause } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import { busyboxImage } from "../support/baseImages.ts";
 import { randomNumbers } from "../../support/random.ts";
 
@@ -17,7 +18,7 @@ const random = randomNumbers(randomSeed);
 const rounds = 20;
 const engineWait = { timeout: 15_000 };
 
-const statusOf = async (id: string) => (await inspect(id)).State.Status;
+const statusOf = async (id: string) => (await inspect(clientEngine(), id)).State.Status;
 
 /** Runs `work` with a container that exits 30 ms after SIGUSR1. */
 async function withRunningContainer(work: (id: string) => Promise<void>): Promise<void> {
@@ -35,13 +36,13 @@ async function withRunningContainer(work: (id: string) => Promise<void>): Promis
 
 const changes: Readonly<Record<string, (id: string) => Promise<void>>> = {
   "setting the restart policy": async (id) => {
-    await setRestartPolicy(id, "always");
-    expect((await inspect(id)).HostConfig.RestartPolicy.Name).toBe("always");
+    await setRestartPolicy(clientEngine(), id, "always");
+    expect((await inspect(clientEngine(), id)).HostConfig.RestartPolicy.Name).toBe("always");
   },
   "pausing and unpausing": async (id) => {
-    await pauseContainer(id);
+    await pauseContainer(clientEngine(), id);
     expect(["paused", "exited"]).toContain(await statusOf(id));
-    await unpauseContainer(id);
+    await unpauseContainer(clientEngine(), id);
     await expect.poll(() => statusOf(id), engineWait).toBe("exited");
   },
 };
@@ -51,7 +52,10 @@ test.each(Object.entries(changes))(
   async (_, change) => {
     for (let round = 0; round < rounds; round++) {
       await withRunningContainer(async (id) => {
-        await engine({ method: "POST", path: `/containers/${id}/kill?signal=SIGUSR1` });
+        await clientEngine().client.request({
+          method: "POST",
+          path: `/containers/${id}/kill?signal=SIGUSR1`,
+        });
         await pause(random() * 50);
         await change(id);
       });
@@ -61,9 +65,9 @@ test.each(Object.entries(changes))(
 
 test("an error that persists is reported", async () => {
   await withRunningContainer(async (id) => {
-    await pauseContainer(id);
-    await expect(pauseContainer(id)).rejects.toThrow("already paused");
-    await unpauseContainer(id);
+    await pauseContainer(clientEngine(), id);
+    await expect(pauseContainer(clientEngine(), id)).rejects.toThrow("already paused");
+    await unpauseContainer(clientEngine(), id);
     expect(await statusOf(id)).toBe("running");
   });
 });

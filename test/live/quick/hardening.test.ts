@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { networkInterfaces } from "node:os";
 import { describe, expect, test, vi } from "vitest";
 import { reloadAgent } from "../../../lib/cluster/containers/lifecycle.ts";
-import { docker } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import { membersIn, withStatus } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
 

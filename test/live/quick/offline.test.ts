@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { docker } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import { containersOf, remainsOf } from "../support/project.ts";
 import { silentServer } from "../support/silentServer.ts";
 import { projectWith } from "../support/stack.ts";

@@ -1,7 +1,7 @@
 import { userInfo } from "node:os";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import { containersOf, fieldOf, remainsOf } from "../support/project.ts";
 import { projectWith, temporaryFolder } from "../support/stack.ts";
 

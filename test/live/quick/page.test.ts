@@ -2,7 +2,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startBrowser } from "../../../cli/development/browser.ts";
 import { PageServer, pageState } from "../../../cli/support/status/pageServer.ts";
-import { docker } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import { refuseSkipInCi } from "../support/describeUnless.ts";
 import { type Project, remainsOf } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";

@@ -1,6 +1,6 @@
 import { chmodSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import { docker } from "../../../lib/host/run.ts";
+import { docker } from "../../support/docker.ts";
 import { ask } from "../support/ask.ts";
 import { containersOf, fieldOf, membersIn, remainsOf } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";

@@ -4,6 +4,7 @@ import { chmodSync, cpSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { afterAll } from "vitest";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import {
   type AgentStart,
   configFile,
@@ -16,8 +17,8 @@ import { keyringFile } from "../../../lib/serf/keyring.ts";
 import { defaultSerfVersion, serfChecksums } from "../../../lib/serf/image.ts";
 import { describeContainer } from "../../../lib/cluster/containers/description.ts";
 import { buildImage } from "../../../lib/docker/images/build.ts";
-import { docker } from "../../../lib/host/run.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
+import { docker } from "../../support/docker.ts";
 import { temporaryFolder } from "./stack.ts";
 
 /** The command of a container whose agent reads a group's configuration. */
@@ -79,7 +80,7 @@ export class Agents {
   ): Promise<void> {
     const defined = Object.entries(args).filter(([, value]) => value !== undefined);
     const buildArgs = Object.fromEntries(defined) as Record<string, string>;
-    await buildImage({ image, context, buildArgs, labels: {} });
+    await buildImage(clientEngine(), { image, context, buildArgs, labels: {} });
   }
 
   /**

@@ -1,7 +1,11 @@
 import { provideAttributesImage } from "../../../lib/apps/backup/attributes.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 
 /** The image that copies attributes, on this machine's engine. */
 export function attributesImage(): Promise<string> {
-  return provideAttributesImage(async () => (await toolchain()).env["SERF_BUILDER_IMAGE"]);
+  return provideAttributesImage(
+    clientEngine(),
+    async () => (await toolchain()).env["SERF_BUILDER_IMAGE"],
+  );
 }

@@ -11,9 +11,10 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { afterAll, expect } from "vitest";
-import { type CommandError, docker, run, type RunOptions } from "../../../lib/host/run.ts";
+import { type CommandError, run, type RunOptions } from "../../../lib/host/run.ts";
 import { npmCommand } from "../../../cli/setup/npm.mjs";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
+import { docker } from "../../support/docker.ts";
 
 const usualTimeout = 240_000;
 

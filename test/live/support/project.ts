@@ -13,13 +13,14 @@ import {
 } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { docker } from "../../support/docker.ts";
 import { parseMembers } from "./serfMembers.ts";
 import { terminateAgent } from "../../../lib/serf/process.ts";
 import { runningAgents } from "../../../lib/serf/stackAgent.ts";
 import { labelFilters, labelsOf } from "../../../lib/naming/labels.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { namesOf } from "../../../lib/naming/names.ts";
-import { docker, run } from "../../../lib/host/run.ts";
+import { run } from "../../../lib/host/run.ts";
 import { removeObjects, readObjects } from "../../../lib/cluster/observe/leftovers.ts";
 import type { SimulatedHost } from "./hosts/host.ts";
 

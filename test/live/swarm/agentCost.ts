@@ -1,6 +1,4 @@
-import { engine } from "../../../lib/docker/api.ts";
 import { listContainers } from "../../../lib/docker/inventory.ts";
-import { onEach } from "../../../lib/docker/scope.ts";
 import { forEachParallel, pause } from "../../../lib/host/run.ts";
 import { ask, closeViews, type View } from "../../../lib/cluster/membership/views.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
@@ -48,9 +46,9 @@ async function usages(engines: readonly BedEngine[], stack: string): Promise<Map
   const places = engines.map(({ name, socketHost }) => ({ name, host: socketHost }));
   const found = new Map<string, Usage>();
   await onEach(places, async () => {
-    await forEachParallel(await listContainers({ "serf.stack": stack }), 8, async (one) => {
+    await forEachParallel(await listContainers(engine, { "serf.stack": stack }), 8, async (one) => {
       const path = `/containers/${one.id}/stats?stream=false&one-shot=true`;
-      const stats = (await engine({ method: "GET", path })) as {
+      const stats = (await engine.client.request({ method: "GET", path })) as {
         readonly cpu_stats: { readonly cpu_usage: { readonly total_usage: number } };
         readonly memory_stats: { readonly usage: number };
         readonly networks: Readonly<Record<string, { readonly tx_bytes: number }>>;

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
-import { docker, pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { runChild } from "../../support/child.ts";
 import {
   type AppContender,

@@ -1,4 +1,5 @@
-import { docker, pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { benchLabel } from "../../support/place.ts";
 import {
   type AppContender,

@@ -1,4 +1,4 @@
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { runChild } from "../../support/child.ts";
 import { benchLabel } from "../../support/place.ts";
 import {

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { docker, run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";

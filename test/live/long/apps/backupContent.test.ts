@@ -10,10 +10,11 @@ import { writeBackup } from "../../../../lib/apps/backup/backup.ts";
 import { restoreBackup } from "../../../../lib/apps/backup/restore.ts";
 import { withVolumes } from "../../../../lib/apps/backup/transfer.ts";
 import { putArchive } from "../../../../lib/docker/archive.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { listVolumes } from "../../../../lib/docker/inventory.ts";
-import { currentEnvironment, withMainEngine } from "../../../../lib/docker/scope.ts";
-import { docker, run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/host/run.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
+import { docker } from "../../../support/docker.ts";
 import { attributesImage } from "../../support/backups.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
@@ -33,7 +34,7 @@ const noImage = () => Promise.reject(new Error("no registry"));
 let [busybox, image] = ["", ""];
 let notes: string[];
 
-const client = (...args: string[]) => docker(args, 120_000, currentEnvironment());
+const client = (...args: string[]) => docker(args, 120_000, environmentOf(clientEngine()));
 
 const inVolume = (copy: string, script: string, user = "0") =>
   client(
@@ -55,6 +56,7 @@ async function backUp(
 ) {
   const volumes = [{ name: volumeOf(copy), labels: {} }];
   await writeBackup(
+    clientEngine(),
     { group: "db", prefix: `${testRun}-${copy}`, volumes, provideImage },
     fileOf(as),
     signal,
@@ -67,7 +69,13 @@ async function restore(
   provideImage: ProvideImage = () => Promise.resolve(image),
 ) {
   const target = { prefix: `${testRun}-${to}`, labels: labelsOf("serf", testRun), provideImage };
-  await restoreBackup(fileOf(from), await verifyArchive(fileOf(from)), target, signal);
+  await restoreBackup(
+    clientEngine(),
+    fileOf(from),
+    await verifyArchive(fileOf(from)),
+    target,
+    signal,
+  );
 }
 
 /** The ACL `user::rw-,user:UID:rw-,group::r--,mask::rw-,other::---` as Linux stores it. */
@@ -116,8 +124,8 @@ async function fill(copy: string, rootId = 0): Promise<void> {
   archive.finalize();
   const bytes = await buffer(archive);
   while (bytes.includes(placeholder)) acl.copy(bytes, bytes.indexOf(placeholder));
-  await withVolumes(new Map([["data", volumeOf(copy)]]), (container) =>
-    putArchive(container, "/backup/volumes/data", bytes),
+  await withVolumes(clientEngine(), new Map([["data", volumeOf(copy)]]), (container) =>
+    putArchive(clientEngine(), container, "/backup/volumes/data", bytes),
   );
 }
 
@@ -157,7 +165,7 @@ beforeEach(() => {
 afterEach(() => vi.restoreAllMocks());
 
 afterAll(async () => {
-  const names = (await listVolumes())
+  const names = (await listVolumes(clientEngine()))
     .map(({ name }) => name)
     .filter((name) => name.startsWith(testRun));
   await client("volume", "rm", ...names);
@@ -181,7 +189,9 @@ test("where the ACLs cannot be set, nothing is restored", async () => {
   await expect(restore("first", "refused", noImage)).rejects.toThrow(
     /ACLs.*nothing was restored: no registry/,
   );
-  expect((await listVolumes()).map(({ name }) => name)).not.toContain(volumeOf("refused"));
+  expect((await listVolumes(clientEngine())).map(({ name }) => name)).not.toContain(
+    volumeOf("refused"),
+  );
 });
 
 test("where they cannot be read, the backup and the restore both say so", async () => {

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker, run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { busyboxImage, haproxyImage } from "../../support/baseImages.ts";
 import { servedDuring } from "../../support/load.ts";

@@ -3,7 +3,7 @@ import { request } from "node:http";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { ask, askSecurely } from "../../support/ask.ts";
 import { selfSigned } from "../../support/pebble/pebble.ts";
 import { fieldOf } from "../../support/project.ts";

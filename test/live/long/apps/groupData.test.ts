@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Status } from "../../../../cli/support/status/screen.ts";
 import { verifyArchive } from "../../../../lib/apps/backup/archive.ts";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
 import { containersOf, Project } from "../../support/project.ts";

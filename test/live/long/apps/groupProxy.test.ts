@@ -4,9 +4,11 @@ import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vi
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { drain } from "../../../../lib/apps/drain.ts";
 import { checkProxyImage, proxyCapability, routeTo } from "../../../../lib/apps/groupProxy.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { buildImage } from "../../../../lib/docker/images/build.ts";
-import { docker, pause, run } from "../../../../lib/host/run.ts";
+import { pause, run } from "../../../../lib/host/run.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
+import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { addressesOf, fieldOf } from "../../support/project.ts";
 import { serve } from "./scripted.ts";
@@ -40,7 +42,7 @@ async function startProxy(instances: readonly string[]) {
     ...["--memory=64m", "--memory-swap=64m", name, "serve", "db"],
   );
   const route = instances.map((container) => ({ container, check: { port }, isStandby: false }));
-  await routeTo(proxy, "db", route);
+  await routeTo(clientEngine(), proxy, "db", route);
   const [address] = await addressesOf(proxy);
   await expect
     .poll(() => answers(address!, 30), { timeout: 10_000 })
@@ -77,7 +79,12 @@ async function openConnection(host: string) {
 beforeAll(async () => {
   const { SERF_BUILDER_IMAGE: builder } = (await toolchain()).env;
   const buildArgs = builder === undefined ? {} : { BUILDER_IMAGE: builder };
-  await buildImage({ image: name, context: "components/apps/images/proxy", buildArgs, labels: {} });
+  await buildImage(clientEngine(), {
+    image: name,
+    context: "components/apps/images/proxy",
+    buildArgs,
+    labels: {},
+  });
   await removeContainers();
   await docker(["network", "rm", name]).catch(() => undefined);
   await docker(["network", "create", name]);
@@ -162,14 +169,14 @@ test("a route may have 200 instances", async () => {
   );
   const { proxy, address } = await startProxy([many]);
   const route = names.map((container) => ({ container, check: undefined, isStandby: false }));
-  await routeTo(proxy, "db", route);
+  await routeTo(clientEngine(), proxy, "db", route);
   const log = await run("sh", ["-c", 'docker logs --tail=1 "$0" 2>&1', proxy]);
   expect(log.split((await addressesOf(many))[0]!)).toHaveLength(201);
   expect(await answers(address, 100)).toEqual(["a"]);
 });
 
 test("the check of the image fails if the kernel refuses the rules", async () => {
-  await checkProxyImage({ image: name, labels });
+  await checkProxyImage(clientEngine(), { image: name, labels });
   // Without root, the process does not get its capability.
   const image = `${name}-refused`;
   await run("docker", ["build", `--tag=${image}`, "-"], {
@@ -179,7 +186,7 @@ test("the check of the image fails if the kernel refuses the rules", async () =>
   onTestFinished(async () => {
     await docker(["image", "rm", image]);
   });
-  await expect(checkProxyImage({ image, labels })).rejects.toThrow(
+  await expect(checkProxyImage(clientEngine(), { image, labels })).rejects.toThrow(
     /nftables.*not permitted.*modprobe/,
   );
 });

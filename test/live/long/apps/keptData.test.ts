@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { remainsOf, containersWith } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { findImage } from "../../../../lib/docker/images/pull.ts";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -24,7 +25,7 @@ let kept: string[] = [];
 async function checkKeptImages(): Promise<void> {
   const [instance] = await site.running("web");
   kept = [...new Set([await fieldOf(instance!, "Image"), ...kept])].slice(0, 3);
-  for (const id of kept) expect((await findImage(id))?.Id).toBe(id);
+  for (const id of kept) expect((await findImage(clientEngine(), id))?.Id).toBe(id);
 }
 
 async function updateBaseImage(): Promise<void> {
@@ -99,5 +100,5 @@ test(`${steps} random steps keep the invariant (SERF_RANDOM_SEED=${seed})`, asyn
 
 test("a stop removes the kept images", async () => {
   await project.succeed("stop", "--stack", stack);
-  for (const id of kept) expect(await findImage(id)).toBeUndefined();
+  for (const id of kept) expect(await findImage(clientEngine(), id)).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { containersWith, fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 

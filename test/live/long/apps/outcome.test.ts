@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { docker, pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
 import { containersWith, fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";

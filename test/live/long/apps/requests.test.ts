@@ -1,6 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { balancerStatus } from "../../../../lib/apps/balancer/control.ts";
-import { docker, pause, run } from "../../../../lib/host/run.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { pause, run } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { Load, type Served, servedDuring } from "../../support/load.ts";
 import { addressesOf, containersWith, fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -71,7 +73,9 @@ function expectOnlyBegun({ failures }: Served): void {
 
 async function allUp(count: number): Promise<void> {
   const servers = async () =>
-    (await balancerStatus(member("balancer-1"))).servers?.map((server) => server.status);
+    (await balancerStatus(clientEngine(), member("balancer-1"))).servers?.map(
+      (server) => server.status,
+    );
   const up = Array.from({ length: count }, () => "up");
   await expect.poll(servers, { timeout: 60_000, interval: 200 }).toEqual(up);
 }

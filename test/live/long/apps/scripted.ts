@@ -1,4 +1,4 @@
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
 import { containersWith, type Project } from "../../support/project.ts";

@@ -7,9 +7,10 @@ import {
 } from "../../../../lib/apps/volumeFiles.ts";
 import { readFile, writeFiles } from "../../../../lib/apps/volumePaths.ts";
 import { filesOfArchive, getArchive } from "../../../../lib/docker/archive.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { createVolume, withContainer } from "../../../../lib/docker/requests.ts";
-import { docker } from "../../../../lib/host/run.ts";
 import { appRole, groupLabel, labelsOf, roleLabel } from "../../../../lib/naming/labels.ts";
+import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { removeRemains } from "../../support/project.ts";
@@ -38,7 +39,7 @@ async function createContainer(more: Files, folder: string): Promise<string> {
 
 beforeAll(async () => {
   await removeRemains(stack);
-  await createVolume(volume, labels);
+  await createVolume(clientEngine(), volume, labels);
   member = await createContainer({ [roleLabel]: "seed" }, "/data");
   for (const [group, folder] of Object.entries(mountPoints)) {
     await createContainer({ [roleLabel]: appRole, [groupLabel]: group }, folder);
@@ -50,6 +51,7 @@ afterAll(() => removeRemains(stack));
 function write(container: string, folder: string, files: Files): Promise<void> {
   const entries = Object.entries(files);
   return writeFiles(
+    clientEngine(),
     container,
     entries.map(([name, text]) => ({ path: `${folder}/${name}`, content: Buffer.from(text) })),
   );
@@ -63,17 +65,17 @@ async function release(group: Group, files: Files, isRolledBack = false): Promis
     Labels: { ...labels, [roleLabel]: appRole, [groupLabel]: group },
     HostConfig: { NetworkMode: "none", Binds: [`${volume}:${folder}:nocopy`] },
   };
-  await withContainer(spec, async (container) => {
+  await withContainer(clientEngine(), spec, async (container) => {
     await write(container, stagedPath(folder), files);
     await write(container, "", { outside: "1" });
-    await installStagedFiles(container);
-    if (isRolledBack) await restoreReplacedFiles(container, image, labels);
-    expect(await readFile(container, "/outside")).toBeDefined();
+    await installStagedFiles(clientEngine(), container);
+    if (isRolledBack) await restoreReplacedFiles(clientEngine(), container, image, labels);
+    expect(await readFile(clientEngine(), container, "/outside")).toBeDefined();
   });
 }
 
 async function filesInVolume(): Promise<Files> {
-  const files = await filesOfArchive(await getArchive(member, "/data"));
+  const files = await filesOfArchive(await getArchive(clientEngine(), member, "/data"));
   const entries = files.map(
     ({ path, content }) => [path.slice("data/".length), String(content)] as const,
   );

@@ -1,12 +1,13 @@
 import { isLocalEngine } from "../../../../lib/docker/host.ts";
 import type { Member } from "../../../../lib/serf/members.ts";
 import { chosenEngine } from "../../../../lib/docker/context.ts";
-import { docker, pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/host/run.ts";
 import {
   compareMembers,
   findUnexpectedMembers,
 } from "../../../../lib/cluster/membership/compare.ts";
 import { membersSeenBy } from "../../../../lib/cluster/membership/views.ts";
+import { docker } from "../../../support/docker.ts";
 import { fieldOf, type Project } from "../../support/project.ts";
 import { record } from "../../support/recording/record.ts";
 import { projectWith } from "../../support/stack.ts";

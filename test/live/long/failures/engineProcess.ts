@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { run } from "../../../../lib/host/run.ts";
 import { startEngine } from "../../../../cli/setup/parts/engine.ts";
 import { allProcesses, endAll, processOf } from "../../support/hosts/processes.ts";
@@ -45,7 +46,7 @@ export class EngineProcess {
 
   /** Starts it, unless it is running. */
   async start(): Promise<void> {
-    await startEngine(this.#command);
+    await startEngine(clientEngine(), this.#command);
   }
 }
 

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { docker, pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { agentPid, containersOf, fieldOf } from "../../support/project.ts";
 import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
 import { faults } from "./faults.ts";

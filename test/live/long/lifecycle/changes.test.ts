@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test, vi } from "vitest";
-import { docker } from "../../../../lib/host/run.ts";
 import { startTimeOf } from "../../../../lib/host/startTime.mjs";
+import { docker } from "../../../support/docker.ts";
 import { containersOf, fieldOf, membersIn, withStatus } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 

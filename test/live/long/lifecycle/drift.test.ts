@@ -1,7 +1,7 @@
 import { execFileSync, spawn as startProcess } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { afterAll, expect, test } from "vitest";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { agentCommand } from "../../support/agents.ts";
 import { agentPid, containersOf, fieldOf, membersIn } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { membersIn, remainsOf, withStatus } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 

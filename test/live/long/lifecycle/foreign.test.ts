@@ -1,7 +1,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { fieldOf, membersIn, remainsOf, withStatus } from "../../support/project.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { configFile, configFolder } from "../../../../lib/serf/config.ts";
 import { defaultSerfVersion } from "../../../../lib/serf/image.ts";
 import type { Member } from "../../../../lib/serf/members.ts";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { agentCommand } from "../../support/agents.ts";
 import { containersOf, fieldOf, membersIn, withStatus } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";

@@ -3,7 +3,8 @@ import { existsSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSy
 import { expect, test } from "vitest";
 import { startTimeOf } from "../../../../lib/host/startTime.mjs";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
-import { docker, run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { containersOf, fieldOf, remainsOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 

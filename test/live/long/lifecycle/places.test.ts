@@ -9,7 +9,8 @@ import {
 } from "node:fs";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { docker, run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { containersOf, remainsOf } from "../../support/project.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 

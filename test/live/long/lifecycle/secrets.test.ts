@@ -1,7 +1,9 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { beforeAll, describe, expect, test } from "vitest";
-import { type CommandError, docker, pause, run } from "../../../../lib/host/run.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { type CommandError, pause, run } from "../../../../lib/host/run.ts";
 import { openInContainer } from "../../../../lib/serf/open.ts";
+import { docker } from "../../../support/docker.ts";
 import { logsOf } from "../../support/agents.ts";
 import { agentPid, containersOf, fieldOf, membersIn, withStatus } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -206,7 +208,7 @@ describe("without them, a program", () => {
 
 /** Collects the events that a member reports during an action. */
 async function heardBy(container: string, work: () => Promise<void>) {
-  const rpc = await openInContainer(container);
+  const rpc = await openInContainer(clientEngine(), container);
   const heard: { readonly type: string; readonly name?: string }[] = [];
   const stream = (async () => {
     for await (const event of rpc.stream()) heard.push(event);

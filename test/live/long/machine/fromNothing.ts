@@ -13,7 +13,7 @@ import { homedir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { foreground } from "../../../../lib/host/foreground.mjs";
 import { toolSourcesHash } from "../../../../cli/setup/tools/goTools.ts";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { BootedMachine } from "./bootedMachine.ts";
 import { FreshRoot, whyRootsUnavailable } from "./freshRoot.ts";

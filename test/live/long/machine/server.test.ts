@@ -1,7 +1,8 @@
 import { cpSync, mkdirSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { docker, run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { askSecurely } from "../../support/ask.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { type Pebble, startPebble } from "../../support/pebble/pebble.ts";

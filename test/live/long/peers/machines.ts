@@ -3,10 +3,11 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { buildImage } from "../../../../lib/docker/images/build.ts";
 import { fallbackImages } from "../../../../lib/docker/images/fallbackImages.ts";
-import { docker } from "../../../../lib/host/run.ts";
 import { buildArgsOf, defaultSerfVersion } from "../../../../lib/serf/image.ts";
+import { docker } from "../../../support/docker.ts";
 import { busyboxImage, haproxyImage } from "../../support/baseImages.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
@@ -34,7 +35,7 @@ async function provideWarmBuilder(context: string): Promise<string> {
     join(context, "Dockerfile"),
     dockerfile.slice(0, dockerfile.indexOf("COPY member")),
   );
-  await buildImage({ image: warmBuilder, context, buildArgs, labels: {} });
+  await buildImage(clientEngine(), { image: warmBuilder, context, buildArgs, labels: {} });
   return warmBuilder;
 }
 

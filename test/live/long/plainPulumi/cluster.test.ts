@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { runningAgents } from "../../../../lib/serf/stackAgent.ts";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { atOnce, containerUrn, PlainPulumi } from "../../support/plainPulumi.ts";
 import { containersOf, fieldOf, remainsOf } from "../../support/project.ts";

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from "vitest";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { servedDuring } from "../../support/load.ts";
 import { atOnce, containerUrn } from "../../support/plainPulumi.ts";

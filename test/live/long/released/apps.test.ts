@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { servedDuring } from "../../support/load.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
 import { containersOf, containersWith } from "../../support/project.ts";

@@ -1,7 +1,8 @@
 import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { docker, run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { pack, programFor } from "../../support/installedProgram.ts";
 import { releasedWithApps } from "../../support/released.ts";
 import { temporaryFolder } from "../../support/stack.ts";

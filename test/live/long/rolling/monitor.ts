@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { readRunningAgent } from "../../../../lib/serf/process.ts";
 import { listContainers } from "../../../../lib/docker/inventory.ts";
@@ -45,7 +46,7 @@ export async function worstDuring(
   };
   const host = project.path(".serf", "host", stack);
   const running = async () => {
-    const containers = await listContainers({ ...labelsOf("serf", stack) });
+    const containers = await listContainers(clientEngine(), { ...labelsOf("serf", stack) });
     const up = containers.filter(({ isRunning }) => isRunning).map(({ name }) => name);
     return readRunningAgent(host) === undefined ? up : [...up, `serf-${stack}-host`];
   };

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";

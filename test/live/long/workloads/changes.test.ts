@@ -1,5 +1,5 @@
 import { beforeAll, expect, test, vi } from "vitest";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { logsOf } from "../../support/agents.ts";
 import { ask } from "../../support/ask.ts";
 import { busyboxImage } from "../../support/baseImages.ts";

@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
-import { docker, pause } from "../../../../lib/host/run.ts";
+import { pause } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { containersOf, fieldOf, remainsOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";

@@ -1,6 +1,6 @@
 import { chmodSync, mkdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { answers, logsOf } from "../../support/agents.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { containersOf, remainsOf } from "../../support/project.ts";

@@ -1,7 +1,8 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { balancerStatus } from "../../../../lib/apps/balancer/control.ts";
 import { commandBalancers } from "../../../../lib/apps/serviceTraffic.ts";
-import { docker } from "../../../../lib/host/run.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { docker } from "../../../support/docker.ts";
 import { Load } from "../../support/load.ts";
 import { balancerWith, Bed } from "./bed.ts";
 import { ask } from "../../support/ask.ts";
@@ -238,7 +239,7 @@ test("a deployment reaches a balancer through a Serf query, as on a Swarm", asyn
   const failures = async (hosts: readonly number[], timeout: number) => {
     const addresses = hosts.map((host) => bed.address(host));
     const request = { command: "await", backend: "web", addresses, timeout } as const;
-    return [...(await commandBalancers(view, request))];
+    return [...(await commandBalancers(clientEngine(), view, request))];
   };
   await expect.poll(() => bed.statusOf(view.name), { timeout: 20_000 }).toBe("alive");
   // More addresses than fit into one query.
@@ -298,7 +299,9 @@ test("a configuration that HAProxy rejects changes nothing, and the error is rep
   await expect(bed.configure({ ...settings, tls }, apps)).rejects.toThrow(
     /HAProxy keeps its previous configuration: .*balancer\.pem/s,
   );
-  expect((await balancerStatus(bed.balancer)).connections?.most).toBe(settings.maxConnections);
+  expect((await balancerStatus(clientEngine(), bed.balancer)).connections?.most).toBe(
+    settings.maxConnections,
+  );
   expect(await ask(port)).toMatchObject({ status: 200 });
   await bed.configure(settings, apps);
 });

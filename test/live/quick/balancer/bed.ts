@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { configFile, groupConfig, keyringPath, tokenPath } from "../../../../lib/serf/config.ts";
 import { keyringFile } from "../../../../lib/serf/keyring.ts";
 import { balancerConfig, balancerConfigFile } from "../../../../lib/apps/balancer/config.ts";
@@ -21,10 +22,9 @@ import {
   engineMounts,
   engineContainer,
 } from "../../../../lib/cluster/containers/description.ts";
-import { engine } from "../../../../lib/docker/api.ts";
-import { docker } from "../../../../lib/host/run.ts";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { expect } from "vitest";
+import { docker } from "../../../support/docker.ts";
 import { Agents } from "../../support/agents.ts";
 
 const context = resolve(import.meta.dirname, "../../../../components/apps/images/balancer");
@@ -94,7 +94,7 @@ export class Bed extends Agents {
     certificate?: string,
   ): Promise<() => Promise<void>> {
     const instances = apps.flatMap((app) => app.instances ?? []);
-    return await deliverConfig({
+    return await deliverConfig(clientEngine(), {
       checked: Object.fromEntries(instances.map(({ host, address }) => [host, address])),
       config: balancerConfig(balancer, apps, this.#cluster),
       certificate,
@@ -142,7 +142,7 @@ export class Bed extends Agents {
       ({ internal, address: HostIp, port }) =>
         [`${internal}/tcp`, [{ HostIp, HostPort: String(port) }]] as const,
     );
-    await engine({
+    await clientEngine().client.request({
       method: "POST",
       path: `/containers/create?name=${name}`,
       body: {
@@ -165,7 +165,9 @@ export class Bed extends Agents {
 
   async #write(files: readonly (readonly [string, string])[]): Promise<void> {
     const place = { image: this.name, volumes: this.#volumes, labels: this.#labels };
-    await withWriter(place, (container) => writeFiles(container, files));
+    await withWriter(clientEngine(), place, (container) =>
+      writeFiles(clientEngine(), container, files),
+    );
   }
 
   /** An instance as the cluster declares it, of a container that {@link startApp} has started. */
@@ -215,7 +217,7 @@ export class Bed extends Agents {
   }
 
   async servers(): Promise<readonly BalancedServer[]> {
-    const { servers, failure } = await balancerStatus(this.balancer);
+    const { servers, failure } = await balancerStatus(clientEngine(), this.balancer);
     if (servers === undefined) throw new Error(failure);
     return servers;
   }
@@ -223,11 +225,17 @@ export class Bed extends Agents {
   /** Waits until a backend's servers get requests. `hosts` are the last bytes of their addresses. */
   async awaitServers(backend: string, hosts: readonly number[], timeout = 60): Promise<void> {
     const addresses = hosts.map((host) => this.address(host));
-    await askBalancer(this.balancer, { command: "await", backend, addresses, timeout }, 70_000);
+    await askBalancer(
+      clientEngine(),
+      this.balancer,
+      { command: "await", backend, addresses, timeout },
+      70_000,
+    );
   }
 
   drain(address: string): Promise<BalancedServer[]> {
     return askBalancer(
+      clientEngine(),
       this.balancer,
       { command: "drain", addresses: [address], timeout: 30 },
       40_000,

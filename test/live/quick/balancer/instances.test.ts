@@ -1,9 +1,10 @@
 import { text } from "node:stream/consumers";
 import { beforeAll, expect, test } from "vitest";
 import { probeApp } from "../../../../lib/apps/instances.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import type { BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
 import { connectFrom } from "../../../../lib/docker/tunnel.ts";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { Load } from "../../support/load.ts";
 import { balancerWith, Bed } from "./bed.ts";
@@ -35,7 +36,7 @@ const serve = (...instances: BalancedInstance[]) =>
 
 /** The health check that `up` runs before HAProxy does, with the same request. */
 const asked = (host: number) =>
-  probeApp(bed.address(host), { port: 8080, path: "/up" }, bed.balancer);
+  probeApp(clientEngine(), bed.address(host), { port: 8080, path: "/up" }, bed.balancer);
 
 beforeAll(async () => {
   await bed.build();
@@ -129,7 +130,7 @@ test("a health check returns on the response, without waiting for its 5 s timeou
 test.each([{ port: 9 }, { port: 9, path: "/" }])(
   "a refused connection is reported: %j",
   async (check) => {
-    expect(await probeApp(bed.address(113), check, bed.balancer)).toBe(
+    expect(await probeApp(clientEngine(), bed.address(113), check, bed.balancer)).toBe(
       "does not answer: connection refused",
     );
   },
@@ -137,7 +138,8 @@ test.each([{ port: 9 }, { port: 9, path: "/" }])(
 
 test("a connection through a container ends when the server closes it, and leaves no process", async () => {
   await bed.startApp("greeter", "greeter", 114, "exec nc -ll -p 8080 -e echo hello");
-  const greeting = async () => await text(await connectFrom(bed.balancer, bed.address(114), 8080));
+  const greeting = async () =>
+    await text(await connectFrom(clientEngine(), bed.balancer, bed.address(114), 8080));
   await expect.poll(greeting, { timeout: 20_000 }).toBe("hello\n");
   const processes = () => docker(["exec", bed.balancer, "ps", "-o", "stat,args"]);
   await expect.poll(processes, { timeout: 10_000 }).not.toMatch(/tunnel|\bdd\b|^Z/m);

@@ -12,8 +12,9 @@ import {
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { balancerStatus } from "../../../../lib/apps/balancer/control.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import type { BalancedApp } from "../../../../lib/settings/apps/balancedApps.ts";
-import { docker } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { balancerWith, Bed } from "./bed.ts";
 
@@ -140,7 +141,7 @@ test("when all connections are in use, the status says so", async () => {
   try {
     const taken = { open: maxConnections, most: maxConnections };
     await expect
-      .poll(() => balancerStatus(bed.balancer), { timeout: 9000 })
+      .poll(() => balancerStatus(clientEngine(), bed.balancer), { timeout: 9000 })
       .toMatchObject({ connections: taken });
     const servers = await bed.servers();
     expect(servers.map(({ member, status }) => [member, status])).toEqual([

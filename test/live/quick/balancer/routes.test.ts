@@ -5,12 +5,13 @@ import { parse } from "yaml";
 import { customLineErrors } from "../../../../lib/apps/balancer/customLines.ts";
 import { validateCustomLines } from "../../../../lib/apps/balancing.ts";
 import { haproxyLineErrors } from "../../../../lib/apps/preflight.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { containerLog } from "../../../../lib/docker/logs.ts";
-import { docker } from "../../../../lib/host/run.ts";
 import { groupLabel } from "../../../../lib/naming/labels.ts";
 import type { BalancedApp, BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
 import { balancedApps, balancerGroup } from "../../../../lib/settings/apps/groups.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
+import { docker } from "../../../support/docker.ts";
 import { place } from "../../../unit/support/settings.ts";
 import { ask } from "../../support/ask.ts";
 import { balancerWith, Bed } from "./bed.ts";
@@ -114,7 +115,9 @@ test("the documented lines behave as documented", async () => {
   expect([...answers]).toEqual([200, 429]);
   // HAProxy responds before the engine has its log lines.
   const denied = /http_in .* 429 .*"GET \/ HTTP\/1.1"/;
-  await expect.poll(() => containerLog(bed.balancer), { timeout: 10_000 }).toMatch(denied);
+  await expect
+    .poll(() => containerLog(clientEngine(), bed.balancer), { timeout: 10_000 })
+    .toMatch(denied);
 });
 
 test("an HTTP/2-only app gets HTTP/2, even in a user-managed container", async () => {
@@ -150,6 +153,7 @@ describe("a line that HAProxy rejects", () => {
   const subnet = { cidr: "172.31.238.0/24", gateway: "172.31.238.1" };
   const errors = (app: string, all?: string) =>
     customLineErrors(
+      clientEngine(),
       bed.balancer,
       read(all === undefined ? {} : { haproxy: all }),
       [{ group: "web", port: 80, haproxy: app }],
@@ -186,7 +190,7 @@ describe("a line that HAProxy rejects", () => {
       place,
     );
     const running = { id: bed.balancer, isRunning: true, labels: { [groupLabel]: balancerGroup } };
-    const seen = (image: string) => haproxyLineErrors(settings, [running], [image]);
+    const seen = (image: string) => haproxyLineErrors(clientEngine(), settings, [running], [image]);
     const error = 'groups.web.app.haproxy has "foo" in line 1';
     expect(await seen(`${name}-haproxy`)).toEqual([expect.stringContaining(error)]);
     expect(await seen("another")).toEqual([]);

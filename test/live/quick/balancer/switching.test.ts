@@ -3,9 +3,10 @@ import { connect, type Socket } from "node:net";
 import { beforeAll, expect, test } from "vitest";
 import { askBalancer } from "../../../../lib/apps/balancer/control.ts";
 import { drain } from "../../../../lib/apps/drain.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { connectFrom, requestThroughTunnel } from "../../../../lib/docker/tunnel.ts";
-import { docker } from "../../../../lib/host/run.ts";
 import type { BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
+import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { ask } from "../../support/ask.ts";
 import { Load } from "../../support/load.ts";
@@ -100,9 +101,9 @@ test("an outgoing instance finishes its request, and is then disconnected and re
   });
   // The release waits for this, so it must not take until HAProxy closes idle connections by itself.
   const outgoing = async () =>
-    Object.keys((await askBalancer(bed.balancer, { command: "connections" })).peers).filter(
-      (peer) => [101, 102].some((host) => peer === bed.address(host)),
-    );
+    Object.keys(
+      (await askBalancer(clientEngine(), bed.balancer, { command: "connections" })).peers,
+    ).filter((peer) => [101, 102].some((host) => peer === bed.address(host)));
   await expect.poll(outgoing, { timeout: 2500 }).toEqual([]);
   const members = async () => (await bed.servers()).map((server) => server.member);
   await expect.poll(members, { timeout: 5000 }).toEqual(["web-3", "web-4", "chat"]);
@@ -163,7 +164,7 @@ test("custom server options apply to the instances of a later release", async ()
   const before = await processes();
   await serve([sites[1]!], lines);
   expect(await processes()).toContain(before.split(" ")[0]);
-  const connection = await connectFrom(bed.balancer, "127.0.0.1", 8405);
+  const connection = await connectFrom(clientEngine(), bed.balancer, "127.0.0.1", 8405);
   const command = `get weight web/web-2:${sites[1]!.host}:8080\n`;
   expect(await requestThroughTunnel(connection, command, 5000)).toContain("7 (initial 7)");
 });

@@ -2,9 +2,10 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { buildImage } from "../../../../lib/docker/images/build.ts";
-import { docker } from "../../../../lib/host/run.ts";
 import { buildArgsOf, defaultSerfVersion } from "../../../../lib/serf/image.ts";
+import { docker } from "../../../support/docker.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 
 const context = temporaryFolder();
@@ -22,7 +23,7 @@ test("docker/member is formatted, and passes go vet and its Go tests", async () 
   const [builderImage, runtimeImage] = [env["SERF_BUILDER_IMAGE"], env["SERF_RUNTIME_IMAGE"]];
   const buildArgs = buildArgsOf({ serfVersion: defaultSerfVersion, builderImage, runtimeImage });
   const image = "serf-e2e-member";
-  await buildImage({ image, context, buildArgs, labels: {} });
+  await buildImage(clientEngine(), { image, context, buildArgs, labels: {} });
   onTestFinished(async () => {
     await docker(["image", "rm", image]);
   });

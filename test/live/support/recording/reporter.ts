@@ -7,8 +7,8 @@ import { cpus, release, tmpdir } from "node:os";
 import { join } from "node:path";
 import { format, resolveConfig } from "prettier";
 import type { Reporter, TestModule } from "vitest/node";
+import { clientEngine, pingEngine } from "../../../../lib/docker/engine.ts";
 import { defaultSerfVersion } from "../../../../lib/serf/image.ts";
-import { pingEngine } from "../../../../lib/docker/api.ts";
 import { measuresVariable, missingIn, type Results, valuesOf, withTable } from "./record.ts";
 import { resultsFile, tables } from "./tables.ts";
 
@@ -40,7 +40,7 @@ async function write(recorded: string): Promise<void> {
     machine: {
       cores: String(cpus().length),
       Linux: release(),
-      "Docker engine": await pingEngine(8000),
+      "Docker engine": await pingEngine(clientEngine(), 8000),
       Serf: defaultSerfVersion,
     },
   };

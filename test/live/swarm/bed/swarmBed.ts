@@ -1,6 +1,7 @@
 import { join } from "node:path";
-import { docker } from "../../../../lib/host/run.ts";
 import { claimEntries, releaseEntries } from "../../../../lib/cluster/neighbourTable/limits.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { docker } from "../../../support/docker.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { Site } from "../../support/hosts/site.ts";
 import { BedEngine } from "./bedEngine.ts";
@@ -43,7 +44,8 @@ export class SwarmBed {
     const site = await Site.open(bedNetwork);
     this.#site = site;
     try {
-      if (entries > 0) await claimEntries(claimant, { entries, generation: claimant });
+      if (entries > 0)
+        await claimEntries(clientEngine(), claimant, { entries, generation: claimant });
       await startRegistry(site);
       const plans = Array.from({ length: count }, (_, index) => planEngine(index + 1));
       const starts = await Promise.allSettled(plans.map((plan) => BedEngine.start(site, plan)));
@@ -116,7 +118,7 @@ const claimant = bedNetwork.name;
 
 async function close(site: Site): Promise<void> {
   await site.close();
-  await releaseEntries(claimant);
+  await releaseEntries(clientEngine(), claimant);
 }
 
 /** Joins engines to a Swarm. The first ones become managers. Returns when all nodes are ready. */

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
 import { bringUp, recordCurrentEngine, refreshOptions } from "../../../../cli/support/up.ts";
 import type { Stack } from "../../../../cli/support/stack/state.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 
@@ -44,16 +45,16 @@ function released(stack: string, host?: string): RecordedResource[] {
 test.each(["ip", "engines"])(
   "Pulumi does not read container contents, and no Swarm is queried (%s)",
   async (stack) => {
-    expect(await refreshOptions(released(stack))).toEqual([]);
+    expect(await refreshOptions(clientEngine(), released(stack))).toEqual([]);
     expect(fake.asked).toEqual([]);
   },
 );
 
 test("services are read through the manager that this process uses", async () => {
   const here = process.env["DOCKER_HOST"]!;
-  expect(await refreshOptions(released("services", here))).toEqual(["--refresh"]);
+  expect(await refreshOptions(clientEngine(), released("services", here))).toEqual(["--refresh"]);
   const lost = released("services", "tcp://10.214.77.11:2375");
-  expect(await refreshOptions(lost)).toEqual(["--refresh", "--run-program"]);
+  expect(await refreshOptions(clientEngine(), lost)).toEqual(["--refresh", "--run-program"]);
 });
 
 test("the state gets the engine's current address, which Pulumi and the commands use for deletion", async () => {

@@ -4,12 +4,15 @@ import { stackCluster } from "../../../../components/stack/cluster.ts";
 import { canNameEngineOffline, linkEngine } from "../../../../components/stack/engineLink.ts";
 import { isEngineReachable } from "../../../../components/stack/observe.ts";
 import { query } from "../../../../lib/docker/api.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { declare, ofType, types } from "../../support/mocks.ts";
 
 const isReachable = async (preview: boolean, host?: string) => {
   const configured = host === undefined ? undefined : { host };
-  const { returned } = await declare(() => isEngineReachable(configured), { preview });
+  const { returned } = await declare(() => isEngineReachable(clientEngine(), configured), {
+    preview,
+  });
   return returned;
 };
 

@@ -1,5 +1,6 @@
 import { beforeEach, expect, test, vi } from "vitest";
 import { dataFolders, migrateAnonymousVolumes } from "../../../../lib/apps/dataFolders.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { recordedInstance } from "../../../../lib/apps/recorded.ts";
 
@@ -46,6 +47,7 @@ function folders(
     stored: [],
   };
   return dataFolders(
+    clientEngine(),
     id,
     instance,
     prefix,
@@ -130,7 +132,7 @@ test("data that can no longer be copied is not removed, and the message says how
   const db = { Id: "old", Names: ["/serf-dev-db-1-app"], State: "running", Labels: labels };
   answers["/containers/json"] = [{ ...db, Ports: [], NetworkSettings: { Networks: {} } }];
   answers["/containers/old/json"] = { Mounts: [{ Destination: data, Name: anonymous }] };
-  await expect(migrateAnonymousVolumes(own)).rejects.toThrow(
+  await expect(migrateAnonymousVolumes(clientEngine(), own)).rejects.toThrow(
     `docker cp serf-dev-db-1-app:${data} FOLDER`,
   );
 });

@@ -14,6 +14,7 @@ import {
   restoreEnvCommand,
   waitEntrypoint,
 } from "../../../../lib/apps/entrypoint.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { run as runScript } from "../../../../lib/host/run.ts";
 import { randomNumbers } from "../../../support/random.ts";
 
@@ -113,13 +114,15 @@ test("a program run next to the app gets its variables, and does not wait for ot
 });
 
 test("the image's own program is behind it", async () => {
-  expect(await programBehind("known", [], [])).toEqual(["/entry", "serve"]);
-  expect(await programBehind("known", ["migrate"], ["PLAIN=1"])).toEqual(["/entry", "migrate"]);
-  expect(await programBehind("gone", ["migrate"], [], ["/entry", "serve"])).toEqual([
+  expect(await programBehind(clientEngine(), "known", [], [])).toEqual(["/entry", "serve"]);
+  expect(await programBehind(clientEngine(), "known", ["migrate"], ["PLAIN=1"])).toEqual([
     "/entry",
-    "serve",
+    "migrate",
   ]);
-  await expect(programBehind("gone", [], [])).rejects.toThrow("no such image");
+  expect(await programBehind(clientEngine(), "gone", ["migrate"], [], ["/entry", "serve"])).toEqual(
+    ["/entry", "serve"],
+  );
+  await expect(programBehind(clientEngine(), "gone", [], [])).rejects.toThrow("no such image");
 });
 
 test("variables whose names a shell drops reach the program", async () => {
@@ -129,7 +132,7 @@ test("variables whose names a shell drops reach the program", async () => {
   const [file, ...args] = [...waitEntrypoint([]), ...restoreEnvCommand(variables), ...printing];
   const printed = await runScript(file!, args, { env: { ...process.env, ...env } });
   expect(JSON.parse(printed)).toMatchObject(env);
-  expect(await programBehind("known", [], ["a.b=1"])).toEqual([
+  expect(await programBehind(clientEngine(), "known", [], ["a.b=1"])).toEqual([
     "env",
     "--",
     "a.b=1",

@@ -1,8 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { newerRecord, readRecord } from "../../../../lib/apps/releaseRecord.ts";
 import { previousImages } from "../../../../lib/apps/rollback.ts";
+import { removedEngines } from "../../../../lib/docker/storedEngines.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
-import { removedEngines, lastVersions, reconfiguredGroups } from "../../../../lib/apps/versions.ts";
+import { lastVersions, reconfiguredGroups } from "../../../../lib/apps/versions.ts";
 
 const image = (reference: string, isPulled = false) => ({
   name: "web:latest",

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { engine, query } from "../../../../lib/docker/api.ts";
+import { query } from "../../../../lib/docker/api.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { containerStream, execute } from "../../../../lib/docker/exec.ts";
 import { demultiplex } from "../../../../lib/docker/frames.ts";
 import { memberProgram } from "../../../../lib/naming/names.ts";
@@ -22,8 +23,10 @@ test("sends values as JSON and archives unchanged, and parses JSON", async () =>
     "POST /v1.41/a": { body: '{"Id":"1"}' },
     "PUT /v1.41/b": { body: "" },
   };
-  expect(await engine({ method: "POST", path: "/a", body: { x: "ä" } })).toEqual({ Id: "1" });
-  await engine({ method: "PUT", path: "/b", body: Buffer.from("tar") });
+  expect(
+    await clientEngine().client.request({ method: "POST", path: "/a", body: { x: "ä" } }),
+  ).toEqual({ Id: "1" });
+  await clientEngine().client.request({ method: "PUT", path: "/b", body: Buffer.from("tar") });
   expect(fake.asked).toEqual([
     { request: "POST /v1.41/a", type: "application/json", body: '{"x":"ä"}' },
     { request: "PUT /v1.41/b", type: "application/x-tar", body: "tar" },
@@ -42,15 +45,17 @@ test.each([
   async (received, spoken) => {
     fake.apiVersion = received;
     fake.answers = { [`GET /v${spoken}/a`]: { body: "{}" }, [`GET /v${spoken}/b`]: { body: "{}" } };
-    await engine({ method: "GET", path: "/a" });
-    await engine({ method: "GET", path: "/b" });
+    await clientEngine().client.request({ method: "GET", path: "/a" });
+    await clientEngine().client.request({ method: "GET", path: "/b" });
     expect(fake.pings).toBe(1);
   },
 );
 
 test("throws the engine's message, with the request and the status", async () => {
   fake.answers = { "POST /v1.41/a?x=1": { status: 409, body: '{"message":"name is taken"}' } };
-  await expect(engine({ method: "POST", path: "/a?x=1" })).rejects.toMatchObject({
+  await expect(
+    clientEngine().client.request({ method: "POST", path: "/a?x=1" }),
+  ).rejects.toMatchObject({
     message: "POST /a: name is taken",
     status: 409,
   });
@@ -58,14 +63,16 @@ test("throws the engine's message, with the request and the status", async () =>
 
 test("does not wait for ever", async () => {
   fake.answers = {};
-  await expect(engine({ method: "GET", path: "/a", timeout: 50 })).rejects.toThrow(
-    "GET /a: did not answer in time",
-  );
+  await expect(
+    clientEngine().client.request({ method: "GET", path: "/a", timeout: 50 }),
+  ).rejects.toThrow("GET /a: did not answer in time");
 });
 
 test("names an engine that cannot be reached", async () => {
   process.env["DOCKER_HOST"] = `unix://${join(fake.dir, "nowhere")}`;
-  await expect(engine({ method: "GET", path: "/a" })).rejects.toThrow(/^GET \/a: .*ENOENT/);
+  await expect(clientEngine().client.request({ method: "GET", path: "/a" })).rejects.toThrow(
+    /^GET \/a: .*ENOENT/,
+  );
 });
 
 test("query writes strings unchanged, and anything else as JSON", () => {
@@ -92,8 +99,11 @@ test.each([
     },
     "GET /v1.41/exec/e/json": { body: JSON.stringify({ ExitCode: code }) },
   };
-  if (code === 0) expect(await execute("c", ["serf", "members"])).toBe("out");
-  else await expect(execute("c", ["serf", "members"])).rejects.toThrow("serf members in c: err");
+  if (code === 0) expect(await execute(clientEngine(), "c", ["serf", "members"])).toBe("out");
+  else
+    await expect(execute(clientEngine(), "c", ["serf", "members"])).rejects.toThrow(
+      "serf members in c: err",
+    );
 });
 
 test("execute keeps only the end of an output that is longer than wanted", async () => {
@@ -103,7 +113,7 @@ test("execute keeps only the end of an output that is longer than wanted", async
     "POST /v1.41/exec/e/start": { body: Buffer.concat([...frames, frame(1, Buffer.from("end"))]) },
     "GET /v1.41/exec/e/json": { body: '{"ExitCode":0}' },
   };
-  expect(await execute("c", ["check"], 10_000, 5)).toBe("xxend");
+  expect(await execute(clientEngine(), "c", ["check"], 10_000, 5)).toBe("xxend");
 });
 
 describe("containerStream", () => {
@@ -123,7 +133,7 @@ describe("containerStream", () => {
       });
       socket.on("end", () => socket.end());
     });
-    const stream = await containerStream("c", ["rpc"]);
+    const stream = await containerStream(clientEngine(), "c", ["rpc"]);
     const answer = text(stream);
     stream.end("ask");
     expect(await answer).toContain("ask>");
@@ -149,7 +159,7 @@ describe("containerStream", () => {
       carrier.on("data", (chunk: Buffer) => socket.write(frame(1, chunk)));
       carrier.on("end", () => socket.end());
     });
-    const { rpc, files } = await openWithFiles("c", ["/etc"]);
+    const { rpc, files } = await openWithFiles(clientEngine(), "c", ["/etc"]);
     await rpc.close();
     expect(files).toEqual(
       new Map([
@@ -172,39 +182,47 @@ describe("containerStream", () => {
       "nc: can't connect to remote host (127.0.0.1): Connection refused",
     ];
     onUpgrade((socket) => socket.end(frame(1, Buffer.from(`${outputs.shift()!}\n`))));
-    await expect(openInContainer("c")).rejects.toThrow(/^connection refused$/);
+    await expect(openInContainer(clientEngine(), "c")).rejects.toThrow(/^connection refused$/);
     const programs = fake.asked.flatMap(({ body }) => /"Cmd":\["([^"]+)"/.exec(body)?.[1] ?? []);
     expect(programs).toEqual([memberProgram, "sh"]);
   });
 
   test("does not wait for a token for ever", async () => {
     onUpgrade(() => undefined);
-    await expect(openInContainer("c", { timeout: 50 })).rejects.toThrow("connection timed out");
+    await expect(openInContainer(clientEngine(), "c", { timeout: 50 })).rejects.toThrow(
+      "connection timed out",
+    );
   });
 
   test("stays open after the time in which the engine must answer", async () => {
     onUpgrade((socket) => setTimeout(() => socket.end(frame(1, Buffer.from("late"))), 600));
-    expect(await text(await containerStream("c", ["rpc"], 500))).toBe("late");
+    expect(await text(await containerStream(clientEngine(), "c", ["rpc"], 500))).toBe("late");
   });
 
   test("fails with the program's error output", async () => {
     onUpgrade((socket) => socket.end(frame(2, Buffer.from("nc: refused\n"))));
-    await expect(text(await containerStream("c", ["rpc"]))).rejects.toThrow("nc: refused");
+    await expect(text(await containerStream(clientEngine(), "c", ["rpc"]))).rejects.toThrow(
+      "nc: refused",
+    );
   });
 
   test("fails when the engine starts nothing, with its message if it has one", async () => {
     fake.answers = created;
-    await expect(containerStream("c", ["rpc"], 50)).rejects.toThrow("did not answer in time");
+    await expect(containerStream(clientEngine(), "c", ["rpc"], 50)).rejects.toThrow(
+      "did not answer in time",
+    );
     const refusal = { status: 409, body: '{"message":"c is paused"}' };
     fake.answers = { ...created, "POST /v1.41/exec/e/start": refusal };
-    await expect(containerStream("c", ["rpc"])).rejects.toThrow("/exec/e/start: c is paused");
+    await expect(containerStream(clientEngine(), "c", ["rpc"])).rejects.toThrow(
+      "/exec/e/start: c is paused",
+    );
   });
 });
 
 test("the image list is read again if a concurrent removal breaks it, but not indefinitely", async () => {
   const message = "rpc error: code = NotFound desc = content digest sha256:0c: not found";
   const disturbed = { status: 500, body: JSON.stringify({ message }) };
-  const list = () => engine({ method: "GET", path: "/images/json" });
+  const list = () => clientEngine().client.request({ method: "GET", path: "/images/json" });
   fake.answers = { "GET /v1.41/images/json": disturbed };
   await expect(list()).rejects.toThrow(message);
   const before = fake.asked.length;

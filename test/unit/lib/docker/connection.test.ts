@@ -3,7 +3,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import type { AddressInfo, ListenOptions } from "node:net";
 import { delimiter, join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
-import { pingEngine } from "../../../../lib/docker/api.ts";
+import { clientEngine, pingEngine } from "../../../../lib/docker/engine.ts";
 import { pause } from "../../../../lib/host/run.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
@@ -31,7 +31,7 @@ async function serve(place: ListenOptions, base = ""): Promise<number> {
 
 async function versionAt(host: string): Promise<string> {
   vi.stubEnv("DOCKER_HOST", host);
-  return await pingEngine();
+  return await pingEngine(clientEngine());
 }
 
 test("a socket whose path has a space", async () => {
@@ -70,7 +70,7 @@ test("an SSH connection that the engine has closed while it was idle is not used
   await expect.poll(() => existsSync(exited), { timeout: 30_000 }).toBe(true);
   // This process is notified of the exit a moment later.
   await pause(1000);
-  expect(await pingEngine(10_000)).toBe("20.10");
+  expect(await pingEngine(clientEngine(), 10_000)).toBe("20.10");
 });
 
 test("TLS says which files it needs", async () => {

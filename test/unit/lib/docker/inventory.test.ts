@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { listContainers, listNetworks } from "../../../../lib/docker/inventory.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 
@@ -16,6 +17,6 @@ test("containers and networks have the time of their creation, by the engine's c
       body: JSON.stringify([{ ...network, Created: "2025-11-28T12:00:00.123456789Z" }]),
     },
   };
-  expect(await listContainers({})).toMatchObject([{ created: 1_764_331_200_000 }]);
-  expect(await listNetworks()).toMatchObject([{ created: 1_764_331_200_123 }]);
+  expect(await listContainers(clientEngine(), {})).toMatchObject([{ created: 1_764_331_200_000 }]);
+  expect(await listNetworks(clientEngine())).toMatchObject([{ created: 1_764_331_200_123 }]);
 });

@@ -1,6 +1,7 @@
 import { buffer } from "node:stream/consumers";
 import { pack } from "tar-stream";
 import { beforeEach, expect, test } from "vitest";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { describeLogTail, taskLog, withoutStackFrames } from "../../../../lib/docker/logs.ts";
 import { FakeEngine, frame } from "../../support/fakeEngine.ts";
 
@@ -30,7 +31,9 @@ test("a tail has no secret of its container, even one that begins before it or s
     [agentRequest]: absent,
     [logRequest]: logOf([1, "sesame\n"], [1, "tried open "], [2, "failed\n"], [1, "sesame"]),
   };
-  expect(await describeLogTail("c")).toBe("Its log ends:\n  [secret]\n  tried [secret]\n  failed");
+  expect(await describeLogTail(clientEngine(), "c")).toBe(
+    "Its log ends:\n  [secret]\n  tried [secret]\n  failed",
+  );
 });
 
 test("a member's tail has neither its gossip keys nor its token", async () => {
@@ -44,7 +47,9 @@ test("a member's tail has neither its gossip keys nor its token", async () => {
     [agentRequest]: { type: "application/x-tar", body: await buffer(archive) },
     [logRequest]: logOf([1, "role web, AUTH=0123abcd, a2V5+b25l/A== and a2V5LXR3bw==\n"]),
   };
-  expect(await describeLogTail("c")).toContain("role web, AUTH=[secret], [secret] and [secret]");
+  expect(await describeLogTail(clientEngine(), "c")).toContain(
+    "role web, AUTH=[secret], [secret] and [secret]",
+  );
 });
 
 test.each([
@@ -56,14 +61,14 @@ test.each([
     [agentRequest]: absent,
     [logRequest]: logOf([1, "open sesame\n"]),
   };
-  const tail = await describeLogTail("c");
+  const tail = await describeLogTail(clientEngine(), "c");
   expect(tail.includes("open sesame")).toBe(isShown);
   expect(tail.includes("the reason")).toBe(!isShown);
 });
 
 test("a task's log has none of the given secrets", async () => {
   fake.answers = { "GET /v1.41/tasks/t/logs?stdout=1&stderr=1&tail=5": logOf([2, "key: two\n"]) };
-  expect(await taskLog("t", 5, ["one\ntwo"])).toBe("key: [secret]");
+  expect(await taskLog(clientEngine(), "t", 5, ["one\ntwo"])).toBe("key: [secret]");
 });
 
 test("a log's tail has the error, and only the first frame of its stack trace", () => {

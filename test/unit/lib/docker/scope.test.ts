@@ -1,8 +1,8 @@
 import { expect, test, vi } from "vitest";
 import { chosenEngine } from "../../../../lib/docker/context.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import {
   currentEngine,
-  currentEnvironment,
   onEach,
   onEngine,
   removedFrom,
@@ -18,7 +18,7 @@ const [a, b] = [
 test("work scoped to an engine uses that engine, also after an await", async () => {
   const found = await onEach([a, b], async () => {
     await pause(1);
-    return [chosenEngine(), currentEnvironment()["DOCKER_CERT_PATH"]];
+    return [chosenEngine(), environmentOf(engine)["DOCKER_CERT_PATH"]];
   });
   expect(found).toEqual([
     [{ host: a.host, source: "The engine a", certPath: "/certs/a" }, "/certs/a"],
@@ -27,10 +27,10 @@ test("work scoped to an engine uses that engine, also after an await", async () 
 });
 
 test("work without an engine uses the process's engine, also when nested in other work", async () => {
-  expect(currentEngine()).toBe(undefined);
-  expect(currentEnvironment()).toBe(process.env);
+  expect(clientEngine()).toBe(undefined);
+  expect(environmentOf(clientEngine())).toBe(process.env);
   expect(onEngine(a, () => onEngine(undefined, currentEngine))).toBe(undefined);
-  expect(await onEach([], () => Promise.resolve(currentEngine()))).toEqual([undefined]);
+  expect(await onEach([], () => Promise.resolve(engine))).toEqual([undefined]);
 });
 
 test("a cluster's engine takes precedence over the environment's, and leaves that alone", async () => {

@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
 import { expect, test, vi } from "vitest";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { engineSocket } from "../../../../lib/docker/socket.ts";
 
 const engine = vi.hoisted(() => ({ isRootless: false, isHere: false }));
@@ -24,5 +25,5 @@ test.each([
 ])("the engine at %j, %j, has its socket at %s", async (host, facts, socket) => {
   Object.assign(engine, { isRootless: false, isHere: false }, facts);
   process.env["DOCKER_HOST"] = host;
-  expect(await engineSocket()).toBe(socket);
+  expect(await engineSocket(clientEngine())).toBe(socket);
 });

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { query } from "../../../../lib/docker/api.ts";
 import { readSwarm, requireLeader } from "../../../../lib/docker/swarm.ts";
@@ -21,7 +22,7 @@ const isManager = (ControlAvailable: boolean) => ({
 
 test("the next leader is waited for", async () => {
   fake.answers = { ...isManager(true), [nodes]: noLeader };
-  const answered = requireLeader();
+  const answered = requireLeader(clientEngine());
   setTimeout(() => (fake.answers = { [nodes]: answer([]) }), 300);
   await answered;
   expect(fake.asked.map(({ request }) => request)).toEqual([nodes, "GET /v1.41/info", nodes]);
@@ -30,7 +31,7 @@ test("the next leader is waited for", async () => {
 test("an engine that is not a manager is not waited for", async () => {
   const message = "This node is not a swarm manager.";
   fake.answers = { ...isManager(false), [nodes]: answer({ message }, 503) };
-  await expect(requireLeader()).rejects.toThrow(
+  await expect(requireLeader(clientEngine())).rejects.toThrow(
     "The engine cannot say what its Swarm has, so nothing was changed: GET /nodes: This node is not a swarm manager.",
   );
 });
@@ -55,7 +56,7 @@ test("a task is represented like its container on its node", async () => {
     [`GET /v1.41/tasks?${filter}`]: answer([task]),
     [nodes]: answer([{ ...node, ID: "n2", Description: { Hostname: "rack-b2" } }]),
   };
-  const { tasks } = await readSwarm({ network: "serf-demo", labels });
+  const { tasks } = await readSwarm(clientEngine(), { network: "serf-demo", labels });
   expect(tasks).toMatchObject([
     {
       id: "t1",

@@ -1,8 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { namesEngine, useEngineOf } from "../../../../../cli/support/stack/engineOfStack.ts";
+import { namesEngine } from "../../../../../cli/support/stack/engineOfStack.ts";
 import { StackSettings } from "../../../../../cli/support/stack/settings.ts";
 import { parallelism } from "../../../../../cli/support/stack/stack.ts";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 const variables = ["DOCKER_HOST", "DOCKER_TLS_VERIFY", "DOCKER_TLS", "DOCKER_CERT_PATH"];
@@ -22,7 +23,7 @@ async function optionsFor(settings: Readonly<Record<string, string>>): Promise<s
   const values = Object.entries(settings).map(
     ([key, value]) => [`serf:${key}`, { value, secret: false }] as const,
   );
-  await useEngineOf("dev", new StackSettings(Object.fromEntries(values)));
+  await useEngineOf(clientEngine(), "dev", new StackSettings(Object.fromEntries(values)));
   return parallelism(process.env);
 }
 

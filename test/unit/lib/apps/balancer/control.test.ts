@@ -5,6 +5,7 @@ import {
   whyNotReady,
 } from "../../../../../lib/apps/balancer/control.ts";
 import { EngineError } from "../../../../../lib/docker/api.ts";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { execute } from "../../../../../lib/docker/exec.ts";
 
 vi.mock("../../../../../lib/docker/exec.ts", () => ({ execute: vi.fn() }));
@@ -17,7 +18,7 @@ const fails = (reason: string) =>
 test("a long request is split into arguments that the kernel accepts, between whole characters", async () => {
   const request = { command: "check", config: "a😀".repeat(100_000) } as const;
   responds(null);
-  await askBalancer("one", request);
+  await askBalancer(clientEngine(), "one", request);
   const pieces = vi
     .mocked(execute)
     .mock.lastCall![1].slice(1)
@@ -28,14 +29,16 @@ test("a long request is split into arguments that the kernel accepts, between wh
 
 test("an app's own reason phrase is not passed on", async () => {
   responds({ servers: [{ check: "answered 500 postgres://ada:secret@db" }] });
-  expect((await balancerStatus("one")).servers).toEqual([{ check: "answered 500" }]);
+  expect((await balancerStatus(clientEngine(), "one")).servers).toEqual([
+    { check: "answered 500" },
+  ]);
 });
 
 test("a balancer that is not ready says why", async () => {
   responds({ isReady: false, failure: "HAProxy is not started: wrong" });
-  expect(await whyNotReady("one")).toContain("wrong");
+  expect(await whyNotReady(clientEngine(), "one")).toContain("wrong");
   fails("timeout");
-  expect(await whyNotReady("one")).toBeDefined();
+  expect(await whyNotReady(clientEngine(), "one")).toBeDefined();
 });
 
 test.each([
@@ -44,8 +47,8 @@ test.each([
 ])("an outdated balancer is ready if it has its marker: %s", async (reason) => {
   fails(reason);
   vi.mocked(execute).mockResolvedValueOnce("configured\nready\n");
-  expect(await whyNotReady("one")).toBeUndefined();
+  expect(await whyNotReady(clientEngine(), "one")).toBeUndefined();
   fails(reason);
   vi.mocked(execute).mockResolvedValueOnce("configured\nsilent\n");
-  expect(await whyNotReady("one")).toContain("HAProxy");
+  expect(await whyNotReady(clientEngine(), "one")).toContain("HAProxy");
 });

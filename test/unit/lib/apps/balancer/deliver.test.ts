@@ -1,6 +1,7 @@
 import { beforeEach, expect, test, vi } from "vitest";
 import { balancerConfigFile } from "../../../../../lib/apps/balancer/config.ts";
 import { deliverConfig } from "../../../../../lib/apps/balancer/deliver.ts";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { EngineError } from "../../../../../lib/docker/api.ts";
 
@@ -35,7 +36,7 @@ beforeEach(() => {
 });
 
 const deliver = () =>
-  deliverConfig({
+  deliverConfig(clientEngine(), {
     config: "new",
     containers: ["one", "two"],
     image: "image",

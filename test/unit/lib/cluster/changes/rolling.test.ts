@@ -3,7 +3,7 @@ import { changedMembers, rolloutSettings } from "../../../../../lib/cluster/chan
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
 import { containersOf, planAgents, specOf } from "../../../../../lib/cluster/plan/agents.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
-import type { NamedEngine } from "../../../../../lib/docker/scope.ts";
+import type { NamedEngine } from "../../../../../lib/docker/host.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { type AgentStartup, runningHostAgent } from "../../../../../lib/serf/process.ts";

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import {
   blockingContainerErrors,
@@ -36,14 +37,14 @@ beforeEach(async () => {
 });
 
 test("guests are on the network without belonging to the stack", async () => {
-  expect(await foreignContainersOnNetwork("serf-test", labels)).toMatchObject([
+  expect(await foreignContainersOnNetwork(clientEngine(), "serf-test", labels)).toMatchObject([
     { id: "guest-id", name: "guest", addresses: { "serf-test": "10.9.0.200" } },
   ]);
 });
 
 test("a blocked removal names what blocks it, and what to do", async () => {
   const removed = { networks: ["serf-test"], volumes: ["serf-test-data"] };
-  expect(await blockingContainerErrors(removed, labels, "is removed")).toEqual([
+  expect(await blockingContainerErrors(clientEngine(), removed, labels, "is removed")).toEqual([
     "the container guest is on the network serf-test, which is removed; disconnect it with " +
       "`docker network disconnect serf-test guest`",
     "the container copy mounts the volume serf-test-data, which is removed; remove it with " +
@@ -53,7 +54,12 @@ test("a blocked removal names what blocks it, and what to do", async () => {
 
 test("an empty removal is never blocked, and does not query the engine", async () => {
   expect(
-    await blockingContainerErrors({ networks: [], volumes: [] }, labels, "is removed"),
+    await blockingContainerErrors(
+      clientEngine(),
+      { networks: [], volumes: [] },
+      labels,
+      "is removed",
+    ),
   ).toEqual([]);
   expect(fake.asked).toEqual([]);
 });

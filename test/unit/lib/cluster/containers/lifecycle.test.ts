@@ -6,6 +6,7 @@ import {
   startStranded,
   findStranded,
 } from "../../../../../lib/cluster/containers/lifecycle.ts";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
 import { FakeEngine, frame } from "../../../support/fakeEngine.ts";
 
@@ -69,7 +70,7 @@ test.each([
   async (version, out) => {
     const many = running(9);
     engineOf(version, many);
-    await removeContainers(many);
+    await removeContainers(clientEngine(), many);
     expect(received("signal=SIGUSR1")).toBe(9);
     expect(received("/disconnect")).toBe(out);
     expect(received("/stop")).toBe(9);
@@ -80,7 +81,7 @@ test.each([
 test("a few are simply stopped and removed", async () => {
   const few = running(8);
   engineOf("20.10.24", few);
-  await removeContainers(few);
+  await removeContainers(clientEngine(), few);
   expect(fake.asked).toHaveLength(16);
 });
 
@@ -106,8 +107,8 @@ test("an error includes the logs of up to three containers that exited or restar
     ...queryContainers("c", false, 0),
     ...queryContainers("d", false, 0, "one more"),
   };
-  expect(await logsOfExited(["gone", "well"])).toBe("");
-  expect(await logsOfExited(["gone", "well", "a", "b", "c", "d"])).toBe(
+  expect(await logsOfExited(clientEngine(), ["gone", "well"])).toBe("");
+  expect(await logsOfExited(clientEngine(), ["gone", "well", "a", "b", "c", "d"])).toBe(
     "\nThe container a exited and was restarted 3 times, and its log ends:\n  no such tag" +
       "\nThe container b is not running, and its log ends:\n  one\n  two" +
       "\nThe container c is not running, and its log is empty.",

@@ -8,6 +8,7 @@ import {
 } from "node:fs";
 import { delimiter, join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { agentFiles } from "../../../../../lib/serf/process.ts";
 import { provideBinary } from "../../../../../lib/cluster/hostAgent/hostAgent.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
@@ -37,7 +38,7 @@ beforeEach(() => {
 const calls = () => readFileSync(join(folder, "calls"), "utf8").trimEnd().split("\n");
 
 test("the binary is copied out of a temporary container that carries the stack's labels", async () => {
-  await provideBinary("serf-test:1", dir, labels);
+  await provideBinary(clientEngine(), "serf-test:1", dir, labels);
   expect(readFileSync(agentFiles(dir).binary, "utf8")).toBe(
     "a-container:/usr/local/libexec/serf\n",
   );
@@ -49,10 +50,10 @@ test("the binary is copied out of a temporary container that carries the stack's
 });
 
 test("an existing binary is kept, and a previous image's binary is removed", async () => {
-  await provideBinary("serf-test:1", dir, labels);
-  await provideBinary("serf-test:1", dir, labels);
+  await provideBinary(clientEngine(), "serf-test:1", dir, labels);
+  await provideBinary(clientEngine(), "serf-test:1", dir, labels);
   expect(calls()).toHaveLength(3);
-  await provideBinary("serf-test:2", dir, labels);
+  await provideBinary(clientEngine(), "serf-test:2", dir, labels);
   expect(existsSync(agentFiles(dir).binary)).toBe(true);
   expect(readdirSync(dir).sort()).toEqual(["serf-binary", readlinkSync(agentFiles(dir).binary)]);
   expect(readlinkSync(agentFiles(dir).binary)).toBe("serf-serf-test-2");

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test, vi } from "vitest";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { sealedGeneration } from "../../../../../lib/serf/keyring.ts";
 import { updateConfigurations } from "../../../../../lib/cluster/membership/configurations.ts";
 
@@ -36,7 +37,7 @@ const secrets = { gossipKey: "key", rpcToken: "token" };
 const fleet = (group: string, join = "10.9.0.2") => ({ group, tags: {}, join: [join] });
 const update = (part: "members" | "joiners", join?: string) => {
   const fleets = [fleet(part === "members" ? "seed" : "joiner", join)];
-  return updateConfigurations({ ...place, part, fleets }, secrets);
+  return updateConfigurations(clientEngine(), { ...place, part, fleets }, secrets);
 };
 
 beforeEach(() => {

@@ -5,6 +5,7 @@ import { type AddressInfo, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { stopAgent } from "../../../../../lib/serf/process.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
@@ -49,7 +50,9 @@ async function errors(
   );
   const engine = { ...facts, ...told };
   const names = namesOf("serf", "unit-errors");
-  return (await hostAgentErrors(settings, names, own, { isHere, engine })).join("\n");
+  return (await hostAgentErrors(clientEngine(), settings, names, own, { isHere, engine })).join(
+    "\n",
+  );
 }
 
 describe("the port of the host's agent", () => {

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { waitForTasks } from "../../../../../lib/cluster/swarm/convergence.ts";
 import { query } from "../../../../../lib/docker/api.ts";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { FakeEngine, frame } from "../../../support/fakeEngine.ts";
 
@@ -31,7 +32,7 @@ async function errorFor(logs: Readonly<Record<string, string>>): Promise<string>
   };
   const services = names.map((name) => ({ name, group: name, replicas: 1, tags: {}, spec: "new" }));
   const input = { network: "serf-demo", labels, services, timeout: 5 };
-  return await waitForTasks(input).then(() => "", String);
+  return await waitForTasks(clientEngine(), input).then(() => "", String);
 }
 
 test("a refused change shows the first two logs that are not empty", async () => {

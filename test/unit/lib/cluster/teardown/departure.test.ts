@@ -6,6 +6,7 @@ import {
   removeAllAgents,
   removeAgentsUsingVolume,
 } from "../../../../../lib/cluster/teardown/teardown.ts";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import {
   findContainers,
   listNetworks,
@@ -30,7 +31,7 @@ test("a member leaves alone in its rollout slot, and with all others when the cl
   vi.mocked(lifecycle.agentContainers).mockResolvedValue([one!, two!]);
   for (const list of [listNetworks, listVolumes, listOwnContainers])
     vi.mocked(list).mockResolvedValue([]);
-  await leaveInOrder({ name: "joiner-2", turn: 0, labels });
+  await leaveInOrder(clientEngine(), { name: "joiner-2", turn: 0, labels });
   await removeAllAgents({ labels }, prepareDestroy);
   expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([[[two]], [[one, two]]]);
 });
@@ -39,7 +40,7 @@ test("given a volume, only the members that read it leave", async () => {
   vi.mocked(lifecycle.removeContainers).mockClear();
   vi.mocked(lifecycle.agentContainers).mockResolvedValue([one!, two!]);
   vi.mocked(findContainers).mockResolvedValue([one!, { ...two!, id: "a guest" }]);
-  await removeAgentsUsingVolume(labels, "serf-test-config-b", prepareDestroy);
+  await removeAgentsUsingVolume(clientEngine(), labels, "serf-test-config-b", prepareDestroy);
   expect(vi.mocked(findContainers).mock.calls).toEqual([[{ volume: ["serf-test-config-b"] }]]);
   expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([[[one]]]);
 });

@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { clientError } from "../../../../../lib/docker/client.ts";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { chooseBuilder } from "../../../../../lib/docker/images/builder.ts";
 import { fakeClients } from "../../../support/fakeClient.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
@@ -32,7 +33,7 @@ beforeEach(async () => {
 function choose(dockerfile: string, more = {}) {
   const context = temporaryFolder();
   writeFileSync(join(context, "Dockerfile"), dockerfile);
-  return chooseBuilder({ context, ...more }, "build");
+  return chooseBuilder(clientEngine(), { context, ...more }, "build");
 }
 
 const withBuildKit = { client: "docker", usesBuildKit: true };
@@ -99,9 +100,9 @@ test.each([
 });
 
 test("a client that the engine refuses is named", async () => {
-  expect(await clientError()).toBeUndefined();
+  expect(await clientError(clientEngine())).toBeUndefined();
   fakeClients({ version: "29.2.1", isTooNew: true });
-  expect(await clientError()).toBe(
+  expect(await clientError(clientEngine())).toBe(
     "the docker client is 29.2.1, which cannot use this engine's API 1.41; install the client 29.3 or newer, or Docker Engine 25 or newer",
   );
 });

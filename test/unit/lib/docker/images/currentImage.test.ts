@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { currentImage } from "../../../../../lib/docker/images/currentImage.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
@@ -24,7 +25,7 @@ async function preview(
     [`GET /v${apiVersion}/images/shop:1/json`]: { body: JSON.stringify({ Id: "id", ...image }) },
     ...Object.fromEntries(ofRegistry),
   };
-  return await currentImage("shop:1", false);
+  return await currentImage(clientEngine(), "shop:1", false);
 }
 
 const inContainerd = { Descriptor: {}, RepoDigests: [`shop@${first}`] };

@@ -4,6 +4,7 @@ import {
   checkPreviousEngine,
   checkPreviousEngines,
 } from "../../../../../../lib/cluster/preflight/severalEngines.ts";
+import { clientEngine } from "../../../../../../lib/docker/engine.ts";
 import { FakeEngine } from "../../../../support/fakeEngine.ts";
 
 const json = (value: unknown) => ({ body: JSON.stringify(value) });
@@ -38,7 +39,11 @@ function previousEngineHas(...networks: readonly string[]): void {
 
 test("a stack is not deployed elsewhere while its cluster runs on the previous engine", async () => {
   previousEngineHas("own");
-  const { errors } = await checkPreviousEngine({ engineHost: { host }, ids }, nothingThere);
+  const { errors } = await checkPreviousEngine(
+    clientEngine(),
+    { engineHost: { host }, ids },
+    nothingThere,
+  );
   expect(errors).toEqual([
     `the cluster runs on the engine ${host}, and would keep running there unnoticed; to move it, let dockerHost name that ` +
       "engine again, run `npm stop`, and only then name the new one",
@@ -49,12 +54,14 @@ test("it is deployed if nothing is left there, or if both addresses point to the
   previousEngineHas("another");
   const nothing = { errors: [], warnings: [] };
   const engineHost = { host };
-  expect(await checkPreviousEngine({ engineHost, ids }, nothingThere)).toEqual(nothing);
-  previousEngineHas("own");
-  const networks = [found("own")];
-  expect(await checkPreviousEngine({ engineHost, ids }, { ...nothingThere, networks })).toEqual(
+  expect(await checkPreviousEngine(clientEngine(), { engineHost, ids }, nothingThere)).toEqual(
     nothing,
   );
+  previousEngineHas("own");
+  const networks = [found("own")];
+  expect(
+    await checkPreviousEngine(clientEngine(), { engineHost, ids }, { ...nothingThere, networks }),
+  ).toEqual(nothing);
   expect(previous.asked.map(({ request }) => request)).toEqual([
     "GET /v1.41/version",
     "GET /v1.41/networks",
@@ -63,7 +70,11 @@ test("it is deployed if nothing is left there, or if both addresses point to the
 
 test("an unreachable previous engine is reported, since it may be lost", async () => {
   const engineHost = { host: "unix:///gone.sock" };
-  const { errors, warnings } = await checkPreviousEngine({ engineHost, ids }, nothingThere);
+  const { errors, warnings } = await checkPreviousEngine(
+    clientEngine(),
+    { engineHost, ids },
+    nothingThere,
+  );
   expect(errors).toEqual([]);
   expect(warnings).toEqual([
     expect.stringMatching(
@@ -75,7 +86,7 @@ test("an unreachable previous engine is reported, since it may be lost", async (
 test("with a backend that other machines use, the same socket may be that of another one", async () => {
   const engineHost = { host: "unix:///present.sock" };
   const check = (networks: ReturnType<typeof found>[] = []) =>
-    checkPreviousEngine({ engineHost, ids }, { ...nothingThere, networks });
+    checkPreviousEngine(clientEngine(), { engineHost, ids }, { ...nothingThere, networks });
   vi.stubEnv("PULUMI_BACKEND_URL", "s3://states");
   expect((await check()).warnings).toEqual([
     "The state lists a cluster on the engine unix:///present.sock, but this machine's has nothing of it, so everything is recreated " +

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { clientEngine } from "../../../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../../../lib/naming/labels.ts";
 import { query } from "../../../../../../lib/docker/api.ts";
 import { listContainers, listImages } from "../../../../../../lib/docker/inventory.ts";
@@ -35,7 +36,7 @@ describe("an image", () => {
 
   test("stays as long as a member uses it", async () => {
     engine.answers = { [users]: { body: "[{}]" } };
-    await removeImage({ image: "serf-test:1", labels });
+    await removeImage(clientEngine(), { image: "serf-test:1", labels });
     expect(engine.asked.map(({ request }) => request)).toEqual([users]);
   });
 
@@ -48,8 +49,10 @@ describe("an image", () => {
       [removal]: { status: 500, body },
     };
     vi.mocked(listImages).mockResolvedValueOnce([found]).mockResolvedValue([]);
-    await removeImage({ image: "serf-test:1", labels });
+    await removeImage(clientEngine(), { image: "serf-test:1", labels });
     vi.mocked(listImages).mockResolvedValue([found]);
-    await expect(removeImage({ image: "serf-test:1", labels })).rejects.toThrow("unrecognized");
+    await expect(removeImage(clientEngine(), { image: "serf-test:1", labels })).rejects.toThrow(
+      "unrecognized",
+    );
   });
 });
