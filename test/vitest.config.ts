@@ -3,8 +3,12 @@ import { defineConfig } from "vitest/config";
 /** Each file has names, ports and subnets of its own, so that two can run at the same time. */
 const quick = { testTimeout: 300_000, hookTimeout: 300_000 };
 
-/** On the engine that the docker client on this machine uses. */
-const noEngine = { DOCKER_HOST: "", DOCKER_CONTEXT: "", DOCKER_CONFIG: "/nonexistent" };
+/** Without these, a mistake in a unit test would reach the containers of this machine's engine. */
+const noEngine = {
+  DOCKER_HOST: "unix:///nonexistent/docker.sock",
+  DOCKER_CONTEXT: "",
+  DOCKER_CONFIG: "/nonexistent",
+};
 
 /** Tests of the whole program take a second, but many seconds on a busy machine. */
 const busy = { testTimeout: 60_000, hookTimeout: 60_000 };

@@ -46,7 +46,7 @@ await main(async () => {
         "table unless its thresholds are raised for the run.",
     );
   }
-  const chosen = chosenEngine();
+  const chosen = chosenEngine(process.env);
   if (!isLocalEngine(chosen?.host)) {
     throw new UserError(
       `The bench measures this machine's engine, but ${chosen!.source} names another one.`,
@@ -55,7 +55,7 @@ await main(async () => {
   await interruptible(async () => {
     await claimEntries(clientEngine(), "bench", neighbours);
     try {
-      const { env } = await toolchain();
+      const { env } = await toolchain(clientEngine());
       await onCleanEngine(env, (copy, setting) => measure(options, copy, setting));
     } finally {
       await releaseEntries(clientEngine(), "bench");

@@ -78,7 +78,13 @@ describe("with maxUnavailable", () => {
     ]);
     const host = { dir: ".serf/host/test", port: 7946, view: { kind: "host", rpcPort: 7373 } };
     for (const [told] of vi.mocked(watch).mock.calls) {
-      expect(told).toMatchObject({ ...place, maxUnavailable: 2, engines: [], serial: [], host });
+      expect(told).toMatchObject({
+        ...place,
+        maxUnavailable: 2,
+        engines: [{ name: undefined }],
+        serial: [],
+        host,
+      });
     }
   });
 

@@ -1,5 +1,6 @@
 import { describe, expect, test, vi } from "vitest";
 import { labelsOf } from "../../lib/naming/labels.ts";
+import { onlyEngine } from "./support/engines.ts";
 import { emptyInventory } from "./support/inventory.ts";
 import { labelsIn, ofType, revealSecret, stateOf, told, types } from "./support/mocks.ts";
 import { deploy, engine, names } from "./support/program.ts";
@@ -113,7 +114,13 @@ test("the stack's owner is recorded on a config that every manager has", async (
 });
 
 describe("a network that a refresh has dropped from the state", () => {
-  const network = { id: "n1", name: "serf-test", labels: {}, subnets: ["172.30.0.0/24"] };
+  const network = {
+    id: "n1",
+    name: "serf-test",
+    labels: {},
+    subnets: ["172.30.0.0/24"],
+    engine: onlyEngine,
+  };
   const service = (id: string) => ({
     taskSpec: { networksAdvanceds: [{ id }], containerSpec: { args: ["web", "172.30.0.0/24"] } },
   });

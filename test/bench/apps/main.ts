@@ -3,6 +3,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { chosenEngine } from "../../../lib/docker/context.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { isLocalEngine } from "../../../lib/docker/host.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { main } from "../../../cli/setup/main.ts";
@@ -40,14 +41,14 @@ await main(async () => {
   const names = { type: "string", multiple: true } as const;
   const out = { type: "string", default: "test/bench/results" } as const;
   const { values } = parseArgs({ options: { contender: names, scenario: names, out } });
-  const chosen = chosenEngine();
+  const chosen = chosenEngine(process.env);
   if (process.platform !== "linux" || process.getuid?.() !== 0 || !isLocalEngine(chosen?.host)) {
     throw new UserError(
       "The apps benchmark needs root on Linux and a local Docker engine, because it kills the containers' processes.",
     );
   }
   await interruptible(async () => {
-    const { env } = await toolchain({ haproxy: true });
+    const { env } = await toolchain(clientEngine(), { haproxy: true });
     // Left by a killed run.
     await leaveSwarm();
     await onCleanEngine(env, (copy, setting) => measure(values, copy, setting).finally(leaveSwarm));

@@ -2,6 +2,7 @@ import type { ClientRequest } from "node:http";
 import { createInterface } from "node:readline";
 import { query, negotiateVersion } from "../../../lib/docker/api.ts";
 import { closeViews, containerView } from "../../../lib/cluster/membership/views.ts";
+import { connectTo } from "../../../lib/docker/connection.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import type { Steps } from "../support/contender.ts";
 import { benchLabel, type Cluster } from "../support/place.ts";
@@ -28,7 +29,7 @@ export async function measureUp(
   const members = joiners + 1;
   const starts: Starts = new Map();
   const events = await listenForStarts(label, starts);
-  const view = containerView({ name: seed });
+  const view = containerView({ name: seed, engine: clientEngine() });
   let deadline = Infinity;
   const form = async () => {
     let alive = 0;
@@ -67,7 +68,7 @@ export async function measureUp(
 
 /** @throws Error unless that many members are alive as the agent in a container sees them. */
 export async function assertAlive(seed: string, members: number): Promise<void> {
-  const alive = await countAlive(containerView({ name: seed }));
+  const alive = await countAlive(containerView({ name: seed, engine: clientEngine() }));
   if (alive !== members) throw new Error(`${seed} sees ${alive} alive, expected ${members}`);
 }
 
@@ -78,7 +79,7 @@ export async function assertAlive(seed: string, members: number): Promise<void> 
  */
 async function listenForStarts(label: string, starts: Starts): Promise<ClientRequest> {
   const filters = { type: ["container"], event: ["start"], label: [label] };
-  const connection = connectEngine();
+  const connection = connectTo(clientEngine().address);
   const version = await negotiateVersion(connection, AbortSignal.timeout(30_000));
   const path = `/v${version}/events?${query({ filters })}`;
   return await new Promise<ClientRequest>((resolve, reject) => {

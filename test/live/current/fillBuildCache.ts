@@ -5,6 +5,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
 import { project } from "../../../lib/naming/names.ts";
 import { configurationOf, copyProject } from "../../bench/support/projectCopy.ts";
@@ -17,7 +18,7 @@ const groups = {
   job: { count: 1, app: { image, command: ["true"], schedule: "@yearly" } },
 };
 
-const { dir, env } = await copyProject((await toolchain({ haproxy: true })).env);
+const { dir, env } = await copyProject((await toolchain(clientEngine(), { haproxy: true })).env);
 const backend = join(dir, "..", "state");
 await mkdir(backend);
 const settings = configurationOf({ joiners: 0, groups, balancer: { port: 8080 } });

@@ -4,6 +4,7 @@
  */
 import { mkdir, symlink } from "node:fs/promises";
 import { delimiter, join } from "node:path";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { main } from "../../../cli/setup/main.ts";
@@ -23,7 +24,7 @@ await main(async () => {
   const skipReason = whyHostsUnavailable();
   if (skipReason !== undefined) throw new UserError(skipReason);
   // Also for this machine's engine, which turns IP forwarding on.
-  await toolchain();
+  await toolchain(clientEngine());
   const [engine, client] = [await provideEngine(), await provideClient()];
   const path = [client, engine, process.env["PATH"]].join(delimiter);
   process.env["PATH"] = path;

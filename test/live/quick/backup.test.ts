@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { verifyArchive } from "../../../lib/apps/backup/archive.ts";
 import { type BackupSource, writeBackup } from "../../../lib/apps/backup/backup.ts";
-import { clientEngine } from "../../../lib/docker/engine.ts";
+import { clientEngine, type Engine } from "../../../lib/docker/engine.ts";
 import { inspect } from "../../../lib/docker/inventory.ts";
 import { pause, run } from "../../../lib/host/run.ts";
 import { docker } from "../../support/docker.ts";
@@ -22,25 +22,29 @@ const volume = `${prefix}-db-1-data`;
 const folder = temporaryFolder();
 const file = join(folder, "db.tar.gz");
 
+/** Runs before each request to the engine. */
+const hooks: { before?: ((request: string) => unknown) | undefined } = {};
+
+const { client } = clientEngine();
+const engine: Engine = {
+  ...clientEngine(),
+  client: {
+    request: async (request) => {
+      await hooks.before?.(`${request.method} ${request.path}`);
+      return await client.request(request);
+    },
+    upgrade: (request) => client.upgrade(request),
+    apiVersion: () => client.apiVersion(),
+  },
+};
+
 const source: BackupSource = {
   group: "db",
   prefix,
-  volumes: [{ name: volume, labels: {} }],
+  volumes: [{ name: volume, labels: {}, engine }],
   // Compiling it takes too long here; test/live/long/apps/backupContent.test.ts covers the attributes.
   provideImage: () => Promise.reject(new Error("not needed")),
 };
-
-/** Runs before each request to the engine. */
-const hooks = vi.hoisted((): { before?: ((request: string) => unknown) | undefined } => ({}));
-
-vi.mock("../../../lib/docker/api.ts", async (original) => {
-  const api = await original<typeof import("../../../lib/docker/api.ts")>();
-  const engine: typeof api.engine = async (request) => {
-    await hooks.before?.(`${request.method} ${request.path}`);
-    return await api.engine(request);
-  };
-  return { ...api, engine };
-});
 
 /** Runs `work` once, before the first request that matches. */
 function before(pattern: RegExp, work: () => unknown): void {
@@ -77,7 +81,7 @@ async function reset(): Promise<void> {
   rmSync(file, { force: true });
 }
 
-const backUp = () => writeBackup(clientEngine(), source, file, new AbortController().signal);
+const backUp = () => writeBackup(engine, source, file, new AbortController().signal);
 const startWriter = () => docker(["start", writer], 60_000);
 const writerStatus = async () => (await inspect(clientEngine(), writer)).State.Status;
 

@@ -1,6 +1,7 @@
 import { appendFileSync, existsSync, readdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import type { ConvergenceInput } from "../../../lib/cluster/membership/convergence.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { run } from "../../../lib/host/run.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
 import { docker } from "../../support/docker.ts";
@@ -95,7 +96,8 @@ test("the convergence check reports on timeout which members are missing from wh
   const ghost = { name: "serf-e2e-ghost", address: "172.31.250.99", tags: {} };
   const input: ConvergenceInput = {
     expected: [...alive, ghost],
-    views: [{ kind: "container", name: seed }],
+    views: [{ kind: "container", name: seed, engine: clientEngine() }],
+    engines: [clientEngine()],
     profile: "lan",
     timeout: 1,
     incarnations: [],

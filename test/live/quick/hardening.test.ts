@@ -4,6 +4,7 @@ import { connect } from "node:net";
 import { networkInterfaces } from "node:os";
 import { describe, expect, test, vi } from "vitest";
 import { reloadAgent } from "../../../lib/cluster/containers/lifecycle.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { docker } from "../../support/docker.ts";
 import { membersIn, withStatus } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
@@ -98,7 +99,7 @@ describe.each(containers)("%s", (container) => {
 test("an agent that has reloaded its configuration is restarted when it crashes", async () => {
   const joiner = containers[1]!;
   const { Pid: before } = (await inspect(joiner)).State;
-  await reloadAgent({ id: joiner, labels: {} });
+  await reloadAgent({ id: joiner, labels: {}, engine: clientEngine() });
   // Detached, since the container exits with the agent, and takes the command with it.
   await docker(["exec", "--detach", joiner, "sh", "-c", 'kill -9 "$(pidof serf)"']);
   await vi.waitFor(

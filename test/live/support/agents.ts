@@ -56,7 +56,7 @@ export class Agents {
       // Not readable by others, as in a clone made with a strict umask.
       chmodSync(join(context, "handlers", name), 0o700);
     }
-    const { env } = await toolchain();
+    const { env } = await toolchain(clientEngine());
     const args = {
       SERF_VERSION: defaultSerfVersion,
       SERF_SUM: serfChecksums[defaultSerfVersion],

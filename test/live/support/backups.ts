@@ -6,6 +6,6 @@ import { clientEngine } from "../../../lib/docker/engine.ts";
 export function attributesImage(): Promise<string> {
   return provideAttributesImage(
     clientEngine(),
-    async () => (await toolchain()).env["SERF_BUILDER_IMAGE"],
+    async () => (await toolchain(clientEngine())).env["SERF_BUILDER_IMAGE"],
   );
 }

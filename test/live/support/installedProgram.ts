@@ -11,6 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { afterAll, expect } from "vitest";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { type CommandError, run, type RunOptions } from "../../../lib/host/run.ts";
 import { npmCommand } from "../../../cli/setup/npm.mjs";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
@@ -95,7 +96,7 @@ export class Program {
 
   /** Lets Pulumi work in the folder, with a backend of its own. */
   async prepare(): Promise<void> {
-    const { env } = await toolchain();
+    const { env } = await toolchain(clientEngine());
     this.env = { ...env, PULUMI_CONFIG_PASSPHRASE: "test" };
     delete this.env["PULUMI_CONFIG_PASSPHRASE_FILE"];
     this.env["PULUMI_BACKEND_URL"] = `file://${this.folder}/state`;

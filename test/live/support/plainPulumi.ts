@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import { run } from "../../../lib/host/run.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
@@ -22,7 +23,7 @@ export class PlainPulumi {
 
   /** Prepares the shell, and creates the stack unless it exists. */
   async select(): Promise<void> {
-    await toolchain({ haproxy: true });
+    await toolchain(clientEngine(), { haproxy: true });
     const exports = await this.#project.succeed("setup", "--env");
     const inherited = Object.entries(process.env).filter(([name]) => !/^(PULUMI|SERF)_/.test(name));
     const script = `${exports}\nexec node -p 'JSON.stringify(process.env)'`;

@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { docker } from "../../support/docker.ts";
 import { parseMembers } from "./serfMembers.ts";
 import { terminateAgent } from "../../../lib/serf/process.ts";
@@ -223,7 +224,7 @@ function codeOf({ code, signal }: ExecFileException): number {
 export async function removeRemains(...stacks: readonly string[]): Promise<void> {
   for (const stack of stacks) {
     const labels = labelsOf("serf", stack);
-    await removeObjects(labels, await readObjects(labels, []));
+    await removeObjects(labels, await readObjects(labels, [clientEngine()]));
     for (const agent of runningAgents(namesOf("serf", stack).host)) await terminateAgent(agent);
   }
 }

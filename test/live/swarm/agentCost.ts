@@ -1,4 +1,5 @@
 import { listContainers } from "../../../lib/docker/inventory.ts";
+import { listedEngine } from "../../../lib/docker/storedEngines.ts";
 import { forEachParallel, pause } from "../../../lib/host/run.ts";
 import { ask, closeViews, type View } from "../../../lib/cluster/membership/views.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
@@ -43,9 +44,9 @@ export async function agentCost(
 
 /** What the containers of a stack's members have used so far, by their names. */
 async function usages(engines: readonly BedEngine[], stack: string): Promise<Map<string, Usage>> {
-  const places = engines.map(({ name, socketHost }) => ({ name, host: socketHost }));
+  const places = engines.map(({ name, socketHost }) => listedEngine({ name, host: socketHost }));
   const found = new Map<string, Usage>();
-  await onEach(places, async () => {
+  await forEachParallel(places, places.length, async (engine) => {
     await forEachParallel(await listContainers(engine, { "serf.stack": stack }), 8, async (one) => {
       const path = `/containers/${one.id}/stats?stream=false&one-shot=true`;
       const stats = (await engine.client.request({ method: "GET", path })) as {
@@ -76,7 +77,7 @@ export async function gossipTimes(
 ): Promise<readonly [number, number, number]> {
   const list = ["ps", "--filter", `label=serf.stack=${stack}`, "--format", "{{.Names}}"];
   const [container] = (await one.docker(list)).split("\n");
-  const engine = { name: one.name, host: one.socketHost };
+  const engine = listedEngine({ name: one.name, host: one.socketHost });
   const view: View = { kind: "container", name: container!, engine };
   try {
     const times = await ask(view, async (agent) => {

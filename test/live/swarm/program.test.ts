@@ -2,6 +2,7 @@ import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { pack, type Program, programFor } from "../support/installedProgram.ts";
@@ -22,7 +23,7 @@ describeUnless(whyHostsUnavailable(), "a cluster of a program", () => {
   beforeAll(async () => {
     // The images are built on this engine, and the commands inspect it.
     vi.stubEnv("DOCKER_HOST", bed.manager.dockerHost);
-    await toolchain();
+    await toolchain(clientEngine());
     const { file } = await pack(folder);
     for (const program of programs) await program.install(file);
   });

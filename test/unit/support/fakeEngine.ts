@@ -20,6 +20,7 @@ export class FakeEngine {
   /** The newest API version that it reports. */
   apiVersion: string | undefined = "1.41";
   pings = 0;
+  readonly #previousHost = process.env["DOCKER_HOST"];
   readonly asked: { request: string; type: string | undefined; body: string }[] = [];
   readonly #server = createServer((request, response) => {
     void text(request).then((body) => {
@@ -60,7 +61,7 @@ export class FakeEngine {
   }
 
   stop(): void {
-    delete process.env["DOCKER_HOST"];
+    process.env["DOCKER_HOST"] = this.#previousHost;
     this.#server.closeAllConnections();
     this.#server.close();
   }

@@ -3,7 +3,9 @@ import type * as pulumi from "@pulumi/pulumi";
 import { afterEach, beforeEach, expect, vi } from "vitest";
 import { watch } from "../../../lib/cluster/membership/watch.ts";
 import type { ObservedCluster } from "../../../lib/cluster/observe/observedCluster.ts";
+import type { Engines } from "../../../lib/docker/engine.ts";
 import { noUsedAddresses, type UsedAddresses } from "../../../lib/settings/allocate.ts";
+import { onlyEngine } from "./engines.ts";
 import { emptyInventory } from "./inventory.ts";
 import { declare, type Declared, labelsIn, type Mode, ofType, types } from "./mocks.ts";
 
@@ -33,9 +35,8 @@ vi.mock("../../../components/stack/observe.ts", () => {
       engine.advice = advice;
       return Promise.resolve(engine.isReachable);
     },
-    listAllVolumes: () => Promise.resolve([]),
-    readStackObjects: async () => ({
-      engines: [],
+    readStackObjects: async (engines: Engines) => ({
+      engines,
       services: [],
       inventory: (await look()).inventory,
     }),
@@ -54,6 +55,15 @@ vi.mock("../../../lib/docker/images/fallbackImages.ts", async (original) => ({
   ...(await original<object>()),
   imageNames: () => Promise.resolve(engine.imageNames),
 }));
+vi.mock("../../../lib/docker/inventory.ts", async (original) => ({
+  ...(await original<object>()),
+  listVolumes: () => Promise.resolve([]),
+}));
+vi.mock("../../../lib/docker/api.ts", async (original) => {
+  const api = await original<typeof import("../../../lib/docker/api.ts")>();
+  const request = () => Promise.reject(new api.EngineError("GET", "no such object", 404));
+  return { ...api, httpClient: () => ({ request }) };
+});
 vi.mock("../../../lib/cluster/membership/watch.ts", () => ({ watch: vi.fn() }));
 vi.mock("../../../lib/docker/socket.ts", () => ({
   engineSocket: () => Promise.resolve("/var/run/docker.sock"),
@@ -69,6 +79,7 @@ vi.mock("../../../lib/apps/serviceTraffic.ts", () => ({
 vi.mock("../../../lib/apps/entrypoint.ts", async (original) => ({
   ...(await original<object>()),
   programBehind: (
+    _engine: unknown,
     _: string,
     command: readonly string[],
     __: unknown,
@@ -86,6 +97,7 @@ vi.mock("../../../lib/cluster/observe/taken.ts", async (original) => ({
 export const nothing: ObservedCluster = { inventory: emptyInventory };
 
 beforeEach(() => {
+  vi.stubEnv("DOCKER_HOST", "");
   Object.assign(engine, {
     isReachable: true,
     look: nothing,
@@ -168,6 +180,7 @@ export function member(role: string, name: string, address: string, changes: obj
       name: `serf-test-${name}`,
       isRunning: true,
       published: [],
+      engine: onlyEngine,
       labels,
       ...changes,
     },

@@ -10,7 +10,7 @@ import { writeBackup } from "../../../../lib/apps/backup/backup.ts";
 import { restoreBackup } from "../../../../lib/apps/backup/restore.ts";
 import { withVolumes } from "../../../../lib/apps/backup/transfer.ts";
 import { putArchive } from "../../../../lib/docker/archive.ts";
-import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { clientEngine, engineAt, environmentFor } from "../../../../lib/docker/engine.ts";
 import { listVolumes } from "../../../../lib/docker/inventory.ts";
 import { run } from "../../../../lib/host/run.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
@@ -33,8 +33,10 @@ const noImage = () => Promise.reject(new Error("no registry"));
 
 let [busybox, image] = ["", ""];
 let notes: string[];
+/** The engine that the helpers below use. */
+let engine = clientEngine();
 
-const client = (...args: string[]) => docker(args, 120_000, environmentOf(clientEngine()));
+const client = (...args: string[]) => docker(args, 120_000, environmentFor(engine));
 
 const inVolume = (copy: string, script: string, user = "0") =>
   client(
@@ -54,9 +56,9 @@ async function backUp(
   provideImage: ProvideImage = () => Promise.resolve(image),
   as = copy,
 ) {
-  const volumes = [{ name: volumeOf(copy), labels: {} }];
+  const volumes = [{ name: volumeOf(copy), labels: {}, engine }];
   await writeBackup(
-    clientEngine(),
+    engine,
     { group: "db", prefix: `${testRun}-${copy}`, volumes, provideImage },
     fileOf(as),
     signal,
@@ -69,13 +71,7 @@ async function restore(
   provideImage: ProvideImage = () => Promise.resolve(image),
 ) {
   const target = { prefix: `${testRun}-${to}`, labels: labelsOf("serf", testRun), provideImage };
-  await restoreBackup(
-    clientEngine(),
-    fileOf(from),
-    await verifyArchive(fileOf(from)),
-    target,
-    signal,
-  );
+  await restoreBackup(engine, fileOf(from), await verifyArchive(fileOf(from)), target, signal);
 }
 
 /** The ACL `user::rw-,user:UID:rw-,group::r--,mask::rw-,other::---` as Linux stores it. */
@@ -124,8 +120,8 @@ async function fill(copy: string, rootId = 0): Promise<void> {
   archive.finalize();
   const bytes = await buffer(archive);
   while (bytes.includes(placeholder)) acl.copy(bytes, bytes.indexOf(placeholder));
-  await withVolumes(clientEngine(), new Map([["data", volumeOf(copy)]]), (container) =>
-    putArchive(clientEngine(), container, "/backup/volumes/data", bytes),
+  await withVolumes(engine, new Map([["data", volumeOf(copy)]]), (container) =>
+    putArchive(engine, container, "/backup/volumes/data", bytes),
   );
 }
 
@@ -165,7 +161,7 @@ beforeEach(() => {
 afterEach(() => vi.restoreAllMocks());
 
 afterAll(async () => {
-  const names = (await listVolumes(clientEngine()))
+  const names = (await listVolumes(engine))
     .map(({ name }) => name)
     .filter((name) => name.startsWith(testRun));
   await client("volume", "rm", ...names);
@@ -189,9 +185,7 @@ test("where the ACLs cannot be set, nothing is restored", async () => {
   await expect(restore("first", "refused", noImage)).rejects.toThrow(
     /ACLs.*nothing was restored: no registry/,
   );
-  expect((await listVolumes(clientEngine())).map(({ name }) => name)).not.toContain(
-    volumeOf("refused"),
-  );
+  expect((await listVolumes(engine)).map(({ name }) => name)).not.toContain(volumeOf("refused"));
 });
 
 test("where they cannot be read, the backup and the restore both say so", async () => {
@@ -208,7 +202,14 @@ describeUnless(whyHostsUnavailable(), "an engine with userns-remap", () => {
   const network = { name: "serf-remap", prefix: "10.213.91" };
   const home = siteFolder(network);
   const socket = `unix://${home}/docker.sock`;
-  const remapped = <T>(work: () => Promise<T>) => withMainEngine({ host: socket }, work);
+  const remapped = async <T>(work: () => Promise<T>) => {
+    engine = engineAt({ host: socket }, "The engine with userns-remap");
+    try {
+      return await work();
+    } finally {
+      engine = clientEngine();
+    }
+  };
   const rootId = 3_000_000;
   let site: Site;
 

@@ -77,7 +77,7 @@ async function openConnection(host: string) {
 }
 
 beforeAll(async () => {
-  const { SERF_BUILDER_IMAGE: builder } = (await toolchain()).env;
+  const { SERF_BUILDER_IMAGE: builder } = (await toolchain(clientEngine())).env;
   const buildArgs = builder === undefined ? {} : { BUILDER_IMAGE: builder };
   await buildImage(clientEngine(), {
     image: name,
@@ -135,7 +135,11 @@ test("100 drains after 20,000 short connections see the long one, and the proxy 
   await Promise.all([knock(), knock(), knock(), knock()]);
   const long = await openConnection(address);
   const [drained] = await addressesOf(instance);
-  const senders = { balancers: [], proxies: [{ container: proxy }], switchedAt: 0 };
+  const senders = {
+    balancers: [],
+    proxies: [{ container: proxy, engine: clientEngine() }],
+    switchedAt: 0,
+  };
   const drains = Array.from({ length: 100 }, () => drain(drained!, 2, senders));
   expect(new Set(await Promise.all(drains))).toEqual(new Set(["1 open connection"]));
   expect(await fieldOf(proxy, "RestartCount")).toBe("0");
@@ -145,7 +149,11 @@ test("100 drains after 20,000 short connections see the long one, and the proxy 
 
 test("a drain waits for a proxy that does not answer, but not for one that has stopped", async () => {
   const { proxy } = await startProxy([await startInstance("a")]);
-  const senders = { balancers: [], proxies: [{ container: proxy }], switchedAt: 0 };
+  const senders = {
+    balancers: [],
+    proxies: [{ container: proxy, engine: clientEngine() }],
+    switchedAt: 0,
+  };
   await docker(["pause", proxy]);
   const began = Date.now();
   expect(await drain("192.0.2.1", 1, senders)).toMatch(/unknown number .*paused/);

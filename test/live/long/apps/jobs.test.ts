@@ -2,6 +2,7 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import type { Status } from "../../../../cli/support/status/screen.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { pause } from "../../../../lib/host/run.ts";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { docker } from "../../../support/docker.ts";
@@ -93,7 +94,7 @@ test("the program passes its own tests", async () => {
     resolve(folder, "Dockerfile"),
     dockerfile.replace("RUN go build", "COPY zones.txt .\nRUN go test . && go build"),
   );
-  const { SERF_BUILDER_IMAGE: builder } = (await toolchain()).env;
+  const { SERF_BUILDER_IMAGE: builder } = (await toolchain(clientEngine())).env;
   const args = builder === undefined ? [] : ["--build-arg", `BUILDER_IMAGE=${builder}`];
   await docker(["build", "--tag", "serf-e2e-clock", ...args, folder], 800_000);
   await docker(["image", "rm", "serf-e2e-clock"]);

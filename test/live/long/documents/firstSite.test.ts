@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker, run } from "../../../../lib/host/run.ts";
+import { run } from "../../../../lib/host/run.ts";
+import { docker } from "../../../support/docker.ts";
 import { codeBlocksIn } from "../../../unit/support/documents.ts";
 import { runIn } from "../../support/installedProgram.ts";
 import { remainsOf } from "../../support/project.ts";

@@ -1,12 +1,12 @@
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { isLocalEngine } from "../../../../lib/docker/host.ts";
 import type { Member } from "../../../../lib/serf/members.ts";
-import { chosenEngine } from "../../../../lib/docker/context.ts";
 import { pause } from "../../../../lib/host/run.ts";
 import {
   compareMembers,
   findUnexpectedMembers,
 } from "../../../../lib/cluster/membership/compare.ts";
-import { membersSeenBy } from "../../../../lib/cluster/membership/views.ts";
+import { containerView, membersSeenBy } from "../../../../lib/cluster/membership/views.ts";
 import { docker } from "../../../support/docker.ts";
 import { fieldOf, type Project } from "../../support/project.ts";
 import { record } from "../../support/recording/record.ts";
@@ -15,7 +15,7 @@ import { type FaultName, type Fault, faults } from "./faults.ts";
 
 /** Why failures cannot be injected here, as a sentence; undefined if nothing is known to prevent it. */
 export function whyFailuresUnavailable(): string | undefined {
-  if (process.platform !== "linux" || !isLocalEngine(chosenEngine()?.host)) {
+  if (process.platform !== "linux" || !isLocalEngine(clientEngine().address.host)) {
     return "The processes of containers can be killed on the engine's own Linux host only.";
   }
   return process.getuid?.() === 0 ? undefined : "Only root can kill the processes of containers.";
@@ -119,7 +119,10 @@ export class Cluster {
   /** The members as one of them sees them. */
   async membersSeenBy(part: string): Promise<Member[]> {
     if (part === "host") return await this.project.membersOnHost(this.stack, this.#config.rpcPort);
-    return await membersSeenBy({ kind: "container", name: this.named(part) }, 5000);
+    return await membersSeenBy(
+      containerView({ name: this.named(part), engine: clientEngine() }),
+      5000,
+    );
   }
 
   /** Waits until a member sees others as failed: only then is there something to recover from. */

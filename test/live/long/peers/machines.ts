@@ -23,7 +23,7 @@ const warmBuilder = "serf-e2e-warm-builder:1";
 
 /** The builder image with Serf in Go's caches, so that each engine does not compile it again. */
 async function provideWarmBuilder(context: string): Promise<string> {
-  const { env } = await toolchain();
+  const { env } = await toolchain(clientEngine());
   const builderImage = env["SERF_BUILDER_IMAGE"];
   const buildArgs = buildArgsOf({
     serfVersion: defaultSerfVersion,

@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { balancerStatus } from "../../../../lib/apps/balancer/control.ts";
 import { commandBalancers } from "../../../../lib/apps/serviceTraffic.ts";
+import { containerView } from "../../../../lib/cluster/membership/views.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { docker } from "../../../support/docker.ts";
 import { Load } from "../../support/load.ts";
@@ -235,7 +236,7 @@ test("what a member advertises cannot point outside the cluster's network", asyn
 });
 
 test("a deployment reaches a balancer through a Serf query, as on a Swarm", async () => {
-  const view = { kind: "container", name: bed.agentOf("web", 1) } as const;
+  const view = containerView({ name: bed.agentOf("web", 1), engine: clientEngine() });
   const failures = async (hosts: readonly number[], timeout: number) => {
     const addresses = hosts.map((host) => bed.address(host));
     const request = { command: "await", backend: "web", addresses, timeout } as const;

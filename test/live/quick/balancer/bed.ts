@@ -70,7 +70,7 @@ export class Bed extends Agents {
    */
   override async build(): Promise<void> {
     await super.build();
-    const { env } = await toolchain({ haproxy: true });
+    const { env } = await toolchain(clientEngine(), { haproxy: true });
     const args = {
       SERF_IMAGE: this.name,
       BUILDER_IMAGE: env["SERF_BUILDER_IMAGE"],

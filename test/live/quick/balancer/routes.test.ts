@@ -199,7 +199,7 @@ describe("a line that HAProxy rejects", () => {
       settings: settings.balancer!,
       subnet,
       apps: balancedApps(settings.groups),
-      balancers: [{ container: bed.balancer, ...files }],
+      balancers: [{ container: bed.balancer, engine: clientEngine(), ...files }],
     });
     await expect(release).rejects.toThrow(error);
   });

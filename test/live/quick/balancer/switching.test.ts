@@ -116,7 +116,11 @@ test("a drain counts the balancer's connections to an outgoing instance, until t
     { group: "web", port: 8080, instances: [sites[0]!] },
     { group: "chat", port: 8080, path: "/chat", instances: [sites[1]!] },
   ]);
-  const senders = { balancers: [{ container: bed.balancer }], proxies: [], switchedAt: 0 };
+  const senders = {
+    balancers: [{ container: bed.balancer, engine: clientEngine() }],
+    proxies: [],
+    switchedAt: 0,
+  };
   expect(await drain(chat.address, 1, senders)).toBe("1 open connection");
   websocket.destroy();
   expect(await drain(chat.address, 20, senders)).toBeUndefined();

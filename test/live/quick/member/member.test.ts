@@ -19,7 +19,7 @@ test("docker/member is formatted, and passes go vet and its Go tests", async () 
   expect(tested).not.toBe(dockerfile);
   writeFileSync(join(context, "Dockerfile"), tested);
 
-  const { env } = await toolchain();
+  const { env } = await toolchain(clientEngine());
   const [builderImage, runtimeImage] = [env["SERF_BUILDER_IMAGE"], env["SERF_RUNTIME_IMAGE"]];
   const buildArgs = buildArgsOf({ serfVersion: defaultSerfVersion, builderImage, runtimeImage });
   const image = "serf-e2e-member";

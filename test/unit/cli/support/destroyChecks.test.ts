@@ -4,6 +4,7 @@ import { noState } from "../../../../cli/support/stack/state.ts";
 import { refuseOtherEngine } from "../../../../cli/support/destroyChecks.ts";
 import { networkType, type Outputs } from "../../../../lib/naming/resourceTypes.ts";
 import { query } from "../../../../lib/docker/api.ts";
+import { onClientEngine } from "../../support/engines.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 
 const urn = (type: string, name: string) => `urn:pulumi:dev::serf::${type}::${name}`;
@@ -35,7 +36,10 @@ function check(outputs: Outputs, present: string, backend = "file:///states", is
   const provider = { urn: urn(providerType, "default-engine"), type: providerType, outputs };
   const env = { PULUMI_BACKEND_URL: backend };
   const [resources, settings] = [[provider, network], new StackSettings({})];
-  return refuseOtherEngine({ ...noState, stack: "dev", env, settings, resources }, isSure);
+  return refuseOtherEngine(
+    { ...noState, ...onClientEngine(), stack: "dev", env, settings, resources },
+    isSure,
+  );
 }
 
 test("a stack is destroyed only on its own engine, whatever that engine's address or certificates", async () => {

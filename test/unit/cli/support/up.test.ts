@@ -5,6 +5,7 @@ import { bringUp, recordCurrentEngine, refreshOptions } from "../../../../cli/su
 import type { Stack } from "../../../../cli/support/stack/state.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
+import { onClientEngine } from "../../support/engines.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 
 /** The state in the backend. */
@@ -29,7 +30,7 @@ beforeEach(async () => {
 });
 
 const stackWith = (resources: readonly RecordedResource[]) =>
-  ({ stack: "dev", env: {}, resources }) as unknown as Stack;
+  ({ stack: "dev", env: {}, resources, ...onClientEngine() }) as unknown as Stack;
 
 /** The state of a released stack, whose engine has the given address. */
 function released(stack: string, host?: string): RecordedResource[] {

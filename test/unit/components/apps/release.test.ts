@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { describe, expect, test, vi } from "vitest";
+import { onlyEngine } from "../../support/engines.ts";
 import { labelsIn, ofType, stateOf, told, types } from "../../support/mocks.ts";
 import { deploy, engine, nothing } from "../../support/program.ts";
 
@@ -96,7 +97,14 @@ describe("the app of a group", () => {
       [types.container, "web-release", inState("2", { ...ofGroup, "serf.role": "release" })],
     ]);
     const generations = async (isRunning: boolean) => {
-      const found = { id: "1", name: "1", published: [], labels: ofMember, isRunning };
+      const found = {
+        id: "1",
+        name: "1",
+        published: [],
+        engine: onlyEngine,
+        labels: ofMember,
+        isRunning,
+      };
       engine.look = { inventory: { ...nothing.inventory, containers: [found] } };
       const config = { groups: groups(1, { release: ["migrate"] }) };
       const containers = ofType((await deploy({ config, state })).declared, types.container);

@@ -1,6 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { expect, test, vi } from "vitest";
 import { labels } from "../../support/cluster.ts";
+import { onlyEngine } from "../../support/engines.ts";
 import { labelsIn, ofType, stateOf, types } from "../../support/mocks.ts";
 import { deploy, deployWatched, engine } from "../../support/program.ts";
 import { emptyInventory } from "../../support/inventory.ts";
@@ -9,7 +10,7 @@ import { emptyInventory } from "../../support/inventory.ts";
 async function ownershipRecordOf(config: Record<string, string>, generation?: string) {
   vi.stubEnv("PULUMI_BACKEND_URL", "s3://states");
   const found = { ...(generation && { "serf.generation": generation }) };
-  const volumes = [{ name: "serf-test-lease", labels: found }];
+  const volumes = [{ name: "serf-test-lease", labels: found, engine: onlyEngine }];
   engine.look = { inventory: { ...emptyInventory, volumes } };
   const { declared } = await deploy({ config: { owner: "anna", ...config } });
   const volume = ofType(declared, types.volume)["lease"]!;

@@ -4,13 +4,13 @@ import { stackCluster } from "../../../../components/stack/cluster.ts";
 import { canNameEngineOffline, linkEngine } from "../../../../components/stack/engineLink.ts";
 import { isEngineReachable } from "../../../../components/stack/observe.ts";
 import { query } from "../../../../lib/docker/api.ts";
-import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { selectEngines } from "../../../../lib/settings/settings.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { declare, ofType, types } from "../../support/mocks.ts";
 
 const isReachable = async (preview: boolean, host?: string) => {
-  const configured = host === undefined ? undefined : { host };
-  const { returned } = await declare(() => isEngineReachable(clientEngine(), configured), {
+  const [engine] = selectEngines(host === undefined ? {} : { dockerHost: host });
+  const { returned } = await declare(() => isEngineReachable(engine), {
     preview,
   });
   return returned;

@@ -1,13 +1,14 @@
 import { expect, test } from "vitest";
 import { claimGossipPort } from "../../../../components/stack/portClaims.ts";
 import { offlineEngine } from "../../../../lib/cluster/preflight/offline.ts";
+import { selectEngines } from "../../../../lib/settings/settings.ts";
 
 test("two clusters in a program cannot share a port on one engine", () => {
   const run = {};
   const declare = (name: string, gossipPort: string, host?: string) => {
     const configuration = { values: { gossipPort }, isSecret: () => false, fileErrors: [] };
-    const engine = host === undefined ? undefined : { host };
-    claimGossipPort({ configuration, engine, resourcePrefix: `${name}-` }, 7946, run);
+    const engines = selectEngines(host === undefined ? {} : { dockerHost: host });
+    claimGossipPort({ configuration, engines, resourcePrefix: `${name}-` }, 7946, run);
   };
   declare("one", "7946");
   declare("elsewhere", "7946", "tcp://there.example:2375");

@@ -4,9 +4,11 @@ import { reconcile } from "../../../../components/stack/reconcile.ts";
 import * as runMode from "../../../../components/stack/runMode.ts";
 import * as lifecycle from "../../../../lib/cluster/containers/lifecycle.ts";
 import * as leftovers from "../../../../lib/cluster/observe/leftovers.ts";
+import { listedEngine } from "../../../../lib/docker/storedEngines.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../lib/naming/names.ts";
 import * as stackAgent from "../../../../lib/serf/stackAgent.ts";
+import { onlyEngine } from "../../support/engines.ts";
 import { emptyInventory } from "../../support/inventory.ts";
 
 vi.mock(import("../../../../components/stack/runMode.ts"));
@@ -20,7 +22,14 @@ vi.mock(import("../../../../lib/cluster/observe/leftovers.ts"), async (original)
 afterEach(() => vi.restoreAllMocks());
 
 const labels = labelsOf("serf", "test", "own");
-const container = (name: string) => ({ id: name, name, isRunning: false, labels, published: [] });
+const container = (name: string) => ({
+  id: name,
+  name,
+  isRunning: false,
+  labels,
+  published: [],
+  engine: onlyEngine,
+});
 const [unrecorded, stranded] = [container("unrecorded"), container("stranded")];
 
 test.each([
@@ -43,14 +52,17 @@ test.each([
     vi.mocked(lifecycle.startStranded).mockResolvedValue([stranded]);
     const info = vi.spyOn(pulumi.log, "info").mockResolvedValue(undefined);
     const layer = { reconcile: vi.fn() };
+    const listed = { name: "a", host: "tcp://a.example:2375" };
+    const engines = [listedEngine(listed)] as const;
     const wanted = {
       owner: { labels, recorded: new Set(["stranded"]) },
-      settings: { hostAgent: false },
+      settings: { hostAgent: false, engines: [listed] },
+      engines,
       names: namesOf("serf", "test"),
       recorded: {},
     };
     const found = {
-      engines: [{ name: "a", host: "tcp://a.example:2375" }],
+      engines,
       inventory: { ...emptyInventory, containers: [unrecorded, stranded] },
       services: [],
     };

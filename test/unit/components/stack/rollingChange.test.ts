@@ -1,15 +1,26 @@
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { RollingChange } from "../../../../components/stack/rollingChange.ts";
+import { planRollingChange, RollingChange } from "../../../../components/stack/rollingChange.ts";
 import type { PresentMember, RolloutView } from "../../../../lib/cluster/membership/rollout.ts";
 import { watch } from "../../../../lib/cluster/membership/watch.ts";
 import type { ChangedMembers } from "../../../../lib/cluster/changes/rolling.ts";
+import { Generations } from "../../../../lib/cluster/observe/generations.ts";
+import { planAgents } from "../../../../lib/cluster/plan/agents.ts";
+import { readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
 import { stateOf } from "../../../../lib/docker/requests.ts";
+import { storedEngines } from "../../../../lib/docker/storedEngines.ts";
+import { labelsOf } from "../../../../lib/naming/labels.ts";
+import { namesOf } from "../../../../lib/naming/names.ts";
+import { parseSettings } from "../../../../lib/settings/settings.ts";
+import { onlyEngine } from "../../support/engines.ts";
+import { emptyInventory } from "../../support/inventory.ts";
+import { planInput } from "../../support/planInput.ts";
+import { place } from "../../support/settings.ts";
 
 vi.mock("../../../../lib/cluster/membership/watch.ts", () => ({ watch: vi.fn() }));
 vi.mock("../../../../lib/docker/requests.ts", () => ({ stateOf: vi.fn() }));
 vi.mock("../../../../lib/docker/logs.ts", () => ({
-  containerLog: (name: string) => Promise.resolve(`log of ${name}`),
+  containerLog: (_: unknown, name: string) => Promise.resolve(`log of ${name}`),
 }));
 
 const moment = () => new Promise((resolve) => setTimeout(resolve, 1));
@@ -53,7 +64,7 @@ class FakeCluster {
       }
       return undefined;
     });
-    vi.mocked(stateOf).mockImplementation((name) =>
+    vi.mocked(stateOf).mockImplementation((_, name) =>
       Promise.resolve({
         name,
         isRunning: true,
@@ -112,7 +123,7 @@ const rolling = (maxUnavailable: number) => ({
   maxUnavailable,
   timeout: 9,
   seed: { name: "seed", address: "10.9.0.2" },
-  engines: [],
+  engines: [onlyEngine] as const,
   serial: [],
 });
 
@@ -221,4 +232,39 @@ describe("a rolling change", () => {
     expect(cluster.mostDown).toBe(2);
     expect(cluster.taken).toEqual(["a", "seed", "host"]);
   });
+});
+
+test("a rolling change counts the members on a removed engine", async () => {
+  const [a, b, c] = ["a", "b", "c"].map((name) => ({ name, host: `tcp://${name}:2375` }));
+  const config = {
+    maxUnavailable: "1",
+    engines: JSON.stringify([a, b]),
+    registry: "registry.example:5000/serf",
+  };
+  const input = planInput(parseSettings(config, place), namesOf("serf", "test"));
+  const agents = planAgents(input, readRecordedState([]));
+  const { name: seed } = agents.seed;
+  const recorded = {
+    ...readRecordedState([]),
+    engineHosts: [b!, c!],
+    containers: new Map([[seed, "1"]]),
+  };
+  const running = {
+    id: seed,
+    name: seed,
+    isRunning: true,
+    labels: { "serf.generation": "1" },
+    published: [],
+    engine: input.engines[0],
+  };
+  const generations = new Generations(recorded, {
+    inventory: { ...emptyInventory, containers: [running] },
+  });
+  const owner = { labels: labelsOf("serf", "test"), recorded: new Set<string>() };
+  const change = planRollingChange({ ...input, owner, agents }, generations)!;
+  for (const { name } of [...agents.joiners, ...agents.hosts])
+    change.slotOf(name).report(Promise.resolve(true));
+  vi.mocked(watch).mockRejectedValue(new Error("enough"));
+  await expect(change.run()).rejects.toThrow("enough");
+  expect(storedEngines(vi.mocked(watch).mock.lastCall![0].engines)).toEqual([a, b, c]);
 });

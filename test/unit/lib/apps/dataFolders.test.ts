@@ -1,26 +1,13 @@
-import { beforeEach, expect, test, vi } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { dataFolders, migrateAnonymousVolumes } from "../../../../lib/apps/dataFolders.ts";
-import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { recordedInstance } from "../../../../lib/apps/recorded.ts";
+import { engineWith } from "../../support/engines.ts";
 
 /** The engine's responses, by path. */
-const answers = vi.hoisted((): Record<string, unknown> => ({}));
+const answers: Record<string, unknown> = {};
 
-vi.mock("../../../../lib/docker/api.ts", async (original) => {
-  const { EngineError, ...others } =
-    await original<typeof import("../../../../lib/docker/api.ts")>();
-  return {
-    ...others,
-    EngineError,
-    engine: ({ path }: { readonly path: string }) => {
-      const [asked = ""] = path.split("?");
-      return asked in answers
-        ? Promise.resolve(answers[asked])
-        : Promise.reject(new EngineError(path, "no such object", 404));
-    },
-  };
-});
+const engine = engineWith(answers);
 
 const data = "/var/lib/postgresql/data";
 const anonymous = "4269972659c3bcdb1c8771e995d32375e807fbafac3eec54911eb567fca133da";
@@ -47,7 +34,7 @@ function folders(
     stored: [],
   };
   return dataFolders(
-    clientEngine(),
+    engine,
     id,
     instance,
     prefix,
@@ -132,7 +119,7 @@ test("data that can no longer be copied is not removed, and the message says how
   const db = { Id: "old", Names: ["/serf-dev-db-1-app"], State: "running", Labels: labels };
   answers["/containers/json"] = [{ ...db, Ports: [], NetworkSettings: { Networks: {} } }];
   answers["/containers/old/json"] = { Mounts: [{ Destination: data, Name: anonymous }] };
-  await expect(migrateAnonymousVolumes(clientEngine(), own)).rejects.toThrow(
+  await expect(migrateAnonymousVolumes(engine, own)).rejects.toThrow(
     `docker cp serf-dev-db-1-app:${data} FOLDER`,
   );
 });

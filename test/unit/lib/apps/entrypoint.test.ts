@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, expect, test, vi } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import {
   isWaitEntrypoint,
   programBehind,
@@ -14,22 +14,12 @@ import {
   restoreEnvCommand,
   waitEntrypoint,
 } from "../../../../lib/apps/entrypoint.ts";
-import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { run as runScript } from "../../../../lib/host/run.ts";
 import { randomNumbers } from "../../../support/random.ts";
+import { engineWith } from "../../support/engines.ts";
 
-vi.mock("../../../../lib/docker/api.ts", async (original) => {
-  const { EngineError, ...others } =
-    await original<typeof import("../../../../lib/docker/api.ts")>();
-  const config = { Entrypoint: ["/entry"], Cmd: ["serve"] };
-  return {
-    ...others,
-    EngineError,
-    engine: ({ path }: { readonly path: string }) =>
-      path === "/images/known/json"
-        ? Promise.resolve({ Config: config })
-        : Promise.reject(new EngineError(path, "no such image", 404)),
-  };
+const engine = engineWith({
+  "/images/known/json": { Config: { Entrypoint: ["/entry"], Cmd: ["serve"] } },
 });
 
 const folder = mkdtempSync(join(tmpdir(), "serf-secrets-"));
@@ -114,15 +104,16 @@ test("a program run next to the app gets its variables, and does not wait for ot
 });
 
 test("the image's own program is behind it", async () => {
-  expect(await programBehind(clientEngine(), "known", [], [])).toEqual(["/entry", "serve"]);
-  expect(await programBehind(clientEngine(), "known", ["migrate"], ["PLAIN=1"])).toEqual([
+  expect(await programBehind(engine, "known", [], [])).toEqual(["/entry", "serve"]);
+  expect(await programBehind(engine, "known", ["migrate"], ["PLAIN=1"])).toEqual([
     "/entry",
     "migrate",
   ]);
-  expect(await programBehind(clientEngine(), "gone", ["migrate"], [], ["/entry", "serve"])).toEqual(
-    ["/entry", "serve"],
-  );
-  await expect(programBehind(clientEngine(), "gone", [], [])).rejects.toThrow("no such image");
+  expect(await programBehind(engine, "gone", ["migrate"], [], ["/entry", "serve"])).toEqual([
+    "/entry",
+    "serve",
+  ]);
+  await expect(programBehind(engine, "gone", [], [])).rejects.toThrow("no such object");
 });
 
 test("variables whose names a shell drops reach the program", async () => {
@@ -132,7 +123,7 @@ test("variables whose names a shell drops reach the program", async () => {
   const [file, ...args] = [...waitEntrypoint([]), ...restoreEnvCommand(variables), ...printing];
   const printed = await runScript(file!, args, { env: { ...process.env, ...env } });
   expect(JSON.parse(printed)).toMatchObject(env);
-  expect(await programBehind(clientEngine(), "known", [], ["a.b=1"])).toEqual([
+  expect(await programBehind(engine, "known", [], ["a.b=1"])).toEqual([
     "env",
     "--",
     "a.b=1",

@@ -9,8 +9,10 @@ import {
 } from "../../../../lib/apps/groupVolumes.ts";
 import { isAppVolume } from "../../../../lib/cluster/observe/leftovers.ts";
 import type { FoundVolume } from "../../../../lib/docker/found.ts";
+import { listedEngine } from "../../../../lib/docker/storedEngines.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { randomNumbers } from "../../../support/random.ts";
+import { onlyEngine } from "../../support/engines.ts";
 
 const labels = labelsOf("serf", "dev");
 const anonymous = "a".repeat(64);
@@ -48,7 +50,7 @@ function randomStack(random: () => number) {
   const create = (group: string, name: string, own: Record<string, string>) => {
     // The user has filled it before the first start, an earlier version has created it, or this one.
     const variants = [{}, labels, { ...labels, "serf.state": "earlier", ...own }];
-    volumes.push({ name, group, labels: variants[Math.floor(random() * 3)]! });
+    volumes.push({ name, group, labels: variants[Math.floor(random() * 3)]!, engine: onlyEngine });
     return name;
   };
   const shared = groups.flatMap(({ name: group, app }) =>
@@ -95,9 +97,9 @@ function randomStack(random: () => number) {
     }
   }
   const others: FoundVolume[] = [
-    { name: "serf-dev-config", labels },
-    { name: "serf-dev-db-9-x-1-data", labels: labelsOf("serf", "dev-db-9") },
-    { name: "shop_data", labels: {} },
+    { name: "serf-dev-config", labels, engine: onlyEngine },
+    { name: "serf-dev-db-9-x-1-data", labels: labelsOf("serf", "dev-db-9"), engine: onlyEngine },
+    { name: "shop_data", labels: {}, engine: onlyEngine },
   ];
   return { stack: { labels, groups }, containers, volumes, all: [...volumes, ...others] };
 }
@@ -204,7 +206,7 @@ test("an unnamed volume counts only where an app keeps data in it", () => {
     groupVolumes(
       { labels, groups: [] },
       [container("db", { [path]: anonymous }, role)],
-      [{ name: anonymous, labels: {} }],
+      [{ name: anonymous, labels: {}, engine: onlyEngine }],
     );
   expect([found("/tmp"), found("/data", "release"), found("/data", "job")].flat()).toEqual([]);
   expect(() => volumesToBackUp("dev", "db", found("/data"))).toThrow("unnamed volume");
@@ -218,7 +220,8 @@ test("in another program the volumes of instances have the cluster's name", () =
 });
 
 test("a backup of a group that has moved takes the engine on which it runs", () => {
-  const [a, b] = ["a", "b"].map((name) => ({ name, host: `ssh://${name}` }));
+  const named = (name: string) => listedEngine({ name, host: `ssh://${name}` });
+  const [a, b] = [named("a"), named("b")];
   const name = "serf-dev-db-1-data";
   const volumes = [a, b].map((engine) => ({ name, labels, engine }));
   const select = (containers: MountingContainer[]) =>

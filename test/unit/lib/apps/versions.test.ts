@@ -1,9 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { newerRecord, readRecord } from "../../../../lib/apps/releaseRecord.ts";
 import { previousImages } from "../../../../lib/apps/rollback.ts";
-import { removedEngines } from "../../../../lib/docker/storedEngines.ts";
+import type { NamedEngine } from "../../../../lib/docker/host.ts";
+import { enginesFrom, storedEngines } from "../../../../lib/docker/storedEngines.ts";
+import { onlyEngine } from "../../support/engines.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
-import { lastVersions, reconfiguredGroups } from "../../../../lib/apps/versions.ts";
+import { enginesToClear, lastVersions, reconfiguredGroups } from "../../../../lib/apps/versions.ts";
 
 const image = (reference: string, isPulled = false) => ({
   name: "web:latest",
@@ -70,7 +72,7 @@ test("a version keeps the settings it was released with, so that a rollback dete
   const withSpec = (reference: string, spec: string) => ({ web: { ...image(reference), spec } });
   const running = (spec: string) => {
     const labels = { "serf.role": "app", "serf.group": "web", "serf.spec": spec };
-    return [{ id: "1", name: "1", isRunning: true, published: [], labels }];
+    return [{ id: "1", name: "1", isRunning: true, published: [], engine: onlyEngine, labels }];
   };
   const [now] = lastVersions(withSpec("2", "b"), [withSpec("2", "a"), one]);
   expect(reconfiguredGroups(now!, running("b"))).toEqual(["web"]);
@@ -89,9 +91,11 @@ test("a release also includes removed engines that are still reachable", async (
     { name: "b", host },
     { name: "lost", host: `${host}.lost` },
   ];
-  expect(await removedEngines({ engines: [a] }, [a, b, lost])).toEqual([b]);
-  expect(await removedEngines({ engines: [a, { name: "renamed", host }] }, [a, b])).toEqual([]);
-  expect(await removedEngines({ engines: [a] })).toEqual([]);
-  expect(await removedEngines({ engines: [] }, [a, b])).toEqual([]);
+  const toClear = async (listed: NamedEngine[], earlier?: NamedEngine[]) =>
+    storedEngines(await enginesToClear({ engines: enginesFrom(listed, onlyEngine) }, earlier));
+  expect(await toClear([a], [a, b, lost])).toEqual([b]);
+  expect(await toClear([a, { name: "renamed", host }], [a, b])).toEqual([]);
+  expect(await toClear([a])).toEqual([]);
+  expect(await toClear([], [a, b])).toEqual([]);
   fake.stop();
 });

@@ -10,12 +10,14 @@ import { backendToRecord } from "../../../../components/stack/identity.ts";
 import { removeUnrecordedObjects } from "../../../../components/stack/reconcile.ts";
 import { takenNames } from "../../../../lib/cluster/preflight/takenNames.ts";
 import { defaultProvider, readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
-import { EngineError } from "../../../../lib/docker/api.ts";
+import { EngineError, type EngineRequest } from "../../../../lib/docker/api.ts";
+import type { Engine } from "../../../../lib/docker/engine.ts";
 import { readInventories } from "../../../../lib/docker/inventory.ts";
 import { labelList, type Labels, labelsOf, type Owner } from "../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../lib/naming/names.ts";
 import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
+import { onlyEngine } from "../engines.ts";
 import { planInput } from "../planInput.ts";
 import type { EngineModel, Kind, Thing } from "./engineModel.ts";
 
@@ -30,8 +32,9 @@ export const stack = "dev";
 const names = namesOf("serf", stack);
 
 /** What `reconcile` does on a single engine. */
-async function removeUnrecorded(owner: Owner) {
-  const found = { engines: [], inventory: await readInventories([], owner), services: [] };
+async function removeUnrecorded(engine: Engine, owner: Owner) {
+  const engines = [engine] as const;
+  const found = { engines, inventory: await readInventories(engines, owner), services: [] };
   return await removeUnrecordedObjects(owner, found, { mayChange: true, isDestroy: false });
 }
 
@@ -150,7 +153,7 @@ export class Clone {
   /** The program's preflight checks. The previous version only runs on an engine that does not have the stack. */
   async #isFree(owner: Owner): Promise<boolean> {
     if (this.isFormer) return this.engine.things.every(({ id }) => owner.recorded.has(id));
-    const inventory = await removeUnrecorded(owner);
+    const inventory = await removeUnrecorded(this.#docker, owner);
     const settings = parseSettings(
       { joiners: String(this.joiners), retainData: String(this.retainData) },
       { stack, platform: "linux", handlerFiles: [{ name: "load", isExecutable: true }] },
@@ -178,7 +181,16 @@ export class Clone {
   async stop(yes: boolean, removesAppData = false): Promise<void> {
     const resources = this.state?.resources ?? [];
     const env = { PULUMI_BACKEND_URL: this.backend };
-    const place = { ...noState, stack, env, settings: this.settings, resources };
+    const engine = this.#docker;
+    const place = {
+      ...noState,
+      engine,
+      engines: [engine] as const,
+      stack,
+      env,
+      settings: this.settings,
+      resources,
+    };
     refuseProtected(place);
     const isUp = resources.some(({ type }) => type.startsWith("docker:"));
     const isDone = isUp
@@ -190,7 +202,14 @@ export class Clone {
 
   /** What the program does in a destroy, before the rest is destroyed. */
   async clear(): Promise<void> {
-    await removeUnrecorded(this.#owner(this.state!));
+    await removeUnrecorded(this.#docker, this.#owner(this.state!));
+  }
+
+  /** The clone's engine, as the product's code receives it. */
+  get #docker(): Engine {
+    const request = (request: EngineRequest) =>
+      Promise.resolve().then(() => this.engine.answer(request));
+    return { ...onlyEngine, client: { ...onlyEngine.client, request } };
   }
 
   #owner({ resources }: State): Owner {

@@ -1,5 +1,4 @@
 import { expect, test, vi } from "vitest";
-import type { EngineRequest } from "../../../../../lib/docker/api.ts";
 import { Clone, type State } from "../../../support/walk/clone.ts";
 import { EngineModel } from "../../../support/walk/engineModel.ts";
 
@@ -7,13 +6,11 @@ const running = vi.hoisted((): { clone?: Clone } => ({}));
 /** The number of containers each time app data was copied. */
 const copies = vi.hoisted((): number[] => []);
 
-vi.mock("../../../../../lib/docker/api.ts", async (original) => ({
-  ...(await original<object>()),
-  engine: (request: EngineRequest) =>
-    Promise.resolve().then(() => running.clone!.engine.answer(request)),
-}));
 vi.mock("../../../../../lib/apps/dataFolders.ts", () => ({
-  migrateAnonymousVolumes: ({ "serf.state": state }: Readonly<Record<string, string>>) => {
+  migrateAnonymousVolumes: (
+    _: unknown,
+    { "serf.state": state }: Readonly<Record<string, string>>,
+  ) => {
     const containers = running.clone!.engine.of("container");
     copies.push(containers.filter(({ labels }) => labels["serf.state"] === state).length);
     return Promise.resolve();

@@ -13,6 +13,7 @@ import type { Inventory } from "../../../../../lib/docker/found.ts";
 import { containerView } from "../../../../../lib/cluster/membership/views.ts";
 import { readLastUp } from "../../../../../lib/cluster/state/lastUp.ts";
 import { fleet, joiner, resources, seed, volumes } from "../../../support/deployed.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 
 const lastUp = readLastUp(resources);
@@ -30,13 +31,16 @@ const running = (id: string, { name }: AgentContainer) => ({
   isRunning: true,
   labels: {},
   published: [],
+  engine: onlyEngine,
 });
 const found: Inventory = {
   ...emptyInventory,
   containers: [running("seed-id", seed), running("joiner-id", joiner)],
-  networks: [{ id: "net-id", name: "serf-test", labels: {}, subnets: ["10.9.0.0/24"] }],
+  networks: [
+    { id: "net-id", name: "serf-test", labels: {}, subnets: ["10.9.0.0/24"], engine: onlyEngine },
+  ],
   images: [{ id: "sha", names: ["serf-test:1"], labels: {} }],
-  volumes: [{ name: volumes.config, labels: {} }],
+  volumes: [{ name: volumes.config, labels: {}, engine: onlyEngine }],
 };
 const whole: ObservedCluster = {
   inventory: found,

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { type EngineContent, stacksIn } from "../../../../../cli/support/stacks.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 
 const labels = (stack: string, more: Record<string, string> = {}) => ({
   "serf.project": "serf",
@@ -12,6 +13,7 @@ const container = (id: string, found: Record<string, string>, changes: object = 
   isRunning: true,
   labels: found,
   published: [],
+  engine: onlyEngine,
   created: 5000,
   ...changes,
 });
@@ -20,11 +22,13 @@ const network = (id: string, found: Record<string, string>, created: number) => 
   name: id,
   labels: found,
   subnets: [],
+  engine: onlyEngine,
   created,
 });
 const lease = (stack: string, more: Record<string, string>) => ({
   name: `serf-${stack}-lease`,
   labels: labels(stack, more),
+  engine: onlyEngine,
 });
 const nothing: EngineContent = {
   containers: [],
@@ -48,9 +52,13 @@ test("stacks have members, of which some run, an owner and a ttl", () => {
     networks: [network("n", labels("pr-2"), 3000), network("bridge", {}, 1)],
     volumes: [
       lease("pr-2", { "serf.owner": "anna", "serf.ttl": "8h" }),
-      { name: "serf-pr-2-data", labels: labels("pr-2", { "serf.owner": "nobody" }) },
+      {
+        name: "serf-pr-2-data",
+        labels: labels("pr-2", { "serf.owner": "nobody" }),
+        engine: onlyEngine,
+      },
       // Data alone is not a stack.
-      { name: "serf-prod-data", labels: labels("prod") },
+      { name: "serf-prod-data", labels: labels("prod"), engine: onlyEngine },
     ],
   };
   const found = stacksIn(content, 9 * 3_600_000);

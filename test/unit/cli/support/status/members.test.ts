@@ -3,6 +3,7 @@ import { membersOf } from "../../../../../cli/support/status/members.ts";
 import { applyEvent } from "../../../../../cli/support/status/pageServer.ts";
 import { noStatus } from "../../../../../cli/support/status/screen.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 
 const member = (name: string, status: Member["status"] = "alive", app = "80"): Member => ({
   name: `serf-dev-${name}`,
@@ -14,6 +15,7 @@ const container = (name: string, isRunning: boolean, labels: object) => ({
   id: name,
   name,
   published: [],
+  engine: onlyEngine,
   isRunning,
   state: isRunning ? "running" : "exited",
   labels: { "serf.group": "web", ...labels },

@@ -1,8 +1,9 @@
 import { expect, test, vi } from "vitest";
 import type { Stack } from "../../../../../cli/support/stack/state.ts";
 import { look } from "../../../../../cli/support/status/readStatus.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 
-const balancer = (name: string) => ({ name, engine: undefined });
+const balancer = (name: string) => ({ name, engine: onlyEngine });
 
 vi.mock("../../../../../cli/support/drift/inspect.ts", () => ({
   isComplete: () => true,
@@ -31,13 +32,15 @@ vi.mock("../../../../../lib/apps/balancer/control.ts", () => {
     outdated: { isConfigured: true },
   };
   return {
-    balancerStatus: (name: string) =>
+    balancerStatus: (_: unknown, name: string) =>
       name in statuses ? Promise.resolve(statuses[name]) : Promise.reject(new Error("no answer")),
   };
 });
 
 test("the balancers' reports are merged, and a balancer that serves nothing is named", async () => {
-  expect(await look({ resources: [] } as unknown as Stack)).toMatchObject({
+  expect(
+    await look({ resources: [], engine: onlyEngine, engines: [onlyEngine] } as unknown as Stack),
+  ).toMatchObject({
     silent: ["two", "hung", "new"],
     unconfigured: ["new"],
     waiting: [{ member: "web-1", rate: 4 }],

@@ -21,7 +21,7 @@ test("a long request is split into arguments that the kernel accepts, between wh
   await askBalancer(clientEngine(), "one", request);
   const pieces = vi
     .mocked(execute)
-    .mock.lastCall![1].slice(1)
+    .mock.lastCall![2].slice(1)
     .map((piece) => Buffer.from(piece));
   expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(128 * 1024);
   expect(JSON.parse(Buffer.concat(pieces).toString())).toEqual(request);

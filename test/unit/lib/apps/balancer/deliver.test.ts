@@ -13,15 +13,15 @@ const place = vi.hoisted(() => ({
 }));
 
 vi.mock("../../../../../lib/cluster/containers/configVolume.ts", () => ({
-  withWriter: (_: unknown, work: (writer: string) => unknown) => work("writer"),
+  withWriter: (_engine: unknown, _: unknown, work: (writer: string) => unknown) => work("writer"),
   readFiles: () => Promise.resolve(new Map(place.files)),
-  writeFiles: (_: string, files: Iterable<[string, string]>) => {
+  writeFiles: (_engine: unknown, _: string, files: Iterable<[string, string]>) => {
     for (const [name, content] of files) place.files.set(name, content);
     return Promise.resolve();
   },
 }));
 vi.mock("../../../../../lib/docker/exec.ts", () => ({
-  execute: (container: string) => {
+  execute: (_: unknown, container: string) => {
     const config = place.files.get(balancerConfigFile)!;
     place.reloads.push([container, config]);
     return place.refuses(config)

@@ -4,6 +4,7 @@ import { recordedApps } from "../../../../../lib/apps/recorded.ts";
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import type { Inventory } from "../../../../../lib/docker/found.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 
 const labels = { "serf.generation": "1", "serf.member": "web-1" };
@@ -13,6 +14,7 @@ const container = (name: string, changes: object = {}) => ({
   isRunning: true,
   labels,
   published: [],
+  engine: onlyEngine,
   ...changes,
 });
 

@@ -3,11 +3,12 @@ import { changedMembers, rolloutSettings } from "../../../../../lib/cluster/chan
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
 import { containersOf, planAgents, specOf } from "../../../../../lib/cluster/plan/agents.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
-import type { NamedEngine } from "../../../../../lib/docker/host.ts";
+import { enginesFrom } from "../../../../../lib/docker/storedEngines.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { type AgentStartup, runningHostAgent } from "../../../../../lib/serf/process.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 import { planInput } from "../../../support/planInput.ts";
 import { place } from "../../../support/settings.ts";
@@ -45,7 +46,7 @@ function changed(
     const { spec = specOf(container), isRunning = true } = found[name] ?? {};
     if (name in found && found[name] === undefined) return [];
     const labels = { "serf.spec": spec, "serf.generation": "1" };
-    return [{ id: name, name, isRunning, labels, published: [] }];
+    return [{ id: name, name, isRunning, labels, published: [], engine: onlyEngine }];
   });
   const recorded = {
     ...nothing,
@@ -144,18 +145,17 @@ describe("the host's agent that is a process", () => {
   });
 });
 
-function rolling(config: Record<string, string>, recorded: readonly NamedEngine[] = []) {
+function rolling(config: Record<string, string>) {
   const settings = parseSettings(config, place);
   const agents = planAgents(planInput(settings, names), readRecordedState([]));
-  return rolloutSettings(settings, names.hostAgentDir, labelsOf("serf", "test"), agents, recorded);
+  return rolloutSettings(
+    settings,
+    names.hostAgentDir,
+    labelsOf("serf", "test"),
+    agents,
+    enginesFrom(settings.engines, onlyEngine),
+  );
 }
-
-test("a rolling change counts the members on a removed engine", () => {
-  const [a, b, c] = ["a", "b", "c"].map((name) => ({ name, host: `tcp://${name}:2375` }));
-  const engines = JSON.stringify([a, b]);
-  const config = { maxUnavailable: "1", engines, registry: "registry.example:5000/serf" };
-  expect(rolling(config, [b!, c!])?.engines).toEqual([a, b, c]);
-});
 
 test("two balancers are replaced one after the other, also if all members may be down at once", () => {
   const groups = JSON.stringify({ web: { count: 1, app: { image: "nginx:1", port: 80 } } });

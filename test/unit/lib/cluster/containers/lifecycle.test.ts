@@ -30,6 +30,7 @@ const container = (id: string, state = "running"): FoundContainer => ({
   labels: {},
   networks: ["net"],
   published: [],
+  engine: clientEngine(),
 });
 
 const running = (count: number) => Array.from({ length: count }, (_, at) => container(`c${at}`));
@@ -53,7 +54,7 @@ const received = (what: string) =>
   fake.asked.filter(({ request }) => request.includes(what)).length;
 
 test("a member with a workload is not sent SIGUSR1 or SIGUSR2, which belong to the workload", async () => {
-  const member = { id: "web", labels: { "serf.workload": "nginx" } };
+  const member = { id: "web", labels: { "serf.workload": "nginx" }, engine: clientEngine() };
   fake.answers = { "POST /v1.41/containers/web/kill?signal=62": { status: 204, body: "" } };
   await reloadAgent(member);
   expect([received("signal=62"), received("SIGUSR")]).toEqual([1, 0]);

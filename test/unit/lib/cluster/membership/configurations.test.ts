@@ -11,9 +11,9 @@ const volume = vi.hoisted(() => ({
 }));
 
 vi.mock("../../../../../lib/cluster/containers/configVolume.ts", () => ({
-  withWriter: (_: unknown, work: (writer: string) => unknown) => work("writer"),
+  withWriter: (_engine: unknown, _: unknown, work: (writer: string) => unknown) => work("writer"),
   readFiles: () => Promise.resolve(new Map(volume.files)),
-  writeFiles: (_: string, files: Iterable<readonly [string, string]>) => {
+  writeFiles: (_engine: unknown, _: string, files: Iterable<readonly [string, string]>) => {
     const all = [...files];
     volume.writes.push(all.map(([name]) => name));
     for (const [name, content] of all) volume.files.set(name, content);

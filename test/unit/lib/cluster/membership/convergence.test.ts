@@ -6,9 +6,10 @@ import {
   membersWithWrongTags,
 } from "../../../../../lib/cluster/membership/convergence.ts";
 import type { Difference, ViewState } from "../../../../../lib/cluster/membership/compare.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 
 function state(name: string, differences: readonly Difference[], error?: string): ViewState {
-  return { view: { kind: "container", name }, members: [], differences, error };
+  return { view: { kind: "container", name, engine: onlyEngine }, members: [], differences, error };
 }
 
 const lost: Difference = { name: "b", address: "10.0.0.3", problem: "failed" };

@@ -4,6 +4,7 @@ import {
   sendEvents,
 } from "../../../../../lib/cluster/membership/events.ts";
 import { viewThroughFake } from "../../../support/agentProcess.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 import { FakeAgent } from "../../../support/fakeAgent.ts";
 
 let agent: FakeAgent;
@@ -27,16 +28,16 @@ afterEach(() => {
 const eventsSent = () => agent.commands.filter((command) => command === "event").length;
 
 test("events are sent when the members have changed, or one of them was restarted", async () => {
-  const first = await sendEvents(input, {});
-  const second = await sendEvents({ ...input, incarnations: ["2"] }, first);
+  const first = await sendEvents(onlyEngine, input, {});
+  const second = await sendEvents(onlyEngine, { ...input, incarnations: ["2"] }, first);
   expect(second).not.toEqual(first);
   expect(eventsSent()).toBe(2);
 });
 
 test("nothing is sent when only the list of events has changed", async () => {
-  const first = await sendEvents(input, {});
-  expect(await sendEvents({ ...input, events: [...input.events, ...input.events] }, first)).toEqual(
-    first,
-  );
+  const first = await sendEvents(onlyEngine, input, {});
+  expect(
+    await sendEvents(onlyEngine, { ...input, events: [...input.events, ...input.events] }, first),
+  ).toEqual(first);
   expect(eventsSent()).toBe(1);
 });

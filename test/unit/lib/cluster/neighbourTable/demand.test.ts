@@ -14,6 +14,7 @@ import {
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 import { declare, ofType, types } from "../../../support/mocks.ts";
 import { place } from "../../../support/settings.ts";
@@ -34,6 +35,7 @@ test("stacks are counted separately, and only agents on their bridges count", ()
     name: "",
     isRunning: true,
     published: [],
+    engine: onlyEngine,
     labels: {
       "serf.project": "serf",
       "serf.stack": stack,

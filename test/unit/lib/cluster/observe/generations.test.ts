@@ -7,6 +7,7 @@ import {
 } from "../../../../../lib/cluster/state/recorded.ts";
 import type { SwarmFormationInput } from "../../../../../lib/cluster/swarm/convergence.ts";
 import type { Inventory } from "../../../../../lib/docker/found.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 
 const recorded: RecordedState = {
@@ -31,14 +32,17 @@ const container = (name: string, generation: string, changes: object = {}) => ({
   isRunning: true,
   labels: labelled(generation),
   published: [],
+  engine: onlyEngine,
   ...changes,
 });
 const whole: Inventory = {
   ...emptyInventory,
   containers: [container("seed", "1"), container("joiner", "3")],
-  networks: [{ id: "2", name: "net", labels: labelled("1"), subnets: ["10.9.0.0/24"] }],
+  networks: [
+    { id: "2", name: "net", labels: labelled("1"), subnets: ["10.9.0.0/24"], engine: onlyEngine },
+  ],
   images: [{ id: "3", names: ["serf:1"], labels: labelled("9") }],
-  volumes: [{ name: "data", labels: labelled("1") }],
+  volumes: [{ name: "data", labels: labelled("1"), engine: onlyEngine }],
 };
 const observation: Partial<ObservedCluster> = {
   host: { name: "host", generation: "4", drift: [] },

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { enginesFrom, listedEngine } from "../../../../../lib/docker/storedEngines.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import type { FoundVolume } from "../../../../../lib/docker/found.ts";
 import {
@@ -8,6 +9,7 @@ import {
   removeObjects,
   type DockerObjects,
 } from "../../../../../lib/cluster/observe/leftovers.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
 const labels = labelsOf("serf", "dev", "own");
@@ -29,6 +31,7 @@ test.each([
 const volume = (name: string, state: string): FoundVolume => ({
   name,
   labels: labelsOf("serf", "dev", state),
+  engine: onlyEngine,
 });
 
 const things: DockerObjects = {
@@ -37,11 +40,11 @@ const things: DockerObjects = {
   volumes: [volume("serf-dev-db-1-data", "earlier"), volume("serf-dev-data", "earlier")],
   images: [],
   swarm: [],
-  engines: [],
+  engines: [onlyEngine],
 };
 
 test("a state inherits the app data of earlier states, unless another one is running", () => {
-  const network = { id: "1", name: "serf-dev", subnets: [] };
+  const network = { id: "1", name: "serf-dev", subnets: [], engine: onlyEngine };
   const withNetworkOf = (state: string): DockerObjects => ({
     ...things,
     networks: [{ ...network, labels: labelsOf("serf", "dev", state) }],
@@ -56,7 +59,7 @@ test("the command that removes kept data reaches its engine", () => {
   const [one, other] = [{ host: "ssh://me@a" }, { host: "tcp://b:2376", certPath: "/certs" }];
   const on = (name: string, engine: typeof one) => ({
     ...volume(name, "own"),
-    engine: { name: engine.host, ...engine },
+    engine: listedEngine({ name: engine.host, ...engine }),
   });
   expect(keptVolumeNotes([on("x", one), on("y", other), on("z", one)])).toEqual([
     "Stack dev keeps data in the volumes x, z, for apps that start again. `docker --host ssh://me@a volume rm x z` deletes that data permanently.",
@@ -68,11 +71,14 @@ test("the command that removes kept data reaches its engine", () => {
 test("a volume is removed only on the engine on which it was found", async () => {
   const fakes = [await FakeEngine.start(), await FakeEngine.start()];
   const request = "DELETE /v1.41/volumes/serf-dev-db-1-data";
-  const engines = fakes.map((fake, index) => {
-    fake.answers = { [request]: { status: 204, body: "" } };
-    return { name: `engine-${index}`, host: `unix://${fake.dir}/socket` };
-  });
-  const volumes = [{ ...volume("serf-dev-db-1-data", "own"), engine: engines[1] }];
+  const engines = enginesFrom(
+    fakes.map((fake, index) => {
+      fake.answers = { [request]: { status: 204, body: "" } };
+      return { name: `engine-${index}`, host: `unix://${fake.dir}/socket` };
+    }),
+    onlyEngine,
+  );
+  const volumes = [{ ...volume("serf-dev-db-1-data", "own"), engine: engines[1]! }];
   await removeObjects(labels, {
     containers: [],
     networks: [],

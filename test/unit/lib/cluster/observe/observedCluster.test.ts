@@ -1,3 +1,4 @@
+import { onlyEngine } from "../../../support/engines.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 import { describe, expect, test } from "vitest";
 import { sealedGeneration, sealFile, createSeal } from "../../../../../lib/serf/keyring.ts";
@@ -119,6 +120,7 @@ describe("what members share", () => {
     isRunning: true,
     labels,
     published: [],
+    engine: onlyEngine,
   }));
   const inventory = { ...emptyInventory, containers };
   const recorded: RecordedState = {

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { noUsedAddresses } from "../../../../../lib/settings/allocate.ts";
 import { usedAddressesIn } from "../../../../../lib/cluster/observe/taken.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 
 const own = labelsOf("serf", "pr-12", "own");
 const owner = { labels: own, recorded: new Set<string>() };
@@ -12,12 +13,14 @@ const container = (labels: Record<string, string>, published: readonly string[])
   isRunning: true,
   labels,
   published,
+  engine: onlyEngine,
 });
 const network = (labels: Record<string, string>, ...subnets: readonly string[]) => ({
   id: "1",
   name: "one",
   labels,
   subnets,
+  engine: onlyEngine,
 });
 
 test("subnets and ports of others are taken, but not the stack's own", () => {
@@ -33,9 +36,9 @@ test("subnets and ports of others are taken, but not the stack's own", () => {
         network({}, "172.17.0.0/16", "fd00::/64"),
       ],
       volumes: [
-        { name: "a", labels: { ...own, "serf.ports": "23001,24001" } },
-        { name: "b", labels: { ...other, "serf.ports": "23004,24004" } },
-        { name: "c", labels: other },
+        { engine: onlyEngine, name: "a", labels: { ...own, "serf.ports": "23001,24001" } },
+        { engine: onlyEngine, name: "b", labels: { ...other, "serf.ports": "23004,24004" } },
+        { engine: onlyEngine, name: "c", labels: other },
       ],
       host: noUsedAddresses,
     },

@@ -7,6 +7,7 @@ import { sharedClusterErrors } from "../../../../../lib/cluster/preflight/advert
 import { keyringFile, newKey } from "../../../../../lib/serf/keyring.ts";
 import type { Member } from "../../../../../lib/serf/members.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 import { place } from "../../../support/settings.ts";
 
@@ -22,6 +23,7 @@ const seed = {
   name: "serf-test-seed",
   isRunning: true,
   published: [],
+  engine: onlyEngine,
   labels: { "serf.role": "seed" },
 };
 

@@ -5,7 +5,6 @@ import { type AddressInfo, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { stopAgent } from "../../../../../lib/serf/process.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
@@ -13,6 +12,7 @@ import type { EngineInfo } from "../../../../../lib/docker/engineInfo.ts";
 import { hostAgentErrors } from "../../../../../lib/cluster/preflight/hostAgent.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { startProcess } from "../../../support/agentProcess.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 import { facts } from "../../../support/inventory.ts";
 import { place } from "../../../support/settings.ts";
 
@@ -48,11 +48,9 @@ async function errors(
     { subnet: "10.254.253.0/24", rpcPort: "22199", ...Object.fromEntries<string>(texts) },
     { ...place, recorded: {} },
   );
-  const engine = { ...facts, ...told };
+  const info = { ...facts, ...told };
   const names = namesOf("serf", "unit-errors");
-  return (await hostAgentErrors(clientEngine(), settings, names, own, { isHere, engine })).join(
-    "\n",
-  );
+  return (await hostAgentErrors(onlyEngine, settings, names, own, { isHere, info })).join("\n");
 }
 
 describe("the port of the host's agent", () => {
@@ -125,6 +123,7 @@ describe("the port of the host's agent", () => {
       isRunning: true,
       labels: {},
       published: [],
+      engine: onlyEngine,
     };
     expect(await errors({}, { ...place, own: [up] })).toBe("");
   });
@@ -149,6 +148,7 @@ test("a process on the engine's host must be stopped there before a container re
     isRunning: true,
     labels: { "serf.role": role },
     published: [],
+    engine: onlyEngine,
   });
   const own = [container("seed")];
   expect(await errors({}, { isHere: false, own })).toBe(

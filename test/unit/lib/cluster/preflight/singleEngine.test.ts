@@ -9,6 +9,7 @@ import {
 } from "../../../../../lib/cluster/preflight/singleEngine.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 import { place } from "../../../support/settings.ts";
 
@@ -32,10 +33,16 @@ function replaced(subnet: string, network = "1", volume = "1", state = recorded)
   const inventory = {
     ...emptyInventory,
     networks: [
-      { id: "1", name: names.network, labels: generation(network), subnets: ["10.9.0.0/24"] },
-      { id: "2", name: "bridge", labels: {}, subnets: ["10.8.0.0/24"] },
+      {
+        id: "1",
+        name: names.network,
+        labels: generation(network),
+        subnets: ["10.9.0.0/24"],
+        engine: onlyEngine,
+      },
+      { id: "2", name: "bridge", labels: {}, subnets: ["10.8.0.0/24"], engine: onlyEngine },
     ],
-    volumes: [{ name: data, labels: generation(volume) }],
+    volumes: [{ name: data, labels: generation(volume), engine: onlyEngine }],
   };
   const settings = parseSettings({ subnet }, place);
   return replacedObjects({ settings, names, recorded: state }, inventory);
@@ -60,7 +67,9 @@ describe("a subnet", () => {
   const [loopback] = Object.entries(networkInterfaces()).find(([, addresses]) =>
     addresses?.some(({ address }) => address === "127.0.0.1"),
   )!;
-  const others = [{ id: "1", name: "other", labels: {}, subnets: ["127.0.0.0/16"] }];
+  const others = [
+    { id: "1", name: "other", labels: {}, subnets: ["127.0.0.0/16"], engine: onlyEngine },
+  ];
   const errors = (gateway: string, isHere = true, networks = [] as typeof others) => {
     const subnet = { ...planSubnet("10.9.0.0/24")!, cidr: "127.0.0.0/24", gateway };
     const settings = { ...parseSettings({}, place), subnet };

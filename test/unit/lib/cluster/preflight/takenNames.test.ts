@@ -5,6 +5,7 @@ import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import { imageRef } from "../../../../../lib/serf/image.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 import { planInput } from "../../../support/planInput.ts";
 import { place } from "../../../support/settings.ts";
@@ -26,7 +27,12 @@ function settingsErrorsOf(
     {
       wantedImages: choices.map((choice) => imageRef(names.prefix, choice)),
       foreign: { ...nothing, ...foreign },
-      networks: networks.map((network) => ({ ...network, id: "1", subnets: [] })),
+      networks: networks.map((network) => ({
+        ...network,
+        id: "1",
+        subnets: [],
+        engine: onlyEngine,
+      })),
     },
   );
 }
@@ -119,12 +125,19 @@ test("an image is refused, including a group's", () => {
 
 test("a stack of the same name with another state conflicts if it uses a required name", () => {
   const other = labelsOf("serf", "test", "other");
-  const seed = { id: "1", name: "serf-test-seed", isRunning: true, published: [], labels: other };
+  const seed = {
+    id: "1",
+    name: "serf-test-seed",
+    isRunning: true,
+    published: [],
+    engine: onlyEngine,
+    labels: other,
+  };
   const lease = { "serf.owner": "anna", "serf.backend": "file://host/home/anna/state" };
   const namesakes = {
     containers: [{ ...seed, created: Date.UTC(2026, 11, 17, 20, 5) }],
     networks: [],
-    volumes: [{ name: "serf-test-lease", labels: { ...other, ...lease } }],
+    volumes: [{ name: "serf-test-lease", labels: { ...other, ...lease }, engine: onlyEngine }],
   };
   expect(otherStateErrors(labels, namesakes, ["serf-test-joiner-1"])).toEqual([]);
   expect(otherStateErrors(labels, namesakes, ["serf-test-seed"])).toEqual([

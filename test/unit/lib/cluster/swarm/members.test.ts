@@ -7,6 +7,7 @@ import {
   taskFrom,
 } from "../../../../../lib/docker/swarm.ts";
 import { compareSwarm, type DeclaredService } from "../../../../../lib/cluster/swarm/members.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 
 const network = "serf-demo";
 const web: DeclaredService = {
@@ -67,7 +68,11 @@ function swarm(
     created: 0,
     ...(update && name === web.name && { update }),
   }));
-  return { services, tasks: tasks.map((task) => taskFrom(task, services, on, network)), nodes: on };
+  return {
+    services,
+    tasks: tasks.map((task) => taskFrom(onlyEngine, task, services, on, network)),
+    nodes: on,
+  };
 }
 
 const both = [task("t1"), task("t2", { Slot: 2, NodeID: "n2" })];

@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import { stackContainers } from "../../../../../../cli/support/stack/clusters.ts";
 import { StackSettings } from "../../../../../../cli/support/stack/settings.ts";
 import { noState } from "../../../../../../cli/support/stack/state.ts";
+import { onClientEngine } from "../../../../support/engines.ts";
 
 vi.mock("../../../../../../lib/docker/inventory.ts", async (original) => ({
   ...(await original<object>()),
@@ -26,7 +27,13 @@ vi.mock("../../../../../../lib/docker/inventory.ts", async (original) => ({
   },
 }));
 
-const place = { ...noState, stack: "dev", env: {}, settings: new StackSettings({}) };
+const place = {
+  ...noState,
+  ...onClientEngine(),
+  stack: "dev",
+  env: {},
+  settings: new StackSettings({}),
+};
 
 test.each([
   [[], ["nightly-1 app", "seed", "web release", "web-2", "web-2 app", "web-10"]],

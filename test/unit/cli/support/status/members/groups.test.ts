@@ -4,6 +4,7 @@ import { isHealthy, noStatus, formatStatus } from "../../../../../../cli/support
 import type { BalancedServer } from "../../../../../../lib/apps/balancer/control.ts";
 import type { Member } from "../../../../../../lib/serf/members.ts";
 import type { FoundContainer } from "../../../../../../lib/docker/found.ts";
+import { onlyEngine } from "../../../../support/engines.ts";
 
 const member = (name: string, role: string, status: Member["status"] = "alive"): Member => ({
   name,
@@ -16,6 +17,7 @@ const instance = (of: string, image: string, isRunning = true): FoundContainer =
   name: `${of}-app`,
   isRunning,
   published: [],
+  engine: onlyEngine,
   labels: { "serf.role": "app", "serf.group": "web", "serf.member": of, "serf.app": image },
 });
 const server = (of: string, status: string): BalancedServer => ({

@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import { measureReachability } from "../../../../../../cli/support/status/members.ts";
 import type { Member } from "../../../../../../lib/serf/members.ts";
 import type { View } from "../../../../../../lib/cluster/membership/views.ts";
+import { onlyEngine } from "../../../../support/engines.ts";
 
 const member = (name: string, status: Member["status"] = "alive"): Member => ({
   name,
@@ -26,7 +27,11 @@ vi.mock("../../../../../../lib/cluster/membership/views.ts", async (original) =>
 }));
 
 test("each member is seen by all responding members, with a round-trip time or the status they report", async () => {
-  const views = ["a", "b", "silent"].map((name): View => ({ kind: "container", name }));
+  const views = ["a", "b", "silent"].map((name): View => ({
+    kind: "container",
+    name,
+    engine: onlyEngine,
+  }));
   const sights = await measureReachability([member("a"), member("b"), member("c")], views);
   expect(Object.fromEntries(sights)).toEqual({
     a: { b: 1 },

@@ -1,5 +1,4 @@
 import { expect, test, vi } from "vitest";
-import type { EngineRequest } from "../../../../../../lib/docker/api.ts";
 import { destroyVariable } from "../../../../../../lib/cluster/preflight/offline.ts";
 import { randomNumbers } from "../../../../../support/random.ts";
 import { Clone, type Fate, stack, type State } from "../../../../support/walk/clone.ts";
@@ -11,11 +10,6 @@ const running = vi.hoisted((): { clone?: Clone } => ({}));
 vi.mock("@pulumi/pulumi", () => ({
   runtime: { isDryRun: () => false, getMonitor: () => undefined },
   log: { info: () => Promise.resolve() },
-}));
-vi.mock("../../../../../../lib/docker/api.ts", async (original) => ({
-  ...(await original<object>()),
-  engine: (request: EngineRequest) =>
-    Promise.resolve().then(() => running.clone!.engine.answer(request)),
 }));
 vi.mock("../../../../../../cli/support/stack/stack.ts", async (original) => ({
   ...(await original<object>()),

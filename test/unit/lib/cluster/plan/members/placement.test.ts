@@ -4,6 +4,7 @@ import {
   enginesWithData,
   spread,
 } from "../../../../../../lib/cluster/plan/members.ts";
+import { listedEngine } from "../../../../../../lib/docker/storedEngines.ts";
 
 const engine = (name: string, labels: Record<string, string> = {}) => ({
   name,
@@ -88,7 +89,7 @@ test("a returning joiner is placed with its data, using the newest copy if there
   const volume = (name: string, on: typeof a, created: number) => ({
     name: `serf-dev-${name}`,
     labels: {},
-    engine: on,
+    engine: listedEngine(on),
     created,
   });
   const places = enginesWithData(
@@ -112,7 +113,11 @@ test("a returning joiner is placed with its data, using the newest copy if there
 test("the data of a cluster in another program has its name twice, except for the certificates", () => {
   const [a, b] = [engine("a"), engine("b")];
   const names = ["app-db-1-data", "app-app-db-1-data", "balancer-1-certificates"];
-  const volumes = names.map((name) => ({ name: `shop-dev-app-${name}`, labels: {}, engine: b }));
+  const volumes = names.map((name) => ({
+    name: `shop-dev-app-${name}`,
+    labels: {},
+    engine: listedEngine(b),
+  }));
   const places = enginesWithData(volumes, "shop-dev-app", "app-");
   expect([...places.keys()]).toEqual([
     "shop-dev-app-db-1",

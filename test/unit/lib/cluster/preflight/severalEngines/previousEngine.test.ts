@@ -5,6 +5,8 @@ import {
   checkPreviousEngines,
 } from "../../../../../../lib/cluster/preflight/severalEngines.ts";
 import { clientEngine } from "../../../../../../lib/docker/engine.ts";
+import { listedEngine } from "../../../../../../lib/docker/storedEngines.ts";
+import { onlyEngine } from "../../../../support/engines.ts";
 import { FakeEngine } from "../../../../support/fakeEngine.ts";
 
 const json = (value: unknown) => ({ body: JSON.stringify(value) });
@@ -15,7 +17,13 @@ const network = (id: string) => ({
   Created: "2026-12-17T20:00:00Z",
   IPAM: { Config: [] },
 });
-const found = (id: string) => ({ id, name: "serf-dev", labels: {}, subnets: [] });
+const found = (id: string) => ({
+  id,
+  name: "serf-dev",
+  labels: {},
+  subnets: [],
+  engine: onlyEngine,
+});
 const ids = new Set(["own"]);
 const nothingThere = { containers: [], networks: [], volumes: [] };
 
@@ -118,7 +126,7 @@ describe("one of several engines", () => {
       engines: new Map([["seed", { host }]]),
       ids,
     };
-    const on = (engine: typeof a) => [{ id: "own", engine: engine! }];
+    const on = (engine: typeof a) => [{ id: "own", engine: listedEngine(engine!) }];
     expect(await checkPreviousEngines({ engines }, recorded, on(a))).toEqual(nothing);
     expect(await checkPreviousEngines({ engines }, recorded, on(b))).toEqual(
       refusal("the cluster runs on the engine b, so engines has to begin with that one"),
@@ -141,9 +149,9 @@ describe("one of several engines", () => {
       ids,
     };
     runs("own");
-    expect(await checkPreviousEngines({ engines }, recorded, [{ id: "own", engine: b! }])).toEqual(
-      nothing,
-    );
+    expect(
+      await checkPreviousEngines({ engines }, recorded, [{ id: "own", engine: listedEngine(b!) }]),
+    ).toEqual(nothing);
     expect(await checkPreviousEngines({ engines }, recorded, [])).toEqual(
       refusal(
         `engines has unix:///b.sock for b, but what the stack has on b is on ${host}; give the new engine another name`,
