@@ -5,8 +5,9 @@ import { stackTitle } from "../lib/host/advice.ts";
 import { print, printNote } from "../lib/host/printable.ts";
 import { formatTable, wrapCells } from "../lib/host/table.ts";
 import { healthRows } from "./support/drift/health.ts";
-import { inspectForDrift, unrecorded } from "./support/drift/inspect.ts";
+import { unrecorded } from "./support/drift/inspect.ts";
 import { peerRows, plannedChanges } from "./support/drift/rows.ts";
+import { topologyOf } from "./support/drift/topology.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { requireEngine } from "./support/stack/engineOfStack.ts";
 import { notUpError } from "./support/stack/state.ts";
@@ -49,7 +50,7 @@ async function findDrift(selected: CommandStack) {
   }
   // Preview first: Pulumi keeps the CPUs busy, so agents might time out if they were queried at the same time.
   const planned = await plannedChanges(target, await refreshOptions(engine, resources));
-  const observed = await inspectForDrift(target, true);
+  const observed = await topologyOf(target).inspect(true);
   return [
     ...planned,
     ...rows,

@@ -59,18 +59,22 @@ async function preview(
     return code;
   }
   const target = { ...invocation, env: variables };
-  const { isWhole, output, stderr, violations } = await previewWithPolicies(target, ...flags);
+  const { isWhole, output, stderr, violations, facts } = await previewWithPolicies(
+    target,
+    ...flags,
+  );
   const parsed = parsePreview(output);
   if (parsed === undefined || !(isWhole || failedOnlyByPolicy(parsed, violations))) {
     throw new UserError(reasonOf(parsed, stderr || output));
   }
+  const reviewed = { ...parsed, facts };
   const { isUnderMaintenance } = settings;
   // The setting may be `all`, which is not a number.
   const maxUnavailable = Number(settings.value("maxUnavailable")) || undefined;
   const reviewOptions = { stack, maxUnavailable, isUnderMaintenance, violations };
-  if (review !== undefined) await writeReview(review, markdownReview(parsed, reviewOptions));
+  if (review !== undefined) await writeReview(review, markdownReview(reviewed, reviewOptions));
   isReviewed = true;
-  if (summary) print(textReview(parsed, reviewOptions));
+  if (summary) print(textReview(reviewed, reviewOptions));
   const refusalMessage = refusal(violations);
   if (refusalMessage !== "") throw new UserError(refusalMessage.trim());
   await plan?.complete();

@@ -13,7 +13,6 @@ import { bringUp } from "./support/up.ts";
 import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
-import { readLastUp } from "../lib/cluster/state/lastUp.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 
 const purpose =
@@ -43,7 +42,7 @@ await command(commandLine, async (initial) => {
     const updated = { ...target, ...(await readState(stack, env)) };
     refuseUnusable(updated);
     const [previousKey, currentKey] = [initial, updated].map(
-      (state) => readLastUp(state.resources).storage?.gossipKey,
+      (state) => readRecordedState(state.resources).declared.storage?.gossipKey,
     );
     if (previousKey !== undefined && currentKey !== previousKey) return 0;
   }
@@ -54,7 +53,7 @@ await command(commandLine, async (initial) => {
     print(`${configFile(stack)} has a new gossipKey.`);
   } else {
     // The file may predate the last rotation, and reusing that rotation's number would not request a new key.
-    const { keyRotation: recorded } = readLastUp(resources);
+    const { keyRotation: recorded } = readRecordedState(resources).declared;
     const next = Math.max(Number(settings.value("keyRotation") ?? 0), recorded) + 1;
     await runPulumi([...setArgs, "keyRotation", String(next)], env);
     print(`${configFile(stack)} has keyRotation: ${next}, which requests a new key.`);

@@ -2,8 +2,8 @@
 import { buffer } from "node:stream/consumers";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { UserError } from "../../lib/host/errors.ts";
+import { retry } from "../../lib/host/poll.ts";
 import { onOneLine } from "../../lib/host/printable.ts";
-import { pause } from "../../lib/host/run.ts";
 import { RpcError } from "../../lib/serf/connection.ts";
 import type { SerfEvent } from "../../lib/serf/messages.ts";
 import { type Agent, openAgent } from "./agents.ts";
@@ -42,19 +42,18 @@ async function nextAgent(
   avoid: string,
   signal: AbortSignal,
 ): Promise<Agent> {
-  const deadline = Date.now() + reconnectTimeout;
-  for (;;) {
-    try {
-      return await openAgent(engine, stack, signal, avoid);
-    } catch (error) {
-      if (!(error instanceof UserError) || signal.aborted) throw error;
-      if (Date.now() > deadline) {
-        throw new UserError(
-          `No agent has answered for ${reconnectTimeout / 1000} s. ${error.message}`,
-        );
-      }
-    }
-    await pause(250);
+  const isTransient = (error: unknown) => error instanceof UserError && !signal.aborted;
+  try {
+    return await retry(() => openAgent(engine, stack, signal, avoid), {
+      isTransient,
+      timeout: reconnectTimeout,
+      interval: 250,
+    });
+  } catch (error) {
+    if (!isTransient(error)) throw error;
+    throw new UserError(
+      `No agent has answered for ${reconnectTimeout / 1000} s. ${(error as Error).message}`,
+    );
   }
 }
 

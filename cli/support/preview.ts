@@ -6,6 +6,7 @@ import { UserError } from "../../lib/host/errors.ts";
 import { isInstalled, ownPath } from "../../lib/host/packageFolder.ts";
 import { CommandError } from "../../lib/host/run.ts";
 import { isInOtherProgram } from "../../lib/host/usage.ts";
+import { factsVariable, parseFacts } from "../../lib/review/facts.ts";
 import { violationsIn } from "../../lib/review/preview.ts";
 import { resolveUserPath } from "./stack/arguments.ts";
 import { withoutSalts } from "./stack/salt.ts";
@@ -13,15 +14,18 @@ import { runPulumi } from "./stack/stack.ts";
 import type { Stack } from "./stack/state.ts";
 
 /**
- * Runs the preview with the policies. Returns its output, its standard error on failure (`said`), and the violations.
+ * Runs the preview with the policies. Returns its output, its standard error on failure, the violations, and the program's facts.
  */
 export async function previewWithPolicies({ stack, env }: Stack, ...options: readonly string[]) {
   const folder = await mkdtemp(join(tmpdir(), "serf-preview-"));
   try {
-    const log = join(folder, "events.json");
+    const [log, facts] = [join(folder, "events.json"), join(folder, "facts.json")];
     // Violations appear only in the event log, and --event-log requires this variable. Pulumi's Automation API uses
     // both.
-    const target = { stack, env: { ...env, PULUMI_DEBUG_COMMANDS: "true" } };
+    const target = {
+      stack,
+      env: { ...env, PULUMI_DEBUG_COMMANDS: "true", [factsVariable]: facts },
+    };
     const flags = ["--show-sames", ...policyFlags(stack), "--event-log", log, ...options];
     const result = await previewJson(target, ...flags).then(
       (output) => ({ isWhole: true, output, stderr: "" }),
@@ -30,7 +34,12 @@ export async function previewWithPolicies({ stack, env }: Stack, ...options: rea
         return { isWhole: false, output: error.stdout, stderr: error.stderr };
       },
     );
-    return { ...result, violations: violationsIn(await readFile(log, "utf8").catch(() => "")) };
+    const read = (file: string) => readFile(file, "utf8").catch(() => "");
+    return {
+      ...result,
+      violations: violationsIn(await read(log)),
+      facts: parseFacts(await read(facts)),
+    };
   } finally {
     await rm(folder, { recursive: true, force: true });
   }

@@ -6,7 +6,10 @@ import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
 import type { AppImagePlan } from "../../lib/apps/plan/images.ts";
 import { hasGroupAlias, unchangedContainer } from "../../lib/apps/plan/instanceSpec.ts";
 import { irreversibleNote } from "../../lib/apps/releaseOutcome.ts";
-import { unreleasedNote } from "../../lib/apps/unreleased.ts";
+import { recordFact } from "../../lib/review/facts.ts";
+
+/** The length of Docker's short container IDs. */
+const shortIdLength = 12;
 
 export function logReleaseNotes(context: AppContext, groupApp: GroupApp, { image }: AppPlan): void {
   if (pulumi.runtime.isDryRun()) {
@@ -19,7 +22,11 @@ export function logReleaseNotes(context: AppContext, groupApp: GroupApp, { image
 /** A preview shows no change of a container that a failed `up` has created, although the next `up` releases it. */
 function noteUnreleased({ appState, recordedApps }: AppContext, { instances }: GroupApp): void {
   for (const { id, name } of instances.filter(({ name }) => appState.awaitsRelease(name))) {
-    void pulumi.log.info(unreleasedNote(id, recordedApps.releasedContainers.get(name)));
+    const released = recordedApps.releasedContainers.get(name);
+    const previous =
+      released === undefined ? "" : ` It succeeds ${released.slice(0, shortIdLength)}.`;
+    void pulumi.log.info(`${id} has a container that the last \`up\` did not release.${previous}`);
+    recordFact({ kind: "unreleased", instance: id, released });
   }
 }
 

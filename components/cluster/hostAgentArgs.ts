@@ -4,11 +4,10 @@ import { agentOptionsOf } from "../../lib/settings/groups.ts";
 import { awaited, type StackPlan } from "../stack/stackPlan.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
 import { EngineHosts } from "./engineHosts.ts";
-import type { StackEngines } from "./engines.ts";
 import { HostAgent } from "./hostAgent.ts";
 import { HostContainer } from "./hostContainer.ts";
 import type { Members } from "./member.ts";
-import { memberArgs } from "./memberArgs.ts";
+import { memberArgs, type MemberBase } from "./memberBase.ts";
 
 interface HostJoin {
   /** The `host:port` that the host's agent joins. */
@@ -23,12 +22,12 @@ interface HostJoin {
  */
 export function declareHostAgent(
   plan: StackPlan,
-  engines: StackEngines,
+  base: MemberBase,
   { joinAddress, secrets, joiners }: HostJoin,
 ): Members | undefined {
   const { agents, cluster, generations, labels, names, settings } = plan;
   const group = agents.hostGroup!;
-  const members = agents.hosts.map((host) => memberArgs(plan, engines, host));
+  const members = agents.hosts.map((host) => memberArgs(base, host));
   const [member] = members;
   if (member === undefined) return undefined;
   if (hasEngineList(settings)) {

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { planBuild } from "../../lib/cluster/changes/builds.ts";
+import { imageOnEngines } from "../../lib/cluster/plan/agents.ts";
 import { handlerCheckOf } from "../../lib/cluster/plan/handlers.ts";
 import { registryImageName, registryOf } from "../../lib/docker/images/registry.ts";
 import { serfImageType } from "../../lib/naming/resourceTypes.ts";
@@ -22,6 +23,8 @@ import { WorkloadImage } from "./workloadImage.ts";
 export interface Images {
   /** The image of the seed, of the host's agent and of every group that does not choose its own. */
   readonly main: MemberImage;
+  /** The name by which the engines know the main image. */
+  readonly memberImage: string;
   readonly all: readonly (BuiltImage & pulumi.Resource)[];
   /** The names by which the engines know the images, the main one first. */
   readonly refs: readonly string[];
@@ -49,8 +52,16 @@ export function declareImages(plan: StackPlan): Images {
     return new MemberImage(nameOf(id), { type, build, baseImages: [main], outputs }, plan.link);
   });
   const all = [...serfImages.values(), ...derived, ...declareWorkloadImages(plan, serfImages)];
+  const memberImage = imageOnEngines(settings, main.ref);
   if (settings.registry === undefined) {
-    return { main, all, refs: all.map(({ ref }) => ref), pushed: new Map(), ready: all };
+    return {
+      main,
+      memberImage,
+      all,
+      refs: all.map(({ ref }) => ref),
+      pushed: new Map(),
+      ready: all,
+    };
   }
   const registry = registryOf(settings);
   const pushed = new Map(
@@ -63,7 +74,7 @@ export function declareImages(plan: StackPlan): Images {
     }),
   );
   const refs = all.map(({ ref }) => registryImageName(registry, ref));
-  return { main, all, refs, pushed, ready: [...pushed.values()] };
+  return { main, memberImage, all, refs, pushed, ready: [...pushed.values()] };
 }
 
 export function declareSerfImage(plan: StackPlan, id: string, wanted: ImageChoice): MemberImage {

@@ -1,32 +1,32 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { MemberPreparationInput } from "../../lib/cluster/containers/preparation.ts";
 import type { GracefulLeaveInput } from "../../lib/cluster/membership/convergence.ts";
+import type { PlannedMember, SizedGroup } from "../../lib/cluster/plan/agents.ts";
+import { assignAddresses } from "../../lib/cluster/plan/members.ts";
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
-import { leaveResourceName, preparationName } from "../../lib/naming/names.ts";
-import type { GroupSettings } from "../../lib/serf/config.ts";
-import { sourcesOf } from "../stack/outputValues.ts";
+import {
+  joinerId,
+  joinerName,
+  leaveResourceName,
+  preparationName,
+} from "../../lib/naming/names.ts";
+import { defaultGroup } from "../../lib/settings/groups.ts";
+import { sourcesOf } from "../stack/pulumiInternals.ts";
 import { runScript } from "../stack/runScript.ts";
-import { type StackEngines, writeJoinConfig } from "./engines.ts";
+import { writeJoinConfig } from "./engines.ts";
 import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
+import { describeMember, memberArgs, type MemberBase, settingsOfGroup } from "./memberBase.ts";
 
 export interface JoinersArgs {
-  /** How many joiners there are, in all groups together. */
+  /** How many joiners there are. They are named `joiner-1`, `joiner-2` and so on. */
   readonly count: number;
-  /** The `host` or `host:port` of the member that the joiners join. */
+  /** The name by which the Docker engines know their image. */
+  readonly image: string;
+  /** The `host` or `host:port` of the member that all joiners join. */
   readonly joinAddress: pulumi.Input<string>;
-  /** Describes the joiner with an index from 0 to `count - 1`. */
-  readonly joiner: (index: number) => JoinerArgs;
-  /** The tags and event handlers of each group of joiners. */
-  readonly groups: readonly GroupSettings[];
-  /** The Docker engines of the stack. Each gets the configuration of all groups. */
-  readonly engines: StackEngines;
-}
-
-export interface JoinerArgs extends MemberArgs {
-  /** Removed joiners with the same number leave one after the other. Default: the joiner leaves at once. */
-  readonly leaveQueue?: number | undefined;
-  /** The input of a command that runs right before the container is created. Default: no command runs. */
-  readonly preparation?: MemberPreparationInput | undefined;
+  /** The network, the volumes and the names. */
+  readonly base: MemberBase;
+  /** More joiners, in groups with their own names and images. Default: none. */
+  readonly groups?: readonly SizedGroup[];
 }
 
 /**
@@ -35,25 +35,33 @@ export interface JoinerArgs extends MemberArgs {
  * address nor a new seed replaces a joiner.
  */
 export class Joiners extends pulumi.ComponentResource implements Members {
+  /** Group by group, each group in index order. */
+  readonly members: readonly PlannedMember[];
   readonly containers: readonly MemberContainer[];
 
   constructor(name: string, args: JoinersArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { count, joinAddress, groups, engines } = args;
-    const joiners = Array.from({ length: count }, (_, index) => args.joiner(index));
-    const addresses = joiners.map(({ container }) => ({
+    const { count, image, joinAddress, base } = args;
+    const groups = [{ name: defaultGroup, count, image }, ...(args.groups ?? [])].filter(
+      ({ count }) => count > 0,
+    );
+    const members = describeJoiners(base, groups);
+    const addresses = members.map(({ container }) => ({
       name: container.name,
       ip: container.address,
     }));
     super("serf:cluster:Joiners", name, { joiners: addresses, joinAddress }, opts);
 
-    const config = { part: "joiners", groups, joinAddress } as const;
+    const settings = groups.map((group) => settingsOfGroup(base, group.name));
+    const config = { part: "joiners", groups: settings, joinAddress } as const;
     const writtenConfigs = new Map(
-      engines.map((engine) => [engine, writeJoinConfig(name, engine, config, this)]),
+      base.engines.map((engine) => [engine, writeJoinConfig(name, engine, config, this)]),
     );
-    this.containers = joiners.map((joiner) => {
+    this.members = members;
+    this.containers = members.map((member) => {
+      const joiner = memberArgs(base, member);
       const writtenConfig = writtenConfigs.get(joiner.engine)!;
       const needed = [writtenConfig, ...this.#declarePreparation(joiner, writtenConfig)];
-      const gracefulLeave = this.#declareGracefulLeave(joiner);
+      const gracefulLeave = this.#declareGracefulLeave(joiner, member.turn);
       return declareMember(joiner, {
         parent: this,
         dependsOn: [...needed, sourcesOf(joinAddress)],
@@ -63,7 +71,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     this.registerOutputs({ joiners: addresses });
   }
 
-  #declarePreparation(joiner: JoinerArgs, writtenConfig: pulumi.Resource): pulumi.Resource[] {
+  #declarePreparation(joiner: MemberArgs, writtenConfig: pulumi.Resource): pulumi.Resource[] {
     const { id, engine, preparation: input } = joiner;
     if (input === undefined) return [];
     const run = { create: "memberPreparation", input, environment: storedVariables(engine) };
@@ -71,8 +79,11 @@ export class Joiners extends pulumi.ComponentResource implements Members {
   }
 
   /** Pulumi deletes all removed joiners at the same moment, so a command makes each one wait in its queue. */
-  #declareGracefulLeave(joiner: JoinerArgs): pulumi.Resource | undefined {
-    const { id, container, engine, labels, leaveQueue } = joiner;
+  #declareGracefulLeave(
+    joiner: MemberArgs,
+    leaveQueue: number | undefined,
+  ): pulumi.Resource | undefined {
+    const { id, container, engine, labels } = joiner;
     if (leaveQueue === undefined) return undefined;
     const input: GracefulLeaveInput = { name: container.name, turn: leaveQueue, labels };
     const run = { delete: "converge leave", input, environment: storedVariables(engine) };
@@ -81,4 +92,22 @@ export class Joiners extends pulumi.ComponentResource implements Members {
       deletedWith: engine.gracefulLeave,
     });
   }
+}
+
+function describeJoiners(base: MemberBase, groups: readonly SizedGroup[]): PlannedMember[] {
+  const joiners = groups.flatMap(({ name: group, count, image }) =>
+    Array.from({ length: count }, (_, index) => {
+      const id = joinerId(group, index + 1);
+      return { id, name: joinerName(base.names.prefix, group, index + 1), group, image };
+    }),
+  );
+  const taken = new Map([...(base.planned ?? [])].map(([name, { address }]) => [name, address]));
+  const addresses = assignAddresses(
+    joiners.map(({ name }) => name),
+    base.subnet,
+    taken,
+  );
+  return joiners.map(({ image, ...place }) =>
+    describeMember(base, { ...place, address: addresses.get(place.name)! }, image),
+  );
 }

@@ -1,5 +1,6 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
+import type { MemberPreparationInput } from "../../lib/cluster/containers/preparation.ts";
 import { agentRoles, type Labels } from "../../lib/naming/labels.ts";
 import { containerArgs, containerLabels } from "../../lib/cluster/containers/args.ts";
 import {
@@ -14,7 +15,7 @@ import { knownValue } from "../stack/outputValues.ts";
 import type { StackEngine } from "./engines.ts";
 
 /** One member that runs in a container. */
-export interface MemberArgs {
+export interface MemberArgs extends MemberLifecycle {
   /** The name of the container's resource in the Pulumi stack, for example `joiner-2`. */
   readonly id: string;
   /** The member's name, address, group, image and limits. */
@@ -23,8 +24,12 @@ export interface MemberArgs {
   readonly engine: StackEngine;
   /** The stack's labels. */
   readonly labels: Labels;
-  /** A new generation recreates the container; see `lib/cluster/observe/generations.ts`. */
-  readonly generation: string;
+}
+
+/** How a member is created, replaced and removed. */
+export interface MemberLifecycle {
+  /** A new generation recreates the container; see `lib/cluster/observe/generations.ts`. Default: the first. */
+  readonly generation?: string;
   /** The container's ID in the state. Default: the state has no container for this member. */
   readonly recordedId?: string | undefined;
   /** Whether the state has the container with this description and generation. Default: false. */
@@ -33,6 +38,10 @@ export interface MemberArgs {
   readonly secretFiles?: ReadonlyMap<string, string> | undefined;
   /** The member's slot in a rolling change. Default: it is created or replaced at once. */
   readonly slot?: RolloutSlot | undefined;
+  /** For the seed: whether a rolling change replaces it after the joiners. Default: false. */
+  readonly isReplacedLast?: boolean;
+  /** For a joiner: the input of a command that runs right before its container is created. Default: none runs. */
+  readonly preparation?: MemberPreparationInput | undefined;
 }
 
 export interface MemberContainer {
@@ -54,7 +63,7 @@ export function declareMember(
     container,
     engine,
     labels,
-    generation,
+    generation = firstGeneration,
     recordedId,
     isUnchanged,
     secretFiles,

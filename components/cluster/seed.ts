@@ -5,13 +5,14 @@ import { gossipPort } from "../../lib/serf/config.ts";
 import { seedType } from "../../lib/naming/resourceTypes.ts";
 import type { AgentContainer } from "../../lib/cluster/containers/description.ts";
 import { knownValue } from "../stack/outputValues.ts";
-import { declareMember, type MemberArgs, type MemberContainer, type Members } from "./member.ts";
+import { declareMember, type MemberContainer, type Members } from "./member.ts";
+import { describeMember, memberArgs, type MemberBase } from "./memberBase.ts";
 
 export interface SeedArgs {
-  /** The seed's container, with the address and the published port that it asks Docker for. */
-  readonly member: MemberArgs;
-  /** Whether a rolling change replaces the running seed after the joiners. Default: false. */
-  readonly isReplacedLast?: boolean;
+  /** The name by which the seed's Docker engine knows the Serf image. */
+  readonly image: string;
+  /** The network, the volumes and the names. */
+  readonly base: MemberBase;
 }
 
 /** The member that the others join. It keeps its address when it is replaced. */
@@ -25,13 +26,15 @@ export class Seed extends pulumi.ComponentResource implements Members {
   readonly containers: readonly MemberContainer[];
 
   constructor(name: string, args: SeedArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { member, isReplacedLast = false } = args;
+    const { image, base } = args;
+    const place = { name: base.names.seed, id: "seed", group: "seed", address: base.subnet.seed };
+    const member = memberArgs(base, describeMember(base, place, image));
     super(seedType, name, { container: member.container }, opts);
 
     const container = declareMember(member, { parent: this });
     const requested = addressesOf(member.container);
     // The one case without a dependency on the container: the joiners would wait for a seed that waits for them.
-    const addresses = isReplacedLast
+    const addresses = member.isReplacedLast
       ? pulumi.output(requested)
       : reportedAddresses(container.resource, member.container);
     this.memberName = addresses.memberName;

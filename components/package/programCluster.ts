@@ -13,6 +13,7 @@ import type { Workload } from "../../lib/settings/workload.ts";
 import { claim, type Cluster } from "../stack/cluster.ts";
 import { readResources } from "../stack/identity.ts";
 import { unknown, valueOf } from "../stack/outputValues.ts";
+import { isProtected, partlyKnownValue, resourcesOf } from "../stack/pulumiInternals.ts";
 import { refuseMoved, refuseOptions } from "./programOptions.ts";
 
 interface ProgramArgs {
@@ -73,8 +74,7 @@ export async function programCluster(
     },
     provider,
     ...(provider && (await clientSettings(provider))),
-    // `__protect` includes the value inherited from parents. It is missing from the SDK's types.
-    isProtected: (resource as unknown as { readonly __protect?: boolean }).__protect ?? false,
+    isProtected: isProtected(resource),
     ownResources: (all) => ownResources(all, name, part),
     gossipKey: args.gossipKey === undefined ? undefined : pulumi.output(args.gossipKey),
     configuration: { values, isSecret: (key) => secretArguments.includes(key), fileErrors },
@@ -161,10 +161,10 @@ export async function resolveArgs(args: Readonly<Record<string, unknown>>) {
   async function resolveValue(value: unknown, path: readonly string[]): Promise<unknown> {
     if (pulumi.isUnknown(value)) return unknownValues[inputAt(path) ?? "string"];
     if (pulumi.Output.isInstance(value) || value instanceof Promise) {
-      const output = pulumi.output(value) as OutputInternals;
+      const output = pulumi.output<unknown>(value);
       await validateOutput(output, path);
-      for (const resource of await output.allResources()) sources.add(resource);
-      return await resolveValue(await output.promise(true), path);
+      for (const resource of await resourcesOf(output)) sources.add(resource);
+      return await resolveValue(await partlyKnownValue(output), path);
     }
     if (pulumi.Resource.isInstance(value)) {
       throw new pulumi.RunError(`${path.join(".")} is a resource, allowed is one of its outputs.`);
@@ -183,12 +183,6 @@ const unknownValues = {
   string: unknownString,
   array: [unknownString],
   object: { [unknownString]: unknownString },
-};
-
-/** Missing in the SDK's types. */
-type OutputInternals = pulumi.Output<unknown> & {
-  readonly allResources: () => Promise<Set<pulumi.Resource>>;
-  readonly promise: (withUnknowns: boolean) => Promise<unknown>;
 };
 
 async function validateOutput(

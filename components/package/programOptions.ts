@@ -4,6 +4,7 @@ import { namePart } from "../../lib/naming/names.ts";
 import { nameFromUrn, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
 import { clustersIn } from "../../lib/cluster/state/ownResources.ts";
 import { valueOf } from "../stack/outputValues.ts";
+import { aliasesOf } from "../stack/pulumiInternals.ts";
 
 /**
  * The options of a cluster, to which `retainOnDelete` is added when the cluster inherits it from a parent. Only
@@ -51,9 +52,7 @@ export async function refuseMoved(
   const recordedUrns = clustersIn(resources);
   const urn = (await valueOf(resource.urn)) as string;
   if (recordedUrns.includes(urn)) return;
-  // Missing in the SDK's types.
-  const { __aliases } = resource as unknown as { readonly __aliases?: readonly unknown[] };
-  const aliases = await Promise.all((__aliases ?? []).map(valueOf));
+  const aliases = await Promise.all(aliasesOf(resource).map(valueOf));
   const renamed = recordedUrns.find(
     (recordedUrn) => aliases.includes(recordedUrn) && nameFromUrn(recordedUrn) !== name,
   );

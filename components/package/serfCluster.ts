@@ -9,7 +9,6 @@ import { UserError } from "../../lib/host/errors.ts";
 import { printable } from "../../lib/host/printable.ts";
 import { containerType } from "../../lib/naming/resourceTypes.ts";
 import { providerArgs } from "../stack/engineLink.ts";
-import { seedOutput } from "../stack/outputs.ts";
 import { appAddresses, byGroup } from "./addresses.ts";
 import { programCluster, refuseOldNode } from "./programCluster.ts";
 import { withInheritedOptions } from "./programOptions.ts";
@@ -143,19 +142,15 @@ export class SerfCluster extends pulumi.ComponentResource<Outputs> {
     const finish = pulumi.runtime.rpcKeepAlive();
     try {
       const planned = await programCluster(this, name, options, { ...args });
-      const { outputs, network, isDone, plans } = await cluster.declare(planned);
-      const plan = plans.layer;
+      const { outputs, stableSeed, network, isDone, plan } = await cluster.declare(planned);
       this.#engine = plan.providerEngine;
       this.#declared.resolve({ network });
       await isDone;
       const { members } = outputs;
-      // Without the dependency on the seed's container: its replacement would replace the program's own containers.
-      const isPlanned = plan.settings.swarm !== "services";
-      const seed = isPlanned ? seedOutput(plan.agents.seed, plan.agents.endpoint) : outputs.seed;
       return {
         members,
         groups: members.apply(byGroup),
-        seed: pulumi.output(seed),
+        seed: pulumi.output(stableSeed),
         network,
         apps: pulumi.output(appAddresses(plan.settings)),
         balancer: pulumi.output(

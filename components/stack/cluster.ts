@@ -6,6 +6,7 @@ import { configFile } from "../../lib/host/projectFiles.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { selectEngines } from "../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../lib/settings/stackFile.ts";
+import { secretConfigKeys } from "./pulumiInternals.ts";
 
 /**
  * One cluster of a program. It alone determines names, labels, resources, settings, state and Docker engine, so that a
@@ -55,8 +56,7 @@ export function stackCluster(): Cluster {
       .filter(([key]) => key.startsWith(namespace))
       .map(([key, value]) => [key.slice(namespace.length), value]),
   );
-  // The SDK does not expose which keys are secret; its language host passes them in this variable.
-  const secretKeys = JSON.parse(process.env["PULUMI_CONFIG_SECRET_KEYS"] ?? "[]") as string[];
+  const secretKeys = secretConfigKeys();
   return {
     project,
     stack,

@@ -5,7 +5,7 @@ import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
 import { defaultProvider, type RecordedState } from "../../lib/cluster/state/recorded.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { defaultHost, engineEnvironment, type EngineHost } from "../../lib/docker/host.ts";
-import { type Registry, registryOf } from "../../lib/docker/images/registry.ts";
+import type { Registry } from "../../lib/docker/images/registry.ts";
 import { hasProxy } from "../../lib/host/proxies.mjs";
 import { commandType } from "../../lib/naming/resourceTypes.ts";
 import type { ImageBuilder } from "../../lib/serf/image.ts";
@@ -150,12 +150,14 @@ export function chooseEngine(
   cluster: Cluster,
   settings: ClusterSettings,
   recorded: RecordedState,
-  isReachable: boolean,
+  {
+    isReachable,
+    registry,
+  }: { readonly isReachable: boolean; readonly registry: Registry | undefined },
 ): { readonly choice: EngineChoice; readonly provider: docker.Provider } {
   const [first] = cluster.engines;
   const named = explicitAddress(first);
   const isHidden = !isReachable && !canNameEngineOffline(settings) && !isUnitTest();
-  const registry = settings.swarm === "services" ? registryOf(settings) : undefined;
   const link = linkEngine(cluster, named, isHidden, settings.engines, registry);
   // The program's provider may know more than the address, for example logins to registries.
   const inherited = isReachable || isUnitTest() ? cluster.provider : undefined;

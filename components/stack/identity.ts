@@ -4,13 +4,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { stateLabel, type Owner } from "../../lib/naming/labels.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
 import { backendName, isSameBackend } from "../../lib/host/backend.ts";
-import { pause } from "../../lib/host/run.ts";
 import {
   type RecordedState,
   readRecordedState,
   recordedOwner,
 } from "../../lib/cluster/state/recorded.ts";
 import type { Cluster } from "./cluster.ts";
+import { readStackResources } from "./pulumiInternals.ts";
 import { isUnitTest } from "./runMode.ts";
 
 /** Like {@link recordedOwner}, but also works for a stack that has no resources yet. */
@@ -76,27 +76,7 @@ export function qualifiedStackName(): string {
   return [pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack()].join("/");
 }
 
-const maxAttempts = 50;
-
-/**
- * Reads the resources in the stack's state. Retries, because Pulumi rewrites the state while it creates the program's
- * other resources, and a file backend is briefly incomplete.
- *
- * Source: https://github.com/pulumi/pulumi/blob/v3.259.0/pkg/resource/deploy/builtins.go
- */
+/** The resources in the stack's state. */
 export async function readResources(): Promise<RecordedResource[]> {
-  if (isUnitTest()) return [];
-  const stackName = qualifiedStackName();
-  for (let attemptsLeft = maxAttempts; ; attemptsLeft--) {
-    try {
-      const token = "pulumi:pulumi:readStackResourceOutputs";
-      const { outputs = {} } = (await pulumi.runtime.invoke(token, { stackName })) as {
-        readonly outputs?: Readonly<Record<string, Omit<RecordedResource, "urn">>>;
-      };
-      return Object.entries(outputs).map(([urn, resource]) => ({ urn, ...resource }));
-    } catch (error) {
-      if (attemptsLeft === 1 || !/checkpoint/.test((error as Error).message)) throw error;
-      await pause(100);
-    }
-  }
+  return isUnitTest() ? [] : await readStackResources(qualifiedStackName());
 }

@@ -6,31 +6,20 @@ import { findUnexpectedMembers } from "../../lib/cluster/membership/compare.ts";
 import { hostView } from "../../lib/cluster/membership/views.ts";
 import { recreationReasons } from "../../lib/cluster/observe/generations.ts";
 import { observeCluster } from "../../lib/cluster/observe/observe.ts";
-import {
-  describeEdits,
-  type ObservedCluster,
-  recreationNote,
-} from "../../lib/cluster/observe/observedCluster.ts";
-import type { StackObjects } from "../../lib/cluster/observe/unrecorded.ts";
+import { describeEdits, type ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
 import { offlineEngine, offlineVariable } from "../../lib/cluster/preflight/offline.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
-import { isFormed } from "../../lib/cluster/swarm/convergence.ts";
-import { objectsInSwarm } from "../../lib/cluster/swarm/inventory.ts";
 import { EngineError } from "../../lib/docker/api.ts";
-import type { Engine, Engines } from "../../lib/docker/engine.ts";
+import type { Engine } from "../../lib/docker/engine.ts";
 import { engineInfo } from "../../lib/docker/engineInfo.ts";
 import type { FoundContainer, Inventory } from "../../lib/docker/found.ts";
-import { readInventories } from "../../lib/docker/inventory.ts";
 import { onOneLine } from "../../lib/host/printable.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
+import { recordFact } from "../../lib/review/facts.ts";
 
 /** @param advice a sentence appended to the error if the Docker engine is unreachable, which fails an `up`. */
-export async function isEngineReachable(
-  engine: Engine,
-
-  advice?: string,
-): Promise<boolean> {
+export async function isEngineReachable(engine: Engine, advice?: string): Promise<boolean> {
   const isPreview = pulumi.runtime.isDryRun();
   if (isPreview && (process.env[offlineVariable] || engine.address.host === offlineEngine))
     return false;
@@ -53,30 +42,8 @@ export async function isEngineReachable(
   }
 }
 
-export async function readStackObjects(
-  engines: Engines,
-  { settings, owner }: Pick<DesiredStack, "settings" | "owner">,
-): Promise<StackObjects> {
-  const [inventory, services] = await Promise.all([
-    readInventories(engines, owner),
-    settings.swarm === "services"
-      ? objectsInSwarm(engines[0], { ...owner.labels }, ["service"])
-      : [],
-  ]);
-  return { engines, inventory, services };
-}
-
 /** Asks the running members how they see each other, and logs which of them have drifted. */
-export async function observeMembers(
-  wanted: DesiredStack,
-  inventory: Inventory,
-): Promise<ObservedCluster> {
-  if (wanted.settings.swarm !== "services") return await observeContainers(wanted, inventory);
-  const { formation } = wanted.recorded;
-  return { inventory, hasFormed: formation && (await isFormed(wanted.engines[0], formation)) };
-}
-
-async function observeContainers(
+export async function observeContainers(
   { settings, names, agents }: DesiredStack,
   inventory: Inventory,
 ): Promise<ObservedCluster> {
@@ -98,9 +65,10 @@ async function observeContainers(
   for (const [name, edits] of [...drifted, ...hostDrift]) {
     if (edits.length === 0) continue;
     const reasons = recreationReasons(edits);
+    if (reasons.length > 0) recordFact({ kind: "recreated", member: name, reasons });
     void pulumi.log.info(
       reasons.length > 0
-        ? recreationNote(name, reasons)
+        ? `${name} will be recreated: ${describeEdits(reasons)}`
         : `${name} gets its process limit back: ${describeEdits(edits)}`,
     );
   }

@@ -51,6 +51,8 @@ export interface StackOutputs {
 /** The result of declaring a cluster. */
 export interface DeclaredCluster {
   readonly outputs: StackOutputs;
+  /** The output `seed` without a dependency on a container, whose replacement would replace what uses the output. */
+  readonly stableSeed: StackOutputs["seed"];
   /** The name of the cluster's network; resolves once the network exists. */
   readonly network: pulumi.Output<string>;
   /** Resolves when no resource of the cluster is waiting for its rollout slot any more. */

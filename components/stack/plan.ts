@@ -14,37 +14,27 @@ import {
 } from "../../lib/cluster/plan/members.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import { recordedOwner } from "../../lib/cluster/state/recorded.ts";
-import { clusterObjects } from "../../lib/cluster/swarm/nameLimits.ts";
-import { planServices } from "../../lib/cluster/swarm/plan.ts";
-import { listOnEach } from "../../lib/docker/engine.ts";
 import type { FoundVolume } from "../../lib/docker/found.ts";
-import { listVolumes } from "../../lib/docker/inventory.ts";
 import { removedEngines } from "../../lib/docker/storedEngines.ts";
 import { currentUser } from "../../lib/host/backend.ts";
 import { namesOf } from "../../lib/naming/names.ts";
+import { recordFact } from "../../lib/review/facts.ts";
 import { advertiseWarnings } from "../../lib/settings/advertiseRules.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { outsideSourceNotes } from "../../lib/settings/localSources.ts";
-import { planRollingChange } from "./rollingChange.ts";
+import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImages } from "./baseImages.ts";
 import type { Cluster } from "./cluster.ts";
 import { chooseEngine, type EngineChoice } from "./engineLink.ts";
 import { backendToRecord, ownerOf, readState } from "./identity.ts";
 import type { Layer, LayerFactory, LayerInput } from "./layer.ts";
 import { loadSettings } from "./loadSettings.ts";
-import { observeMembers, readStackObjects } from "./observe.ts";
 import { claimGossipPort, claimPorts } from "./portClaims.ts";
-import { checkConflicts, checkEngines, checkSharedCluster } from "./preflight.ts";
+import { checkEngines, checkSharedCluster } from "./preflight.ts";
 import { reconcile, reserveAddresses } from "./reconcile.ts";
-import { isReadOnlyRun } from "./runMode.ts";
 import type { StackPlan } from "./stackPlan.ts";
-import { checkSwarmNames } from "./swarmNames.ts";
+import type { Topology } from "./topology.ts";
 import { planWorkloadImages } from "./workloadImages.ts";
-
-export interface Plans<LayerPlan> {
-  readonly cluster: StackPlan;
-  readonly layer: LayerPlan;
-}
 
 /**
  * Reads the state, loads the settings, observes the engines, and plans from these three. If the Docker engine is
@@ -52,23 +42,30 @@ export interface Plans<LayerPlan> {
  *
  * @throws pulumi.RunError with every error of the configuration, or with every preflight error.
  */
-export async function planStack<LayerPlan>(
+export async function planStack<Plan, Chosen extends Topology>(
   cluster: Cluster,
-  createLayer: LayerFactory<LayerPlan>,
-): Promise<Plans<LayerPlan>> {
+  createLayer: LayerFactory<Plan>,
+  chooseTopology: (settings: Settings) => Chosen,
+): Promise<{ readonly plan: Plan; readonly topology: Chosen }> {
   const { engines } = cluster;
   const recorded = await readState(cluster);
 
   const source = await loadSettings(cluster, recorded);
   const settings = await reserveAddresses(engines[0], source, recordedOwner(cluster, recorded));
   const { isReachable } = source;
+  const topology = chooseTopology(settings);
   for (const warning of advertiseWarnings(settings)) void pulumi.log.warn(warning);
-  // A review reads them from the preview.
   if (pulumi.runtime.isDryRun()) {
-    for (const note of outsideSourceNotes(settings)) void pulumi.log.info(note);
+    for (const note of outsideSourceNotes(settings)) {
+      void pulumi.log.info(note);
+      recordFact({ kind: "outsideSource", note });
+    }
   }
 
-  const { choice, provider } = chooseEngine(cluster, settings, recorded, isReachable);
+  const { choice, provider } = chooseEngine(cluster, settings, recorded, {
+    isReachable,
+    registry: topology.providerRegistry(settings),
+  });
   const input: LayerInput = {
     cluster,
     engines,
@@ -81,24 +78,20 @@ export async function planStack<LayerPlan>(
     fallbacks: isReachable ? await chooseBaseImages(engines[0], recorded) : recorded.fallbacks,
   };
   const layer = await createLayer(input);
-  const volumes =
-    isReachable && hasEngineList(settings) ? await listOnEach(engines, listVolumes) : [];
-  const wanted = planMembers(
+  const volumes = isReachable ? await topology.listPlacedVolumes(engines) : [];
+  const members = planMembers(
     input,
     { extension: layer.extension, workloadImages: await planWorkloadImages(input) },
     volumes,
   );
-  if (settings.swarm === "services") {
-    const ofCluster = clusterObjects(wanted.services, wanted.nameOf);
-    await checkSwarmNames([...ofCluster, ...layer.listSwarmObjects()]);
-  }
+  const wanted = { ...members, services: await topology.planServices(members, layer) };
 
   const observed = isReachable
-    ? await reconcileAndObserve(cluster, wanted, choice, layer)
+    ? await reconcileAndObserve(cluster, wanted, choice, layer, topology)
     : undefined;
 
-  const plan = completePlan(cluster, wanted, choice, observed);
-  return { cluster: plan, layer: layer.plan(plan, observed) };
+  const plan = completePlan(cluster, wanted, choice, observed, topology);
+  return { plan: layer.plan(plan, observed), topology };
 }
 
 /** @param volumes the volumes of all engines. A joiner that is added again returns to the engine that has its data. */
@@ -106,7 +99,7 @@ function planMembers(
   input: LayerInput,
   additions: Pick<DesiredStack, "extension" | "workloadImages">,
   volumes: readonly FoundVolume[],
-): DesiredStack {
+): Omit<DesiredStack, "services"> {
   const { cluster, settings, names, nameOf, fallbacks, owner, recorded } = input;
   const planInput = { settings, engines: input.engines, names, nameOf, fallbacks, ...additions };
   const withData = enginesWithData(volumes, names.prefix, cluster.resourcePrefix);
@@ -123,8 +116,7 @@ function planMembers(
   if (warning !== undefined) void pulumi.log.warn(warning);
   if (settings.advertise === undefined) claimGossipPort(cluster, settings.gossipPort);
   else claimPorts(cluster, advertisedPorts(allContainers(agents), settings));
-  const services = settings.swarm === "services" ? planServices(planInput) : [];
-  return { ...planInput, owner, agents, services, recorded };
+  return { ...planInput, owner, agents, recorded };
 }
 
 async function reconcileAndObserve(
@@ -132,13 +124,14 @@ async function reconcileAndObserve(
   wanted: DesiredStack,
   { builder }: EngineChoice,
   layer: Layer<unknown>,
+  topology: Topology,
 ): Promise<ObservedCluster> {
   await checkEngines(cluster, wanted, builder, layer);
   const removed = removedEngines(wanted.recorded.engineHosts, wanted.engines);
-  const found = await readStackObjects([...wanted.engines, ...removed], wanted);
-  const inventory = await reconcile(cluster, wanted, found, layer);
-  const { table } = await checkConflicts(wanted, inventory, layer);
-  const observed = await observeMembers(wanted, inventory);
+  const found = await topology.readObjects([...wanted.engines, ...removed], wanted.owner);
+  const inventory = await reconcile(cluster, wanted, found, layer, topology);
+  const { table } = await topology.preflight(wanted, inventory, layer);
+  const observed = await topology.observe(wanted, inventory);
   checkSharedCluster(wanted, observed);
   return { table, ...observed };
 }
@@ -148,10 +141,10 @@ function completePlan(
   wanted: DesiredStack,
   choice: EngineChoice,
   observed: ObservedCluster | undefined,
+  topology: Topology,
 ): StackPlan {
   const { settings, nameOf, owner, recorded } = wanted;
   const generations = new Generations(recorded, observed);
-  const isRolling = settings.swarm !== "services" && !isReadOnlyRun();
   return {
     ...wanted,
     ...choice,
@@ -165,6 +158,6 @@ function completePlan(
       ports: [settings.gossipPort, ...(settings.hostAgent ? [settings.rpcPort] : [])],
     },
     recordedCommands: new Set([...recorded.commands].map(nameOf)),
-    change: isRolling ? planRollingChange(wanted, generations) : undefined,
+    change: topology.planChange(wanted, generations),
   };
 }

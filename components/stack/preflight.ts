@@ -1,30 +1,20 @@
 /** Refuses what would fail halfway, before any resource is declared. */
 import * as pulumi from "@pulumi/pulumi";
-import { checkNeighbourTable } from "../../lib/cluster/neighbourTable/check.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { sharedClusterErrors } from "../../lib/cluster/preflight/advertised.ts";
 import {
-  checkPreviousEngine,
-  checkPreviousEngines,
-  findSeveralEnginesErrors,
-  findSwarmErrors,
-} from "../../lib/cluster/preflight/severalEngines.ts";
-import {
   describePreflightErrors,
-  findSingleEngineErrors,
   type DesiredStack,
 } from "../../lib/cluster/preflight/singleEngine.ts";
 import { engineProvider } from "../../lib/cluster/state/recorded.ts";
 import { clientError } from "../../lib/docker/client.ts";
 import { type Engine, pingEngine } from "../../lib/docker/engine.ts";
-import type { Inventory } from "../../lib/docker/found.ts";
 import { answerTime } from "../../lib/docker/inventory.ts";
 import { removedEngines, storedEngine } from "../../lib/docker/storedEngines.ts";
 import { byUsage, scriptLine } from "../../lib/host/advice.ts";
 import { printable } from "../../lib/host/printable.ts";
 import { dockerProviderType } from "../../lib/naming/resourceTypes.ts";
 import type { ImageBuilder } from "../../lib/serf/image.ts";
-import { hasEngineList } from "../../lib/settings/engines.ts";
 import type { Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";
 import type { Layer } from "./layer.ts";
@@ -55,49 +45,16 @@ export async function checkEngines(
   refuse((await Promise.all(removals)).flat());
 }
 
-/**
- * Reports all conflicts with the stack, on its engines and on this host, in one error.
- *
- * @returns the generation of the stack's claim on the neighbour table, which this check has read.
- */
-export async function checkConflicts(
-  wanted: DesiredStack,
-  inventory: Inventory,
-  layer: Layer<unknown>,
-): Promise<Pick<ObservedCluster, "table">> {
-  const { settings, engines, owner, agents, recorded } = wanted;
-  if (settings.swarm === "services") {
-    refuse(await findSwarmErrors(wanted, inventory));
-    return {};
-  }
-  const layerErrors = await layer.findConflicts(agents, inventory);
-  if (hasEngineList(settings)) {
-    const previous = await checkPreviousEngines(settings, recorded, inventory.containers);
-    refuse(previous.errors);
-    warn(previous.warnings);
-    refuse(await findSeveralEnginesErrors(wanted, inventory, layerErrors));
-    return {};
-  }
-  const [errors, table, previous] = await Promise.all([
-    findSingleEngineErrors(wanted, inventory, layerErrors),
-    checkNeighbourTable(engines[0], settings, owner.labels),
-    checkPreviousEngine(engines[0], recorded, inventory),
-  ]);
-  refuse([...errors, ...table.errors, ...previous.errors]);
-  warn([...table.warnings, ...previous.warnings]);
-  return { table: table.generation };
-}
-
 /** Refuses what would split a cluster that the stack shares with others. */
 export function checkSharedCluster({ settings }: DesiredStack, observed: ObservedCluster): void {
   if (!isRefreshOrDestroy()) refuse(sharedClusterErrors(settings, observed));
 }
 
-function refuse(errors: readonly string[]): void {
+export function refuse(errors: readonly string[]): void {
   if (errors.length > 0) throw new pulumi.RunError(describePreflightErrors(errors));
 }
 
-function warn(warnings: readonly string[]): void {
+export function warn(warnings: readonly string[]): void {
   for (const warning of warnings) void pulumi.log.warn(printable(warning));
 }
 

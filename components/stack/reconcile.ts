@@ -3,9 +3,8 @@
  * makes them, while it holds the backend's lock. A preview lists them, and a refresh does nothing.
  */
 import * as pulumi from "@pulumi/pulumi";
-import { describeObjects } from "../../lib/cluster/observe/leftovers.ts";
+import { describeObjects, removeObjects } from "../../lib/cluster/observe/leftovers.ts";
 import { startStranded, findStranded } from "../../lib/cluster/containers/lifecycle.ts";
-import { removeObjects } from "../../lib/cluster/observe/leftovers.ts";
 import { readUsedAddresses, reserve } from "../../lib/cluster/observe/taken.ts";
 import { findUnrecorded, type StackObjects } from "../../lib/cluster/observe/unrecorded.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
@@ -15,12 +14,12 @@ import type { Owner } from "../../lib/naming/labels.ts";
 import { readRunningAgent } from "../../lib/serf/process.ts";
 import { agentIn, stopStackAgent } from "../../lib/serf/stackAgent.ts";
 import { together } from "../../lib/settings/allocate.ts";
-import { hasEngineList } from "../../lib/settings/engines.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Layer } from "./layer.ts";
 import type { SettingsSource } from "./loadSettings.ts";
 import { isReadOnlyRun } from "./runMode.ts";
+import type { Topology } from "./topology.ts";
 
 /** Repairs what Pulumi cannot, and returns the inventory as it is afterwards; in a preview, as it would be. */
 export async function reconcile(
@@ -28,15 +27,14 @@ export async function reconcile(
   wanted: DesiredStack,
   found: StackObjects,
   layer: Layer<unknown>,
+  topology: Topology,
 ): Promise<Inventory> {
   const mayChange = !isReadOnlyRun();
   const cleaned = await removeUnrecordedObjects(wanted.owner, found, {
     mayChange,
     isDestroy: false,
   });
-  const inventory = hasEngineList(wanted.settings)
-    ? await restartStranded(cleaned, mayChange)
-    : cleaned;
+  const inventory = await topology.repair(cleaned, mayChange);
   if (cluster.mayHaveProcess) await stopUnrecordedAgent(wanted, mayChange);
   await layer.reconcile(wanted.agents, mayChange);
   return inventory;
@@ -84,7 +82,10 @@ export async function removeUnrecordedObjects(
 }
 
 /** Starts the containers that Docker could not start after a power loss. */
-async function restartStranded(inventory: Inventory, mayChange: boolean): Promise<Inventory> {
+export async function restartStranded(
+  inventory: Inventory,
+  mayChange: boolean,
+): Promise<Inventory> {
   const stranded = await findStranded(inventory.containers);
   if (stranded.length === 0) return inventory;
   const names = stranded.map(({ name }) => name).join(", ");

@@ -8,8 +8,8 @@ import {
   resolveTag,
   type TagLookup,
 } from "../../lib/docker/images/tags.ts";
-import { pulumiCommand } from "../../lib/host/pulumiCommand.ts";
 import { throwInputError } from "./inputError.ts";
+import { pulumiCommand } from "./pulumiInternals.ts";
 import { isRefreshOrDestroy } from "./runMode.ts";
 
 /**

@@ -1,12 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
-import { pulumiCommand } from "../../lib/host/pulumiCommand.ts";
+import { hasMocks, pulumiCommand } from "./pulumiInternals.ts";
 
 /**
  * Whether this is a unit test of a program with Pulumi's mocks, as in
  * https://www.pulumi.com/docs/iac/guides/testing/unit: there is no engine and no state, and no command prints anything.
  */
 export function isUnitTest(): boolean {
-  return "mocks" in (pulumi.runtime.getMonitor() ?? {});
+  return hasMocks();
 }
 
 /** Whether the program must have no side effects, which is true for everything but an `up`. */

@@ -4,10 +4,9 @@ import type { PlannedService } from "../../lib/cluster/swarm/plan.ts";
 import { gossipEndpoint } from "../../lib/serf/config.ts";
 import { imageRef } from "../../lib/serf/image.ts";
 import { compareNames } from "../../lib/serf/members.ts";
-import type { ClusterSecrets } from "../cluster/clusterSecrets.ts";
 import { declareEvents } from "../cluster/declareConvergence.ts";
-import type { Images } from "../cluster/images.ts";
-import { declareProtection } from "../cluster/wiring.ts";
+import { declareImages, type Images } from "../cluster/images.ts";
+import { declareProtection, declareSecrets } from "../cluster/wiring.ts";
 import {
   type DeclaredCluster,
   type DeclaredLayer,
@@ -52,11 +51,11 @@ interface ServiceNeeds {
 /** Declares the cluster as services of a Swarm, as `index.ts` does for containers. */
 export function declareServices(
   plan: StackPlan,
-  images: Images,
-  secrets: ClusterSecrets,
   declareLayer: (base: SwarmBase) => SwarmLayer,
 ): DeclaredCluster {
   const { link, extension, generations, labels, nameOf, names, services, settings } = plan;
+  const images = declareImages(plan);
+  const secrets = declareSecrets(plan);
   const { gossipKey, rpcToken } = secrets;
   const network = declareNetwork(plan, images);
   // The running members rotate their key before the services get the new secret: a task with only the new key could not
@@ -125,7 +124,8 @@ export function declareServices(
     events,
     ...resources,
   ]);
-  return { outputs: outputsOf(formation.result, images), network: network.name, isDone };
+  const outputs = outputsOf(formation.result, images);
+  return { outputs, stableSeed: outputs.seed, network: network.name, isDone };
 }
 
 function declareNetwork(plan: StackPlan, images: Images): OverlayNetwork {

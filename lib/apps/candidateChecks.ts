@@ -1,4 +1,5 @@
 /** The health checks of one release, which remember how each candidate has behaved. */
+import { poll } from "../host/poll.ts";
 import { printNote } from "../host/printable.ts";
 import { pause } from "../host/run.ts";
 import {
@@ -75,13 +76,16 @@ export class CandidateChecks {
   async watch(instances: readonly CheckedInstance[]): Promise<Refusal[]> {
     // The switch changes nothing for workers, which have proven themselves for their `minUptime`.
     if (instances.every(({ check }) => check === undefined)) return [];
-    for (const end = Date.now() + watchTime; Date.now() < end;) {
+    const recheckAll = async () => {
       await pause(watchInterval);
       const results = await Promise.all(instances.map((instance) => this.recheck(instance)));
-      const refusals = results.filter((refusal) => refusal !== undefined);
-      if (refusals.length > 0) return refusals;
-    }
-    return [];
+      return results.filter((refusal) => refusal !== undefined);
+    };
+    return await poll(recheckAll, {
+      until: ({ length }) => length > 0,
+      timeout: watchTime,
+      interval: 0,
+    });
   }
 }
 

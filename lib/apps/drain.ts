@@ -2,7 +2,7 @@
 import { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { stateOf } from "../docker/requests.ts";
-import { pause } from "../host/run.ts";
+import { poll } from "../host/poll.ts";
 import { askBalancer } from "./balancer/control.ts";
 import { proxiedConnections } from "./groupProxy.ts";
 import { pollInterval } from "./health.ts";
@@ -30,19 +30,20 @@ export async function drain(
   seconds: number,
   senders: Senders,
 ): Promise<string | undefined> {
-  const deadline = Date.now() + seconds * 1000;
-  for (;;) {
-    const isLate = Date.now() >= deadline;
-    try {
-      const { open, mayGetMore } = await connectionsTo(address, senders);
-      if (open === 0 && (isLate || !mayGetMore)) return undefined;
-      if (isLate) return open === 1 ? "1 open connection" : `${open} open connections`;
-    } catch (error) {
-      if (!(error instanceof EngineError)) throw error;
-      if (isLate) return `an unknown number of open connections (${error.reason})`;
-    }
-    await pause(pollInterval);
-  }
+  const read = () =>
+    connectionsTo(address, senders).catch((error: unknown) => {
+      if (error instanceof EngineError) return error;
+      throw error;
+    });
+  const found = await poll(read, {
+    until: (found) => !(found instanceof EngineError) && found.open === 0 && !found.mayGetMore,
+    timeout: seconds * 1000,
+    interval: pollInterval,
+  });
+  if (found instanceof EngineError)
+    return `an unknown number of open connections (${found.reason})`;
+  if (found.open === 0) return undefined;
+  return found.open === 1 ? "1 open connection" : `${found.open} open connections`;
 }
 
 async function connectionsTo(address: string, { balancers, proxies, switchedAt }: Senders) {

@@ -5,7 +5,7 @@
 import type { Engine } from "../docker/engine.ts";
 import { engineTime } from "../docker/engineInfo.ts";
 import { describeLogTail } from "../docker/logs.ts";
-import { pause } from "../host/run.ts";
+import { poll } from "../host/poll.ts";
 import { healthCommandAdvice, runHealthCommand } from "./healthCommand.ts";
 import {
   type AppCheck,
@@ -92,23 +92,25 @@ export async function awaitHealthy(
   { healthyFor = 0, signal }: WaitOptions = {},
 ): Promise<HealthFailure | undefined> {
   const { container, engine, startTimeout } = instance;
-
   const deadline = Date.now() + startTimeout * 1000;
-  const first = await instanceState(engine, container);
+  let initialRestarts: number | undefined;
   /** The first of the passes in a row, and when the run began that had it. */
   let streak: { readonly since: number; readonly startedAt: number } | undefined;
   let hasPassed = false;
-  for (let state = first; ; state = await instanceState(engine, container)) {
+  /** Returns the outcome, or else the milliseconds until the next check. */
+  const check = async (): Promise<HealthFailure | undefined | number> => {
+    const state = await instanceState(engine, container);
     signal?.throwIfAborted();
     const { isRunning, isPaused, isRestarting, restarts, startedAt } = state;
+    initialRestarts ??= restarts;
     const isLate = Date.now() > deadline;
     if (!isRunning) return exitFailure(state);
     if (isPaused) return { what: "is paused", hasExited: false };
     // One more exit is allowed: the app may just have lost its connection to a database that was replaced.
-    if (restarts > first.restarts + 1 || (isRestarting && isLate)) {
+    if (restarts > initialRestarts + 1 || (isRestarting && isLate)) {
       return { what: `keeps exiting, and was restarted ${restarts} times`, hasExited: true };
     }
-    const failure = isRestarting ? undefined : await checkOnce(engine, instance, state);
+    const failure = isRestarting ? undefined : await checkOnce(instance, state);
     if (failure !== undefined && isLate) {
       const what = `${failure}, and ${startTimeout} s are over`;
       const advice = healthCommandAdvice(failure);
@@ -116,16 +118,19 @@ export async function awaitHealthy(
     }
     if (failure !== undefined || isRestarting) {
       streak = undefined;
-      await pause(pollInterval);
-      continue;
+      return pollInterval;
     }
     hasPassed = true;
     if (streak?.startedAt !== startedAt) streak = { since: Date.now(), startedAt };
     const remaining = streak.since + healthyFor - Date.now();
-    if (remaining <= 0 && (await isStable(engine, state, requiredUptime(instance))))
-      return undefined;
-    await pause(remaining > 0 ? Math.min(remaining, watchInterval) : pollInterval);
-  }
+    if (remaining > 0) return Math.min(remaining, watchInterval);
+    return (await isStable(engine, state, requiredUptime(instance))) ? undefined : pollInterval;
+  };
+  const outcome = await poll(check, {
+    until: (result) => typeof result !== "number",
+    interval: Number,
+  });
+  return outcome as HealthFailure | undefined;
 }
 
 /**
@@ -137,20 +142,19 @@ export async function confirmHealthy(
   instance: CheckedInstance,
   startedAt: number,
 ): Promise<HealthFailure | undefined> {
-  for (let attempt = 1; ; attempt++) {
+  const check = async (): Promise<HealthFailure | undefined> => {
     const state = await instanceState(instance.engine, instance.container);
-    if (!state.isRunning || state.isRestarting) {
-      const failure = exitFailure(state);
-      return { ...failure, what: afterPass(failure.what) };
-    }
-    if (state.startedAt !== startedAt) return { what: afterPass("exited"), hasExited: true };
-    const failure = state.isPaused
-      ? "is paused"
-      : await checkOnce(instance.engine, instance, state);
-    if (failure === undefined) return undefined;
-    if (attempt === 3) return { what: afterPass(failure), hasExited: false };
-    await pause(pollInterval);
-  }
+    if (!state.isRunning || state.isRestarting) return exitFailure(state);
+    if (state.startedAt !== startedAt) return { what: "exited", hasExited: true };
+    const what = state.isPaused ? "is paused" : await checkOnce(instance, state);
+    return what === undefined ? undefined : { what, hasExited: false };
+  };
+  const failure = await poll(check, {
+    until: (failure) => failure === undefined || failure.hasExited,
+    attempts: 3,
+    interval: pollInterval,
+  });
+  return failure && { ...failure, what: afterPass(failure.what) };
 }
 
 function afterPass(what: string): string {
@@ -170,8 +174,7 @@ function exitFailure({ exitCode }: InstanceState): HealthFailure {
 
 /** Returns the first health check that fails, as the rest of a sentence that begins with the instance. */
 async function checkOnce(
-  engine: Engine,
-  { container, check, askedBy }: CheckedInstance,
+  { engine, container, check, askedBy }: CheckedInstance,
   { address, healthCommand }: InstanceState,
 ): Promise<string | undefined> {
   const probeFailure = check && (await probeApp(engine, address, check, askedBy));

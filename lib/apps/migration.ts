@@ -5,8 +5,8 @@ import type { Engine } from "../docker/engine.ts";
 import { inspect, listOwnContainers } from "../docker/inventory.ts";
 import { containerLog, describeLogTail } from "../docker/logs.ts";
 import { stopContainer } from "../docker/requests.ts";
+import { poll } from "../host/poll.ts";
 import { onOneLine, quoted, printNote } from "../host/printable.ts";
-import { pollUntil } from "../host/run.ts";
 import { groupLabel, type Labels, releaseRole, roleLabel } from "../naming/labels.ts";
 import { filesIn } from "./files.ts";
 import {
@@ -131,7 +131,10 @@ async function waitForExit(
   stopTimeout: number,
 ) {
   const hasExited = ({ isRunning }: InstanceState) => !isRunning;
-  const state = await pollUntil(hasExited, timeout * 1000, () => instanceState(engine, container));
+  const state = await poll(() => instanceState(engine, container), {
+    until: hasExited,
+    timeout: timeout * 1000,
+  });
   if (state.isRunning) await stopContainer(engine, container, stopTimeout);
   return state;
 }

@@ -48,7 +48,6 @@ export async function findCapabilityErrors(wanted: DesiredApps): Promise<string[
 export async function findConflicts(wanted: DesiredApps, inventory: Inventory): Promise<string[]> {
   const [engine] = wanted.engines;
   const { settings, agents, names } = wanted;
-  if (settings.swarm === "services") return [];
   const { containers } = inventory;
   const appErrors = [
     ...volumeConflicts(settings, agents.joiners, names, inventory.foreign),

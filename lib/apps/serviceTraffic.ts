@@ -7,8 +7,8 @@ import { query } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { taskLog } from "../docker/logs.ts";
 import { listSwarmObjects, readSwarm, type SwarmTask } from "../docker/swarm.ts";
+import { poll } from "../host/poll.ts";
 import { quoted } from "../host/printable.ts";
-import { pause } from "../host/run.ts";
 import { appRole, groupLabel, roleLabel } from "../naming/labels.ts";
 import { tokenPath } from "../serf/config.ts";
 import { readAgentFile } from "../serf/open.ts";
@@ -127,16 +127,15 @@ async function probeInstances(
   from: string,
   seconds: number,
 ): Promise<Map<string, string>> {
-  const deadline = Date.now() + seconds * 1000;
   const failures = new Map<string, string>();
   await Promise.all(
     addresses.map(async (address) => {
-      for (;;) {
-        const failure = await probeApp(engine, address, check, from);
-        if (failure === undefined) return;
-        if (Date.now() > deadline) return failures.set(address, failure);
-        await pause(pollInterval);
-      }
+      const failure = await poll(() => probeApp(engine, address, check, from), {
+        until: (failure) => failure === undefined,
+        timeout: seconds * 1000,
+        interval: pollInterval,
+      });
+      if (failure !== undefined) failures.set(address, failure);
     }),
   );
   return failures;

@@ -1,7 +1,8 @@
 /** Checks a whole site: its instances, and the balancers in front of them. */
 import type { Engine } from "../docker/engine.ts";
+import { poll } from "../host/poll.ts";
 import { type BalancerStatus, balancerStatus } from "./balancer/control.ts";
-import { forEachParallel, pollUntil } from "../host/run.ts";
+import { forEachParallel } from "../host/run.ts";
 import { awaitHealthy, type CheckedInstance, describeFailure } from "./health.ts";
 import type { Balancing } from "./releaseInput.ts";
 
@@ -45,9 +46,7 @@ async function balancerFailures(
       .filter(({ member, status }) => status === "down" && healthy.has(member))
       .map(({ member, check }) => `${balancer} sends no requests to ${member}: ${check}.`);
   };
-  return await pollUntil(
-    (failures) => failures.length === 0,
-    noticeTime,
-    async () => failuresIn(await balancerStatus(engine, balancer).catch(() => undefined)),
-  );
+  const read = async () =>
+    failuresIn(await balancerStatus(engine, balancer).catch(() => undefined));
+  return await poll(read, { until: ({ length }) => length === 0, timeout: noticeTime });
 }

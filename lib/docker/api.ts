@@ -1,7 +1,7 @@
 /**
  * A client of the Docker engine's HTTP API, for requests that are too frequent to start the docker client for each.
  */
-import { pause } from "../host/run.ts";
+import { retry } from "../host/poll.ts";
 import { connectTo, type EngineConnection, type EngineStream, exchange } from "./connection.ts";
 import type { EngineHost } from "./host.ts";
 
@@ -75,14 +75,12 @@ class HttpClient implements EngineClient {
   }
 
   async request(request: EngineRequest): Promise<unknown> {
-    for (let attempt = 1; ; attempt++) {
-      try {
-        return (await this.#send(request)).found;
-      } catch (error) {
-        if (attempt === maxAttempts || !isTransientImageError(request, error)) throw error;
-        await pause(attempt * 100);
-      }
-    }
+    const { found } = await retry(() => this.#send(request), {
+      isTransient: (error) => isTransientImageError(request, error),
+      attempts: maxAttempts,
+      interval: (attempt) => attempt * 100,
+    });
+    return found;
   }
 
   async upgrade(request: EngineRequest): Promise<EngineStream> {

@@ -1,5 +1,5 @@
 /** Changes to containers that may exit by themselves at any moment, such as a crashing app or a job. */
-import { pause } from "../host/run.ts";
+import { retry } from "../host/poll.ts";
 import { EngineError } from "./api.ts";
 import type { Engine } from "./engine.ts";
 import { inspect } from "./inventory.ts";
@@ -39,16 +39,10 @@ export function unpauseContainer(engine: Engine, container: string): Promise<voi
  * Until the engine has noticed that a container's process has exited, it passes changes on to the runtime, which rejects
  * them (500). The state can also change between two requests (409). The messages vary, so only the status is checked.
  */
-async function retryWhileExiting(change: () => Promise<void>): Promise<void> {
-  const deadline = Date.now() + retryTimeout;
-  for (;;) {
-    try {
-      await change();
-      return;
-    } catch (error) {
-      const mayBeExiting = error instanceof EngineError && [409, 500].includes(error.status ?? 0);
-      if (!mayBeExiting || Date.now() > deadline) throw error;
-      await pause(retryInterval);
-    }
-  }
+function retryWhileExiting(change: () => Promise<void>): Promise<void> {
+  return retry(change, {
+    isTransient: (error) => error instanceof EngineError && [409, 500].includes(error.status ?? 0),
+    timeout: retryTimeout,
+    interval: retryInterval,
+  });
 }

@@ -44,10 +44,9 @@ export function storedVariables({ name, variables }: Engine): Engine["variables"
 
 /** The recorded engines that are no longer listed, not even under another name. */
 export function unlistedEngines(recorded: readonly NamedEngine[], engines: Engines): Engine[] {
-  const listed = storedEngines(engines);
-  return recorded
-    .filter(({ name, host }) => !listed.some((other) => other.name === name || other.host === host))
-    .map(listedEngine);
+  const isListed = ({ name, host }: NamedEngine) =>
+    engines.some((engine) => engine.name === name || engine.address.host === host);
+  return recorded.filter((stored) => !isListed(stored)).map(listedEngine);
 }
 
 /**

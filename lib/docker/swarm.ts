@@ -1,6 +1,6 @@
 /** Reads the state of a Swarm from a manager. */
 import { UserError } from "../host/errors.ts";
-import { pause } from "../host/run.ts";
+import { retry } from "../host/poll.ts";
 import type { Labels } from "../naming/labels.ts";
 import { taskName } from "../naming/names.ts";
 import { EngineError, query } from "./api.ts";
@@ -203,21 +203,19 @@ const leaderTimeout = 60_000;
 
 /** Waits until the Swarm has a leader. Without a leader, the Swarm's state cannot be read. */
 export async function requireLeader(engine: Engine): Promise<void> {
-  const deadline = Date.now() + leaderTimeout;
-  for (;;) {
-    try {
-      await engine.client.request({ method: "GET", path: "/nodes" });
-      return;
-    } catch (error) {
-      if (!(error instanceof EngineError)) throw error;
-      const membership = await swarmMembership(engine).catch(() => undefined);
-      if (membership?.ControlAvailable === false || Date.now() > deadline) {
-        throw new UserError(
-          `The engine cannot say what its Swarm has, so nothing was changed: ${error.message}\n` +
-            "Bring back more than half of the Swarm's managers, or name one that answers in dockerHost.",
-        );
-      }
-    }
-    await pause(1000);
+  const isManager = async () =>
+    (await swarmMembership(engine).catch(() => undefined))?.ControlAvailable !== false;
+  try {
+    await retry(() => engine.client.request({ method: "GET", path: "/nodes" }), {
+      isTransient: async (error) => error instanceof EngineError && (await isManager()),
+      timeout: leaderTimeout,
+      interval: 1000,
+    });
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw error;
+    throw new UserError(
+      `The engine cannot say what its Swarm has, so nothing was changed: ${error.message}\n` +
+        "Bring back more than half of the Swarm's managers, or name one that answers in dockerHost.",
+    );
   }
 }

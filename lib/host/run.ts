@@ -68,20 +68,6 @@ export function clientEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 
 export { pause };
 
-/** Polls every 300 ms until `isDone` accepts the result or `timeout` milliseconds pass. Returns the last result. */
-export async function pollUntil<Result>(
-  isDone: (result: Result) => boolean,
-  timeout: number,
-  poll: () => Promise<Result>,
-): Promise<Result> {
-  const deadline = Date.now() + timeout;
-  for (;;) {
-    const result = await poll();
-    if (isDone(result) || Date.now() > deadline) return result;
-    await pause(300);
-  }
-}
-
 /**
  * Processes at most `limit` items at once. After an error no new item is started, and the first error is thrown when
  * the running items have finished.

@@ -1,7 +1,6 @@
 /** Describes the effect of a preview on the apps, in sentences. */
 import { entryOf } from "../apps/dataGuard.ts";
 import { irreversibleNote } from "../apps/releaseOutcome.ts";
-import { parseUnreleasedNotes } from "../apps/unreleased.ts";
 import { isMap } from "../host/json.ts";
 import {
   appLabel,
@@ -19,12 +18,12 @@ import {
 } from "../naming/labels.ts";
 import { containerType, serviceType } from "../naming/resourceTypes.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
+import { factsOf } from "./facts.ts";
 import {
   type Action,
   actionOf,
   inputsOf,
   isHidden,
-  messagesOf,
   partsOf,
   type Preview,
   type PreviewStep,
@@ -58,7 +57,9 @@ const actionPhrases = [
  */
 export function stepsSinceRelease(preview: Preview): PreviewStep[] {
   const { steps = [] } = preview;
-  const unreleased = parseUnreleasedNotes(messagesOf(preview));
+  const unreleased = new Map(
+    factsOf(preview, "unreleased").map(({ instance, released }) => [instance, released]),
+  );
   const isUnreleased = (step: PreviewStep) =>
     partsOf(step.urn).type === containerType && unreleased.has(instanceOf(step));
   const groups = new Set(steps.filter(isUnreleased).map((step) => labelsOf(step).get(groupLabel)));
@@ -71,7 +72,7 @@ export function stepsSinceRelease(preview: Preview): PreviewStep[] {
     }
     if (!isUnreleased(step)) return step;
     const id = unreleased.get(instanceOf(step));
-    const serving = steps.find(({ oldState }) => id !== undefined && oldState?.id?.startsWith(id));
+    const serving = steps.find(({ oldState }) => id !== undefined && oldState?.id === id);
     const { oldState = step.oldState } = serving ?? {};
     return { ...step, op: id === undefined ? "create" : "replace", ...(oldState && { oldState }) };
   });

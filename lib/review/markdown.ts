@@ -4,8 +4,8 @@ import { unknownString } from "../naming/resourceTypes.ts";
 import { codeBlock, inertLine } from "../host/inert.ts";
 import { onOneLine } from "../host/printable.ts";
 import { formatTable, markdownTable, wrapCells } from "../host/table.ts";
-import { outsideSourcesIn } from "../settings/localSources.ts";
 import { appNotes, siteWarnings, stepsSinceRelease } from "./apps.ts";
+import { factsOf } from "./facts.ts";
 import {
   policySentences,
   type PolicyViolation,
@@ -16,7 +16,6 @@ import {
   actionOf,
   changedProperties,
   isResource,
-  messagesOf,
   partsOf,
   type PreviewStep,
   warningsOf,
@@ -97,7 +96,7 @@ function reviewOf(
     notes: [
       ...summary.notes,
       ...appNotes(siteSteps),
-      ...outsideSourcesIn(messagesOf(preview)),
+      ...new Set(factsOf(preview, "outsideSource").map(({ note }) => note)),
       ...warningsOf(preview).map((warning) => `Warning: ${warning}`),
       ...advised.map((sentence) => `Advised by policy: ${sentence}`),
     ],

@@ -30,7 +30,7 @@ export interface MemberChange {
   readonly isNext?: boolean;
 }
 
-/** @param drift how running members have drifted, by name; see `parseDriftNotes`. */
+/** @param drift how running members have drifted, by name. */
 export function memberChanges(
   steps: readonly PreviewStep[],
   drift: ReadonlyMap<string, string>,

@@ -4,6 +4,7 @@ import { compareNames } from "../serf/members.ts";
 import { type RecordedResource, unknownString } from "../naming/resourceTypes.ts";
 import { parseJson } from "../host/json.ts";
 import { onOneLine } from "../host/printable.ts";
+import type { Fact } from "./facts.ts";
 
 export interface PreviewStep {
   readonly op: string;
@@ -17,6 +18,8 @@ export interface PreviewStep {
 export interface Preview {
   readonly steps?: readonly PreviewStep[];
   readonly diagnostics?: readonly { readonly message?: string; readonly severity?: string }[];
+  /** Not from Pulumi, but from the program. Default: none. */
+  readonly facts?: readonly Fact[];
 }
 
 /** Parses the command's output, skipping any text before the JSON. Undefined if the output has no preview. */
@@ -47,10 +50,6 @@ export function inputsOf({ oldState, newState }: PreviewStep): Inputs {
 export function dockerNameOf(step: PreviewStep): string {
   const { name } = inputsOf(step);
   return typeof name === "string" && !isHidden(name) ? name : partsOf(step.urn).name;
-}
-
-export function messagesOf({ diagnostics = [] }: Preview): string[] {
-  return diagnostics.map(({ message = "" }) => message);
 }
 
 /** Warnings beyond this number are counted instead of shown. */

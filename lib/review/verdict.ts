@@ -1,12 +1,13 @@
 /** The summary at the top of a review, most severe first, and its wording for members in containers. */
+import { describeEdits } from "../cluster/observe/observedCluster.ts";
+import { onOneLine } from "../host/printable.ts";
 import { commandType, networkType, volumeType } from "../naming/resourceTypes.ts";
-import { parseDriftNotes } from "../cluster/observe/observedCluster.ts";
+import { factsOf } from "./facts.ts";
 import { type MemberChange, memberChanges, rolloutSteps } from "./members.ts";
 import {
   actionOf,
   changedProperties,
   dockerNameOf,
-  messagesOf,
   partsOf,
   type Preview,
   type PreviewStep,
@@ -44,7 +45,12 @@ const outcomePhrases: Readonly<
 /** @param maxUnavailable how many members a change may take down at once; undefined: all. */
 export function memberSummary(preview: Preview, maxUnavailable: number | undefined): Summary {
   const { steps = [] } = preview;
-  const drift = parseDriftNotes(messagesOf(preview));
+  const drift = new Map(
+    factsOf(preview, "recreated").map(({ member, reasons }) => [
+      member,
+      onOneLine(describeEdits(reasons)),
+    ]),
+  );
   const changes = memberChanges(steps, drift);
   const rollout = rolloutSteps(changes, maxUnavailable);
   const row = ({ name, outcome, reasons }: MemberChange, when: string) => {

@@ -3,7 +3,7 @@ import { readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { mkdir, open, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { pause } from "../host/run.ts";
+import { poll } from "../host/poll.ts";
 import { startTimeOf } from "../host/startTime.mjs";
 import { type AgentOptions, stopGrace } from "./config.ts";
 
@@ -177,8 +177,11 @@ export async function stopAgent(dir: string): Promise<void> {
 export async function terminateAgent(agent: ProcessIdentity): Promise<void> {
   for (const name of ["SIGTERM", "SIGKILL"] as const) {
     if (isRunning(agent)) signal(agent.pid, name);
-    const deadline = Date.now() + stopGrace * 1000;
-    while (isRunning(agent) && Date.now() <= deadline) await pause(50);
+    await poll(() => !isRunning(agent), {
+      until: Boolean,
+      timeout: stopGrace * 1000,
+      interval: 50,
+    });
   }
 }
 

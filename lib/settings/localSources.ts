@@ -120,8 +120,6 @@ function readPaths({ path, kind, dockerfile = "Dockerfile" }: LocalSource): stri
   return [root, ...below.map((file) => join(root, file))];
 }
 
-const outsideEnding = ", which is outside the project.";
-
 /** A sentence for each source outside the project, and for each link that leads out of both the source and the project. */
 export function outsideSourceNotes(settings: Reading): string[] {
   const here = realPath(".")!;
@@ -138,13 +136,7 @@ export function outsideSourceNotes(settings: Reading): string[] {
       .filter(({ real }) => !isWithin(real, project))
       .map(({ path, real }) => {
         const place = path === real ? path : `${path} (${real})`;
-        return onOneLine(`${source.setting} reads ${place}${outsideEnding}`);
+        return onOneLine(`${source.setting} reads ${place}, which is outside the project.`);
       });
   });
-}
-
-/** The notes of {@link outsideSourceNotes} among a preview's messages. */
-export function outsideSourcesIn(messages: readonly string[]): string[] {
-  const notes = messages.map((message) => message.trim());
-  return [...new Set(notes.filter((note) => note.endsWith(outsideEnding)))];
 }

@@ -118,6 +118,7 @@ function resolveSettings(
       recorded,
       taken: withConfiguredPorts(configured, taken),
     }),
+    joiners,
     groups: allGroups,
     hostAgentIn: hostAgentIn === "auto" ? defaultHostAgentKind : hostAgentIn,
     maxUnavailable: maxUnavailable === "all" ? undefined : maxUnavailable,

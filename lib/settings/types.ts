@@ -20,6 +20,8 @@ export interface Settings
       "joiners" | "groups" | "handlers" | "hostAgentIn" | "maxUnavailable" | keyof Allocation
     >,
     Allocation {
+  /** The size of the first group. */
+  readonly joiners: number;
   /** All groups of joiners. The first is the group of the `joiners` setting; the balancer's group, if any, is last. */
   readonly groups: readonly AppGroup[];
   readonly handlers: readonly Handler[];

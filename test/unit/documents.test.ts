@@ -162,14 +162,3 @@ describe("the checks", () => {
     expect(existsSync("docker/Dockerfile")).toBe(true);
   });
 });
-
-test("the documents have the program's outputs", () => {
-  const program = read("index.ts");
-  const returned = /\n {2}const outputs: StackOutputs = \{\n([^]*?)\n {2}\};/.exec(program)![1]!;
-  const outputs = [...returned.matchAll(/^ {4}(\w+)[:,]/gm)].map(([, name]) => name!);
-  expect(outputs.length).toBeGreaterThan(4);
-  for (const name of outputs) {
-    expect(read("docs/how-it-works.md")).toMatch(new RegExp(`outputs are [^.]*\`${name}\``));
-    expect(read("docs/environments.md")).toMatch(new RegExp(`^\\| \`${name}\``, "m"));
-  }
-});

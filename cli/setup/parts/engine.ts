@@ -3,7 +3,8 @@ import { closeSync, existsSync, openSync } from "node:fs";
 import { type Engine, pingEngine } from "../../../lib/docker/engine.ts";
 import { defaultHost } from "../../../lib/docker/host.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { pause, run } from "../../../lib/host/run.ts";
+import { poll } from "../../../lib/host/poll.ts";
+import { run } from "../../../lib/host/run.ts";
 import { isOnPath } from "../../../lib/host/searchPath.ts";
 import { hasPackage, installPackages, whyPackagesUnavailable } from "../tools/debian.ts";
 import { during } from "../tools/progress.ts";
@@ -112,19 +113,22 @@ export async function startEngine(
   const hasSystemd = existsSync("/run/systemd/system");
   if (hasSystemd) await run("systemctl", ["start", "docker"], { timeout: 60_000 });
   let daemon: ChildProcess | undefined;
-  const deadline = Date.now() + 60_000;
-  while (Date.now() < deadline) {
-    if ((await localVersion(engine).catch(() => "")) !== "") return;
+  const startDaemon = () => {
     // An engine that is still stopping has its files locked, so a new one exits at once: try again.
-    if (!hasSystemd && (daemon === undefined || daemon.exitCode !== null)) {
-      const log = openSync(engineLog, "a");
-      const [file, ...args] = command;
-      daemon = spawn(file!, args, { detached: true, stdio: ["ignore", log, log] });
-      daemon.on("error", () => undefined).unref();
-      closeSync(log);
-    }
-    await pause(200);
-  }
+    if (hasSystemd || daemon?.exitCode === null) return;
+    const log = openSync(engineLog, "a");
+    const [file, ...args] = command;
+    daemon = spawn(file!, args, { detached: true, stdio: ["ignore", log, log] });
+    daemon.on("error", () => undefined).unref();
+    closeSync(log);
+  };
+  const version = await poll(() => localVersion(engine).catch(() => ""), {
+    until: Boolean,
+    timeout: 60_000,
+    interval: 200,
+    between: startDaemon,
+  });
+  if (version !== "") return;
   const log = hasSystemd ? "`journalctl --unit docker`" : engineLog;
   throw new UserError(`The Docker engine did not start within 60 s; see ${log}.`);
 }

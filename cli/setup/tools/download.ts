@@ -5,6 +5,7 @@ import { basename, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { UserError } from "../../../lib/host/errors.ts";
+import { poll } from "../../../lib/host/poll.ts";
 import { run } from "../../../lib/host/run.ts";
 import { installExecutables } from "./cache.ts";
 import { during } from "./progress.ts";
@@ -37,22 +38,28 @@ export async function download(
   checksum: string,
   timeouts = defaultTimeouts,
 ): Promise<void> {
-  for (let attempt = 1; ; attempt += 1) {
+  /** Returns the error with which the download has broken off. */
+  const transfer = async () => {
     const chunks = await startDownload(url, timeouts);
     try {
       await pipeline(chunks, createWriteStream(file));
-      break;
+      return undefined;
     } catch (error) {
       await rm(file, { force: true });
-      const { syscall = "" } = error as NodeJS.ErrnoException;
-      // Retrying does not help when the disk is full.
-      if (["open", "write"].includes(syscall) || attempt === 3) {
-        throw new UserError(
-          `The download of ${url} broke off (${reasonOf(error)}). Run the command again.`,
-          { cause: error },
-        );
-      }
+      return error as NodeJS.ErrnoException;
     }
+  };
+  const error = await poll(transfer, {
+    // Retrying does not help when the disk is full.
+    until: (error) => error === undefined || ["open", "write"].includes(error.syscall ?? ""),
+    attempts: 3,
+    interval: 0,
+  });
+  if (error !== undefined) {
+    throw new UserError(
+      `The download of ${url} broke off (${reasonOf(error)}). Run the command again.`,
+      { cause: error },
+    );
   }
   const algorithm = checksum.length === 40 ? "SHA-1" : "SHA-256";
   const actual = hash(algorithm, await readFile(file));

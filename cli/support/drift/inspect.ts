@@ -1,5 +1,4 @@
-/** Inspects a cluster, hiding from the commands whether its members are containers or Swarm services. */
-import { recordedApps } from "../../../lib/apps/recorded.ts";
+/** Inspects a cluster for `status` and `drift`. topology.ts chooses between containers and Swarm services. */
 import type { OwnMember } from "../../../lib/cluster/membership/own.ts";
 import { checkPeers, type PeerStatus } from "../../../lib/cluster/membership/peers.ts";
 import { containerView, hostView, type View } from "../../../lib/cluster/membership/views.ts";
@@ -13,7 +12,7 @@ import {
   withoutVolumes,
 } from "../../../lib/cluster/observe/leftovers.ts";
 import { observeCluster } from "../../../lib/cluster/observe/observe.ts";
-import { readLastUp } from "../../../lib/cluster/state/lastUp.ts";
+import type { DeclaredState } from "../../../lib/cluster/state/declared.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { observeSwarm, type SwarmFormationInput } from "../../../lib/cluster/swarm/convergence.ts";
 import type { DeclaredService } from "../../../lib/cluster/swarm/members.ts";
@@ -26,6 +25,7 @@ import {
 } from "../../../lib/docker/found.ts";
 import { listContainers, readInventories } from "../../../lib/docker/inventory.ts";
 import { UserError } from "../../../lib/host/errors.ts";
+import { poll } from "../../../lib/host/poll.ts";
 import {
   groupLabel,
   jobRole,
@@ -63,47 +63,36 @@ export interface DriftObservation {
   readonly faults: readonly DriftRow[];
 }
 
-/** Whether an `up` has completed. */
-export function isComplete({ resources }: Stack): boolean {
-  return (
-    readRecordedState(resources).formation !== undefined ||
-    readLastUp(resources).expected !== undefined
-  );
-}
-
-/** @param asksForKeys whether the gossip keys of members in containers are compared as well. */
-export async function inspectForDrift(
+/** @param comparesKeys whether the members' gossip keys are compared as well. */
+export async function inspectContainers(
   target: Stack,
-  comparesKeys = false,
+  declared: DeclaredState,
+  comparesKeys: boolean,
 ): Promise<DriftObservation> {
-  const { stack, engine, engines, resources } = target;
-  const { formation, resources: decoded } = readRecordedState(resources);
-  const { appServices } = recordedApps(decoded);
-  if (formation !== undefined) return await inspectServices(engine, formation, appServices);
-  const lastUp = readLastUp(resources);
+  const { stack, engine, engines } = target;
   const names = namesOf(currentProject(), stack);
-  const host = hostView(names, lastUp.host?.rpcPort ?? 0);
+  const host = hostView(names, declared.host?.rpcPort ?? 0);
   const inventory = await readInventories(engines, ownerOf(target));
   const snapshot = await observeCluster(inventory, {
     host,
-    expectedFor: ({ name }) => lastUp.agents.get(name),
-    guests: lastUp.guests,
-    declared: lastUp.expected,
+    expectedFor: ({ name }) => declared.agents.get(name),
+    guests: declared.guests,
+    declared: declared.expected,
   });
   const { containers } = inventory;
   const { members, others } = snapshot;
-  const hasKeys = comparesKeys && lastUp.storage?.gossipKey !== noKey;
+  const hasKeys = comparesKeys && declared.storage?.gossipKey !== noKey;
   const keys =
     hasKeys && members
       ? await listGossipKeys(engine, stack, members.length + (others?.length ?? 0))
       : undefined;
   const peers = await checkPeers(
     engine,
-    lastUp.expected?.[0] ?? { name: names.seed },
-    lastUp.storage?.fleets.flatMap(({ peers = [] }) => peers) ?? [],
+    declared.expected?.[0] ?? { name: names.seed },
+    declared.storage?.fleets.flatMap(({ peers = [] }) => peers) ?? [],
   );
   return {
-    expected: lastUp.expected ?? [],
+    expected: declared.expected ?? [],
     members,
     others,
     peers,
@@ -116,14 +105,14 @@ export async function inspectForDrift(
       ({ labels }) => labels[groupLabel] === balancerGroup,
     ),
     faults: [
-      ...engineRows(lastUp, snapshot, await isEngineOnThisHost(engine)),
-      ...membershipRows(lastUp, snapshot),
-      ...(hasKeys ? keyRows(lastUp, snapshot, keys) : []),
+      ...engineRows(declared, snapshot, await isEngineOnThisHost(engine)),
+      ...membershipRows(declared, snapshot),
+      ...(hasKeys ? keyRows(declared, snapshot, keys) : []),
     ],
   };
 }
 
-async function inspectServices(
+export async function inspectServices(
   engine: Engine,
   declared: SwarmFormationInput,
   apps: readonly DeclaredService[],
@@ -149,12 +138,13 @@ const keyAttempts = 3;
 
 /** Undefined when no agent returns the keys: that is a difference, not an error. */
 async function listGossipKeys(engine: Engine, stack: string, members: number) {
-  return await throughAgent(engine, stack, async ({ rpc }) => {
-    for (let attempt = 1; ; attempt++) {
-      const keys = await rpc.listKeys(members);
-      if (attempt === keyAttempts || keys.answered >= keys.members) return keys;
-    }
-  }).catch((error: unknown) => {
+  return await throughAgent(engine, stack, ({ rpc }) =>
+    poll(() => rpc.listKeys(members), {
+      until: (keys) => keys.answered >= keys.members,
+      attempts: keyAttempts,
+      interval: 0,
+    }),
+  ).catch((error: unknown) => {
     if (!(error instanceof UserError)) throw error;
     return undefined;
   });

@@ -8,7 +8,7 @@ import type { SwarmObservation } from "../../../lib/cluster/swarm/convergence.ts
 import type { ObservedCluster } from "../../../lib/cluster/observe/observedCluster.ts";
 import { compareMembers, findUnexpectedMembers } from "../../../lib/cluster/membership/compare.ts";
 import type { PeerStatus } from "../../../lib/cluster/membership/peers.ts";
-import type { LastUp } from "../../../lib/cluster/state/lastUp.ts";
+import type { DeclaredState } from "../../../lib/cluster/state/declared.ts";
 import type { KeyList } from "../../../lib/serf/messages.ts";
 import {
   compareSwarm,
@@ -50,11 +50,15 @@ export const engineRow = rowOf("engine");
 const membershipRow = rowOf("membership");
 
 /** @param isHere whether the engine's host is this machine. */
-export function engineRows(lastUp: LastUp, snapshot: ObservedCluster, isHere = true): DriftRow[] {
+export function engineRows(
+  declared: DeclaredState,
+  snapshot: ObservedCluster,
+  isHere = true,
+): DriftRow[] {
   const { inventory, drifted, host: agent, members = [] } = snapshot;
   const rows: DriftRow[] = [];
   const add = (...row: Parameters<typeof engineRow>) => rows.push(engineRow(...row));
-  for (const { id, name } of lastUp.containers) {
+  for (const { id, name } of declared.containers) {
     const what = `container ${name}`;
     const actual = inventory.containers.find((item) => item.name === name);
     // A job's container is stopped between scheduled runs.
@@ -66,22 +70,22 @@ export function engineRows(lastUp: LastUp, snapshot: ObservedCluster, isHere = t
       for (const item of drifted?.get(name) ?? [])
         add(`${what}: ${item.what}`, item.expected, item.found);
   }
-  for (const { id, name, subnets } of lastUp.networks) {
+  for (const { id, name, subnets } of declared.networks) {
     const actual = inventory.networks.find((item) => item.id === id)?.subnets.join();
     // Docker chooses the subnets of a network that only apps use.
     const isSame = actual !== undefined && [actual, ""].includes(subnets.join());
     if (!isSame) add(`network ${name}`, subnets.join(), actual ?? "removed");
   }
   const volumes = [...inventory.volumes.map(({ name }) => name), ...inventory.foreign.volumes];
-  for (const name of lastUp.volumes) {
+  for (const name of declared.volumes) {
     if (!volumes.includes(name)) add(`volume ${name}`, "present", "removed");
   }
   const images = inventory.images.flatMap(({ names }) => names);
-  for (const name of lastUp.images) {
+  for (const name of declared.images) {
     if (!images.includes(name)) add(`image ${name}`, "present", "removed");
   }
-  if (lastUp.host !== undefined) {
-    const { name, generation } = lastUp.host;
+  if (declared.host !== undefined) {
+    const { name, generation } = declared.host;
     const what = `host's agent ${name}`;
     // Only the other members can tell whether a process on another machine is alive.
     const isAliveRemotely =
@@ -92,14 +96,14 @@ export function engineRows(lastUp: LastUp, snapshot: ObservedCluster, isHere = t
       for (const item of agent?.drift ?? [])
         add(`${what}: ${item.what}`, item.expected, item.found);
   }
-  for (const file of changedFiles(lastUp, snapshot)) {
-    add(`file ${file} in ${lastUp.storage!.volumes.config}`, "as written", "changed");
+  for (const file of changedFiles(declared, snapshot)) {
+    add(`file ${file} in ${declared.storage!.volumes.config}`, "as written", "changed");
   }
   return rows;
 }
 
 /** The agents' files that were changed since they were written. */
-function changedFiles({ storage }: LastUp, { files }: ObservedCluster): string[] {
+function changedFiles({ storage }: DeclaredState, { files }: ObservedCluster): string[] {
   if (storage === undefined || files === undefined) return [];
   const { generation, fleets, rpcToken, gossipKey } = storage;
   if (sealedGeneration(files) === generation) return [];
@@ -120,10 +124,10 @@ function changedFiles({ storage }: LastUp, { files }: ObservedCluster): string[]
 
 /** Differences between the members now and those after the last `up`. */
 export function membershipRows(
-  lastUp: LastUp,
+  declared: DeclaredState,
   { members, inventory }: ObservedCluster,
 ): DriftRow[] {
-  const { expected, host } = lastUp;
+  const { expected, host } = declared;
   if (expected === undefined) return [];
   if (members === undefined) {
     return [membershipRow("the cluster", `${expected.length} members`, "no agent answers")];
@@ -132,7 +136,7 @@ export function membershipRows(
     ({ problem }) => problem !== "unexpected",
   );
   // An `up` that failed the convergence check has created members that are not expected yet.
-  const created = [...lastUp.containers, ...inventory.containers, ...(host ? [host] : [])];
+  const created = [...declared.containers, ...inventory.containers, ...(host ? [host] : [])];
   const ownNames = new Set(created.map(({ name }) => name));
   const others = findUnexpectedMembers(members, expected).filter(
     ({ name, status }) => !(ownNames.has(name) && status === "alive"),
@@ -164,7 +168,7 @@ export function peerRows(peers: readonly PeerStatus[] = []): DriftRow[] {
 
 /** Differences between the members' gossip keys and the one that the last `up` gave them. */
 export function keyRows(
-  { expected, storage }: LastUp,
+  { expected, storage }: DeclaredState,
   { members, others = [] }: ObservedCluster,
   keys?: KeyList,
 ) {

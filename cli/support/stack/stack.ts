@@ -1,6 +1,7 @@
 /** Calls Pulumi for the commands. */
 import { foreground } from "../../../lib/host/foreground.mjs";
-import { CommandError, pause, run, type RunOptions } from "../../../lib/host/run.ts";
+import { retry } from "../../../lib/host/poll.ts";
+import { CommandError, run, type RunOptions } from "../../../lib/host/run.ts";
 import { requirePassphrase } from "./passphrase.ts";
 import { withoutSalts } from "./salt.ts";
 import { removeEmptyAttributes } from "./stateFiles.ts";
@@ -87,15 +88,13 @@ export async function runPulumi(
   env: NodeJS.ProcessEnv,
   { input, timeout = 60_000 }: Pick<RunOptions, "input" | "timeout"> = {},
 ): Promise<string> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await run("pulumi", [...args, "--non-interactive"], { timeout, env, input });
-    } catch (error) {
-      if (!failedWith(error, unreadableStateError)) throw error;
-      if (attempt >= maxAttempts && !(await removeEmptyAttributes(env))) throw error;
-      await pause(100);
-    }
-  }
+  let failures = 0;
+  return await retry(() => run("pulumi", [...args, "--non-interactive"], { timeout, env, input }), {
+    isTransient: async (error) =>
+      failedWith(error, unreadableStateError) &&
+      (++failures < maxAttempts || (await removeEmptyAttributes(env))),
+    interval: 100,
+  });
 }
 
 /** Returns Pulumi's error message. Rethrows any other error. */

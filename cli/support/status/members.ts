@@ -114,7 +114,7 @@ interface GroupApp {
   readonly rate: number | undefined;
 }
 
-/** The observed state of a cluster; see `inspectForDrift`. */
+/** The observed state of a cluster. */
 interface ObservedMembers extends Pick<DriftObservation, "expected" | "members" | "containers"> {
   /** The balancer's servers; undefined if there is no balancer, or it does not respond. */
   readonly servers: readonly BalancedServer[] | undefined;

@@ -1,38 +1,30 @@
 /** Reads a cluster's status once, for every output format of `npm run status`. */
-import { unfinishedGroups, unreleasedGroups } from "../../../lib/apps/releaseMarks.ts";
 import { whose } from "../../../lib/cluster/observe/leftovers.ts";
-import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
-import { ignoreEngineError } from "../../../lib/docker/images/pull.ts";
 import { ownCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { roleLabel, schedulerRole } from "../../../lib/naming/labels.ts";
-import { stackData } from "../data.ts";
 import {
   readBalancers,
   restartedInstances,
   unhealthyInstances,
   unreadyWorkloads,
 } from "../drift/health.ts";
-import {
-  type DriftObservation,
-  inspectForDrift,
-  isComplete,
-  unrecorded,
-} from "../drift/inspect.ts";
+import { type DriftObservation, unrecorded } from "../drift/inspect.ts";
+import { type DeployedTopology, topologyOf } from "../drift/topology.ts";
 import { notUpError, type Stack } from "../stack/state.ts";
 import { jobsOf } from "./jobs.ts";
 import { groupsOf, membersOf, measureReachability } from "./members.ts";
-import type { Status, VolumeStatus } from "./screen.ts";
+import type { Status } from "./screen.ts";
 
 /** @throws UserError if no `up` has completed. */
 export async function look(target: Stack): Promise<Status> {
   const { stack, stateError } = target;
   if (stateError !== undefined) throw new UserError(stateError);
-  const { hasServices } = readRecordedState(target.resources);
-  if (isComplete(target)) {
-    const status = await statusOf(await inspectForDrift(target), hasServices);
-    // Swarm services have no volumes.
-    return hasServices ? status : { ...status, volumes: await volumesInUse(target) };
+  const topology = topologyOf(target);
+  if (topology.isComplete) {
+    const status = await statusOf(await topology.inspect(), topology);
+    const volumes = await topology.listVolumes();
+    return { ...status, ...(volumes && { volumes }) };
   }
   const [otherState] = (await unrecorded(target)).others;
   if (otherState === undefined) throw notUpError(stack);
@@ -41,12 +33,7 @@ export async function look(target: Stack): Promise<Status> {
   );
 }
 
-async function volumesInUse(target: Stack): Promise<VolumeStatus[]> {
-  const mounted = (await stackData(target)).filter(({ isMounted }) => isMounted);
-  return mounted.map(({ group, name, path }) => ({ group, name, path: path! }));
-}
-
-async function statusOf(observed: DriftObservation, hasServices: boolean): Promise<Status> {
+async function statusOf(observed: DriftObservation, topology: DeployedTopology): Promise<Status> {
   const { members = [], others, peers = [], containers, views, balancers, faults } = observed;
   const schedulers = containers.filter(
     ({ labels, isRunning }) => labels[roleLabel] === schedulerRole && isRunning,
@@ -58,8 +45,7 @@ async function statusOf(observed: DriftObservation, hasServices: boolean): Promi
     restarted,
     unhealthy,
     unready,
-    unfinished,
-    unreleased,
+    { unfinished, unreleased },
   ] = await Promise.all([
     readBalancers(balancers),
     measureReachability(members, views),
@@ -67,9 +53,7 @@ async function statusOf(observed: DriftObservation, hasServices: boolean): Promi
     restartedInstances(containers),
     unhealthyInstances(containers),
     unreadyWorkloads(containers),
-    // Releases do not mark Swarm tasks. A container that an `up` removes meanwhile is not an error.
-    hasServices ? [] : unfinishedGroups(containers).catch(ignoreEngineError),
-    hasServices ? [] : unreleasedGroups(containers).catch(ignoreEngineError),
+    topology.readReleases(containers),
   ]);
   const withServers = { ...observed, servers };
   return {

@@ -10,6 +10,7 @@ import { formatTable } from "../../../lib/host/table.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import type { RestartedInstance, UnhealthyInstance } from "../drift/health.ts";
 import type { DriftRow } from "../drift/rows.ts";
+import type { VolumeStatus } from "../drift/topology.ts";
 import { jobNotes, jobRows, type JobStatus } from "./jobs.ts";
 import { groupRows, type GroupStatus, type MemberStatus, otherMemberRows } from "./members.ts";
 
@@ -49,13 +50,6 @@ export interface Status {
   readonly certificates?: readonly HostCertificate[] | undefined;
   /** What the next `up` would repair. */
   readonly faults: readonly DriftRow[];
-}
-
-export interface VolumeStatus {
-  readonly group: string;
-  readonly name: string;
-  /** Its folder in the containers. */
-  readonly path: string;
 }
 
 export const noStatus: Status = { groups: [], members: [], waiting: [], faults: [] };

@@ -3,8 +3,9 @@ import { EngineError } from "../../docker/api.ts";
 import { execute } from "../../docker/exec.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { stateOf } from "../../docker/requests.ts";
+import { poll } from "../../host/poll.ts";
 import { onOneLine, quoted } from "../../host/printable.ts";
-import { forEachParallel, pause } from "../../host/run.ts";
+import { forEachParallel } from "../../host/run.ts";
 import { workloadLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
 import { memberLog } from "./lifecycle.ts";
@@ -50,9 +51,9 @@ export async function awaitWorkloads(
   containers: readonly Container[],
   timeout: number,
 ): Promise<void> {
-  const deadline = Date.now() + timeout * 1000;
   const initialRestarts = new Map<string, number>();
-  for (let waiting = containers; waiting.length > 0;) {
+  let waiting = containers;
+  const check = async () => {
     const failures = new Map<Container, string>();
     const crashing = new Map<Container, string>();
     await forEachParallel(waiting, maxParallelChecks, async (container) => {
@@ -66,16 +67,20 @@ export async function awaitWorkloads(
       if (hasKeptExiting) crashing.set(container, `its container exited ${restarts} times`);
     });
     if (crashing.size > 0) throw new Error(`A workload keeps exiting.${await describe(crashing)}`);
-    if (failures.size > 0 && Date.now() > deadline) {
-      throw new Error(
-        `A workload is not ready after ${timeout} s (setting convergenceTimeout). A member joins only once its workload ` +
-          "accepts connections at `port`, on all addresses; remove that setting if the workload first waits for other " +
-          `members.${await describe(failures)}`,
-      );
-    }
     waiting = [...failures.keys()];
-    if (waiting.length > 0) await pause(pollInterval);
-  }
+    return failures;
+  };
+  const failures = await poll(check, {
+    until: ({ size }) => size === 0,
+    timeout: timeout * 1000,
+    interval: pollInterval,
+  });
+  if (failures.size === 0) return;
+  throw new Error(
+    `A workload is not ready after ${timeout} s (setting convergenceTimeout). A member joins only once its workload ` +
+      "accepts connections at `port`, on all addresses; remove that setting if the workload first waits for other " +
+      `members.${await describe(failures)}`,
+  );
 }
 
 async function describe(failures: ReadonlyMap<Container, string>): Promise<string> {

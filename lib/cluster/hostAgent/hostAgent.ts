@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { readFile, writeFile, mkdir, readlink, rename, rm, symlink } from "node:fs/promises";
 import { basename, resolve } from "node:path";
 import { type Engine, runDocker } from "../../docker/engine.ts";
+import { atMostEvery, poll } from "../../host/poll.ts";
 import {
   type AgentOptions,
   differsOnlyInReloadable,
@@ -32,7 +33,6 @@ import type { Member } from "../../serf/members.ts";
 import { logsOfExited, removeContainers } from "../containers/lifecycle.ts";
 import { listContainers, listOwnContainers } from "../../docker/inventory.ts";
 import { printNote } from "../../host/printable.ts";
-import { pause } from "../../host/run.ts";
 import type { Secrets } from "../membership/configurations.ts";
 import { recordDeclaredTags, reloadHostAgent } from "../membership/hostReload.ts";
 import { ownAddressAdvice } from "../membership/peers.ts";
@@ -138,35 +138,30 @@ async function awaitJoin(engine: Engine, input: HostAgentInput, view: HostView):
   // The first member is in the cluster by itself.
   const provesJoin = ({ name, status }: Member) =>
     status === "alive" && (input.isFirst || name !== ownName);
-  const deadline = Date.now() + input.timeout * 1000;
-  let nextJoinAt = Date.now() + joinInterval;
-  for (;;) {
-    const members = await membersSeenBy(view, 2000).catch(() => []);
-    if (members.some(provesJoin)) return;
-    if (Date.now() > nextJoinAt) {
-      // An agent only tries to join at startup. If all other members have been recreated since, the agent must be told
-      // to join again.
-      await ask(view, (agent) => agent.join([input.join], 5000)).catch(() => undefined);
-      nextJoinAt = Date.now() + joinInterval;
-    }
-    if (readRunningAgent(dir) === undefined) {
-      throw new Error(`The host's agent has exited. Its log ends:\n${await logTail(dir)}`);
-    }
-    if (Date.now() > deadline) {
-      const log = await logTail(dir);
-      await stopAgent(dir);
-      const seeds = await listContainers(engine, { ...input.labels, [roleLabel]: "seed" });
-      throw new Error(
-        `The host's agent did not join through ${input.join} within ${input.timeout} s. Its log ends:\n${log}` +
-          (await logsOfExited(
-            engine,
-            seeds.map(({ name }) => name),
-          )) +
-          (input.advertised ? `\n${ownAddressAdvice(input.advertised.address)}` : ""),
-      );
-    }
-    await pause(50);
-  }
+  const hasJoined = async () => {
+    if ((await membersSeenBy(view, 2000).catch(() => [])).some(provesJoin)) return true;
+    if (readRunningAgent(dir) !== undefined) return false;
+    throw new Error(`The host's agent has exited. Its log ends:\n${await logTail(dir)}`);
+  };
+  // An agent only tries to join at startup. If all other members have been recreated since, the agent must be told
+  // to join again.
+  const join = () => ask(view, (agent) => agent.join([input.join], 5000)).catch(() => undefined);
+  const between = atMostEvery(joinInterval, join);
+  if (
+    await poll(hasJoined, { until: Boolean, timeout: input.timeout * 1000, interval: 50, between })
+  )
+    return;
+  const log = await logTail(dir);
+  await stopAgent(dir);
+  const seeds = await listContainers(engine, { ...input.labels, [roleLabel]: "seed" });
+  throw new Error(
+    `The host's agent did not join through ${input.join} within ${input.timeout} s. Its log ends:\n${log}` +
+      (await logsOfExited(
+        engine,
+        seeds.map(({ name }) => name),
+      )) +
+      (input.advertised ? `\n${ownAddressAdvice(input.advertised.address)}` : ""),
+  );
 }
 
 /** Identifies a stack's agent on this host, and proves that the agent belongs to the stack. */

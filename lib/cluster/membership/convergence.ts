@@ -5,7 +5,7 @@ import type { NamedEngine } from "../../docker/host.ts";
 import { enginesFrom, type Stored } from "../../docker/storedEngines.ts";
 import { assignment, byUsage } from "../../host/advice.ts";
 import { withLock } from "../../host/lock.mjs";
-import { pause } from "../../host/run.ts";
+import { atMostEvery, poll } from "../../host/poll.ts";
 import { formatTable } from "../../host/table.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { lockPath } from "../../naming/locks.ts";
@@ -104,7 +104,9 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   // The second pattern matches the suffix of an advertised member.
   const guests = [...(input.guests ?? []), ...undeclared.flatMap((name) => [name, `${name}.s*`])];
   const deadline = Date.now() + input.timeout * 1000;
-  let nextRepairAt = Date.now() + repairInterval;
+  const repairNow = atMostEvery(repairInterval, (states: readonly ViewState[]) =>
+    repair(input, states),
+  );
   let viewTimeout = shortestTimeout;
   const [seed] = views as [View];
   const synchronizeSeed = async (sufficient: "all" | "some") => {
@@ -118,42 +120,35 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
     return isDone;
   };
   let isSynchronized = await synchronizeSeed("all");
-  for (;;) {
-    const states = await Promise.all(
-      views.map((view) => viewStateOf(view, expected, viewTimeout, guests)),
+  const isDone = (states: readonly ViewState[]) => hasFormed(states) && isSynchronized;
+  const states = await poll(
+    () => Promise.all(views.map((view) => viewStateOf(view, expected, viewTimeout, guests))),
+    {
+      until: isDone,
+      timeout: deadline - Date.now(),
+      interval: (states) => (hasFormed(states) ? 0 : pollInterval),
+      between: async (states) => {
+        if (states.some(({ error }) => error !== undefined)) {
+          const remainingTime = Math.max(shortestTimeout, deadline - Date.now());
+          viewTimeout = Math.min(2 * viewTimeout, longestTimeout, remainingTime);
+        }
+        if (hasFormed(states)) isSynchronized = await synchronizeSeed("some");
+        else await repairNow(states);
+      },
+    },
+  );
+  if (!isDone(states)) {
+    const logs = await Promise.all(
+      engines.map((engine) => logsOfExited(engine, failingMembers(states))),
     );
-    const isFormed = hasFormed(states);
-    if (isFormed && isSynchronized) {
-      const [state] = states as [ViewState];
-      // The states omit undeclared members. One that has failed cannot leave when Pulumi deletes it.
-      const withUndeclared =
-        undeclared.length === 0
-          ? state
-          : await viewStateOf(seed, expected, viewTimeout, input.guests);
-      await forgetFailedMembers(withUndeclared, expected);
-      return state.members.filter(({ status }) => status === "alive").map(asListed);
-    }
-    const now = Date.now();
-    if (now > deadline) {
-      const logs = await Promise.all(
-        engines.map((engine) => logsOfExited(engine, failingMembers(states))),
-      );
-      throw new Error(describeStates(input, states) + logs.join(""));
-    }
-    if (states.some(({ error }) => error !== undefined)) {
-      const remainingTime = Math.max(shortestTimeout, deadline - now);
-      viewTimeout = Math.min(2 * viewTimeout, longestTimeout, remainingTime);
-    }
-    if (isFormed) {
-      isSynchronized = await synchronizeSeed("some");
-      continue;
-    }
-    if (now > nextRepairAt) {
-      nextRepairAt = now + repairInterval;
-      await repair(input, states);
-    }
-    await pause(pollInterval);
+    throw new Error(describeStates(input, states) + logs.join(""));
   }
+  const [state] = states as [ViewState];
+  // The states omit undeclared members. One that has failed cannot leave when Pulumi deletes it.
+  const withUndeclared =
+    undeclared.length === 0 ? state : await viewStateOf(seed, expected, viewTimeout, input.guests);
+  await forgetFailedMembers(withUndeclared, expected);
+  return state.members.filter(({ status }) => status === "alive").map(asListed);
 }
 
 async function agentsOf({ engines, labels }: ConvergenceInput): Promise<FoundContainer[]> {

@@ -4,8 +4,8 @@ import type { Engine } from "../../docker/engine.ts";
 import { containerLog } from "../../docker/logs.ts";
 import type { ContainerLimits } from "../../docker/limits.ts";
 import { stateOf, withContainer } from "../../docker/requests.ts";
+import { poll } from "../../host/poll.ts";
 import { quoted } from "../../host/printable.ts";
-import { pause } from "../../host/run.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import {
   configFile,
@@ -85,7 +85,6 @@ async function startAndCheck(
   container: string,
   timeout: number,
 ): Promise<string | undefined> {
-  const deadline = Date.now() + timeout * 1000;
   try {
     await engine.client.request({
       method: "POST",
@@ -95,11 +94,15 @@ async function startAndCheck(
   } catch (error) {
     return `its container does not start (${(error as Error).message})`;
   }
-  for (;;) {
+  const silent = `its agent did not answer within ${timeout} s`;
+  const whyNotAlive = async () => {
     const members = await membersSeenBy(containerView({ name: container, engine })).catch(() => []);
     if (members.some(({ status }) => status === "alive")) return undefined;
-    if (!(await stateOf(engine, container)).isRunning) return "its agent ended";
-    if (Date.now() > deadline) return `its agent did not answer within ${timeout} s`;
-    await pause(100);
-  }
+    return (await stateOf(engine, container)).isRunning ? silent : "its agent ended";
+  };
+  return await poll(whyNotAlive, {
+    until: (reason) => reason !== silent,
+    timeout: timeout * 1000,
+    interval: 100,
+  });
 }

@@ -1,6 +1,7 @@
 import type { Engine } from "../../docker/engine.ts";
 import { isMap, parseJson } from "../../host/json.ts";
-import { pause } from "../../host/run.ts";
+import { poll } from "../../host/poll.ts";
+import type { Member } from "../../serf/members.ts";
 import { type NamedAgent, ownMembers } from "./own.ts";
 import { closeViews, containerView, membersSeenBy } from "./views.ts";
 
@@ -29,18 +30,13 @@ export async function awaitTagRemoval(
   );
   const [name] = [...removed].find(([, keys]) => keys.length > 0) ?? [];
   if (name === undefined) return;
-  const deadline = Date.now() + timeout;
-  while (Date.now() < deadline) {
-    const members = await membersSeenBy(containerView({ name, engine })).catch(() => undefined);
-    const isPending =
-      members &&
-      ownMembers(members, agents).some(
-        ({ name, status, tags }) =>
-          status === "alive" && removed.get(name)?.some((key) => Object.hasOwn(tags, key)),
-      );
-    if (isPending === false) break;
-    await pause(100);
-  }
+  const hasRemovedTag = ({ name, status, tags }: Member) =>
+    status === "alive" && removed.get(name)?.some((key) => Object.hasOwn(tags, key));
+  await poll(() => membersSeenBy(containerView({ name, engine })).catch(() => undefined), {
+    until: (members) => members !== undefined && !ownMembers(members, agents).some(hasRemovedTag),
+    timeout,
+    interval: 100,
+  });
   await closeViews();
 }
 

@@ -1,8 +1,9 @@
 /** Rotates the gossip key of a running cluster. */
 import { isDeepStrictEqual } from "node:util";
 import type { Engine } from "../../docker/engine.ts";
+import { poll } from "../../host/poll.ts";
 import { printNote } from "../../host/printable.ts";
-import { firstAnswer, pause } from "../../host/run.ts";
+import { firstAnswer } from "../../host/run.ts";
 import { ownKeyringPath } from "../../serf/config.ts";
 import { noKey, parseKeyring } from "../../serf/keyring.ts";
 import type { KeyCommand } from "../../serf/messages.ts";
@@ -122,22 +123,30 @@ async function sendToAll(
   key: string,
   required: number,
 ): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
+  const send = async () => {
     // Serf counts the members that it considers alive, so a member that has failed since then would not be counted.
     const { members: alive, answered, failures } = await rpc.changeKeys(command, key, required);
     const members = Math.max(alive, required);
-    if (answered >= members && failures.length === 0) return;
-    if (attempt === 3) {
-      const errors = failures.map(({ member, error }) => `\n  ${member}: ${error}`);
-      const unreachable = (await rpc.members())
-        .filter(({ status }) => status !== "alive" && status !== "left")
-        .map(({ name, status }) => `\n  ${name} is ${status}`);
-      throw new Error(
-        `The gossip key was not rotated completely: ${answered - failures.length} of ${members} members have ` +
-          `${stepDescriptions[command]}. All keys stay valid until the next \`up\`, which continues the rotation.` +
-          [...errors, ...unreachable].join(""),
-      );
-    }
-    await pause(1000);
-  }
+    return {
+      members,
+      answered,
+      failures,
+      isComplete: answered >= members && failures.length === 0,
+    };
+  };
+  const { members, answered, failures, isComplete } = await poll(send, {
+    until: ({ isComplete }) => isComplete,
+    attempts: 3,
+    interval: 1000,
+  });
+  if (isComplete) return;
+  const errors = failures.map(({ member, error }) => `\n  ${member}: ${error}`);
+  const unreachable = (await rpc.members())
+    .filter(({ status }) => status !== "alive" && status !== "left")
+    .map(({ name, status }) => `\n  ${name} is ${status}`);
+  throw new Error(
+    `The gossip key was not rotated completely: ${answered - failures.length} of ${members} members have ` +
+      `${stepDescriptions[command]}. All keys stay valid until the next \`up\`, which continues the rotation.` +
+      [...errors, ...unreachable].join(""),
+  );
 }

@@ -1,9 +1,9 @@
 /** Watches a cluster while its members are replaced. */
 import { listOnEach } from "../../docker/engine.ts";
+import { atMostEvery, poll } from "../../host/poll.ts";
 import { gossipEndpoint } from "../../serf/config.ts";
 import { agentsAmong } from "../../docker/found.ts";
 import { listOwnContainers } from "../../docker/inventory.ts";
-import { pause } from "../../host/run.ts";
 import { hasWorkload, whyWorkloadIsNotReady } from "../containers/readiness.ts";
 import { gossipPortLabel } from "../../naming/labels.ts";
 import { byName } from "./compare.ts";
@@ -48,24 +48,23 @@ export async function watch<T>(
   newMembers: readonly string[],
   decide: (observed: RolloutView) => T | undefined | Promise<T | undefined>,
 ): Promise<T | undefined> {
-  const deadline = Date.now() + rolling.timeout * 1000;
-  let nextRepairAt = Date.now() + repairInterval;
+  const check = async () => {
+    const present = await presentMembers(rolling);
+    const looks = await Promise.all(
+      selectMembersToAsk(present, rolling, newMembers).map((member) => readView(member, present)),
+    );
+    return { present, looks, decision: await decide({ present, looks }) };
+  };
   try {
-    for (;;) {
-      const present = await presentMembers(rolling);
-      const looks = await Promise.all(
-        selectMembersToAsk(present, rolling, newMembers).map((member) => readView(member, present)),
-      );
-      const decision = await decide({ present, looks });
-      if (decision !== undefined) return decision;
-      const now = Date.now();
-      if (now > deadline) return undefined;
-      if (now > nextRepairAt) {
-        nextRepairAt = now + repairInterval;
-        await joinMissing(present, looks, newMembers);
-      }
-      await pause(pollInterval);
-    }
+    const { decision } = await poll(check, {
+      until: ({ decision }) => decision !== undefined,
+      timeout: rolling.timeout * 1000,
+      interval: pollInterval,
+      between: atMostEvery(repairInterval, ({ present, looks }) =>
+        joinMissing(present, looks, newMembers),
+      ),
+    });
+    return decision;
   } finally {
     // The next step checks other members; otherwise connections to every replaced member would pile up.
     await closeViews();

@@ -47,17 +47,6 @@ export function describeEdits(edits: readonly Edit[]): string {
     .join("; ");
 }
 
-/** The preview message for a running member that will be recreated; {@link parseDriftNotes} parses it. */
-export function recreationNote(name: string, reasons: readonly Edit[]): string {
-  return `${name} will be recreated: ${describeEdits(reasons)}`;
-}
-
-/** How members have drifted, by name, from the notes among a preview's messages. */
-export function parseDriftNotes(messages: readonly string[]): ReadonlyMap<string, string> {
-  const notes = messages.map((message) => /^(\S+) will be recreated: (.*)$/.exec(message.trim()));
-  return new Map(notes.flatMap((note) => (note ? [[note[1]!, note[2]!] as const] : [])));
-}
-
 /** Whether a cluster has these secrets and no other key. */
 export function hasSecrets(
   { keys = [], files }: Pick<ObservedCluster, "keys" | "files">,

@@ -1,7 +1,7 @@
 /** Plans the members of a stack that run in containers, and the agent of the host. */
 import { engineNamed, type Engines } from "../../docker/engine.ts";
 import { registryImageName, registryOf } from "../../docker/images/registry.ts";
-import { type Names, volumesOn } from "../../naming/names.ts";
+import type { Names } from "../../naming/names.ts";
 import { orUnknown, type RecordedResource } from "../../naming/resourceTypes.ts";
 import {
   advertisedEndpoint,
@@ -16,7 +16,7 @@ import {
 import { type FallbackImages, type ImageChoice, imageChoice, imageRef } from "../../serf/image.ts";
 import type { ExpectedMember } from "../../serf/members.ts";
 import { hasEngineList } from "../../settings/engines.ts";
-import { agentOptionsOf, handlersOf } from "../../settings/groups.ts";
+import { agentOptionsOf, defaultGroup, handlersOf } from "../../settings/groups.ts";
 import { eventHandlers } from "../../settings/handlers.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
 import {
@@ -30,6 +30,7 @@ import { hostView, type View, containerView } from "../membership/views.ts";
 import { withAdvertising } from "./advertised.ts";
 import type { ClusterExtension, MemberExtension } from "./extension.ts";
 import { type PlacedMember, placeMembers, type RecordedPlacement } from "./members.ts";
+import { plainContainer } from "./plainContainer.ts";
 import { secretsRevision } from "./secretsRevision.ts";
 
 export interface PlannedMember
@@ -39,9 +40,18 @@ export interface PlannedMember
   readonly container: AgentContainer;
 }
 
+export interface SizedGroup {
+  readonly name: string;
+  readonly count: number;
+  /** The name by which the engines know the members' image. */
+  readonly image: string;
+}
+
 export interface Agents extends JoinPlan {
   readonly seed: PlannedMember;
   readonly joiners: readonly PlannedMember[];
+  /** The groups that have joiners, apart from the group of the setting `joiners`. */
+  readonly groups: readonly SizedGroup[];
   readonly hosts: readonly PlannedMember[];
   /** Whether the host agent of a single-engine stack runs as a process. All other members run in containers. */
   readonly isHostProcess: boolean;
@@ -108,21 +118,55 @@ export function planAgents(input: MemberPlanInput, recorded: RecordedMembers): A
     ? {}
     : { network: hostNetwork, port: hostAgentPort, rpcPort };
   const hosts = placed.hosts.map((host) => plan(host, hostOverrides));
-  const viewOf = ({ name, engine }: PlannedMember) =>
-    containerView({ name, engine: engineNamed(engines, engine) });
-  return {
+  const views = [
+    viewOf(engines, seed),
+    ...hosts
+      .slice(-1)
+      .map((host) => (isHostProcess ? hostView(names, rpcPort) : viewOf(engines, host))),
+  ] as const;
+  const agents = {
     seed,
-    joiners,
+    joiners: [],
+    groups: otherGroups(joiners),
     hosts,
     isHostProcess,
-    expected: [seed, ...joiners, ...hosts].map(expectedMember),
-    views: [
-      viewOf(seed),
-      ...joiners.slice(-1).map(viewOf),
-      ...hosts.slice(-1).map((host) => (isHostProcess ? hostView(names, rpcPort) : viewOf(host))),
-    ],
+    expected: [],
+    views,
     ...planJoining(settings, [seed, ...joiners, ...(isHostProcess ? [] : hosts)]),
   };
+  return withJoiners(agents, joiners, engines);
+}
+
+/** The agents with these joiners, which are then expected and asked instead of the previous ones. */
+export function withJoiners(
+  agents: Agents,
+  joiners: readonly PlannedMember[],
+  engines: Engines,
+): Agents {
+  const { seed, hosts, views } = agents;
+  return {
+    ...agents,
+    joiners,
+    expected: [seed, ...joiners, ...hosts].map(expectedMember),
+    views: [
+      views[0],
+      ...joiners.slice(-1).map((joiner) => viewOf(engines, joiner)),
+      ...(hosts.length > 0 ? views.slice(-1) : []),
+    ],
+  };
+}
+
+function viewOf(engines: Engines, { name, engine }: PlannedMember): View {
+  return containerView({ name, engine: engineNamed(engines, engine) });
+}
+
+function otherGroups(joiners: readonly PlannedMember[]): SizedGroup[] {
+  const others = joiners.filter(({ group }) => group !== defaultGroup);
+  return [...Map.groupBy(others, ({ group }) => group)].map(([name, members]) => ({
+    name,
+    count: members.length,
+    image: members[0]!.container.image,
+  }));
 }
 
 function expectedMember({ name, address, tags, container }: PlannedMember): ExpectedMember {
@@ -153,6 +197,11 @@ function planWorkload(
   };
 }
 
+/** Several engines pull the images from the registry. */
+export function imageOnEngines(settings: ClusterSettings, ref: string): string {
+  return hasEngineList(settings) ? orUnknown(registryImageName(registryOf(settings), ref)) : ref;
+}
+
 /** Returns a function that gives a member its group's tags and image. Each image is hashed only once. */
 function memberPlanner({ settings, names, fallbacks, extension, workloadImages }: MemberPlanInput) {
   const { groups, tags } = settings;
@@ -172,16 +221,7 @@ function memberPlanner({ settings, names, fallbacks, extension, workloadImages }
     const groupTags = { ...group?.tags, ...extension.groups.get(member.group)?.tags };
     const options = fixedOptions(agentOptionsOf(settings, member.group));
     const container = {
-      name: member.name,
-      address: member.address,
-      group: member.group,
-      image: hasEngineList(settings)
-        ? orUnknown(registryImageName(registryOf(settings), image))
-        : image,
-      network: names.network,
-      volumes: volumesOn(names.volumes, member.engine),
-      limits: settings.limits,
-      profile: settings.profile,
+      ...plainContainer({ ...settings, names }, member, imageOnEngines(settings, image)),
       ...(Object.keys(options).length > 0 && { options }),
       ...overrides,
     };

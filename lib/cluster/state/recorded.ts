@@ -43,6 +43,7 @@ import type { RecordedAllocation } from "../../settings/allocate.ts";
 import type { HostAgentKind } from "../../settings/types.ts";
 import type { SwarmFormationInput } from "../swarm/convergence.ts";
 import { addressesIn, allocationIn, type Container } from "./addresses.ts";
+import { declaredIn, type DeclaredState } from "./declared.ts";
 import { decodeSecret } from "./secrets.ts";
 
 /** The name prefix of a provider in a stack with several Docker engines; the engine's name follows. */
@@ -69,6 +70,7 @@ export interface RecordedState {
   /** Whether the state has more resources than Pulumi keeps for an empty stack. */
   readonly hasResources: boolean;
   readonly hasServices: boolean;
+  readonly declared: DeclaredState;
   /** The Docker IDs of all deployed objects; see {@link idsIn}. */
   readonly ids: Set<string>;
   /** All of the cluster's resources, with their secrets decoded, from which layers read what they recorded. */
@@ -171,6 +173,7 @@ export function readRecordedState(allResources: readonly RecordedResource[]): Re
     hasProvider: provider !== undefined,
     hasResources: allResources.some(({ type }) => /^(docker|command):/.test(type)),
     hasServices: hasType(swarmOwnershipType),
+    declared: declaredIn(allResources),
     ids: new Set(allResources.flatMap(idsIn)),
     resources,
     commands: new Set(resources.flatMap(({ type, name }) => (type === commandType ? name : []))),

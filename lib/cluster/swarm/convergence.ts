@@ -1,12 +1,13 @@
 /** The convergence check for Swarm services: an `up` finishes when the tasks have formed a cluster. */
 import type { Engine } from "../../docker/engine.ts";
 import type { Stored } from "../../docker/storedEngines.ts";
+import { atMostEvery, poll } from "../../host/poll.ts";
 import type { Profile } from "../../serf/config.ts";
 import type { Member } from "../../serf/members.ts";
 import { placeOf } from "../../naming/names.ts";
 import { EngineError } from "../../docker/api.ts";
 import { quoted } from "../../host/printable.ts";
-import { pollUntil, pause } from "../../host/run.ts";
+import { pause } from "../../host/run.ts";
 import { formatTable } from "../../host/table.ts";
 import {
   type Difference,
@@ -137,33 +138,29 @@ export async function waitForFormation(
   engine: Engine,
   input: SwarmFormationInput,
 ): Promise<SwarmFormationResult> {
-  const deadline = Date.now() + input.timeout * 1000;
-  let nextHeal = Date.now() + repairInterval;
   let rollbackDeadline: number | undefined;
-  for (;;) {
-    // Pulumi deletes what is no longer declared at the end.
-    const observation = await observeSwarm(engine, input, localViews, true);
-    if (hasConverged(observation)) {
-      const [state] = observation.views as readonly [ViewState];
-      await prune(state, observation);
-      const members = state.members.filter(({ status }) => status === "alive");
-      return { view: storedView(state.view), members };
-    }
-    if (isRefused(observation)) {
-      rollbackDeadline ??= Date.now() + rollbackTimeout;
-      const isIncomplete = (view: ViewState) =>
-        view.error !== undefined || missingFrom(view).length > 0;
-      const isComplete = observation.views.length > 0 && !observation.views.some(isIncomplete);
-      if (isComplete || Date.now() > rollbackDeadline)
-        return await throwNotConverged(engine, input, observation);
-    }
-    if (Date.now() > deadline) return await throwNotConverged(engine, input, observation);
-    if (Date.now() > nextHeal) {
-      nextHeal = Date.now() + repairInterval;
-      await Promise.all(observation.views.map((view) => joinMissing(view, observation.expected)));
-    }
-    await pause(pollInterval);
-  }
+  const hasRolledBack = (observation: SwarmObservation) => {
+    if (!isRefused(observation)) return false;
+    rollbackDeadline ??= Date.now() + rollbackTimeout;
+    const isIncomplete = (view: ViewState) =>
+      view.error !== undefined || missingFrom(view).length > 0;
+    const isComplete = observation.views.length > 0 && !observation.views.some(isIncomplete);
+    return isComplete || Date.now() > rollbackDeadline;
+  };
+  // Pulumi deletes what is no longer declared at the end.
+  const observation = await poll(() => observeSwarm(engine, input, localViews, true), {
+    until: (observation) => hasConverged(observation) || hasRolledBack(observation),
+    timeout: input.timeout * 1000,
+    interval: pollInterval,
+    between: atMostEvery(repairInterval, ({ views, expected }) =>
+      Promise.all(views.map((view) => joinMissing(view, expected))),
+    ),
+  });
+  if (!hasConverged(observation)) return await throwNotConverged(engine, input, observation);
+  const [state] = observation.views as readonly [ViewState];
+  await prune(state, observation);
+  const members = state.members.filter(({ status }) => status === "alive");
+  return { view: storedView(state.view), members };
 }
 
 /** Waits until every service runs what was declared, whatever its agents see. Throws like {@link waitForFormation}. */
@@ -172,9 +169,10 @@ export async function waitForTasks(
   input: SwarmTasksInput,
 ): Promise<SwarmObservation> {
   const isDecided = (current: SwarmObservation) => isSettled(current) || isRefused(current);
-  const observation = await pollUntil(isDecided, input.timeout * 1000, () =>
-    observeSwarm(engine, input, () => Promise.resolve([])),
-  );
+  const observation = await poll(() => observeSwarm(engine, input, () => Promise.resolve([])), {
+    until: isDecided,
+    timeout: input.timeout * 1000,
+  });
   return isSettled(observation) ? observation : await throwNotConverged(engine, input, observation);
 }
 
@@ -184,7 +182,7 @@ const formationGrace = 10_000;
 /** Whether the cluster is complete, now or within {@link formationGrace}. */
 export async function isFormed(engine: Engine, input: SwarmTasksInput): Promise<boolean> {
   return hasConverged(
-    await pollUntil(hasConverged, formationGrace, () => observeSwarm(engine, input)),
+    await poll(() => observeSwarm(engine, input), { until: hasConverged, timeout: formationGrace }),
   );
 }
 

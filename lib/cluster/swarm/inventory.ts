@@ -13,7 +13,7 @@ import {
   type SwarmObject,
   type SwarmPart,
 } from "../../docker/swarm.ts";
-import { pollUntil } from "../../host/run.ts";
+import { poll } from "../../host/poll.ts";
 import { type Labels, ownerLabel, projectLabel } from "../../naming/labels.ts";
 import { project } from "../../naming/names.ts";
 
@@ -86,11 +86,10 @@ const removalTimeout = 90_000;
 
 /** Waits until no Swarm node has anything left of a stack's deleted services. */
 export async function waitForRemoval(engine: Engine, input: SwarmPart): Promise<void> {
-  const remaining = await pollUntil(
-    ({ length }) => length === 0,
-    removalTimeout,
-    () => listRemaining(engine, input),
-  );
+  const remaining = await poll(() => listRemaining(engine, input), {
+    until: ({ length }) => length === 0,
+    timeout: removalTimeout,
+  });
   if (remaining.length === 0) return;
   throw new Error(
     `The services are deleted, but after ${removalTimeout / 1000} s these are left:\n${remaining.join("\n")}\n` +

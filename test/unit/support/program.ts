@@ -3,7 +3,6 @@ import type * as pulumi from "@pulumi/pulumi";
 import { afterEach, beforeEach, expect, vi } from "vitest";
 import { watch } from "../../../lib/cluster/membership/watch.ts";
 import type { ObservedCluster } from "../../../lib/cluster/observe/observedCluster.ts";
-import type { Engines } from "../../../lib/docker/engine.ts";
 import { noUsedAddresses, type UsedAddresses } from "../../../lib/settings/allocate.ts";
 import { onlyEngine } from "./engines.ts";
 import { emptyInventory } from "./inventory.ts";
@@ -35,19 +34,26 @@ vi.mock("../../../components/stack/observe.ts", () => {
       engine.advice = advice;
       return Promise.resolve(engine.isReachable);
     },
-    readStackObjects: async (engines: Engines) => ({
-      engines,
-      services: [],
-      inventory: (await look()).inventory,
-    }),
-    observeMembers: look,
+    observeContainers: look,
   };
 });
 vi.mock("../../../components/stack/preflight.ts", () => ({
   checkEngines: () => Promise.resolve(),
-  checkConflicts: () => Promise.resolve({}),
   checkSharedCluster: () => undefined,
 }));
+vi.mock("../../../components/stack/plan.ts", async (original) => {
+  const { planStack } = await original<typeof import("../../../components/stack/plan.ts")>();
+  const simulated = {
+    readObjects: (engines: unknown) =>
+      Promise.resolve({ engines, services: [], inventory: engine.look!.inventory }),
+    preflight: () => Promise.resolve({}),
+    observe: () => Promise.resolve(engine.look!),
+  };
+  return {
+    planStack: (...[cluster, layer, choose]: Parameters<typeof planStack>) =>
+      planStack(cluster, layer, (settings) => ({ ...choose(settings), ...simulated }) as never),
+  };
+});
 vi.mock("../../../lib/cluster/observe/unrecorded.ts", () => ({
   findUnrecorded: () => ({ containers: [], networks: [], volumes: [], images: [], swarm: [] }),
 }));

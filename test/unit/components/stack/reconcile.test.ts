@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, expect, test, vi } from "vitest";
-import { reconcile } from "../../../../components/stack/reconcile.ts";
+import { reconcile, restartStranded } from "../../../../components/stack/reconcile.ts";
 import * as runMode from "../../../../components/stack/runMode.ts";
 import * as lifecycle from "../../../../lib/cluster/containers/lifecycle.ts";
 import * as leftovers from "../../../../lib/cluster/observe/leftovers.ts";
@@ -72,6 +72,7 @@ test.each([
       wanted as never,
       found,
       layer as never,
+      { repair: restartStranded } as never,
     );
 
     expect(after.containers).toMatchObject([{ name: "stranded", isRunning: true }]);

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { unreleasedNote } from "../../../../lib/apps/unreleased.ts";
 import { labelList } from "../../../../lib/naming/labels.ts";
 import { appNotes, siteWarnings, stepsSinceRelease } from "../../../../lib/review/apps.ts";
 import type { PreviewStep } from "../../../../lib/review/preview.ts";
@@ -182,9 +181,10 @@ test("after a failed `up` the review names what is in the state but was never re
       step("same", "db-1-app", "db", "db:1", "db:1"),
       { ...serving, oldState: { ...serving.oldState!, id: "a".repeat(64) } },
     ],
-    diagnostics: [unreleasedNote("web-1", "a".repeat(64)), unreleasedNote("web-2", undefined)].map(
-      (message) => ({ message: `${message}\n` }),
-    ),
+    facts: [
+      { kind: "unreleased", instance: "web-1", released: "a".repeat(64) },
+      { kind: "unreleased", instance: "web-2" },
+    ] as const,
   };
   expect(appNotes(stepsSinceRelease(preview))).toEqual([
     "The app of web: 1 instance starts, 1 instance is replaced by a new one that answers, from nginx:1 to nginx:2.",

@@ -1,10 +1,6 @@
 import { expect, test } from "vitest";
 import { labelList } from "../../../../lib/naming/labels.ts";
-import {
-  agentDrift,
-  parseDriftNotes,
-  recreationNote,
-} from "../../../../lib/cluster/observe/observedCluster.ts";
+import { agentDrift } from "../../../../lib/cluster/observe/observedCluster.ts";
 import { textReview } from "../../../../lib/review/markdown.ts";
 import type { PreviewStep } from "../../../../lib/review/preview.ts";
 
@@ -42,13 +38,16 @@ const host = (command: "same" | "update"): PreviewStep[] => [
 const memory = { what: "memory", expected: "128 MiB", found: "64 MiB" };
 
 test("repairs give a reason, and members that are down come first", () => {
-  const notes = [recreationNote("b", [memory]), recreationNote("d", [agentDrift.silent])];
+  const facts = [
+    { kind: "recreated", member: "b", reasons: [memory] },
+    { kind: "recreated", member: "d", reasons: [agentDrift.silent] },
+  ] as const;
   const preview = {
     // The program has declared the next generation.
     steps: ["a", "b", "c", "d"].map((name) =>
       replaced(name, { "serf.generation": "1" }, { "serf.generation": "2" }),
     ),
-    diagnostics: notes.map((message) => ({ message: `${message}\n`, severity: "info" })),
+    facts,
   };
   expect(textReview(preview, { stack: "test", maxUnavailable: 1 }).split("\n")).toEqual([
     "3 members that are down are recreated, 1 member is replaced; at most 1 of 4 is down at a time.",
@@ -81,8 +80,15 @@ test("the host's agent is replaced only if the command that starts it changes", 
   expect(verdict(host("update"))).toMatch(/^1 member is replaced/);
 });
 
-test("only the notes on recreated members indicate drift", () => {
-  expect(parseDriftNotes(["Destroying a.", recreationNote("a", [memory])])).toEqual(
-    new Map([["a", "memory is 64 MiB instead of 128 MiB"]]),
+test("only the program's facts indicate drift, whatever the log says", () => {
+  const steps = [replaced("a", { "serf.generation": "1" }, { "serf.generation": "2" })];
+  const drift = "memory is 64 MiB instead of 128 MiB";
+  const review = (more: object) =>
+    textReview({ steps, ...more }, { stack: "test", maxUnavailable: undefined });
+  expect(
+    review({ diagnostics: [{ message: `a will be recreated: ${drift}`, severity: "info" }] }),
+  ).not.toContain(drift);
+  expect(review({ facts: [{ kind: "recreated", member: "a", reasons: [memory] }] })).toContain(
+    drift,
   );
 });

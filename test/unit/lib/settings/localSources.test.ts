@@ -140,9 +140,10 @@ test("a review names a folder outside the project once", () => {
     expect.stringContaining(`files reads ${parent}/shop,`),
     expect.stringContaining(`build reads ../shop (${parent}/shop),`),
   ]);
-  const diagnostics = [...notes, "another note"].map((note) => ({ message: `${note}\n` }));
+  const facts = [...notes, ...notes].map((note) => ({ kind: "outsideSource", note }) as const);
+  const diagnostics = [{ message: "another note" }];
   for (const review of [markdownReview, textReview]) {
-    const text = review({ diagnostics }, { stack: "dev", maxUnavailable: undefined });
+    const text = review({ diagnostics, facts }, { stack: "dev", maxUnavailable: undefined });
     expect(text.match(/shop.*outside the project/g)).toHaveLength(2);
     expect(text).not.toContain("another note");
   }

@@ -11,12 +11,12 @@ import type { AgentContainer } from "../../../../../lib/cluster/containers/descr
 import type { ObservedCluster } from "../../../../../lib/cluster/observe/observedCluster.ts";
 import type { Inventory } from "../../../../../lib/docker/found.ts";
 import { containerView } from "../../../../../lib/cluster/membership/views.ts";
-import { readLastUp } from "../../../../../lib/cluster/state/lastUp.ts";
+import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { fleet, joiner, resources, seed, volumes } from "../../../support/deployed.ts";
 import { onlyEngine } from "../../../support/engines.ts";
 import { emptyInventory } from "../../../support/inventory.ts";
 
-const lastUp = readLastUp(resources);
+const declared = readRecordedState(resources).declared;
 const files = new Map([
   ["seed.json", groupConfig(fleet("seed"), "token")],
   ["joiner.json", groupConfig(fleet("joiner"), "token")],
@@ -51,13 +51,13 @@ const whole: ObservedCluster = {
 const keys = { members: 1, answered: 1, failures: [], keys: new Map([["key", 1]]) };
 
 test("there are no rows when everything is as recorded", () => {
-  expect(engineRows(lastUp, whole)).toEqual([]);
-  expect(membershipRows(lastUp, whole)).toEqual([]);
-  expect(keyRows(lastUp, whole, keys)).toEqual([]);
+  expect(engineRows(declared, whole)).toEqual([]);
+  expect(membershipRows(declared, whole)).toEqual([]);
+  expect(keyRows(declared, whole, keys)).toEqual([]);
 });
 
 const only = (changes: Partial<Inventory>, observation: Partial<ObservedCluster> = {}) =>
-  engineRows(lastUp, { ...whole, ...observation, inventory: { ...found, ...changes } }).map(
+  engineRows(declared, { ...whole, ...observation, inventory: { ...found, ...changes } }).map(
     ({ what, declared, found: now }) => `${what}: ${declared}, ${now}`,
   );
 
@@ -95,7 +95,7 @@ test("for a host agent process on another machine, its member status shows wheth
   const [seed] = whole.members!;
   const rowsWith = (status: "alive" | "failed") => {
     const members = [seed!, { ...seed!, name: "serf-test-host", status }];
-    return engineRows(lastUp, { ...whole, host: undefined, members }, false);
+    return engineRows(declared, { ...whole, host: undefined, members }, false);
   };
   expect(rowsWith("alive")).toEqual([]);
   expect(rowsWith("failed")).toMatchObject([
@@ -110,17 +110,17 @@ test("members and keys that differ are rows, without the keys themselves", () =>
   ];
   const others = { ...keys, keys: new Map([["other", 1]]) };
   const found = { ...whole, members };
-  const rows = [...membershipRows(lastUp, found), ...keyRows(lastUp, found, others)];
+  const rows = [...membershipRows(declared, found), ...keyRows(declared, found, others)];
   expect(rows.map(({ what, found: now }) => `${what}: ${now}`)).toEqual([
     "member serf-test-seed: failed",
     "member x: alive at 10.9.0.9",
     "gossip key: on 0",
     "another gossip key: on 1 of 1",
   ]);
-  expect(keyRows(lastUp, whole, undefined)).toMatchObject([
+  expect(keyRows(declared, whole, undefined)).toMatchObject([
     { what: "gossip key", found: "unknown" },
   ]);
-  expect(membershipRows(lastUp, { ...whole, members: undefined })).toMatchObject([
+  expect(membershipRows(declared, { ...whole, members: undefined })).toMatchObject([
     { what: "the cluster", found: "no agent answers" },
   ]);
 });
@@ -130,7 +130,7 @@ test("members created by an `up` that failed its convergence check belong to the
   const seen = (name: string, status: "alive" | "failed") => ({ ...first!, name, status });
   const rowsOf = (status: "alive" | "failed") => {
     const members = [first!, seen("serf-test-joiner-1", status), seen("serf-test-host", status)];
-    return membershipRows(lastUp, { ...whole, members });
+    return membershipRows(declared, { ...whole, members });
   };
   expect(rowsOf("alive")).toEqual([]);
   expect(rowsOf("failed")).toMatchObject([

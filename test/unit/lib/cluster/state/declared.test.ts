@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { readLastUp } from "../../../../../lib/cluster/state/lastUp.ts";
+import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
 import { resources, volumes } from "../../../support/deployed.ts";
 
 test("the last `up` is read from the state's containers, files and members", () => {
-  const lastUp = readLastUp(resources);
-  expect(lastUp).toMatchObject({
+  const declared = readRecordedState(resources).declared;
+  expect(declared).toMatchObject({
     host: { name: "serf-test-host", generation: "3", rpcPort: 7373 },
     expected: [{ name: "serf-test-seed" }],
     storage: {
@@ -15,14 +15,14 @@ test("the last `up` is read from the state's containers, files and members", () 
       fleets: [{ group: "seed" }, { group: "joiner" }],
     },
   });
-  const { agents, containers, images } = lastUp;
+  const { agents, containers, images } = declared;
   expect([...agents.keys()]).toEqual(["serf-test-seed", "serf-test-joiner-1"]);
   expect(containers.map(({ id }) => id)).toEqual(["seed-id", "joiner-id"]);
   expect(images).toEqual(["serf-test:1"]);
 });
 
 test("an empty state has no last `up`", () => {
-  expect(readLastUp([])).toEqual({
+  expect(readRecordedState([]).declared).toEqual({
     containers: [],
     networks: [],
     volumes: [],

@@ -1,4 +1,8 @@
-/** What a stack's last `up` created and wrote, which `npm run drift` compares with the observed state. */
+/**
+ * The part of `RecordedState` that comes from the resources' inputs: what the last `up` declared, which `npm run drift`
+ * compares with the observed state. Pulumi gives only the commands those inputs, not the program.
+ */
+import { parseJson } from "../../host/json.ts";
 import { isAgentRole, releaseRole, roleLabel } from "../../naming/labels.ts";
 import { perEngineName } from "../../naming/names.ts";
 import {
@@ -16,7 +20,7 @@ import {
 import type { ContainerInputs } from "../containers/args.ts";
 import type { HostAgentInput } from "../hostAgent/hostAgent.ts";
 import type { ConfigurationsInput, Secrets } from "../membership/configurations.ts";
-import type { ConvergenceInput } from "../membership/convergence.ts";
+import type { ConvergenceInput, StoredConvergenceInput } from "../membership/convergence.ts";
 import { decodeSecret } from "./secrets.ts";
 
 interface RecordedObject {
@@ -25,7 +29,7 @@ interface RecordedObject {
   readonly name: string;
 }
 
-export interface LastUp {
+export interface DeclaredState {
   /** Excludes the containers that ran an app's `release` command: they have exited and may be gone. */
   readonly containers: (RecordedObject & { readonly role: string | undefined })[];
   readonly networks: { readonly id: string; readonly name: string; readonly subnets: string[] }[];
@@ -45,10 +49,10 @@ export interface LastUp {
 }
 
 /** @param resources with their inputs, and their secrets in plain text. */
-export function readLastUp(resources: readonly RecordedResource[]): LastUp {
+export function declaredIn(resources: readonly RecordedResource[]): DeclaredState {
   const resourcesOfType = (type: string) =>
     resources
-      .filter((resource) => resource.type === type)
+      .filter((resource) => resource.type === type && resource.inputs !== undefined)
       .map(({ id = "", inputs = {} }) => ({ id, inputs, name: String(inputs["name"]) }));
   const componentInputs = (wanted: string) => resources.find(({ type }) => type === wanted)?.inputs;
   const commandInputs = (name: string) =>
@@ -62,7 +66,7 @@ export function readLastUp(resources: readonly RecordedResource[]): LastUp {
     ...container,
     role: labelIn(container.inputs, roleLabel),
   }));
-  const convergence = stdinOf("convergence") as ConvergenceInput | undefined;
+  const convergence = stdinOf("convergence") as StoredConvergenceInput | undefined;
   // All Docker engines have the same files, so only those of the first are compared.
   const [firstEngine] = convergence?.engines ?? [];
   const storageConfig = configurations(perEngineName({ name: firstEngine?.name }, "storage"));
@@ -99,5 +103,5 @@ export function readLastUp(resources: readonly RecordedResource[]): LastUp {
 }
 
 function parseIfString(text: unknown): unknown {
-  return typeof text === "string" ? JSON.parse(text) : undefined;
+  return typeof text === "string" ? parseJson(text) : undefined;
 }

@@ -1,0 +1,70 @@
+/**
+ * What the commands do differently for containers and for Swarm services. The state decides, not the settings, which may
+ * have changed since. The program's `Topology` is separate, because loading Pulumi's SDK would slow down every command.
+ */
+import { recordedApps } from "../../../lib/apps/recorded.ts";
+import { unfinishedGroups, unreleasedGroups } from "../../../lib/apps/releaseMarks.ts";
+import { readRecordedState, type RecordedState } from "../../../lib/cluster/state/recorded.ts";
+import type { FoundContainer } from "../../../lib/docker/found.ts";
+import { ignoreEngineError } from "../../../lib/docker/images/pull.ts";
+import { stackData } from "../data.ts";
+import type { Stack } from "../stack/state.ts";
+import { type DriftObservation, inspectContainers, inspectServices } from "./inspect.ts";
+
+export interface VolumeStatus {
+  readonly group: string;
+  readonly name: string;
+  /** Its folder in the containers. */
+  readonly path: string;
+}
+
+export interface DeployedTopology {
+  /** Whether an `up` has completed. */
+  readonly isComplete: boolean;
+  /**
+   * Compares a complete stack with its state.
+   *
+   * @param comparesKeys whether the gossip keys of members in containers are compared as well. Default: false.
+   */
+  inspect(comparesKeys?: boolean): Promise<DriftObservation>;
+  /** The groups whose release has not finished, and those that no release has accepted. */
+  readReleases(
+    containers: readonly FoundContainer[],
+  ): Promise<Record<"unfinished" | "unreleased", readonly string[] | undefined>>;
+  /** The volumes that apps use; undefined if they cannot have any. */
+  listVolumes(): Promise<VolumeStatus[] | undefined>;
+}
+
+export function topologyOf(target: Stack): DeployedTopology {
+  const recorded = readRecordedState(target.resources);
+  return recorded.hasServices ? services(target, recorded) : containers(target, recorded);
+}
+
+function containers(target: Stack, { declared }: RecordedState): DeployedTopology {
+  return {
+    isComplete: declared.expected !== undefined,
+    inspect: (comparesKeys = false) => inspectContainers(target, declared, comparesKeys),
+    async readReleases(found) {
+      // A container that an `up` removes meanwhile is not an error.
+      const [unfinished, unreleased] = await Promise.all([
+        unfinishedGroups(found).catch(ignoreEngineError),
+        unreleasedGroups(found).catch(ignoreEngineError),
+      ]);
+      return { unfinished, unreleased };
+    },
+    async listVolumes() {
+      const mounted = (await stackData(target)).filter(({ isMounted }) => isMounted);
+      return mounted.map(({ group, name, path }) => ({ group, name, path: path! }));
+    },
+  };
+}
+
+function services({ engine }: Stack, { formation, resources }: RecordedState): DeployedTopology {
+  return {
+    isComplete: formation !== undefined,
+    inspect: () => inspectServices(engine, formation!, recordedApps(resources).appServices),
+    // Releases do not mark Swarm tasks.
+    readReleases: () => Promise.resolve({ unfinished: [], unreleased: [] }),
+    listVolumes: () => Promise.resolve(undefined),
+  };
+}

@@ -1,0 +1,78 @@
+/** Declares what must exist before the first member, and decides what the members wait for. */
+import type * as pulumi from "@pulumi/pulumi";
+import { hasEngineList } from "../../lib/settings/engines.ts";
+import { awaited, optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
+import { ClusterNetwork } from "./clusterNetwork.ts";
+import { declareEngines, type StackEngines } from "./engines.ts";
+import { declareHostAgent } from "./hostAgentArgs.ts";
+import type { Images } from "./images.ts";
+import type { Members } from "./member.ts";
+import type { MemberBase } from "./memberBase.ts";
+import { memberLifecycle } from "./memberLifecycle.ts";
+import { Seed } from "./seed.ts";
+import { declareCleanup, declareOwnership, declareSecrets, networkArgs } from "./wiring.ts";
+
+export interface ClusterBase extends MemberBase {
+  readonly seedOptions: pulumi.ComponentResourceOptions;
+  readonly joinersOptions: pulumi.ComponentResourceOptions;
+  /** The address that the setting `join` chooses instead of the seed's IP address; undefined by default. */
+  readonly configuredJoinAddress: (seed: Seed) => pulumi.Input<string> | undefined;
+  /**
+   * Declares the host's agent; undefined if the host does not join.
+   *
+   * @param joinAddress the `host:port` that it joins.
+   */
+  readonly joinHost: (joinAddress: pulumi.Input<string>, joiners: Members) => Members | undefined;
+  /** The resources of the base that a destroy must not delete before its safety checks. */
+  readonly resources: readonly pulumi.Resource[];
+}
+
+export function declareBase(plan: StackPlan, images: Images): ClusterBase {
+  const { agents, cluster, nameOf, settings } = plan;
+  const secrets = declareSecrets(plan);
+  // Both come before the network, so that a destroy deletes them last.
+  const ownership = declareOwnership(plan);
+  const cleanup = declareCleanup(plan);
+  const network = new ClusterNetwork(
+    nameOf("network"),
+    networkArgs(plan),
+    optionsAfter(plan, ownership, cleanup),
+  );
+  const engines = declareEngines(plan, images, secrets, network);
+  const base = memberBaseOf(plan, engines);
+
+  // With `join: gateway` the roles are swapped: the host's agent comes first, and the containers join it.
+  const firstHost = agents.isHostFirst
+    ? declareHostAgent(plan, base, { joinAddress: agents.gateway, secrets })
+    : undefined;
+  const [{ link, storage }] = engines;
+  const seedOptions = { ...link, dependsOn: [storage, ...awaited(plan, firstHost)] };
+  return {
+    ...base,
+    seedOptions,
+    // With several engines a joiner depends on its own engine only, so that a lost engine can be dropped from the state.
+    joinersOptions: hasEngineList(settings) ? cluster.options : seedOptions,
+    configuredJoinAddress: (seed) =>
+      ({ ip: undefined, dns: seed.memberName, gateway: agents.gateway })[settings.join],
+    joinHost: (joinAddress, joiners) =>
+      firstHost ?? declareHostAgent(plan, base, { joinAddress, secrets, joiners }),
+    resources: [secrets, ownership, network, ...engines.map(({ storage }) => storage)],
+  };
+}
+
+function memberBaseOf(plan: StackPlan, engines: StackEngines): MemberBase {
+  const { agents, labels, nameOf, names, settings } = plan;
+  const members = [agents.seed, ...agents.joiners, ...agents.hosts];
+  return {
+    names,
+    nameOf,
+    labels,
+    engines,
+    subnet: settings.subnet,
+    limits: settings.limits,
+    profile: settings.profile,
+    groupSettings: agents.joinerGroups,
+    planned: new Map(members.map((member) => [member.name, member])),
+    lifecycleOf: (member) => memberLifecycle(plan, member),
+  };
+}

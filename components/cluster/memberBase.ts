@@ -1,0 +1,61 @@
+/** What `Seed` and `Joiners` are built on, and how they turn their arguments into members. */
+import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
+import type { PlacedMember } from "../../lib/cluster/plan/members.ts";
+import { type ContainerDefaults, plainContainer } from "../../lib/cluster/plan/plainContainer.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
+import type { SubnetPlan } from "../../lib/docker/subnet.ts";
+import type { Labels } from "../../lib/naming/labels.ts";
+import type { Names } from "../../lib/naming/names.ts";
+import { type GroupSettings, memberTags } from "../../lib/serf/config.ts";
+import type { StackEngines } from "./engines.ts";
+import type { MemberArgs, MemberLifecycle } from "./member.ts";
+
+export interface MemberBase extends ContainerDefaults {
+  /** The names of the cluster's Docker objects. */
+  readonly names: Names;
+  /** The address plan of the cluster's network. */
+  readonly subnet: SubnetPlan;
+  /** The stack's labels. */
+  readonly labels: Labels;
+  /** The Docker engines, with the network and the volumes. */
+  readonly engines: StackEngines;
+  /** Returns the name of a member's resource, for example of `joiner-2`. Default: that name. */
+  readonly nameOf?: (resource: string) => string;
+  /** The tags and event handlers of groups. Default: a group has only the tag `role`. */
+  readonly groupSettings?: readonly GroupSettings[];
+  /**
+   * The members that have a place already, or more than an agent, by name. Default: a member gets the lowest free
+   * address on the first engine, and a plain container.
+   */
+  readonly planned?: ReadonlyMap<string, PlannedMember>;
+  /** Returns how a member is created, replaced and removed. Default: at once. */
+  readonly lifecycleOf?: (member: PlannedMember) => MemberLifecycle;
+}
+
+/** @param place where the member runs unless it is planned. */
+export function describeMember(
+  base: MemberBase,
+  place: Omit<PlacedMember, "engine">,
+  image: string,
+): PlannedMember {
+  const planned = base.planned?.get(place.name);
+  if (planned !== undefined) return { ...planned, container: { ...planned.container, image } };
+  const member = {
+    ...place,
+    id: base.nameOf?.(place.id) ?? place.id,
+    engine: base.engines[0].name,
+  };
+  const { tags } = settingsOfGroup(base, place.group);
+  return { ...member, tags, container: plainContainer(base, member, image) };
+}
+
+export function settingsOfGroup({ groupSettings = [] }: MemberBase, group: string): GroupSettings {
+  const found = groupSettings.find((settings) => settings.group === group);
+  return found ?? { group, tags: memberTags(group, {}), eventHandlers: [] };
+}
+
+export function memberArgs(base: MemberBase, member: PlannedMember): MemberArgs {
+  const { id, container } = member;
+  const engine = engineNamed(base.engines, member.engine);
+  return { id, container, engine, labels: base.labels, ...base.lifecycleOf?.(member) };
+}

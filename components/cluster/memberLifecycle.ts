@@ -1,0 +1,45 @@
+/** Derives from the plan how each member is created and replaced, so that the components do not depend on the plan. */
+import type { MemberPreparationInput } from "../../lib/cluster/containers/preparation.ts";
+import { secretFilesOf } from "../../lib/cluster/containers/workload.ts";
+import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
+import { originLabels } from "../../lib/naming/labels.ts";
+import { preparationName } from "../../lib/naming/names.ts";
+import type { StackPlan } from "../stack/stackPlan.ts";
+import type { MemberLifecycle } from "./member.ts";
+
+export function memberLifecycle(plan: StackPlan, member: PlannedMember): MemberLifecycle {
+  const { generations, change, settings } = plan;
+  const { name, container } = member;
+  const { recorded } = generations;
+  const generation = generations.ofContainer(name);
+  const spec = specOf(container);
+  return {
+    generation,
+    recordedId: recorded.containerIds.get(name),
+    isUnchanged: recorded.containers.get(name) === generation && recorded.specs.get(name) === spec,
+    secretFiles: container.workload && secretFilesOf(container.workload, settings.secrets),
+    slot: change?.slotOf(name),
+    // Not from `change`, which a preview lacks: a saved plan must have the same dependencies as its `up`.
+    isReplacedLast: settings.maxUnavailable !== undefined && generations.isReplaced(name, spec),
+    preparation: preparationOf(plan, member),
+  };
+}
+
+function preparationOf(
+  { generations, labels, ownership, recordedCommands }: StackPlan,
+  { id, name, displaces = [], container: { ownMounts = [], workload } }: PlannedMember,
+): MemberPreparationInput | undefined {
+  const ports = (workload?.ports ?? []).map(({ port, protocol }) => `${port}/${protocol}`);
+  const isNeeded =
+    ownMounts.length + ports.length > 0 || displaces.some((other) => generations.runs(other));
+  // A recorded command stays, or the next preview would show its deletion.
+  if (!isNeeded && !recordedCommands.has(preparationName(id))) return undefined;
+  return {
+    labels,
+    volumes: ownMounts.map(({ volume }) => volume),
+    volumeLabels: { ...labels, ...originLabels(ownership) },
+    displaces,
+    ...(ports.length > 0 && { claims: { member: name, ports } }),
+    generation: generations.ofContainer(name),
+  };
+}

@@ -1,0 +1,144 @@
+/** Members as containers: on one Docker engine, or on those in the setting `engines`. */
+import type * as pulumi from "@pulumi/pulumi";
+import { checkNeighbourTable } from "../../lib/cluster/neighbourTable/check.ts";
+import { withJoiners } from "../../lib/cluster/plan/agents.ts";
+import {
+  checkPreviousEngine,
+  checkPreviousEngines,
+  findSeveralEnginesErrors,
+} from "../../lib/cluster/preflight/severalEngines.ts";
+import { findSingleEngineErrors } from "../../lib/cluster/preflight/singleEngine.ts";
+import { listOnEach } from "../../lib/docker/engine.ts";
+import { listVolumes, readInventories } from "../../lib/docker/inventory.ts";
+import { hasEngineList } from "../../lib/settings/engines.ts";
+import type { ClusterSettings } from "../../lib/settings/types.ts";
+import { observeContainers } from "../stack/observe.ts";
+import {
+  type DeclaredCluster,
+  type DeclaredLayer,
+  hostOutput,
+  joinerOutput,
+  seedOutput,
+  type StackOutputs,
+} from "../stack/outputs.ts";
+import { warnOfPeers } from "../stack/peerWarnings.ts";
+import { refuse, warn } from "../stack/preflight.ts";
+import { restartStranded } from "../stack/reconcile.ts";
+import { planRollingChange } from "../stack/rollingChange.ts";
+import { isReadOnlyRun } from "../stack/runMode.ts";
+import type { StackPlan } from "../stack/stackPlan.ts";
+import type { DeclaringTopology, Topology } from "../stack/topology.ts";
+import type { ClusterBase } from "./base.ts";
+import { declareConvergence } from "./declareConvergence.ts";
+import type { StackEngines } from "./engines.ts";
+import type { Images } from "./images.ts";
+import { Joiners } from "./joiners.ts";
+import type { Members } from "./member.ts";
+import { Seed } from "./seed.ts";
+import { declareProtection } from "./wiring.ts";
+
+/** What `index.ts` declares. */
+export interface DeclaredMembers {
+  readonly images: Images;
+  readonly base: ClusterBase;
+  readonly seed: Seed;
+  readonly joiners: Joiners;
+  /** Undefined if the host does not join. */
+  readonly host: Members | undefined;
+}
+
+/** @param formed completes when the members are alive. */
+export type DeclareOnContainers<Plan> = (
+  plan: Plan,
+  images: Images,
+  engines: StackEngines,
+  formed: pulumi.Resource,
+) => DeclaredLayer;
+
+export function containerTopology<Plan extends StackPlan>(
+  settings: ClusterSettings,
+  declareMembers: (plan: StackPlan) => DeclaredMembers,
+  declareLayer: DeclareOnContainers<Plan>,
+): DeclaringTopology<Plan> {
+  return {
+    providerRegistry: () => undefined,
+    planServices: () => Promise.resolve([]),
+    readObjects: async (engines, owner) => ({
+      engines,
+      inventory: await readInventories(engines, owner),
+      services: [],
+    }),
+    observe: observeContainers,
+    planChange: (wanted, generations) =>
+      isReadOnlyRun() ? undefined : planRollingChange(wanted, generations),
+    declare: (plan) => completeCluster(plan, declareMembers(plan), declareLayer),
+    ...(hasEngineList(settings) ? listedEngines : oneEngine),
+  };
+}
+
+type EngineSteps = Pick<Topology, "listPlacedVolumes" | "repair" | "preflight">;
+
+const oneEngine: EngineSteps = {
+  listPlacedVolumes: () => Promise.resolve([]),
+  repair: (inventory) => Promise.resolve(inventory),
+  async preflight(wanted, inventory, layer) {
+    const { settings, engines, owner, agents, recorded } = wanted;
+    const layerErrors = await layer.findConflicts(agents, inventory);
+    const [errors, table, previous] = await Promise.all([
+      findSingleEngineErrors(wanted, inventory, layerErrors),
+      checkNeighbourTable(engines[0], settings, owner.labels),
+      checkPreviousEngine(engines[0], recorded, inventory),
+    ]);
+    refuse([...errors, ...table.errors, ...previous.errors]);
+    warn([...table.warnings, ...previous.warnings]);
+    return { table: table.generation };
+  },
+};
+
+const listedEngines: EngineSteps = {
+  listPlacedVolumes: (engines) => listOnEach(engines, listVolumes),
+  repair: restartStranded,
+  async preflight(wanted, inventory, layer) {
+    const { settings, agents, recorded } = wanted;
+    const layerErrors = await layer.findConflicts(agents, inventory);
+    const previous = await checkPreviousEngines(settings, recorded, inventory.containers);
+    refuse(previous.errors);
+    warn(previous.warnings);
+    refuse(await findSeveralEnginesErrors(wanted, inventory, layerErrors));
+    return {};
+  },
+};
+
+/** Declares what follows the members: the convergence check, the layer, and the protection of it all. */
+function completeCluster<Plan extends StackPlan>(
+  planned: Plan,
+  { images, base, seed, joiners, host }: DeclaredMembers,
+  declareLayer: DeclareOnContainers<Plan>,
+): DeclaredCluster {
+  const { engines } = base;
+  const agents = withJoiners(planned.agents, joiners.members, planned.engines);
+  const plan = { ...planned, agents };
+  const formed = declareConvergence(plan, engines, seed, joiners, host);
+  const layer = declareLayer(plan, images, engines, formed.convergence);
+  declareProtection(plan, [
+    ...images.all,
+    ...base.resources,
+    ...formed.resources,
+    ...layer.resources,
+  ]);
+
+  const [hostAgent] = agents.hosts;
+  const outputs: StackOutputs = {
+    image: images.main.id,
+    seed: { name: seed.memberName, ip: seed.ip, endpoint: seed.endpoint },
+    joiners: agents.joiners.map(joinerOutput),
+    host: hostAgent ? hostOutput(hostAgent) : null,
+    members: formed.convergence.members,
+  };
+  return {
+    outputs,
+    stableSeed: seedOutput(agents.seed, agents.endpoint),
+    network: engines[0].network.networkName,
+    isDone: Promise.all([plan.change?.run(), layer.isDone, warnOfPeers(plan, outputs.members)]),
+  };
+}

@@ -1,0 +1,95 @@
+/** The Pulumi program around `index.ts`: it plans a cluster, chooses its topology, and declares it. */
+import * as pulumi from "@pulumi/pulumi";
+import { destroyVariable } from "../lib/cluster/preflight/offline.ts";
+import { unlistedEngines } from "../lib/docker/storedEngines.ts";
+import { UserError } from "../lib/host/errors.ts";
+import { patchLoadedSdk } from "../lib/host/sdkPatches.mjs";
+import type { Settings } from "../lib/settings/types.ts";
+import {
+  containerTopology,
+  type DeclaredMembers,
+  type DeclareOnContainers,
+} from "./cluster/topology.ts";
+import { type Cluster, stackCluster } from "./stack/cluster.ts";
+import { explicitAddress, linkEngine } from "./stack/engineLink.ts";
+import { ownerOf, readState } from "./stack/identity.ts";
+import { runError } from "./stack/inputError.ts";
+import type { LayerFactory } from "./stack/layer.ts";
+import { loadSettings } from "./stack/loadSettings.ts";
+import type { DeclaredCluster, StackOutputs } from "./stack/outputs.ts";
+import { planStack } from "./stack/plan.ts";
+import { removeUnrecordedObjects } from "./stack/reconcile.ts";
+import type { StackPlan } from "./stack/stackPlan.ts";
+import type { Topology } from "./stack/topology.ts";
+import { type DeclareOnServices, serviceTopology } from "./swarm/topology.ts";
+
+/** What is built on top of the cluster. */
+interface LayerProgram<Plan> {
+  readonly create: LayerFactory<Plan>;
+  readonly declareOnContainers: DeclareOnContainers<Plan>;
+  readonly declareOnServices: DeclareOnServices<Plan>;
+}
+
+/** Plans a cluster and declares it. */
+type DeclareCluster<Plan> = (
+  cluster: Cluster,
+) => Promise<DeclaredCluster & { readonly plan: Plan }>;
+
+export interface Program<Plan> {
+  /** Pulumi calls this for a stack that is one cluster. A stack that is being destroyed has no outputs. */
+  (): Promise<Partial<StackOutputs>>;
+  /** For a cluster in another program. */
+  readonly declare: DeclareCluster<Plan>;
+}
+
+/** @param declareMembers is not called if the members are the services of a Swarm. */
+export function program<Plan extends StackPlan>(
+  layer: LayerProgram<Plan>,
+  declareMembers: (plan: StackPlan) => DeclaredMembers,
+): Program<Plan> {
+  const chooseTopology = (settings: Settings) =>
+    settings.swarm === "services"
+      ? serviceTopology(layer.declareOnServices)
+      : containerTopology(settings, declareMembers, layer.declareOnContainers);
+  const declare: DeclareCluster<Plan> = async (cluster) => {
+    const { plan, topology } = await planStack(cluster, layer.create, chooseTopology);
+    return { ...topology.declare(plan), plan };
+  };
+  return Object.assign(() => runStack(declare, chooseTopology), { declare });
+}
+
+async function runStack(
+  declare: DeclareCluster<unknown>,
+  chooseTopology: (settings: Settings) => Topology,
+): Promise<Partial<StackOutputs>> {
+  patchLoadedSdk(pulumi);
+  try {
+    const cluster = stackCluster();
+    if (process.env[destroyVariable]) {
+      await reconcileForDestroy(cluster, chooseTopology);
+      return {};
+    }
+    const { outputs, isDone } = await declare(cluster);
+    await isDone;
+    return outputs;
+  } catch (error) {
+    const isForUser = pulumi.RunError.isInstance(error) || error instanceof UserError;
+    throw isForUser ? runError(error.message) : error;
+  }
+}
+
+/** Removes what an interrupted `up` has created but not recorded, before the rest of the stack is destroyed. */
+async function reconcileForDestroy(
+  cluster: Cluster,
+  chooseTopology: (settings: Settings) => Topology,
+): Promise<void> {
+  const { engines } = cluster;
+  const recorded = await readState(cluster);
+  const settings = (await loadSettings(cluster, recorded)).parse();
+  const { providers } = linkEngine(cluster, explicitAddress(engines[0]), false);
+  const owner = await ownerOf(cluster, providers.docker, recorded);
+  const unlisted = unlistedEngines(recorded.engineHosts, engines);
+  const found = await chooseTopology(settings).readObjects([...engines, ...unlisted], owner);
+  const mayChange = !pulumi.runtime.isDryRun();
+  await removeUnrecordedObjects(owner, found, { mayChange, isDestroy: true });
+}

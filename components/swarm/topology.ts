@@ -1,0 +1,50 @@
+/** Members as the tasks of a Swarm's services. */
+import { findSwarmErrors } from "../../lib/cluster/preflight/severalEngines.ts";
+import { isFormed } from "../../lib/cluster/swarm/convergence.ts";
+import { objectsInSwarm } from "../../lib/cluster/swarm/inventory.ts";
+import { clusterObjects } from "../../lib/cluster/swarm/nameLimits.ts";
+import { planServices } from "../../lib/cluster/swarm/plan.ts";
+import { registryOf } from "../../lib/docker/images/registry.ts";
+import { readInventories } from "../../lib/docker/inventory.ts";
+import { refuse } from "../stack/preflight.ts";
+import type { StackPlan } from "../stack/stackPlan.ts";
+import { checkSwarmNames } from "../stack/swarmNames.ts";
+import type { DeclaringTopology } from "../stack/topology.ts";
+import { declareServices, type SwarmBase, type SwarmLayer } from "./declareServices.ts";
+
+export type DeclareOnServices<Plan> = (plan: Plan, base: SwarmBase) => SwarmLayer;
+
+export function serviceTopology<Plan extends StackPlan>(
+  declareLayer: DeclareOnServices<Plan>,
+): DeclaringTopology<Plan> {
+  return {
+    providerRegistry: registryOf,
+    listPlacedVolumes: () => Promise.resolve([]),
+    async planServices(input, layer) {
+      const services = planServices(input);
+      await checkSwarmNames([
+        ...clusterObjects(services, input.nameOf),
+        ...layer.listSwarmObjects(),
+      ]);
+      return services;
+    },
+    async readObjects(engines, owner) {
+      const [inventory, services] = await Promise.all([
+        readInventories(engines, owner),
+        objectsInSwarm(engines[0], { ...owner.labels }, ["service"]),
+      ]);
+      return { engines, inventory, services };
+    },
+    // Swarm starts tasks again, and replaces them a few at a time, by itself.
+    repair: (inventory) => Promise.resolve(inventory),
+    planChange: () => undefined,
+    async preflight(wanted, inventory) {
+      refuse(await findSwarmErrors(wanted, inventory));
+      return {};
+    },
+    async observe({ engines, recorded: { formation } }, inventory) {
+      return { inventory, hasFormed: formation && (await isFormed(engines[0], formation)) };
+    },
+    declare: (plan) => declareServices(plan, (base) => declareLayer(plan, base)),
+  };
+}

@@ -1,0 +1,43 @@
+/**
+ * What a review needs to know, and no resource shows. `npm run preview` names a file in a variable, and the program
+ * appends a line of JSON to it for each fact.
+ */
+import { appendFileSync } from "node:fs";
+import type { Edit } from "../cluster/containers/edits.ts";
+
+export const factsVariable = "SERF_REVIEW_FACTS";
+
+interface Facts {
+  /** A running member that has drifted, and is recreated for that. */
+  readonly recreated: { readonly member: string; readonly reasons: readonly Edit[] };
+  /** An instance, such as `web-1`, whose container is in the state but was not released. */
+  readonly unreleased: {
+    readonly instance: string;
+    /** The ID of its container in the last successful release. Default: it had none. */
+    readonly released?: string | undefined;
+  };
+  /** A setting that reads a file or folder outside the project. */
+  readonly outsideSource: { readonly note: string };
+}
+
+export type Fact = { [Kind in keyof Facts]: { readonly kind: Kind } & Facts[Kind] }[keyof Facts];
+
+/** Does nothing unless a review is being made. */
+export function recordFact(fact: Fact): void {
+  const file = process.env[factsVariable];
+  if (file) appendFileSync(file, `${JSON.stringify(fact)}\n`);
+}
+
+export function parseFacts(text: string): Fact[] {
+  return text
+    .split("\n")
+    .filter((line) => line !== "")
+    .map((line) => JSON.parse(line) as Fact);
+}
+
+export function factsOf<Kind extends Fact["kind"]>(
+  { facts = [] }: { readonly facts?: readonly Fact[] },
+  kind: Kind,
+): Extract<Fact, { kind: Kind }>[] {
+  return facts.filter((fact): fact is Extract<Fact, { kind: Kind }> => fact.kind === kind);
+}
