@@ -3,13 +3,13 @@ import { declareBase } from "./components/cluster/base.ts";
 import { declareImages } from "./components/cluster/images.ts";
 import { Joiners } from "./components/cluster/joiners.ts";
 import { Seed } from "./components/cluster/seed.ts";
-import { program } from "./components/program.ts";
+import { stackProgram } from "./components/program.ts";
 
 /**
  * A Serf cluster: the image, the seed, the joiners, which join the seed's address, and the host's agent, which joins
  * the seed's published port. Pulumi runs this as the stack; `SerfCluster` declares the same in other programs.
  */
-export default program(appsLayer, (plan) => {
+export default stackProgram(appsLayer, (plan) => {
   const { nameOf, settings } = plan;
   const images = declareImages(plan);
   const image = images.memberImage;

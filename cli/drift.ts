@@ -1,5 +1,5 @@
 /** `npm run drift`: lists differences between the configuration, the state, the engine and the members. */
-import { keptVolumeNotes, whose } from "../lib/cluster/observe/leftovers.ts";
+import { keptVolumeNotes, describeOwner } from "../lib/cluster/observe/leftovers.ts";
 import { readRecordedState } from "../lib/cluster/state/recorded.ts";
 import { stackTitle } from "../lib/host/advice.ts";
 import { print, printNote } from "../lib/host/printable.ts";
@@ -41,7 +41,7 @@ async function findDrift(selected: CommandStack) {
   const { rows, others, kept } = await unrecorded(target);
   // On standard error, since another program may read the differences.
   for (const state of others) {
-    printNote(`The engine has ${whose(stack, state)}, which is not the current state.`);
+    printNote(`The engine has ${describeOwner(stack, state)}, which is not the current state.`);
   }
   for (const note of keptVolumeNotes(kept)) printNote(note);
   if (!readRecordedState(resources).hasResources) {

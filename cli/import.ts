@@ -7,7 +7,7 @@ import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { readText } from "../lib/host/localFiles.ts";
 import { print } from "../lib/host/printable.ts";
-import { configFile } from "../lib/host/projectFiles.ts";
+import { stackFileOf } from "../lib/host/projectFiles.ts";
 import {
   findChanges,
   findErrors,
@@ -34,7 +34,7 @@ const commandLine = {
 
 await command(commandLine, async ({ positionals, options, ...target }) => {
   const { stack } = target;
-  const file = configFile(stack);
+  const file = stackFileOf(stack);
   // The file that `init` has written is only a placeholder, as long as it is unchanged and not deployed.
   const hasSettings =
     (existsSync(file) && readText(file) !== starterStack()) || target.resources.length > 0;

@@ -11,7 +11,7 @@ import { reconfiguredGroups, type Version } from "../lib/apps/versions.ts";
 import { upCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
-import { configFile } from "../lib/host/projectFiles.ts";
+import { stackFileOf } from "../lib/host/projectFiles.ts";
 import { formatTable } from "../lib/host/table.ts";
 import {
   imageChangeRows,
@@ -97,7 +97,7 @@ await command(commandLine, async ({ isNamed, positionals: named, options, ...inv
   }
   print(
     pins
-      ? `\n${configFile(stack)} now names these images; commit it. Its comments have the previous settings.`
+      ? `\n${stackFileOf(stack)} now names these images; commit it. Its comments have the previous settings.`
       : `\nThe configuration still names the newer version, and the next ${upCommand()} brings it back. To stay with this one, ` +
           "set the previous image, or restore the folder from which it was built. A rollback with --write does that for you.",
   );

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { newKey } from "../lib/serf/keyring.ts";
 import { runsInAnotherFolder } from "../lib/serf/process.ts";
 import { namesOf, project } from "../lib/naming/names.ts";
-import { configFile } from "../lib/host/projectFiles.ts";
+import { stackFileOf } from "../lib/host/projectFiles.ts";
 import { command } from "./support/stack/arguments.ts";
 import { recover, unfinishedMark } from "./support/stack/recovery.ts";
 import { withoutSalts } from "./support/stack/salt.ts";
@@ -50,13 +50,13 @@ await command(commandLine, async (initial) => {
   if (settings.isSet("gossipKey")) {
     const key = newKey();
     await withoutSalts(() => runPulumi([...setArgs, "--secret", "gossipKey"], env, { input: key }));
-    print(`${configFile(stack)} has a new gossipKey.`);
+    print(`${stackFileOf(stack)} has a new gossipKey.`);
   } else {
     // The file may predate the last rotation, and reusing that rotation's number would not request a new key.
     const { keyRotation: recorded } = readRecordedState(resources).declared;
     const next = Math.max(Number(settings.value("keyRotation") ?? 0), recorded) + 1;
     await runPulumi([...setArgs, "keyRotation", String(next)], env);
-    print(`${configFile(stack)} has keyRotation: ${next}, which requests a new key.`);
+    print(`${stackFileOf(stack)} has keyRotation: ${next}, which requests a new key.`);
   }
   const code = await bringUp(target);
   if (code === 0 && settings.isSet("advertise")) {

@@ -1,6 +1,6 @@
 /** `npm start`: brings the stack up and prints the members. */
 import { existsSync } from "node:fs";
-import { configFile } from "../lib/host/projectFiles.ts";
+import { stackFileOf } from "../lib/host/projectFiles.ts";
 import { resolveUserPath, command } from "./support/stack/arguments.ts";
 import { checkPlan, originOf } from "./support/plan.ts";
 import { finish, forget, recover } from "./support/stack/recovery.ts";
@@ -21,9 +21,9 @@ const commandLine = {
 await command(commandLine, async ({ options, ...selected }) => {
   const { stack, exists } = selected;
   const plan = options.plan === undefined ? undefined : resolveUserPath(options.plan);
-  if (!exists && !existsSync(configFile(stack))) {
+  if (!exists && !existsSync(stackFileOf(stack))) {
     // The name may have been mistyped.
-    print(`There is no ${configFile(stack)}: ${stack} is a new stack with the defaults.`);
+    print(`There is no ${stackFileOf(stack)}: ${stack} is a new stack with the defaults.`);
   }
   if (plan !== undefined) await checkPlan(plan, originOf(selected));
   const target = await selected.withTools();

@@ -11,7 +11,7 @@ import { clusterEvents } from "./support/events.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { currentProject } from "./support/stack/state.ts";
 import { applyEvent, type PageEvent, PageServer, pageState } from "./support/status/pageServer.ts";
-import { look } from "./support/status/readStatus.ts";
+import { readStatus } from "./support/status/readStatus.ts";
 import { isHealthy, formatStatus, type Status } from "./support/status/screen.ts";
 
 /** Milliseconds between polls: with `--watch`, and on the page between events, to update the request rates. */
@@ -49,10 +49,10 @@ await command(
     if (watch) {
       return await showLive(async () => {
         const current = await target.readAgain();
-        return show(await look(current), current);
+        return show(await readStatus(current), current);
       });
     }
-    const status = await look(target);
+    const status = await readStatus(target);
     if (serve) {
       const page = await PageServer.start();
       print(`The cluster is shown at ${page.url} until you press Ctrl-C.`);
@@ -137,7 +137,7 @@ async function keepPageUpdated(
     if (page.isWatched) {
       if (Date.now() - readAt > (state.isHealthy ? stateInterval : unhealthyStateInterval))
         void readAgain();
-      state = stateOf(await look(target).catch((error: unknown) => error as Error));
+      state = stateOf(await readStatus(target).catch((error: unknown) => error as Error));
     }
     page.publish({ ...state, events });
     await Promise.race([wakeUp.promise, pause(pollInterval)]);

@@ -12,7 +12,7 @@ import {
 } from "./cluster/topology.ts";
 import { type Cluster, stackCluster } from "./stack/cluster.ts";
 import { explicitAddress, linkEngine } from "./stack/engineLink.ts";
-import { ownerOf, readState } from "./stack/identity.ts";
+import { resolveOwner, readClusterState } from "./stack/identity.ts";
 import { runError } from "./stack/inputError.ts";
 import type { LayerFactory } from "./stack/layer.ts";
 import { loadSettings } from "./stack/loadSettings.ts";
@@ -43,7 +43,7 @@ export interface Program<Plan> {
 }
 
 /** @param declareMembers is not called if the members are the services of a Swarm. */
-export function program<Plan extends StackPlan>(
+export function stackProgram<Plan extends StackPlan>(
   layer: LayerProgram<Plan>,
   declareMembers: (plan: StackPlan) => DeclaredMembers,
 ): Program<Plan> {
@@ -84,10 +84,10 @@ async function reconcileForDestroy(
   chooseTopology: (settings: Settings) => Topology,
 ): Promise<void> {
   const { engines } = cluster;
-  const recorded = await readState(cluster);
+  const recorded = await readClusterState(cluster);
   const settings = (await loadSettings(cluster, recorded)).parse();
   const { providers } = linkEngine(cluster, explicitAddress(engines[0]), false);
-  const owner = await ownerOf(cluster, providers.docker, recorded);
+  const owner = await resolveOwner(cluster, providers.docker, recorded);
   const unlisted = unlistedEngines(recorded.engineHosts, engines);
   const found = await chooseTopology(settings).readObjects([...engines, ...unlisted], owner);
   const mayChange = !pulumi.runtime.isDryRun();

@@ -2,7 +2,7 @@
 import { lstat, readFile } from "node:fs/promises";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
-import { connect, createOnce, dependabot, once, refusal } from "./support/api.ts";
+import { connect, createOnce, dependabot, once, explainRefusal } from "./support/api.ts";
 import { checked, needed, program, text } from "./support/program.ts";
 import { commentOf, marker, parseReview } from "./support/review.ts";
 
@@ -29,7 +29,7 @@ await program(commandLine, async ({ values, positionals: files }) => {
   const { octokit, place, name, own } = connect(process.env);
   const { data: pullRequest } = await octokit
     .request("GET /repos/{owner}/{repo}/pulls/{pull_number}", { ...place, pull_number: number })
-    .catch(refusal(`show pull request ${number} of ${name}`, "pull-requests: read"));
+    .catch(explainRefusal(`show pull request ${number} of ${name}`, "pull-requests: read"));
   const { sha, repo } = pullRequest.head;
   // A fork's run reports its own pull request number, so it could name someone else's.
   if (commit !== undefined && commit !== sha) {
@@ -49,7 +49,7 @@ await program(commandLine, async ({ values, positionals: files }) => {
   const find = async () => {
     const allComments = await octokit
       .paginate(`GET ${comments}`, { ...issue, per_page: 100 })
-      .catch(refusal(`list the comments of pull request ${number}`, permission));
+      .catch(explainRefusal(`list the comments of pull request ${number}`, permission));
     return (await own(marker, allComments))[0];
   };
   const existing = await find();
@@ -59,7 +59,7 @@ await program(commandLine, async ({ values, positionals: files }) => {
     const edited = { ...place, comment_id: Number(existing.id), body };
     await octokit
       .request("PATCH /repos/{owner}/{repo}/issues/comments/{comment_id}", edited)
-      .catch(refusal(`edit comment ${existing.id} on pull request ${number}`, permission));
+      .catch(explainRefusal(`edit comment ${existing.id} on pull request ${number}`, permission));
     print(`Updated comment ${existing.id} on pull request ${number}.`);
   } else if (reviews.length === 0) {
     print(`The change concerns no stack, and pull request ${number} has no comment.`);
@@ -67,7 +67,7 @@ await program(commandLine, async ({ values, positionals: files }) => {
     const create = async () =>
       (await octokit.request(`POST ${comments}`, { ...issue, body, ...once })).data;
     const { id } = await createOnce(find, create).catch(
-      refusal(`write a comment on pull request ${number}`, permission),
+      explainRefusal(`write a comment on pull request ${number}`, permission),
     );
     print(`Created comment ${id} on pull request ${number}.`);
   }

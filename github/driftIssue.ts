@@ -2,9 +2,9 @@
 import { allowedStackNames, isStackName } from "../lib/naming/names.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
-import { connect, createOnce, once, refusal } from "./support/api.ts";
+import { connect, createOnce, once, explainRefusal } from "./support/api.ts";
 import { driftBody, isSameDrift, label, markerOf, parseDrift } from "./support/drift.ts";
-import { checked, needed, program, readGiven, text } from "./support/program.ts";
+import { checked, needed, program, readOptionFile, text } from "./support/program.ts";
 
 const commandLine = {
   usage: "node github/driftIssue.ts --stack NAME --file FILE [--run-url URL]",
@@ -18,7 +18,7 @@ await program(commandLine, async ({ values: { stack, file, "run-url": link } }) 
     throw new UserError(`--stack is "${stack}", allowed are ${allowedStackNames}.`);
   }
   const runUrl = checked("run-url", link);
-  const rows = parseDrift(await readGiven("--file", file), file);
+  const rows = parseDrift(await readOptionFile("--file", file), file);
   const hasDrift = rows.length > 0;
   const body = driftBody(stack, rows, runUrl);
   const { octokit, place, name, own } = connect(process.env);
@@ -30,7 +30,7 @@ await program(commandLine, async ({ values: { stack, file, "run-url": link } }) 
     // The newest come first.
     const items = await octokit
       .paginate(`GET ${issues}`, { ...place, labels: label, state: "all", per_page: 100 })
-      .catch(refusal(`list the issues of ${name}`, permission));
+      .catch(explainRefusal(`list the issues of ${name}`, permission));
     // Pull requests are in the list as well.
     const realIssues = items.filter((item) => item.pull_request === undefined);
     const ownIssues = await own(markerOf(stack), realIssues);
@@ -54,7 +54,7 @@ await program(commandLine, async ({ values: { stack, file, "run-url": link } }) 
   }
   if (existing === undefined) {
     const { number } = await createOnce(find, create).catch(
-      refusal(`open an issue in ${name}`, permission),
+      explainRefusal(`open an issue in ${name}`, permission),
     );
     print(`Stack ${stack} has drifted: opened issue ${number}.`);
     return;
@@ -64,13 +64,13 @@ await program(commandLine, async ({ values: { stack, file, "run-url": link } }) 
   const edit = (changes: { readonly state?: "open" | "closed"; readonly body?: string }) =>
     octokit
       .request(`PATCH ${issues}/{issue_number}`, { ...issue, ...changes })
-      .catch(refusal(`edit issue ${existing.number}`, permission));
+      .catch(explainRefusal(`edit issue ${existing.number}`, permission));
   const addComment = (what: string) => {
     const run = runUrl === undefined ? "" : ` [This run](${runUrl}) found that.`;
     const comment = { ...issue, body: `Stack \`${stack}\` ${what}.${run}` };
     return octokit
       .request(`POST ${issues}/{issue_number}/comments`, comment)
-      .catch(refusal(`write a comment on issue ${existing.number}`, permission));
+      .catch(explainRefusal(`write a comment on issue ${existing.number}`, permission));
   };
   const isOpen = existing.state === "open";
   if (!hasDrift && !isOpen) {

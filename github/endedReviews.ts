@@ -1,7 +1,7 @@
 /** Prints the pull requests whose review clusters are no longer needed, as a JSON array for a workflow's matrix. */
 import { print } from "../lib/host/printable.ts";
-import { connect, refusal } from "./support/api.ts";
-import { needed, program, readGiven } from "./support/program.ts";
+import { connect, explainRefusal } from "./support/api.ts";
+import { needed, program, readOptionFile } from "./support/program.ts";
 import { pullRequestsWithReviewStacks } from "./support/stacks.ts";
 
 const commandLine = {
@@ -10,11 +10,11 @@ const commandLine = {
 } as const;
 
 await program(commandLine, async ({ values: { stacks: file, label } }) => {
-  const text = await readGiven("--stacks", file);
+  const text = await readOptionFile("--stacks", file);
   const { octokit, place, name } = connect(process.env);
   const openPullRequests = await octokit
     .paginate("GET /repos/{owner}/{repo}/pulls", { ...place, state: "open", per_page: 100 })
-    .catch(refusal(`list the pull requests of ${name}`, "pull-requests: read"));
+    .catch(explainRefusal(`list the pull requests of ${name}`, "pull-requests: read"));
   const labelled = openPullRequests
     .filter(({ labels }) => labels.some((candidate) => candidate.name === label))
     .map(({ number }) => number);

@@ -1,7 +1,7 @@
 /** Prints which pull request a commit came from, and which run of a workflow has reviewed it, as JSON. */
 import { UserError } from "../lib/host/errors.ts";
 import { print, printNote } from "../lib/host/printable.ts";
-import { connect, dependabot, refusal } from "./support/api.ts";
+import { connect, dependabot, explainRefusal } from "./support/api.ts";
 import { checked, needed, program } from "./support/program.ts";
 
 const commandLine = {
@@ -36,7 +36,7 @@ async function findRun(commit: string, workflow: string): Promise<ReviewedRun | 
   const parameters = { ...place, commit_sha: commit, per_page: 100 };
   const pullRequests = await octokit
     .paginate("GET /repos/{owner}/{repo}/commits/{commit_sha}/pulls", parameters)
-    .catch(refusal(`list the pull requests of commit ${commit}`, "pull-requests: read"));
+    .catch(explainRefusal(`list the pull requests of commit ${commit}`, "pull-requests: read"));
   const merged = pullRequests.filter(({ merged_at }) => merged_at);
   // After a rebase merge, `merge_commit_sha` is the pull request's last commit.
   const pullRequest = merged.find(({ merge_commit_sha }) => merge_commit_sha === commit);
@@ -60,7 +60,7 @@ async function findRun(commit: string, workflow: string): Promise<ReviewedRun | 
       status: "success",
       per_page: 100,
     })
-    .catch(refusal(`list the runs of ${workflow}`, "actions: read"));
+    .catch(explainRefusal(`list the runs of ${workflow}`, "actions: read"));
   // Forks and other branches can have runs of the same commit with a different workflow, and GitHub does not list the
   // runs of a closed pull request. If one branch had two pull requests, the plan identifies its own; see
   // `reviewedPlan.ts`.

@@ -22,7 +22,7 @@ export function readSources(): Sources {
 const quotedPath = /["'`]([\w./-]+\.(?:ts|mjs|md))["'`]/g;
 
 /** Maps each file to itself and its transitive dependencies. */
-export function dependenciesOf(sources: Sources): Map<string, ReadonlySet<string>> {
+export function importGraphOf(sources: Sources): Map<string, ReadonlySet<string>> {
   const direct = new Map(
     [...sources].map(([file, text]) => [file, directDependencies(file, text, sources)]),
   );
@@ -71,7 +71,7 @@ export async function declarationsIn(file: string, text: string): Promise<string
  */
 export function testsOf(changed: readonly string[], sources: Sources): string[] | undefined {
   if (!changed.every((file) => sources.has(file))) return undefined;
-  const affected = [...dependenciesOf(sources)]
+  const affected = [...importGraphOf(sources)]
     .filter(([file]) => /^test\/unit\/.*\.test\.ts$/.test(file))
     .filter(([, dependencies]) => changed.some((file) => dependencies.has(file)))
     .map(([file]) => file);

@@ -8,7 +8,7 @@ import { dirname } from "node:path";
 import { foreground } from "../../lib/host/foreground.mjs";
 import { parseJson } from "../../lib/host/json.ts";
 import { main } from "../setup/main.ts";
-import { declarationsIn, dependenciesOf, readSources } from "./dependencies.ts";
+import { declarationsIn, importGraphOf, readSources } from "./dependencies.ts";
 
 const cache = "node_modules/.cache/check/lint.json";
 
@@ -34,7 +34,7 @@ async function fingerprints(cachedDeclarations: Cache["declarations"]) {
   // Every result depends on the rules, and on the versions of the linter, the compiler and the packages' types.
   const common = ["eslint.config.mjs", "tsconfig.json", "package.json", "package-lock.json"];
   const commonHash = hash(...common.map((file) => readFileSync(file, "utf8")));
-  const prints = [...dependenciesOf(sources)]
+  const prints = [...importGraphOf(sources)]
     .filter(([file]) => !file.endsWith(".md"))
     .map(([file, dependencies]) => {
       const others = [...dependencies].filter((dependency) => dependency !== file);

@@ -7,7 +7,7 @@ import { clientEngine, runDocker } from "../../lib/docker/engine.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { foreground } from "../../lib/host/foreground.mjs";
 import { print } from "../../lib/host/printable.ts";
-import { configFile } from "../../lib/host/projectFiles.ts";
+import { stackFileOf } from "../../lib/host/projectFiles.ts";
 import { pause } from "../../lib/host/run.ts";
 import { main } from "../setup/main.ts";
 import { startBrowser } from "./browser.ts";
@@ -30,7 +30,7 @@ await main(async () => {
   const browser = await startBrowser();
   if (typeof browser === "string") throw new UserError(browser);
   // JSON is valid YAML. The flag "wx" protects an existing stack with this name.
-  await writeFile(configFile(stack), JSON.stringify({ config }), { flag: "wx" });
+  await writeFile(stackFileOf(stack), JSON.stringify({ config }), { flag: "wx" });
   try {
     if ((await cli("start")) !== 0) return 1;
     const server = spawn(process.execPath, ["cli/status.ts", "--stack", stack, "--serve"]);
@@ -58,7 +58,7 @@ await main(async () => {
   } finally {
     await browser.close();
     // Keep the file if stopping fails, so that `npm stop` can be retried.
-    if ((await cli("stop", "--yes")) === 0) await rm(configFile(stack));
+    if ((await cli("stop", "--yes")) === 0) await rm(stackFileOf(stack));
   }
 });
 

@@ -40,7 +40,7 @@ export function pulumiTools() {
  * must be built, which takes minutes, the engine and its images are set up in parallel.
  */
 export async function pulumiToolsFirst() {
-  const isMissing = mayInstall() && (await pulumiProvider.look()) === undefined;
+  const isMissing = mayInstall() && (await pulumiProvider.find()) === undefined;
   const engine = isMissing ? clientEngine() : undefined;
   return await (engine && engine.source === undefined ? toolchain(engine) : pulumiTools());
 }
@@ -56,13 +56,13 @@ export function pulumiWithImages(engine: Engine) {
 
 /** Makes a provider optional: its part is used if present, but never installed. */
 function ifPresent(provider: Provider): Provider {
-  return { ...provider, look: async () => (await provider.look()) ?? { tools: [] } };
+  return { ...provider, find: async () => (await provider.find()) ?? { tools: [] } };
 }
 
 /** @param sequences run in parallel, each in order, because building Pulumi takes minutes. */
 async function provideTools(...sequences: readonly (readonly Provider[])[]) {
   const providers = sequences.flat();
-  const present = await Promise.all(providers.map((provider) => provider.look()));
+  const present = await Promise.all(providers.map((provider) => provider.find()));
   const missing = providers[present.indexOf(undefined)];
   if (missing !== undefined && !mayInstall()) {
     throw new UserError(`${missing.missing()} Nothing was installed, since SERF_INSTALL is no.`);
@@ -71,7 +71,7 @@ async function provideTools(...sequences: readonly (readonly Provider[])[]) {
   const provideSequence = async (sequence: readonly Provider[]) => {
     const parts: Part[] = [];
     for (const provider of sequence) {
-      const part = present[providers.indexOf(provider)] ?? (await provider.look());
+      const part = present[providers.indexOf(provider)] ?? (await provider.find());
       parts.push(part ?? (await provider.provide(failure.signal)));
     }
     return parts;

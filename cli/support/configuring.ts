@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { scriptLine } from "../../lib/host/advice.ts";
-import { configFile, configFiles, yamlText } from "../../lib/host/projectFiles.ts";
+import { stackFileOf, configFiles, yamlText } from "../../lib/host/projectFiles.ts";
 import { SettingsError } from "../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../lib/settings/stackFile.ts";
 import { createStack, isNoStack, runPulumi } from "./stack/stack.ts";
@@ -12,7 +12,7 @@ export async function createToConfigure(
   env: NodeJS.ProcessEnv,
 ): Promise<void> {
   const { stack } = parse(args);
-  if (args[0] !== "config" || stack === undefined || !existsSync(configFile(stack))) return;
+  if (args[0] !== "config" || stack === undefined || !existsSync(stackFileOf(stack))) return;
   await runPulumi(["stack", "tag", "ls", "--stack", stack], env).catch(async (error: unknown) => {
     if (isNoStack(error)) await createStack(stack, env);
   });
@@ -31,7 +31,7 @@ export async function refuseMisplaced(
     yamlText(file) === undefined || stackFileErrors(file).length > 0;
   if (!configFiles().some(hasErrors)) return;
   const selected = () => runPulumi(["stack", "--show-name"], env).catch(() => "");
-  const errors = stackFileErrors(configFile(parse(args).stack ?? (await selected()).trim()));
+  const errors = stackFileErrors(stackFileOf(parse(args).stack ?? (await selected()).trim()));
   if (errors.length > 0) throw new SettingsError(errors);
 }
 

@@ -14,7 +14,7 @@ import {
   selectObjects,
   statesOf,
   statesOfObjects,
-  whose,
+  describeOwner,
   withoutVolumes,
 } from "../../lib/cluster/observe/leftovers.ts";
 import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
@@ -25,7 +25,7 @@ import { ownCommand, scriptLine } from "../../lib/host/advice.ts";
 import { backendName, isStateLost } from "../../lib/host/backend.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { print } from "../../lib/host/printable.ts";
-import { configFile } from "../../lib/host/projectFiles.ts";
+import { stackFileOf } from "../../lib/host/projectFiles.ts";
 import {
   type Labels,
   labelsOf,
@@ -41,7 +41,7 @@ import { terminateAgent, readRunningAgent, type ProcessIdentity } from "../../li
 import { abandonedAgents } from "../../lib/serf/stackAgent.ts";
 import { unlabelledData } from "./data.ts";
 import { refuseGuests } from "./destroyChecks.ts";
-import { askAtTerminal } from "./stack/question.ts";
+import { confirmAtTerminal } from "./stack/question.ts";
 import { deploy } from "./stack/stack.ts";
 import { editDeployment, keptVolumes, ownerOf, type Stack } from "./stack/state.ts";
 import { refreshOptions } from "./up.ts";
@@ -100,7 +100,7 @@ export async function destroy(
   for (const state of statesOf(spared)) {
     const names = spared.filter(({ labels }) => labels[stateLabel] === state.identity);
     print(
-      `Not removed, since they belong to ${whose(stack, state)}: ${names.map(({ name }) => name).join(", ")}. ` +
+      `Not removed, since they belong to ${describeOwner(stack, state)}: ${names.map(({ name }) => name).join(", ")}. ` +
         `${ownCommand("stop", `--stack ${stack} --yes --volumes --state ${state.identity ?? unidentified}`)} deletes them.`,
     );
   }
@@ -227,7 +227,7 @@ export async function removeLost(
   const summary = [
     stateError ?? `Stack ${stack} is not in the state.`,
     ...states.flatMap((state) => [
-      `The engine has ${whose(stack, state)} (state ${state.identity ?? unidentified}):`,
+      `The engine has ${describeOwner(stack, state)} (state ${state.identity ?? unidentified}):`,
       ...describeObjects(
         selectObjects(objects, (object) => object.labels[stateLabel] === state.identity),
       ).map((line) => `  - ${line}`),
@@ -238,15 +238,15 @@ export async function removeLost(
     print(summary);
     throw new UserError(
       `Stack ${stack} is protected, and nothing was removed. To remove it, set serf:protect to false in ` +
-        `${configFile(stack)}, then run this command again.`,
+        `${stackFileOf(stack)}, then run this command again.`,
     );
   }
   const unconfirmed = states.filter((state) => !mayRemove(state, env, namedStates));
   const command = scriptLine("stop", `--stack ${stack} --yes${removesAppData ? " --volumes" : ""}`);
   const nonInteractiveError = `Nothing was removed. \`${command}\` removes all of it.`;
   const isConfirmed = await (unconfirmed.length === 0
-    ? askAtTerminal(summary, "Remove all of it?", nonInteractiveError, { isSure: yes })
-    : askAtTerminal(
+    ? confirmAtTerminal(summary, "Remove all of it?", nonInteractiveError, { isSure: yes })
+    : confirmAtTerminal(
         summary,
         "Another clone or backend may have the state, and somebody may be using this. Remove all of it?",
         "Nothing was removed, since another clone or backend may have the state. If it is lost, " +

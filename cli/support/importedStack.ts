@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Document, isScalar, parse, visit } from "yaml";
 import type { ImportedStack } from "../../lib/apps/compose/convert.ts";
 import { isMap, parseJson } from "../../lib/host/json.ts";
-import { configFile, ownFolder, readYaml } from "../../lib/host/projectFiles.ts";
+import { stackFileOf, ownFolder, readYaml } from "../../lib/host/projectFiles.ts";
 import { project } from "../../lib/naming/names.ts";
 import { buildContext } from "../../lib/serf/image.ts";
 import { findHandlers } from "../../lib/settings/handlers.ts";
@@ -26,7 +26,7 @@ export async function writeStackFile(
   { settings, secrets }: ImportedStack,
 ): Promise<void> {
   const encrypted = secrets.size === 0 ? {} : await encrypt(target, secrets);
-  const file = configFile(target.stack);
+  const file = stackFileOf(target.stack);
   await mkdir(dirname(file), { recursive: true });
   await replaceFile(file, stackFileText(settings, encrypted));
 }

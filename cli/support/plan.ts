@@ -11,7 +11,7 @@ import { ownCommand } from "../../lib/host/advice.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { parseJson } from "../../lib/host/json.ts";
 import { isInstalled, ownPath } from "../../lib/host/packageFolder.ts";
-import { configFile } from "../../lib/host/projectFiles.ts";
+import { stackFileOf } from "../../lib/host/projectFiles.ts";
 import { planVariable } from "../../lib/host/pulumiCommand.ts";
 import { proposedChange } from "../../lib/review/preview.ts";
 import { parallelism, pulumi } from "./stack/stack.ts";
@@ -96,7 +96,7 @@ const files = [
 ];
 
 export function originOf({ stack, resources }: Stack): PlanOrigin {
-  const contents = [...files, configFile(stack)].map((file) =>
+  const contents = [...files, stackFileOf(stack)].map((file) =>
     existsSync(file) ? readFileSync(file, "utf8") : "",
   );
   const program = hash([folders.map((folder) => hashBuild(folder, {})), contents]);

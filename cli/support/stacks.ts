@@ -30,7 +30,7 @@ import { formatTable } from "../../lib/host/table.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { ttlSeconds } from "../../lib/settings/parts.ts";
 import { listSwarmOwnershipRecords } from "../../lib/cluster/swarm/inventory.ts";
-import { askAtTerminal } from "./stack/question.ts";
+import { confirmAtTerminal } from "./stack/question.ts";
 import { keptVolumes, ownerOf, readStack, readState, stacksThatAreUp } from "./stack/state.ts";
 
 /** A stack as the command lists it. */
@@ -230,7 +230,7 @@ export async function prune(
     lines.push(`${describeExpiry(stack)}. It has`);
     lines.push(...(await describeRemovals(engine, stack.name, env, removesAppData)));
   }
-  const isConfirmed = await askAtTerminal(
+  const isConfirmed = await confirmAtTerminal(
     lines.join("\n"),
     expired.length === 1 ? "Take it down?" : `Take all ${expired.length} down?`,
     `Nothing was removed. ${ownCommand("stacks", `--prune ${options.join(" ")}`)} takes them down.`,

@@ -1,6 +1,6 @@
 /** Runs `pulumi up`. Stacks with Swarm services are refreshed first. */
 import { balancerAddress } from "../../lib/apps/balancer/address.ts";
-import { askBalancer } from "../../lib/apps/balancer/control.ts";
+import { queryBalancer } from "../../lib/apps/balancer/control.ts";
 import { withOwnership } from "../../lib/cluster/membership/own.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
 import { type Engine, listOnEach } from "../../lib/docker/engine.ts";
@@ -63,7 +63,7 @@ async function finishSite({ stack, settings, engines }: Stack): Promise<void> {
   const containers = await listOnEach(engines, (engine) => listContainers(engine, labels));
   if (balancer.tls?.authority)
     await queryContainers(runningAgentContainers(containers), ({ id, engine }) =>
-      askBalancer(engine, id, { command: "retryOrders" }),
+      queryBalancer(engine, id, { command: "retryOrders" }),
     );
   const url = balancerAddress(
     { balancer },

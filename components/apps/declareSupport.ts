@@ -104,15 +104,15 @@ export function declareScheduler(
   engines: StackEngines,
   jobResources: readonly pulumi.Resource[],
 ): Scheduler | undefined {
-  const startsStranded = plan.settings.startAfterPowerLoss;
-  const used = startsStranded ? engines : enginesWith(jobs, engines);
+  const startsAfterPowerLoss = plan.settings.startAfterPowerLoss;
+  const used = startsAfterPowerLoss ? engines : enginesWith(jobs, engines);
   if (used.length === 0) return undefined;
   const args: SchedulerArgs = {
     containers: used.map((engine) =>
       planSupportContainer(plan, perEngineName(engine, "clock"), engine),
     ),
     image: planSupportImage(plan, "clock", "scheduler"),
-    startsStranded,
+    startsAfterPowerLoss,
     // Only the Docker engine knows the path of its socket.
     findSocket: plan.generations.isOffline ? undefined : engineSocket,
   };

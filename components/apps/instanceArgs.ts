@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { dataFolders } from "../../lib/apps/dataFolders.ts";
 import type { Mount } from "../../lib/apps/dataGuard.ts";
 import { secretsEntrypoint } from "../../lib/apps/entrypoint.ts";
-import { readFiles } from "../../lib/apps/files.ts";
+import { readAppFiles } from "../../lib/apps/files.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import { isUnchangedLegacy } from "../../lib/apps/recorded.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
@@ -181,7 +181,7 @@ function uploadsOf({ app, secretFiles }: AppPlan, pathOf = (path: string) => pat
         ? { contentBase64: pulumi.secret(emptyInBase64) }
         : { content: pulumi.secret(text) }),
     })),
-    ...readFiles(app).map(({ path, content, isExecutable: executable, mode }) => ({
+    ...readAppFiles(app).map(({ path, content, isExecutable: executable, mode }) => ({
       file: pathOf(path),
       contentBase64: content || emptyInBase64,
       ...(mode === undefined

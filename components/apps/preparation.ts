@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { digestOf } from "../../lib/apps/fileList.ts";
-import { readFiles } from "../../lib/apps/files.ts";
+import { readAppFiles } from "../../lib/apps/files.ts";
 import type { JobFiles } from "../../lib/apps/jobFiles.ts";
 import type { AppPlan, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import type { AppPreparationInput, AppPreparationResult } from "../../lib/apps/preparation.ts";
@@ -81,7 +81,7 @@ function jobFilesOf(
   instances: readonly PreparedInstance[],
 ): pulumi.Output<JobFiles[]> {
   const digests = Object.fromEntries(
-    readFiles(app).map(({ path, content }) => [path, digestOf(Buffer.from(content, "base64"))]),
+    readAppFiles(app).map(({ path, content }) => [path, digestOf(Buffer.from(content, "base64"))]),
   );
   const jobs = instances.map(({ volumes, facts }) =>
     pulumi

@@ -14,7 +14,7 @@ export interface SchedulerArgs {
   /** The image of the Go program in `images/scheduler`. */
   readonly image: BuiltImagePlan;
   /** Whether the scheduler also starts the containers that Docker has left stopped after a power loss. */
-  readonly startsStranded: boolean;
+  readonly startsAfterPowerLoss: boolean;
   /** Returns the path of an engine's socket on its host. Default: keep the path in the state. */
   readonly findSocket?: ((engine: Engine) => Promise<string | undefined>) | undefined;
 }
@@ -22,7 +22,7 @@ export interface SchedulerArgs {
 /** Starts jobs on their schedule. It finds them by their labels, so no change of a job replaces it. */
 export class Scheduler extends pulumi.ComponentResource {
   constructor(name: string, args: SchedulerArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { containers, startsStranded, findSocket } = args;
+    const { containers, startsAfterPowerLoss, findSocket } = args;
     super("serf:cluster:Clock", name, {}, opts);
 
     const engines = containers.map(({ engine }) => engine);
@@ -32,7 +32,7 @@ export class Scheduler extends pulumi.ComponentResource {
       const stackLabels = Object.entries(container.labels).map((label) => label.join("="));
       const filters = {
         SERF_JOBS: { label: [...stackLabels, `${roleLabel}=${jobRole}`] },
-        ...(startsStranded && { SERF_STRANDED: { label: stackLabels, status: ["exited"] } }),
+        ...(startsAfterPowerLoss && { SERF_STRANDED: { label: stackLabels, status: ["exited"] } }),
       };
       const source = pulumi.output(findSocket?.(engine)).apply((path) => path ?? defaultSocket);
       new docker.Container(

@@ -1,7 +1,7 @@
 /** Declares what must exist before the first member, and decides what the members wait for. */
 import type * as pulumi from "@pulumi/pulumi";
 import { hasEngineList } from "../../lib/settings/engines.ts";
-import { awaited, optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
+import { unlessRolling, optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import { ClusterNetwork } from "./clusterNetwork.ts";
 import { declareEngines, type StackEngines } from "./engines.ts";
 import { declareHostAgent } from "./hostAgentArgs.ts";
@@ -46,7 +46,7 @@ export function declareBase(plan: StackPlan, images: Images): ClusterBase {
     ? declareHostAgent(plan, base, { joinAddress: agents.gateway, secrets })
     : undefined;
   const [{ link, storage }] = engines;
-  const seedOptions = { ...link, dependsOn: [storage, ...awaited(plan, firstHost)] };
+  const seedOptions = { ...link, dependsOn: [storage, ...unlessRolling(plan, firstHost)] };
   return {
     ...base,
     seedOptions,

@@ -44,7 +44,7 @@ export class HostAgent extends pulumi.ComponentResource implements Members {
       { parent: this },
     );
     const input = pulumi.secret({ ...settings, gossipKey, rpcToken });
-    const start = (slot?.turn ?? Promise.resolve()).then(() => "hostAgent start");
+    const start = (slot?.ready ?? Promise.resolve()).then(() => "hostAgent start");
     const command = runScript(
       name,
       { create: start, delete: "hostAgent stop", input },

@@ -1,7 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { agentOptionsOf } from "../../lib/settings/groups.ts";
-import { awaited, type StackPlan } from "../stack/stackPlan.ts";
+import { unlessRolling, type StackPlan } from "../stack/stackPlan.ts";
 import type { ClusterSecrets } from "./clusterSecrets.ts";
 import { EngineHosts } from "./engineHosts.ts";
 import { HostAgent } from "./hostAgent.ts";
@@ -31,7 +31,7 @@ export function declareHostAgent(
   const [member] = members;
   if (member === undefined) return undefined;
   if (hasEngineList(settings)) {
-    const after = awaited(plan, joiners).flatMap(({ containers }) => containers);
+    const after = unlessRolling(plan, joiners).flatMap(({ containers }) => containers);
     const args = { joinAddress, members, group, after };
     return new EngineHosts(plan.nameOf("hosts"), args, cluster.options);
   }

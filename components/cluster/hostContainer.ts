@@ -31,7 +31,7 @@ export class HostContainer extends pulumi.ComponentResource implements Members {
     const config = { part: "hosts", groups: [group], joinAddress } as const;
     const dependsOn = [writeJoinConfig(`${name}-config`, engine, config, this)];
     if (processDir !== undefined) {
-      const stop = (slot?.turn ?? Promise.resolve()).then(() => "hostAgent stop");
+      const stop = (slot?.ready ?? Promise.resolve()).then(() => "hostAgent stop");
       const run = { create: stop, input: { dir: processDir } };
       dependsOn.push(runScript(`${name}-former`, run, { parent: this }));
     }

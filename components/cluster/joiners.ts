@@ -61,7 +61,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
       const joiner = memberArgs(base, member);
       const writtenConfig = writtenConfigs.get(joiner.engine)!;
       const needed = [writtenConfig, ...this.#declarePreparation(joiner, writtenConfig)];
-      const gracefulLeave = this.#declareGracefulLeave(joiner, member.turn);
+      const gracefulLeave = this.#declareGracefulLeave(joiner, member.leaveQueue);
       return declareMember(joiner, {
         parent: this,
         dependsOn: [...needed, sourcesOf(joinAddress)],

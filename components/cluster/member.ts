@@ -91,7 +91,7 @@ export function declareMember(
   const resource = new docker.Container(
     id,
     // A promise, unlike an output, records no dependency in the state, on which a destroy would have to wait.
-    slot?.turn === undefined ? args : { ...args, name: slot.turn.then(() => name) },
+    slot?.ready === undefined ? args : { ...args, name: slot.ready.then(() => name) },
     {
       provider: engine.link.providers.docker,
       deletedWith: engine.gracefulLeave,

@@ -23,7 +23,7 @@ import {
 } from "../stack/outputs.ts";
 import { warnOfPeers } from "../stack/peerWarnings.ts";
 import { refuse, warn } from "../stack/preflight.ts";
-import { restartStranded } from "../stack/reconcile.ts";
+import { restartAfterPowerLoss } from "../stack/reconcile.ts";
 import { planRollingChange } from "../stack/rollingChange.ts";
 import { isReadOnlyRun } from "../stack/runMode.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
@@ -97,7 +97,7 @@ const oneEngine: EngineSteps = {
 
 const listedEngines: EngineSteps = {
   listPlacedVolumes: (engines) => listOnEach(engines, listVolumes),
-  repair: restartStranded,
+  repair: restartAfterPowerLoss,
   async preflight(wanted, inventory, layer) {
     const { settings, agents, recorded } = wanted;
     const layerErrors = await layer.findConflicts(agents, inventory);

@@ -2,7 +2,7 @@ import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import type { Engines } from "../../lib/docker/engine.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
-import { configFile } from "../../lib/host/projectFiles.ts";
+import { stackFileOf } from "../../lib/host/projectFiles.ts";
 import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { selectEngines } from "../../lib/settings/settings.ts";
 import { stackFileErrors } from "../../lib/settings/stackFile.ts";
@@ -68,7 +68,7 @@ export function stackCluster(): Cluster {
     configuration: {
       values,
       isSecret: (key) => secretKeys.includes(`${namespace}${key}`),
-      fileErrors: stackFileErrors(configFile(stack)),
+      fileErrors: stackFileErrors(stackFileOf(stack)),
     },
     engines: selectEngines(values),
   };

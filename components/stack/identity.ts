@@ -14,7 +14,7 @@ import { readStackResources } from "./pulumiInternals.ts";
 import { isUnitTest } from "./runMode.ts";
 
 /** Like {@link recordedOwner}, but also works for a stack that has no resources yet. */
-export async function ownerOf(
+export async function resolveOwner(
   cluster: Cluster,
   provider: docker.Provider,
   recorded: RecordedState,
@@ -45,7 +45,7 @@ export function backendToRecord(
 }
 
 /** @throws pulumi.RunError if the stack or its project has been renamed, which changes nothing on the engine. */
-export async function readState(cluster: Cluster): Promise<RecordedState> {
+export async function readClusterState(cluster: Cluster): Promise<RecordedState> {
   const recorded = readRecordedState(cluster.ownResources(await readResources()));
   const { project = cluster.project, stack = cluster.stack } = recorded;
   if (project === cluster.project && stack === cluster.stack) return recorded;

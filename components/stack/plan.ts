@@ -26,7 +26,7 @@ import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImages } from "./baseImages.ts";
 import type { Cluster } from "./cluster.ts";
 import { chooseEngine, type EngineChoice } from "./engineLink.ts";
-import { backendToRecord, ownerOf, readState } from "./identity.ts";
+import { backendToRecord, resolveOwner, readClusterState } from "./identity.ts";
 import type { Layer, LayerFactory, LayerInput } from "./layer.ts";
 import { loadSettings } from "./loadSettings.ts";
 import { claimGossipPort, claimPorts } from "./portClaims.ts";
@@ -48,7 +48,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   chooseTopology: (settings: Settings) => Chosen,
 ): Promise<{ readonly plan: Plan; readonly topology: Chosen }> {
   const { engines } = cluster;
-  const recorded = await readState(cluster);
+  const recorded = await readClusterState(cluster);
 
   const source = await loadSettings(cluster, recorded);
   const settings = await reserveAddresses(engines[0], source, recordedOwner(cluster, recorded));
@@ -72,7 +72,7 @@ export async function planStack<Plan, Chosen extends Topology>(
     settings,
     recorded,
     isReachable,
-    owner: await ownerOf(cluster, provider, recorded),
+    owner: await resolveOwner(cluster, provider, recorded),
     names: namesOf(cluster.project, cluster.stack),
     nameOf: (resource) => `${cluster.resourcePrefix}${resource}`,
     fallbacks: isReachable ? await chooseBaseImages(engines[0], recorded) : recorded.fallbacks,

@@ -4,7 +4,7 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import { describeObjects, removeObjects } from "../../lib/cluster/observe/leftovers.ts";
-import { startStranded, findStranded } from "../../lib/cluster/containers/lifecycle.ts";
+import { retryUnstarted, findUnstarted } from "../../lib/cluster/containers/lifecycle.ts";
 import { readUsedAddresses, reserve } from "../../lib/cluster/observe/taken.ts";
 import { findUnrecorded, type StackObjects } from "../../lib/cluster/observe/unrecorded.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
@@ -13,7 +13,7 @@ import type { Inventory } from "../../lib/docker/found.ts";
 import type { Owner } from "../../lib/naming/labels.ts";
 import { readRunningAgent } from "../../lib/serf/process.ts";
 import { agentIn, stopStackAgent } from "../../lib/serf/stackAgent.ts";
-import { together } from "../../lib/settings/allocate.ts";
+import { mergeUsedAddresses } from "../../lib/settings/allocate.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Layer } from "./layer.ts";
@@ -54,7 +54,7 @@ export async function reserveAddresses(
   if (isReadOnlyRun()) return parse(await readUsedAddresses(engine, owner));
   // The reservations are read first: a run that has ended since then has its network on the engine.
   return await reserve(async (reserved) =>
-    parse(together(reserved, await readUsedAddresses(engine, owner))),
+    parse(mergeUsedAddresses(reserved, await readUsedAddresses(engine, owner))),
   );
 }
 
@@ -82,18 +82,18 @@ export async function removeUnrecordedObjects(
 }
 
 /** Starts the containers that Docker could not start after a power loss. */
-export async function restartStranded(
+export async function restartAfterPowerLoss(
   inventory: Inventory,
   mayChange: boolean,
 ): Promise<Inventory> {
-  const stranded = await findStranded(inventory.containers);
-  if (stranded.length === 0) return inventory;
-  const names = stranded.map(({ name }) => name).join(", ");
+  const unstarted = await findUnstarted(inventory.containers);
+  if (unstarted.length === 0) return inventory;
+  const names = unstarted.map(({ name }) => name).join(", ");
   void pulumi.log.info(
     `Docker did not start these again when their host came back: ${names}. ` +
       (mayChange ? "Doing that now." : "The next `up` does."),
   );
-  const started = mayChange ? await startStranded(stranded) : stranded;
+  const started = mayChange ? await retryUnstarted(unstarted) : unstarted;
   return {
     ...inventory,
     containers: inventory.containers.map((container) =>

@@ -30,7 +30,7 @@ type MemberCheck = () => Promise<string | undefined>;
 /** A member's slot in a rolling change. */
 export interface RolloutSlot {
   /** Resolves when the member may be replaced; undefined if it does not have to wait. */
-  readonly turn: Promise<void> | undefined;
+  readonly ready: Promise<void> | undefined;
   /**
    * Tells the rolling change when Pulumi is done with the member, and whether Pulumi has changed it. A refresh, a
    * destroy and `--target` run the program as well, but leave members as they are.
@@ -48,7 +48,7 @@ export class RollingChange {
   readonly #members: ChangedMembers;
   readonly #readinessChecks: ReadonlyMap<string, MemberCheck>;
   /** Resolve when a member may be taken down. */
-  readonly #turns: ReadonlyMap<string, PromiseWithResolvers<void>>;
+  readonly #permits: ReadonlyMap<string, PromiseWithResolvers<void>>;
   /** Resolve to the value passed to {@link RolloutSlot.report}. */
   readonly #reports: ReadonlyMap<string, PromiseWithResolvers<boolean>>;
 
@@ -65,7 +65,7 @@ export class RollingChange {
     this.#rolling = rolling;
     this.#members = members;
     const replaced = members.replaced.flat();
-    this.#turns = new Map(replaced.map((name) => [name, Promise.withResolvers()]));
+    this.#permits = new Map(replaced.map((name) => [name, Promise.withResolvers()]));
     const all = [...members.fresh, ...replaced];
     this.#reports = new Map(all.map((name) => [name, Promise.withResolvers()]));
   }
@@ -73,7 +73,7 @@ export class RollingChange {
   slotOf(name: string): RolloutSlot {
     this.#declared.add(name);
     return {
-      turn: this.#turns.get(name)?.promise,
+      ready: this.#permits.get(name)?.promise,
       report: (isChanged) => {
         // If the registration fails, Pulumi reports that error and ends the program.
         isChanged.then(this.#reports.get(name)?.resolve, () => undefined);
@@ -84,7 +84,7 @@ export class RollingChange {
   /** @throws pulumi.RunError when a replaced member does not come up, or another one goes down in the meantime. */
   async run(): Promise<void> {
     const { fresh, replaced } = this.#members;
-    const wanted = this.#turns.size;
+    const wanted = this.#permits.size;
     if (wanted === 0) return;
     if (fresh.length > 0) {
       // Members that are already down do not count against the new members.
@@ -96,7 +96,7 @@ export class RollingChange {
       const waiting = new Set(stage);
       while (waiting.size > 0) {
         const { batch, down } = await this.#awaitNextBatch([...waiting]);
-        for (const name of batch) this.#turns.get(name)!.resolve();
+        for (const name of batch) this.#permits.get(name)!.resolve();
         const names = await this.#changedAmong(batch);
         await this.#verifyStep(names, down, { wanted, changed });
         for (const name of batch) waiting.delete(name);

@@ -25,7 +25,7 @@ export function optionsAfter(
 }
 
 /** The members that other members depend on. Empty in a rolling change, where rollout slots decide the order. */
-export function awaited<T extends pulumi.Resource>(
+export function unlessRolling<T extends pulumi.Resource>(
   { settings }: StackPlan,
   members: T | undefined,
 ): T[] {

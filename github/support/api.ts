@@ -58,7 +58,7 @@ export function connect(env: NodeJS.ProcessEnv, millisecondsPerSecond = 1000) {
     // GET /user is not available to tokens of GitHub Actions and GitHub Apps.
     const { viewer } = await octokit
       .graphql<{ viewer: { login: string } }>("query { viewer { login } }")
-      .catch(refusal("say whose GITHUB_TOKEN is", "metadata: read"));
+      .catch(explainRefusal("say whose GITHUB_TOKEN is", "metadata: read"));
     return marked.filter(({ user }) => user?.login === viewer.login);
   };
   return { octokit, place: { owner, repo }, name, own };
@@ -105,7 +105,7 @@ export function secondsToWait({ status, message, response }: RequestError): numb
  * @param what completes "GitHub did not …".
  * @param permission the permission of a workflow's job that the request needs.
  */
-export function refusal(what: string, permission: string) {
+export function explainRefusal(what: string, permission: string) {
   return (error: unknown): never => {
     const createError = (reason: string, advice: string) =>
       new UserError(`GitHub did not ${what} (${reason})${advice === "" ? "" : `: ${advice}`}.`);

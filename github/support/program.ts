@@ -48,7 +48,7 @@ export async function program<const Line extends ProgramLine>(
   }
 }
 
-export async function readGiven(option: string, file: string): Promise<string> {
+export async function readOptionFile(option: string, file: string): Promise<string> {
   return await readFile(file, "utf8").catch((error: unknown) => {
     throw new UserError(
       `${option} is "${file}", which cannot be read: ${(error as Error).message}`,

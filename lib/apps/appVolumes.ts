@@ -19,13 +19,17 @@ export class AppVolumes {
    */
   get stored(): readonly KnownVolume[] | undefined {
     if (this.#inventory === undefined) return undefined;
-    const { volumes, namesakes, foreign } = this.#inventory;
+    const { volumes, otherStates, foreign } = this.#inventory;
     const labelled = new Set([
-      ...namesakes.volumes.map(({ name }) => name),
+      ...otherStates.volumes.map(({ name }) => name),
       ...foreign.stackVolumes,
     ]);
     const unlabelled = foreign.volumes.filter((name) => !labelled.has(name));
-    return [...volumes, ...namesakes.volumes, ...unlabelled.map((name) => ({ name, labels: {} }))];
+    return [
+      ...volumes,
+      ...otherStates.volumes,
+      ...unlabelled.map((name) => ({ name, labels: {} })),
+    ];
   }
 
   /** The state has the volumes that an app's settings declare, or once did. */

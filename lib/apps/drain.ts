@@ -3,7 +3,7 @@ import { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { stateOf } from "../docker/requests.ts";
 import { poll } from "../host/poll.ts";
-import { askBalancer } from "./balancer/control.ts";
+import { queryBalancer } from "./balancer/control.ts";
 import { proxiedConnections } from "./groupProxy.ts";
 import { pollInterval } from "./health.ts";
 import type { InstanceContainer } from "./instances.ts";
@@ -48,8 +48,8 @@ export async function drain(
 
 async function connectionsTo(address: string, { balancers, proxies, switchedAt }: Senders) {
   const [balanced, proxied] = await Promise.all([
-    queryRunning(balancers, queryBalancer),
-    queryRunning(proxies, queryProxy),
+    queryRunning(balancers, balancerConnections),
+    queryRunning(proxies, proxyConnections),
   ]);
   const counts = [
     ...balanced.map(({ peers }) => peers[address]),
@@ -65,11 +65,11 @@ async function connectionsTo(address: string, { balancers, proxies, switchedAt }
 
 type Query<T> = (engine: Engine, container: string) => Promise<T>;
 
-const queryBalancer = shared((engine, balancer) =>
-  askBalancer(engine, balancer, { command: "connections" }),
+const balancerConnections = shared((engine, balancer) =>
+  queryBalancer(engine, balancer, { command: "connections" }),
 );
 
-const queryProxy = shared(proxiedConnections);
+const proxyConnections = shared(proxiedConnections);
 
 /** All instances drain together, and each query is a process within the container's memory limit. */
 function shared<T>(query: Query<T>): Query<T> {

@@ -26,7 +26,7 @@ export interface AppFile {
 /** Write permissions of group and others depend on the umask of a checkout, which must not cause a release. */
 const keptPermissions = 0o755;
 
-export function readFiles({ files }: App): AppFile[] {
+export function readAppFiles({ files }: App): AppFile[] {
   const read = (path: string, source: string): AppFile => ({
     path,
     content: readFileSync(source, "base64"),

@@ -10,7 +10,7 @@ import type { FoundContainer, FoundVolume } from "../docker/found.ts";
 import { listContainers, listVolumes } from "../docker/inventory.ts";
 import {
   appRole,
-  carries,
+  hasLabels,
   groupLabel,
   jobRole,
   type Labels,
@@ -171,7 +171,7 @@ function ownersOf(
   deployed: ReadonlySet<string>,
   { volume: { labels }, readings, mounts }: Evidence,
 ): string[] {
-  const isOfStack = carries(labels, ofAnyState(stack.labels));
+  const isOfStack = hasLabels(labels, ofAnyState(stack.labels));
   if (!isOfStack && labels[stackLabel] !== undefined && mounts.length === 0) return [];
   const appOf = (group: string) => stack.groups.find(({ name }) => name === group)?.app;
   const isBorrowedBy = (borrower: string) =>
@@ -186,12 +186,12 @@ function ownersOf(
   const likely = readings.filter(({ key }) => !/^\d/.test(key));
   const isKnown = ({ group }: Reading) =>
     deployed.has(group) || stack.groups.some(({ name }) => name === group);
-  const namesake =
+  const namedGroup =
     likely.findLast(isKnown) ?? (likely.length > 0 ? undefined : readings.find(isKnown));
-  if (mounts.length > 0) return namesake ? [namesake.group] : mounts.map(({ group }) => group);
-  if (isOfStack) return [(namesake ?? likely[0] ?? readings[0])?.group ?? []].flat();
+  if (mounts.length > 0) return namedGroup ? [namedGroup.group] : mounts.map(({ group }) => group);
+  if (isOfStack) return [(namedGroup ?? likely[0] ?? readings[0])?.group ?? []].flat();
   // Without containers it is unknown which folders the image declares, so the group may well mount this volume.
-  return namesake && !deployed.has(namesake.group) ? [namesake.group] : [];
+  return namedGroup && !deployed.has(namedGroup.group) ? [namedGroup.group] : [];
 }
 
 function ofAnyState(labels: Labels): Labels {

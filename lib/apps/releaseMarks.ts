@@ -6,7 +6,7 @@
  */
 import type { Engine } from "../docker/engine.ts";
 import { appRole, groupLabel, type Labels, memberLabel, roleLabel } from "../naming/labels.ts";
-import { readFiles, writeAgentFiles } from "../cluster/containers/configVolume.ts";
+import { readConfigVolume, writeAgentFiles } from "../cluster/containers/configVolume.ts";
 import { agentsAmong, type FoundContainer } from "../docker/found.ts";
 import { inspect } from "../docker/inventory.ts";
 import { parseJson } from "../host/json.ts";
@@ -23,7 +23,7 @@ const never = "0001-01-01T00:00:00Z";
 /** @param containers all containers of a state, on any number of engines. The result has only app containers. */
 export async function readMarks(containers: readonly FoundContainer[]): Promise<ReleaseMarks> {
   const parts = await onTheirEngines(containers, async (engine, agent, instances) => {
-    const files = agent && (await readFiles(engine, agent.id));
+    const files = agent && (await readConfigVolume(engine, agent.id));
     const stored = parseMarks(files?.get(marksFile));
     const markOf = async ({ id }: FoundContainer) =>
       [id, stored.get(id) ?? (await isReleasedWithoutMark(engine, id))] as const;

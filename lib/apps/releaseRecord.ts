@@ -6,7 +6,7 @@
  */
 import type { NamedEngine } from "../docker/host.ts";
 import type { Labels } from "../naming/labels.ts";
-import { readFiles, writeAgentFiles } from "../cluster/containers/configVolume.ts";
+import { readConfigVolume, writeAgentFiles } from "../cluster/containers/configVolume.ts";
 import { agentsAmong, type FoundContainer } from "../docker/found.ts";
 import { isMap, parseJson } from "../host/json.ts";
 import type { AppCheck } from "./instances.ts";
@@ -58,7 +58,7 @@ export async function latestRecord(
   record: ReleaseRecord,
   containers: readonly FoundContainer[],
 ): Promise<ReleaseRecord> {
-  const reads = agentOfEachEngine(containers).map(({ id, engine }) => readFiles(engine, id));
+  const reads = agentOfEachEngine(containers).map(({ id, engine }) => readConfigVolume(engine, id));
   return (await Promise.all(reads)).reduce(newerRecord, record);
 }
 

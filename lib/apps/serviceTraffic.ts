@@ -1,6 +1,6 @@
 /** Waits until an app's Swarm service gets requests and its previous service gets none. */
 import { createHmac } from "node:crypto";
-import { ask, membersSeenBy, type View } from "../cluster/membership/views.ts";
+import { withAgent, membersSeenBy, type View } from "../cluster/membership/views.ts";
 import { type SwarmTasksInput, waitForTasks } from "../cluster/swarm/convergence.ts";
 import { localViews } from "../cluster/swarm/members.ts";
 import { query } from "../docker/api.ts";
@@ -175,7 +175,7 @@ export async function commandBalancers(
       JSON.stringify({ ...request, addresses: batch }),
     );
     const missing = new Set(balancers.map(({ name }) => name));
-    await ask(view, async (agent) => {
+    await withAgent(view, async (agent) => {
       const query = {
         name: "balancer",
         payload: Buffer.from(payload),

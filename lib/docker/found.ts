@@ -111,7 +111,7 @@ export interface InspectedContainer {
 }
 
 /** The objects that belong to other states of a stack with the same name. */
-export type SameNameObjects = Pick<Inventory, "containers" | "networks" | "volumes">;
+export type OtherStateObjects = Pick<Inventory, "containers" | "networks" | "volumes">;
 
 /** The objects of a state on the engine, and all networks. */
 export interface Inventory {
@@ -126,7 +126,7 @@ export interface Inventory {
     readonly images: readonly string[];
   };
   /** These objects also count as foreign. */
-  readonly namesakes: SameNameObjects;
+  readonly otherStates: OtherStateObjects;
   readonly networks: readonly FoundNetwork[];
   readonly images: readonly FoundImage[];
   readonly volumes: readonly FoundVolume[];

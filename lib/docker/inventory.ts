@@ -1,5 +1,5 @@
 import {
-  carries,
+  hasLabels,
   type Labels,
   labelsOf,
   projectLabel,
@@ -64,7 +64,7 @@ export async function readInventories(engines: Engines, owner: Owner): Promise<I
     owns(owner, container) && isManagedContainer(container);
   const isOwnVolume = ({ name, labels }: FoundVolume) => owns(owner, { id: name, labels });
   const anyState = labelsOf(owner.labels[projectLabel], owner.labels[stackLabel]);
-  const isNamesake = ({ labels }: Pick<FoundVolume, "labels">) => carries(labels, anyState);
+  const hasStackName = ({ labels }: Pick<FoundVolume, "labels">) => hasLabels(labels, anyState);
   return {
     containers: containers.filter(isOwn),
     networks,
@@ -74,7 +74,7 @@ export async function readInventories(engines: Engines, owner: Owner): Promise<I
       containers: containers.filter((container) => !isOwn(container)).map(({ name }) => name),
       volumes: volumes.filter((volume) => !isOwnVolume(volume)).map(({ name }) => name),
       stackVolumes: volumes
-        .filter((volume) => volume.labels[stackLabel] !== undefined && !isNamesake(volume))
+        .filter((volume) => volume.labels[stackLabel] !== undefined && !hasStackName(volume))
         .map(({ name }) => name),
       // An image's name is derived from its content, so an image left by another state of the stack is not a conflict:
       // the image is rebuilt and the new one takes the name.
@@ -83,12 +83,13 @@ export async function readInventories(engines: Engines, owner: Owner): Promise<I
         return image.names.filter((name) => !stackNames?.includes(name));
       }),
     },
-    namesakes: {
+    otherStates: {
       containers: containers.filter(
-        (container) => isNamesake(container) && isManagedContainer(container) && !isOwn(container),
+        (container) =>
+          hasStackName(container) && isManagedContainer(container) && !isOwn(container),
       ),
-      networks: networks.filter((network) => isNamesake(network) && !owns(owner, network)),
-      volumes: volumes.filter((volume) => isNamesake(volume) && !isOwnVolume(volume)),
+      networks: networks.filter((network) => hasStackName(network) && !owns(owner, network)),
+      volumes: volumes.filter((volume) => hasStackName(volume) && !isOwnVolume(volume)),
     },
   };
 }
@@ -113,7 +114,7 @@ export function isManagedContainer({ labels }: FoundContainer): boolean {
  * user may have added other names.
  */
 export function stackImage(image: FoundImage, labels: Labels): FoundImage | undefined {
-  if (!carries(image.labels, labels)) return undefined;
+  if (!hasLabels(image.labels, labels)) return undefined;
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
   const names = image.names.filter((name) => name.startsWith(`${prefix}:`));
   // A user's image that was built from the stack's image inherits its labels.

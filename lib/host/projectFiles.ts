@@ -38,7 +38,7 @@ export function projectName(): string {
   return (parse(readYaml("Pulumi.yaml")) as { readonly name: string }).name;
 }
 
-export function configFile(stack: string): string {
+export function stackFileOf(stack: string): string {
   return join(projectLocations().stackFolder, `Pulumi.${stack}.yaml`);
 }
 

@@ -103,7 +103,7 @@ export function labelList(labels: Readonly<Record<string, string>>) {
   return Object.entries(labels).map(([label, value]) => ({ label, value }));
 }
 
-export function carries(
+export function hasLabels(
   actual: Readonly<Record<string, string>> | null,
   expected: Labels,
 ): boolean {
@@ -149,7 +149,7 @@ export interface Labelled {
  * network.
  */
 export function owns({ labels, recorded }: Owner, object: Labelled): boolean {
-  if (!carries(object.labels, labels)) return false;
+  if (!hasLabels(object.labels, labels)) return false;
   if (labels[stateLabel] !== undefined) return true;
   const isRecorded = [object.id, ...(object.networks ?? [])].some((id) => recorded.has(id));
   return object.labels[stateLabel] === undefined && isRecorded;

@@ -123,7 +123,7 @@ export function taskName(service: string, slotOrNode: string | number, task: str
 }
 
 /** A task's stable name within its service: the member name without its last part, the task ID. */
-export function placeOf({ name }: { readonly name: string }): string {
+export function stableTaskName({ name }: { readonly name: string }): string {
   return name.replace(/\.[^.]*$/, "");
 }
 

@@ -28,7 +28,7 @@ import {
   type Preview,
   type PreviewStep,
 } from "./preview.ts";
-import { membersOf } from "./services.ts";
+import { memberCountOf } from "./services.ts";
 
 interface InstanceChange {
   /** `renew`: the old instance stops before the new one starts, because it has volumes or `stopFirst`. */
@@ -87,7 +87,7 @@ function labelsOf(step: PreviewStep): ReadonlyMap<string, string> {
   return labelsIn(inputsOf(step)["labels"]);
 }
 
-export function appNotes(steps: readonly PreviewStep[]): string[] {
+export function appReviewNotes(steps: readonly PreviewStep[]): string[] {
   const changes = steps.flatMap(instancesIn);
   const apps = changes.filter(({ role }) => role === appRole);
   const sentences = [...Map.groupBy(apps, ({ group }) => group)].flatMap(
@@ -255,7 +255,7 @@ function instancesIn(step: PreviewStep): InstanceChange[] {
     oldVersion !== newVersion &&
     ![oldVersion, newVersion].some(isHidden);
   const version = isOtherVersion ? `, from ${oldVersion} to ${newVersion}` : "";
-  const [countBefore, countAfter] = states.map((inputs) => Number(membersOf(inputs))) as [
+  const [countBefore, countAfter] = states.map((inputs) => Number(memberCountOf(inputs))) as [
     number,
     number,
   ];

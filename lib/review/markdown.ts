@@ -4,7 +4,7 @@ import { unknownString } from "../naming/resourceTypes.ts";
 import { codeBlock, inertLine } from "../host/inert.ts";
 import { onOneLine } from "../host/printable.ts";
 import { formatTable, markdownTable, wrapCells } from "../host/table.ts";
-import { appNotes, siteWarnings, stepsSinceRelease } from "./apps.ts";
+import { appReviewNotes, siteWarnings, stepsSinceRelease } from "./apps.ts";
 import { factsOf } from "./facts.ts";
 import {
   policySentences,
@@ -95,7 +95,7 @@ function reviewOf(
     warnings: [...refused, ...summary.warnings, ...siteWarnings(siteSteps, isUnderMaintenance)],
     notes: [
       ...summary.notes,
-      ...appNotes(siteSteps),
+      ...appReviewNotes(siteSteps),
       ...new Set(factsOf(preview, "outsideSource").map(({ note }) => note)),
       ...warningsOf(preview).map((warning) => `Warning: ${warning}`),
       ...advised.map((sentence) => `Advised by policy: ${sentence}`),

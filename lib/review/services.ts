@@ -10,7 +10,7 @@ import {
   partsOf,
   type PreviewStep,
 } from "./preview.ts";
-import { receivesNewKeys, dataLossWarnings, type Summary, tableOf } from "./verdict.ts";
+import { receivesNewKeys, dataLossWarnings, type Summary, withHeading } from "./verdict.ts";
 import { upgradeNotes } from "./workloads.ts";
 
 const onEachNode = "one on each node";
@@ -60,8 +60,8 @@ function serviceChange(step: PreviewStep): ServiceChange | undefined {
   } as const;
   return {
     name: dockerNameOf(step),
-    before: membersOf(before),
-    after: membersOf(after),
+    before: memberCountOf(before),
+    after: memberCountOf(after),
     outcome: outcomes[action],
     // To Swarm, 0 means no limit.
     parallelism: (typeof parallelism === "number" && parallelism) || undefined,
@@ -70,7 +70,7 @@ function serviceChange(step: PreviewStep): ServiceChange | undefined {
 }
 
 /** How many tasks a service has. A container is one. */
-export function membersOf(inputs: Readonly<Record<string, unknown>> | undefined): MemberCount {
+export function memberCountOf(inputs: Readonly<Record<string, unknown>> | undefined): MemberCount {
   if (inputs?.["mode"] === undefined) return inputs === undefined ? 0 : 1;
   const { replicated } = inputs["mode"] as { readonly replicated?: { readonly replicas: unknown } };
   return typeof replicated?.replicas === "number" ? replicated.replicas : onEachNode;
@@ -109,7 +109,7 @@ export function serviceSummary(steps: readonly PreviewStep[]): Summary | undefin
         ? ["The gossip key rotates in the running members before their tasks are replaced."]
         : []),
     ],
-    table: tableOf(["service", "members", "what happens", "why"], rows),
+    table: withHeading(["service", "members", "what happens", "why"], rows),
   };
 }
 

@@ -24,7 +24,7 @@ export interface Summary {
 /** Rows beyond this number are counted instead of listed. */
 const maxRows = 100;
 
-export function tableOf(heading: string[], rows: readonly string[][]): string[][] {
+export function withHeading(heading: string[], rows: readonly string[][]): string[][] {
   const hidden = rows.length - maxRows;
   if (hidden <= 0) return [heading, ...rows];
   const more = heading.map((_, column) => (column === 0 ? `… and ${hidden} more` : ""));
@@ -83,7 +83,7 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
       ...workloads.notes,
       ...(rotates ? ["The gossip key rotates; no member leaves for that."] : []),
     ],
-    table: tableOf(["member", "what happens", "when", "why"], rows),
+    table: withHeading(["member", "what happens", "when", "why"], rows),
   };
 }
 

@@ -60,7 +60,7 @@ export async function stopStackAgent(agent: StackAgent): Promise<FoundAgent[]> {
   for (const { belonging, isHere, dir, ...identity } of agents) {
     if (belonging !== "own" || isHere) continue;
     await terminateAgent(identity);
-    if (dir !== undefined) await removeFiles(dir);
+    if (dir !== undefined) await removeAgentFolder(dir);
   }
   return agents;
 }
@@ -70,7 +70,7 @@ export function isForeignAgentInClone({ isHere, belonging }: FoundAgent): boolea
   return isHere && belonging !== "own";
 }
 
-export async function removeFiles(dir: string): Promise<void> {
+export async function removeAgentFolder(dir: string): Promise<void> {
   await rm(dir, { recursive: true, force: true });
   // The stacks share this folder; the last one removes it.
   await rmdir(dirname(resolve(dir))).catch(() => undefined);

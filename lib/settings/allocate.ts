@@ -31,7 +31,7 @@ export interface UsedAddresses {
 
 export const noUsedAddresses: UsedAddresses = { subnets: [], ports: new Set() };
 
-export function together(...usages: readonly UsedAddresses[]): UsedAddresses {
+export function mergeUsedAddresses(...usages: readonly UsedAddresses[]): UsedAddresses {
   return {
     subnets: usages.flatMap(({ subnets }) => subnets),
     ports: new Set(usages.flatMap(({ ports }) => [...ports])),

@@ -6,7 +6,7 @@ import {
   parseEngineHost,
 } from "../docker/host.ts";
 import { matching, type SettingsReader } from "./values/reader.ts";
-import { exactString, isPlainKey, readText, readStringMap } from "./strings.ts";
+import { exactString, isPlainKey, readString, readStringMap } from "./strings.ts";
 
 export interface EngineSetting extends NamedEngine {
   /** The labels that a group's `on` is matched against. Default: none. */
@@ -70,7 +70,8 @@ export function readEngines(reader: SettingsReader, key: string): EngineSetting[
   const engines = reader.withinEach(key, engineKeys).flatMap((engineReader): EngineSetting[] => {
     const [name, host] = (["name", "host"] as const).map((field) => {
       const isText =
-        readText(engineReader, field, engineReader.values[field] ?? "", exactString) !== undefined;
+        readString(engineReader, field, engineReader.values[field] ?? "", exactString) !==
+        undefined;
       return isText ? engineReader.readRequired(field, engineSettings[field]) : undefined;
     });
     const { allowed, parse } = engineSettings.certPath;

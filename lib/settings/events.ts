@@ -2,7 +2,7 @@ import { eventErrors } from "../serf/eventLimits.ts";
 import { readAgentOptions } from "./agent.ts";
 import { truth } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
-import { exactString, readText } from "./strings.ts";
+import { exactString, readString } from "./strings.ts";
 
 /** An event that is sent after the members have changed. */
 export interface DeclaredEvent {
@@ -19,8 +19,8 @@ export function readEvents(reader: SettingsReader, key: string): DeclaredEvent[]
   return reader.withinEach(key, "name, payload and coalesce").flatMap((eventReader) => {
     eventReader.refuseOthers(["name", "payload", "coalesce"]);
     const { name: rawName, payload: rawPayload = "" } = eventReader.values;
-    const name = readText(eventReader, "name", rawName, exactString);
-    const payload = readText(eventReader, "payload", rawPayload, exactString);
+    const name = readString(eventReader, "name", rawName, exactString);
+    const payload = readString(eventReader, "payload", rawPayload, exactString);
     const coalesce = eventReader.read("coalesce", false, truth);
     if (name === undefined || payload === undefined) return [];
     for (const error of eventErrors({ name, payload: Buffer.from(payload) }, options)) {

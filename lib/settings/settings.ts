@@ -3,7 +3,13 @@ import { type EngineHost, isLocalEngine } from "../docker/host.ts";
 import { listedEngine } from "../docker/storedEngines.ts";
 import { byUsage } from "../host/advice.ts";
 import { advertiseErrors, withAdvertisedDefaults } from "./advertiseRules.ts";
-import { allocate, auto, noUsedAddresses, together, type UsedAddresses } from "./allocate.ts";
+import {
+  allocate,
+  auto,
+  noUsedAddresses,
+  mergeUsedAddresses,
+  type UsedAddresses,
+} from "./allocate.ts";
 import { withEnvFiles } from "./apps/envFiles.ts";
 import { balancedApps, balancerGroup, maxInstances } from "./apps/groups.ts";
 import { wantedPorts } from "./apps/ports.ts";
@@ -134,7 +140,10 @@ function withConfiguredPorts(
   const balanced = balancer ? wantedPorts(balancer, balancedApps(groups)) : [];
   const ofApps = [...balanced, ...publishedPorts(groups)].map(({ port }) => port);
   const ports = [gossipPort, rpcPort, hostAgentPort, ...ofApps];
-  return together(taken, { subnets: [], ports: new Set(ports.filter((port) => port !== auto)) });
+  return mergeUsedAddresses(taken, {
+    subnets: [],
+    ports: new Set(ports.filter((port) => port !== auto)),
+  });
 }
 
 /** The valid entries of the `engines` setting. */

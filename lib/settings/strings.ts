@@ -22,7 +22,7 @@ export function texts(described: Described) {
     read: (reader, key) =>
       reader
         .readList(key)
-        .flatMap((value, index) => readText(reader, `${key}[${index}]`, value) ?? []),
+        .flatMap((value, index) => readString(reader, `${key}[${index}]`, value) ?? []),
   });
 }
 
@@ -51,7 +51,7 @@ export function readStringMap(
       reader.report(`${problem}, allowed are ${names.allowed}`);
       return [];
     }
-    const text = readText(reader, setting, value, toText);
+    const text = readString(reader, setting, value, toText);
     if (text === undefined) return [];
     const isAllowed = values.parse(text) !== undefined;
     if (!isAllowed) reader.refuse(setting, text, values.allowed);
@@ -61,7 +61,7 @@ export function readStringMap(
 }
 
 /** @param spelling {@link plainText}, or {@link exactString} where only a string is allowed. */
-export function readText(
+export function readString(
   reader: SettingsReader,
   key: string,
   value: unknown,

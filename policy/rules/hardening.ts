@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { isMap } from "../../lib/host/json.ts";
 import { proxyRole, roleLabel } from "../../lib/naming/labels.ts";
 import { allowOnly, checkEach, requireEmpty } from "./allow.ts";
-import { containerRule, type Findings, found, labelsIn, listIn, mapIn } from "./rule.ts";
+import { containerRule, type Findings, found, declaredLabels, listIn, mapIn } from "./rule.ts";
 
 /** Source: https://docs.docker.com/engine/containers/run/#runtime-privilege-and-linux-capabilities */
 const defaultCapabilities = [
@@ -50,7 +50,7 @@ export const hardening = [
     container: (inputs) => {
       const { drops, adds } = mapIn(inputs["capabilities"]);
       // The proxy sets NAT rules, which concern only its own network namespace.
-      const isProxy = labelsIn(inputs).get(roleLabel) === proxyRole;
+      const isProxy = declaredLabels(inputs).get(roleLabel) === proxyRole;
       const isAllowed = isProxy && isDeepStrictEqual(adds, ["CAP_NET_ADMIN"]);
       return capabilityViolations(
         "capabilities.drops",

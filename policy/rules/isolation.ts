@@ -5,7 +5,14 @@
 import { BlockList, isIP } from "node:net";
 import { groupLabel, roleLabel, schedulerRole } from "../../lib/naming/labels.ts";
 import { allowOnly, checkEach } from "./allow.ts";
-import { containerRule, type Findings, found, labelsIn, mapIn, unknownValue } from "./rule.ts";
+import {
+  containerRule,
+  type Findings,
+  found,
+  declaredLabels,
+  mapIn,
+  unknownValue,
+} from "./rule.ts";
 
 /** The modes in which a container has a namespace of its own, by input. */
 const privateModes = {
@@ -33,7 +40,7 @@ export const isolation = [
       const { mounts, volumes, networkMode } = inputs;
       // The scheduler needs the socket to start jobs, and is unreachable without a network.
       const isScheduler =
-        labelsIn(inputs).get(roleLabel) === schedulerRole && networkMode === "none";
+        declaredLabels(inputs).get(roleLabel) === schedulerRole && networkMode === "none";
       // An app's volumes include those that its image declares, which a preview does not know before the image exists.
       const awaitsImage = isApp && volumes === unknownValue;
       return [
@@ -80,7 +87,7 @@ export const isolation = [
       "A container shares no namespace with its host or with another container. Only the host's agent is on the " +
       "network of the engine's host, if it is no service.",
     container: (inputs) => {
-      const isHostAgent = labelsIn(inputs).get(roleLabel) === "host";
+      const isHostAgent = declaredLabels(inputs).get(roleLabel) === "host";
       const networkModes = [...privateNetworkModes, ...(isHostAgent ? ["host"] : [])];
       return [
         allowOnly("networkMode", inputs["networkMode"], networkModes, "bridge or none"),
@@ -155,7 +162,7 @@ function checkDriverOptions(input: string, options: unknown): string | false {
 }
 
 function isBalancer(labelled: Readonly<Record<string, unknown>>): boolean {
-  return labelsIn(labelled).get(groupLabel) === "balancer";
+  return declaredLabels(labelled).get(groupLabel) === "balancer";
 }
 
 function checkPort(port: unknown): Findings {

@@ -111,7 +111,8 @@ export function containerRule(rule: ContainerRule): ResourceRule {
  * system. The rules treat a workload's image, and the container of its member, as those of an app.
  */
 export function belongsToApp({ urn, inputs }: Pick<Declared, "urn" | "inputs">): boolean {
-  const hasWorkload = urn.includes("serf:cluster:Joiners$") && labelsIn(inputs).has(workloadLabel);
+  const hasWorkload =
+    urn.includes("serf:cluster:Joiners$") && declaredLabels(inputs).has(workloadLabel);
   return hasWorkload || /serf:(cluster:App|cluster:WorkloadImage|swarm:AppService)\$/.test(urn);
 }
 
@@ -175,7 +176,7 @@ export const labels: ResourceRule = {
     const requiredLabels = Object.entries({ [projectLabel]: project, [stackLabel]: stack });
     return Object.entries(labelOwners).flatMap(([suffix, labelled]) =>
       requiredLabels.flatMap(([label, allowed]) => {
-        const value = labelsIn(labelled).get(label);
+        const value = declaredLabels(labelled).get(label);
         return value === allowed ? [] : [found(`the label ${label}${suffix}`, value, allowed)];
       }),
     );
@@ -183,11 +184,11 @@ export const labels: ResourceRule = {
 };
 
 export function isAgent(inputs: Inputs): boolean {
-  return isAgentRole(labelsIn(inputs).get(roleLabel));
+  return isAgentRole(declaredLabels(inputs).get(roleLabel));
 }
 
 /** The labels of a Docker object, of a service's containers, or of an image build. */
-export function labelsIn(inputs: Inputs): ReadonlyMap<string, unknown> {
+export function declaredLabels(inputs: Inputs): ReadonlyMap<string, unknown> {
   const listed = listIn(inputs["labels"]).map((entry) => {
     const { label, value } = mapIn(entry);
     return [String(label), value] as const;

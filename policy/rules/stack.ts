@@ -8,7 +8,7 @@ import {
 } from "../../lib/naming/resourceTypes.ts";
 import { engineLabel } from "../../lib/naming/labels.ts";
 import { defaultLimits } from "../../lib/cluster/neighbourTable/demand.ts";
-import { isAgent, labelsIn, mapIn, type StackResource, type StackRule } from "./rule.ts";
+import { isAgent, declaredLabels, mapIn, type StackResource, type StackRule } from "./rule.ts";
 
 /** The settings allow 1000 joiners, a seed and the host's agent, or one on each node of a Swarm. */
 const mostMembers = 1002;
@@ -63,7 +63,7 @@ function isMember({ type, inputs }: StackResource): boolean {
 
 /** The name of a member's engine; undefined if the stack has only one. */
 function engineOf({ inputs }: StackResource): string | undefined {
-  const name = labelsIn(inputs).get(engineLabel);
+  const name = declaredLabels(inputs).get(engineLabel);
   return typeof name === "string" ? name : undefined;
 }
 

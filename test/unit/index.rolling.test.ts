@@ -53,7 +53,7 @@ describe("with maxUnavailable", () => {
     const seen = new Map(names.map((name) => [name, { status: "alive" as const }]));
     vi.mocked(watch).mockImplementation(async (_, __, decide) => {
       const present = names.map((name) => ({ name, address: "", isRunning: true }));
-      return await decide({ present, looks: [{ viewer: "serf-test-seed", seen }] });
+      return await decide({ present, views: [{ viewer: "serf-test-seed", seen }] });
     });
   }
 
@@ -101,7 +101,7 @@ describe("with maxUnavailable", () => {
               address: "",
               isRunning: true,
             })),
-            looks: ["seed", "joiner-1"].map((name) => ({
+            views: ["seed", "joiner-1"].map((name) => ({
               viewer: `serf-test-${name}`,
               seen: undefined,
             })),

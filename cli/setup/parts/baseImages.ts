@@ -66,7 +66,7 @@ function imageProvider(
     env: Object.fromEntries(variables),
   };
   return {
-    look: async () => {
+    find: async () => {
       const present = new Set(await imageNames(engine).catch(() => []));
       // The Docker engine omits the tag from an image name that has a digest.
       const names = pinned.map((image) => image.replace(/:[^:@/]+(?=@)/, ""));

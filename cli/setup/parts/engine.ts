@@ -18,7 +18,7 @@ const noClient = "A Docker engine answers, but its client, the program docker, i
 /** A running Docker engine: the user's, or Debian's package where it can be installed and started. */
 export function engineProvider(engine: Engine): Provider {
   return {
-    look: () => findRunningEngine(engine, "already running"),
+    find: () => findRunningEngine(engine, "already running"),
     provide: () => provideEngine(engine),
     missing: () => `No Docker engine answers. Start one, or install it as ${documentation} says.`,
   };
@@ -26,7 +26,7 @@ export function engineProvider(engine: Engine): Provider {
 
 /** The Docker CLI builds the images and copies the host agent out of an image. */
 export const clientProvider: Provider = {
-  look: () => Promise.resolve(isOnPath("docker") ? { tools: [] } : undefined),
+  find: () => Promise.resolve(isOnPath("docker") ? { tools: [] } : undefined),
   provide: provideClient,
   missing: () => `${noClient}. Install it as ${documentation} says.`,
 };

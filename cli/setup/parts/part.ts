@@ -17,7 +17,7 @@ export interface Part {
 /** Finds a part quickly, or provides it if it is missing. */
 export interface Provider {
   /** @returns undefined when the part is missing or cannot be used. */
-  readonly look: () => Promise<Part | undefined>;
+  readonly find: () => Promise<Part | undefined>;
   /** A message for `SERF_INSTALL=no`: what is missing and how to get it. */
   readonly missing: () => string;
   /** @param signal aborts long-running work when another part cannot be provided. */

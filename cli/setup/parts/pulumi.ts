@@ -16,7 +16,7 @@ import type { Part, Provider, Tool } from "./part.ts";
 
 /** Pulumi with its plugins: the user's own if it is installed, else the pinned version in the cache. */
 export const pulumiProvider: Provider = {
-  look: () => Promise.resolve(findPart()),
+  find: () => Promise.resolve(findPart()),
   provide: async (signal) => {
     await (usesInstalledPulumi() ? providePlugins(signal) : providePinnedPulumi(signal));
     const part = findPart();

@@ -5,7 +5,7 @@ import type { AppImage, Version } from "../../../lib/apps/versions.ts";
 import type { Engine } from "../../../lib/docker/engine.ts";
 import { findImage } from "../../../lib/docker/images/pull.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { configFile, readYaml } from "../../../lib/host/projectFiles.ts";
+import { stackFileOf, readYaml } from "../../../lib/host/projectFiles.ts";
 import { project } from "../../../lib/naming/names.ts";
 import { hasEngineList } from "../../../lib/settings/engines.ts";
 import { replaceFile } from "../stack/salt.ts";
@@ -22,7 +22,7 @@ export async function preparePins(
   { stack, settings, engine }: Stack,
   restored: Version,
 ): Promise<Pins> {
-  const file = configFile(stack);
+  const file = stackFileOf(stack);
   const images: Record<string, string> = {};
   for (const [group, image] of Object.entries(restored)) {
     const configured = settings.groups.find(({ name }) => name === group)?.app?.image;

@@ -9,7 +9,7 @@ import {
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
 import { project, namesOf } from "../../../lib/naming/names.ts";
-import { statesOf, whose } from "../../../lib/cluster/observe/leftovers.ts";
+import { statesOf, describeOwner } from "../../../lib/cluster/observe/leftovers.ts";
 import {
   allowedEngineHosts,
   type EngineHost,
@@ -21,7 +21,7 @@ import { backendName, isSameBackend } from "../../../lib/host/backend.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { printNote } from "../../../lib/host/printable.ts";
 import { firstAnswer } from "../../../lib/host/run.ts";
-import { configFile, yamlText } from "../../../lib/host/projectFiles.ts";
+import { stackFileOf, yamlText } from "../../../lib/host/projectFiles.ts";
 import type { StackSettings } from "./settings.ts";
 import { ownerOf, type Stack } from "./state.ts";
 
@@ -68,7 +68,7 @@ const sshParallelism = 8;
 
 /** Whether a stack's file configures a Docker engine. Reads the file directly: Pulumi may not be installed yet. */
 export function namesEngine(stack: string): boolean {
-  const file = configFile(stack);
+  const file = stackFileOf(stack);
   const text = existsSync(file) ? yamlText(file) : undefined;
   return new RegExp(`^\\s*["']?${project}:(dockerHost|engines)\\b`, "m").test(text ?? "");
 }
@@ -97,7 +97,7 @@ export async function warnIfForeignCluster({ stack, env, engine }: Stack): Promi
     (await listVolumes(engine)).filter(({ name }) => name === ownershipRecord),
   );
   if (state?.backend === undefined || isSameBackend(state.backend, backendName(env))) return;
-  printNote(`This is ${whose(stack, state)}, which is not the current state.`);
+  printNote(`This is ${describeOwner(stack, state)}, which is not the current state.`);
 }
 
 /**
@@ -121,7 +121,7 @@ export async function requireOwnCluster(
   );
   if (foreign === undefined) return;
   throw new UserError(
-    `${outcome}: the cluster here is ${whose(stack, foreign)}, which is not the current state. Name your own ` +
+    `${outcome}: the cluster here is ${describeOwner(stack, foreign)}, which is not the current state. Name your own ` +
       "stack with `--stack NAME`, or run this where that state is.",
   );
 }

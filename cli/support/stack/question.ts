@@ -19,7 +19,7 @@ export async function confirmDefaultStack(
 ): Promise<boolean> {
   const others = (await stacksThatAreUp(env)).filter((name) => name !== stack);
   if (others.length === 0) return true;
-  return await askAtTerminal(
+  return await confirmAtTerminal(
     `You did not name a stack. Besides ${stack}, ${others.join(", ")} ${others.length === 1 ? "is" : "are"} up.`,
     `${question} ${stack}?`,
     `${unchanged} Name the stack: ${ownCommand(command, `--stack ${stack}`)}.`,
@@ -37,7 +37,7 @@ interface PromptOptions {
 }
 
 /** @param nonInteractiveError the error when there is no terminal, which says what to run instead. */
-export async function askAtTerminal(
+export async function confirmAtTerminal(
   summary: string,
   question: string,
   nonInteractiveError: string,

@@ -5,7 +5,7 @@ import { pathToFileURL } from "node:url";
 import type { NamedEngine } from "../../../lib/docker/host.ts";
 import { project } from "../../../lib/naming/names.ts";
 import { UserError } from "../../../lib/host/errors.ts";
-import { ownFolder, configFile } from "../../../lib/host/projectFiles.ts";
+import { ownFolder, stackFileOf } from "../../../lib/host/projectFiles.ts";
 import type { AppGroup } from "../../../lib/settings/apps/groups.ts";
 import { readGroups } from "../../../lib/settings/readGroups.ts";
 import { configuredEngines, SettingsError } from "../../../lib/settings/settings.ts";
@@ -67,7 +67,7 @@ const requiredKeys = ["dockerHost", "dockerCertPath", "protect", "retainData", "
 
 /** Asks Pulumi for the configuration of a stack, which need not exist. */
 export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promise<StackSettings> {
-  const errors = stackFileErrors(configFile(stack));
+  const errors = stackFileErrors(stackFileOf(stack));
   if (errors.length > 0) throw new SettingsError(errors);
   try {
     return await loadSettings(stack, env).catch(async (error: unknown) => {
@@ -81,7 +81,7 @@ export async function readSettings(stack: string, env: NodeJS.ProcessEnv): Promi
     throw new UserError(
       yamlError === undefined
         ? `Pulumi cannot read the configuration of stack ${stack}: ${reason}`
-        : `${configFile(stack)} is not YAML: ${yamlError}`,
+        : `${stackFileOf(stack)} is not YAML: ${yamlError}`,
     );
   }
 }
@@ -117,5 +117,5 @@ export async function scratchBackend(
     if (!failedWith(error, /already exists/)) throw error;
   });
   // Pulumi uses the salt in the stack's file, which matches the user's passphrase, or else the scratch state's salt.
-  return hasSalt(configFile(stack)) ? backend : ownPassphrase;
+  return hasSalt(stackFileOf(stack)) ? backend : ownPassphrase;
 }

@@ -2,7 +2,7 @@
 import type { BalancedServer } from "../../../lib/apps/balancer/control.ts";
 import { memberNameOf, type OwnMember, ownMembers } from "../../../lib/cluster/membership/own.ts";
 import { summarizeNames } from "../../../lib/cluster/membership/rollout.ts";
-import { ask, membersSeenBy, type View } from "../../../lib/cluster/membership/views.ts";
+import { withAgent, membersSeenBy, type View } from "../../../lib/cluster/membership/views.ts";
 import {
   appLabel,
   appRole,
@@ -207,7 +207,7 @@ export async function measureReachability(
   const [firstResponder] = responding;
   if (firstResponder === undefined) return new Map();
   const coordinateOf = (name: string) =>
-    ask(firstResponder.view, (agent) => agent.coordinate(name)).catch(() => undefined);
+    withAgent(firstResponder.view, (agent) => agent.coordinate(name)).catch(() => undefined);
   const coordinates = new Map(
     await Promise.all(
       members.map(

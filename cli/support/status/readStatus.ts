@@ -1,5 +1,5 @@
 /** Reads a cluster's status once, for every output format of `npm run status`. */
-import { whose } from "../../../lib/cluster/observe/leftovers.ts";
+import { describeOwner } from "../../../lib/cluster/observe/leftovers.ts";
 import { ownCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { roleLabel, schedulerRole } from "../../../lib/naming/labels.ts";
@@ -17,7 +17,7 @@ import { groupsOf, membersOf, measureReachability } from "./members.ts";
 import type { Status } from "./screen.ts";
 
 /** @throws UserError if no `up` has completed. */
-export async function look(target: Stack): Promise<Status> {
+export async function readStatus(target: Stack): Promise<Status> {
   const { stack, stateError } = target;
   if (stateError !== undefined) throw new UserError(stateError);
   const topology = topologyOf(target);
@@ -29,7 +29,7 @@ export async function look(target: Stack): Promise<Status> {
   const [otherState] = (await unrecorded(target)).others;
   if (otherState === undefined) throw notUpError(stack);
   throw new UserError(
-    `The engine has ${whose(stack, otherState)}, which is not the current state. ${ownCommand("drift")} lists what it has.`,
+    `The engine has ${describeOwner(stack, otherState)}, which is not the current state. ${ownCommand("drift")} lists what it has.`,
   );
 }
 

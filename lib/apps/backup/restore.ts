@@ -11,7 +11,7 @@ import { destroyCommand } from "../../host/advice.ts";
 import { UserError } from "../../host/errors.ts";
 import { printNote } from "../../host/printable.ts";
 import {
-  carries,
+  hasLabels,
   groupLabel,
   type Labels,
   labelsOf,
@@ -158,7 +158,7 @@ async function emptyVolumesAmong(
   const stack = labelsOf(labels[projectLabel], labels[stackLabel]);
   // The app would mount a volume without labels, so it counts as the stack's.
   const foreign = existing.find(
-    (volume) => stackLabel in volume.labels && !carries(volume.labels, stack),
+    (volume) => stackLabel in volume.labels && !hasLabels(volume.labels, stack),
   );
   if (foreign !== undefined) {
     throw new UserError(

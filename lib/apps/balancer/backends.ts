@@ -66,28 +66,28 @@ export function backend(app: BalancedApp, pendingFile: string | undefined): stri
     "balance leastconn",
     check !== undefined && "option httpchk",
     check !== undefined &&
-      `http-check send meth GET uri ${quoted(check)} ver HTTP/1.1 hdr Host ${quoted(mainHost(app) ?? anyHost)}`,
+      `http-check send meth GET uri ${haproxyString(check)} ver HTTP/1.1 hdr Host ${haproxyString(mainHost(app) ?? anyHost)}`,
     isHttp && "# Whoever gets such a request twice may do it twice.",
     isHttp &&
       "http-request disable-l7-retry if !{ method GET HEAD OPTIONS } || { req.body_size gt 0 } || { req.hdr(transfer-encoding) -m found }",
     // The client's port stays, which may be that of a proxy in front.
     redirect &&
       `http-request redirect code 308 prefix %[req.hdr(X-Forwarded-Proto)]://%[req.hdr(host),regsub(^[^:]*,${host})] ` +
-        `unless { req.hdr(host),host_only -i ${quoted(host)} }` +
+        `unless { req.hdr(host),host_only -i ${haproxyString(host)} }` +
         // The browser would refuse the first host by HTTPS, so the other one serves the app meanwhile.
         (pendingFile === undefined
           ? ""
           : ` || { ssl_fc } { str(${host}) -m str -i -f ${pendingFile} }`),
-    stripPath && `http-request set-header X-Forwarded-Prefix ${quoted(prefix)}`,
+    stripPath && `http-request set-header X-Forwarded-Prefix ${haproxyString(prefix)}`,
     // Without all slashes that follow: a client would take `//name` in a redirect for another host.
     stripPath &&
-      `http-request replace-path ${quoted(`^${prefix.replaceAll(".", "\\.")}/*(.*)$`)} ${quoted("/\\1")}`,
+      `http-request replace-path ${haproxyString(`^${prefix.replaceAll(".", "\\.")}/*(.*)$`)} ${haproxyString("/\\1")}`,
     ...ownLines(app).lines,
   ]);
 }
 
 /** Quotes a string as one word of HAProxy's configuration. */
-export function quoted(text: string): string {
+export function haproxyString(text: string): string {
   return `'${text.replaceAll("'", `'"'"'`)}'`;
 }
 

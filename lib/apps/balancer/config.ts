@@ -18,7 +18,14 @@ import {
   isWildcard,
   withoutSlash,
 } from "../../settings/apps/routes.ts";
-import { backend, ownLines, quoted, resolvers, section, trackedServers } from "./backends.ts";
+import {
+  backend,
+  ownLines,
+  haproxyString,
+  resolvers,
+  section,
+  trackedServers,
+} from "./backends.ts";
 import { binds } from "./ports.ts";
 
 /** The file in the agents' configuration folder that the balancer reads. */
@@ -174,7 +181,7 @@ function httpFrontend(balancer: Balancer, apps: readonly BalancedApp[]): string 
     // ACME challenges skip the `http-request` rules that follow.
     usesAcme && `http-request allow if ${isChallenge}`,
     maintenance &&
-      `http-request return status 503 content-type text/html hdr Retry-After 60 string ${quoted(maintenancePage)}`,
+      `http-request return status 503 content-type text/html hdr Retry-After 60 string ${haproxyString(maintenancePage)}`,
     ...(maintenance ? challenge : rules),
   ]);
 }
@@ -228,7 +235,7 @@ function forwardingRules(
 }
 
 function isHost(host: string): string {
-  return `req.hdr(host),host_only -i ${isWildcard(host) ? `-m end ${quoted(host.slice(1))}` : quoted(host)}`;
+  return `req.hdr(host),host_only -i ${isWildcard(host) ? `-m end ${haproxyString(host.slice(1))}` : haproxyString(host)}`;
 }
 
 /** The rules that route a request to an app. */
@@ -243,8 +250,8 @@ function routes(apps: readonly BalancedApp[]): string[] {
     }
     if (app.path !== undefined) {
       const path = withoutSlash(app.path);
-      lines.push(`acl path_${name} path ${quoted(path || "/")}`);
-      lines.push(`acl path_${name} path_beg ${quoted(`${path}/`)}`);
+      lines.push(`acl path_${name} path ${haproxyString(path || "/")}`);
+      lines.push(`acl path_${name} path_beg ${haproxyString(`${path}/`)}`);
       conditions.push(`path_${name}`);
     }
     if (conditions.length === 0) defaultBackend = app.group;

@@ -42,7 +42,7 @@ export class OutdatedBalancerError extends EngineError {}
  * @param timeout in milliseconds.
  * @throws EngineError with the balancer's reason, or with the engine's status if the container does not run.
  */
-export async function askBalancer<Command extends keyof Commands>(
+export async function queryBalancer<Command extends keyof Commands>(
   engine: Engine,
   container: string,
   request: BalancerRequest<Command>,
@@ -71,7 +71,7 @@ export function isStopped(error: unknown): boolean {
 }
 
 export async function balancerStatus(engine: Engine, container: string): Promise<BalancerStatus> {
-  const status = await askBalancer(engine, container, { command: "status" }).catch(
+  const status = await queryBalancer(engine, container, { command: "status" }).catch(
     (error: unknown) => {
       if (error instanceof OutdatedBalancerError) return outdatedStatus(engine, container);
       throw error;

@@ -5,7 +5,7 @@ import type { BalancedApp } from "../../settings/apps/balancedApps.ts";
 import type { Balancer } from "../../settings/apps/balancer.ts";
 import { settingOf } from "./backends.ts";
 import { balancerConfig } from "./config.ts";
-import { askBalancer, isStopped, OutdatedBalancerError, type Refusal } from "./control.ts";
+import { queryBalancer, isStopped, OutdatedBalancerError, type Refusal } from "./control.ts";
 
 /**
  * @param container a balancer. Nothing is checked if it is not running, or is about to be upgraded.
@@ -22,7 +22,7 @@ export async function customLineErrors(
   if (owners.length === 0) return [];
   // There may be no certificate yet.
   const config = balancerConfig({ ...balancer, tls: undefined, maintenance: false }, apps, subnet);
-  const refusal = await askBalancer(engine, container, { command: "check", config }).catch(
+  const refusal = await queryBalancer(engine, container, { command: "check", config }).catch(
     (error: unknown) => {
       if (isStopped(error) || error instanceof OutdatedBalancerError) return null;
       throw error;

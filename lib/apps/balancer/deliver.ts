@@ -1,13 +1,13 @@
 /** Brings the configuration of a running balancer up to date. */
 import {
-  readFiles,
+  readConfigVolume,
   withWriter,
-  writeFiles,
+  writeConfigVolume,
   type WriterArgs,
 } from "../../cluster/containers/configVolume.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { balancerConfigFile, certificateFile } from "./config.ts";
-import { askBalancer, isStopped } from "./control.ts";
+import { queryBalancer, isStopped } from "./control.ts";
 
 /** A balancer's container, and how to write its configuration. */
 export interface BalancerTarget extends Pick<WriterArgs, "image" | "volumes"> {
@@ -45,7 +45,7 @@ export async function deliverConfig(
 ): Promise<() => Promise<void>> {
   const { config, certificate, containers } = input;
   return await withWriter(engine, input, async (writer) => {
-    const previousFiles = await readFiles(engine, writer);
+    const previousFiles = await readConfigVolume(engine, writer);
     const wanted = new Map([[balancerConfigFile, config]]);
     // Erase the private key of a certificate that is no longer used.
     if (previousFiles.has(certificateFile) || certificate !== undefined) {
@@ -77,7 +77,7 @@ async function apply(
 ): Promise<void> {
   const results = await Promise.allSettled(
     containers.map((container) =>
-      askBalancer(engine, container, { command: "apply", checked }, applyTimeout),
+      queryBalancer(engine, container, { command: "apply", checked }, applyTimeout),
     ),
   );
   for (const result of results) {
@@ -96,6 +96,6 @@ async function write(
 ): Promise<void> {
   for (const [name, content] of files) {
     const access = name === certificateFile ? { uid: 0, gid: 7947, mode: 0o440 } : undefined;
-    await writeFiles(engine, writer, [[name, content]], access);
+    await writeConfigVolume(engine, writer, [[name, content]], access);
   }
 }

@@ -1,6 +1,6 @@
 /** The spec of an instance's container, and whether the state already has that container. */
 import { isDeepStrictEqual } from "node:util";
-import { readFiles } from "../files.ts";
+import { readAppFiles } from "../files.ts";
 import { hashOf } from "../../cluster/containers/description.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { appLabel, engineLabel, generationLabel, specLabel } from "../../naming/labels.ts";
@@ -30,7 +30,7 @@ export function instanceSpec(
   const optional = {
     release,
     secretEnvironment,
-    files: readFiles(app),
+    files: readAppFiles(app),
     sharedVolumes,
     others,
     entrypoint,

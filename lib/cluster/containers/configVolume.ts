@@ -43,12 +43,15 @@ export async function writeAgentFiles(
   const volumeAt = (path: string) => Mounts.find((mount) => mount.Destination === path)!.Name!;
   const volumes = { config: volumeAt(configFolder), data: volumeAt(dataFolder) };
   await withWriter(engine, { image: Config.Image, volumes, labels }, (writer) =>
-    writeFiles(engine, writer, files),
+    writeConfigVolume(engine, writer, files),
   );
 }
 
 /** The contents of the files in the configuration volume, by name. */
-export async function readFiles(engine: Engine, container: string): Promise<Map<string, string>> {
+export async function readConfigVolume(
+  engine: Engine,
+  container: string,
+): Promise<Map<string, string>> {
   const path = `/containers/${container}/archive?path=${configFolder}`;
   const files = await filesOfArchive(
     (await engine.client.request({ method: "GET", path })) as Buffer,
@@ -63,7 +66,7 @@ const owner = { uid: agentUser, gid: agentUser };
 const agentOnlyAccess = { ...owner, mode: 0o440 };
 
 /** Writes files into the configuration volume, by default readable by the agents only. */
-export async function writeFiles(
+export async function writeConfigVolume(
   engine: Engine,
   container: string,
   files: Files,
@@ -78,7 +81,7 @@ export async function writeFiles(
   await uploadArchive(engine, container, "/", archive);
 }
 
-/** Like {@link writeFiles}, for a container in which only the configuration volume is writable. */
+/** Like {@link writeConfigVolume}, for a container in which only the configuration volume is writable. */
 export async function writeConfigFiles(
   engine: Engine,
   container: string,

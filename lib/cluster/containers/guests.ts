@@ -2,7 +2,7 @@
 import { type Engine, listOnEach } from "../../docker/engine.ts";
 import type { NamedEngine } from "../../docker/host.ts";
 import { enginesFrom, removedEngines } from "../../docker/storedEngines.ts";
-import { carries, type Labels, roleLabel } from "../../naming/labels.ts";
+import { hasLabels, type Labels, roleLabel } from "../../naming/labels.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { findContainers } from "../../docker/inventory.ts";
 import { agentContainers } from "./lifecycle.ts";
@@ -19,7 +19,8 @@ export async function foreignContainersOnNetwork(
 function guestsAmong(containers: readonly FoundContainer[], labels: Labels): FoundContainer[] {
   // A user's container that was created from the stack's image inherits its labels, but has no role label.
   return containers.filter(
-    (container) => !carries(container.labels, labels) || container.labels[roleLabel] === undefined,
+    (container) =>
+      !hasLabels(container.labels, labels) || container.labels[roleLabel] === undefined,
   );
 }
 

@@ -133,14 +133,14 @@ export async function logsOfExited(engine: Engine, containers: readonly string[]
   return descriptions.join("");
 }
 
-// Stranded containers: containers that Docker failed to start after their host lost power.
+// Containers that Docker failed to start after their host lost power.
 //
 // Docker starts them while it is still removing the multi-host network of the previous run. Docker does not retry, and
 // keeps their addresses reserved: a replacement could not attach to the network, but the original container can.
 // Source: https://github.com/moby/moby/issues/32607
 
 /** The containers that their engine could not start because of a network error. */
-export async function findStranded(containers: readonly FoundContainer[]) {
+export async function findUnstarted(containers: readonly FoundContainer[]) {
   const exited = containers.filter(({ state }) => state === "exited");
   return await filterAsync(exited, async ({ id, engine }) =>
     (await inspect(engine, id)).State.Error.includes("network"),
@@ -148,7 +148,7 @@ export async function findStranded(containers: readonly FoundContainer[]) {
 }
 
 /** @returns the containers that started; the others must be replaced. */
-export async function startStranded(containers: readonly FoundContainer[]) {
+export async function retryUnstarted(containers: readonly FoundContainer[]) {
   return await filterAsync(containers, async ({ id, engine }) => {
     try {
       await engine.client.request({

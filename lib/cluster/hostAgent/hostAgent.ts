@@ -26,7 +26,7 @@ import {
   isForeignAgentInClone,
   stopStackAgent,
   agentIn,
-  removeFiles,
+  removeAgentFolder,
 } from "../../serf/stackAgent.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import type { Member } from "../../serf/members.ts";
@@ -36,7 +36,7 @@ import { printNote } from "../../host/printable.ts";
 import type { Secrets } from "../membership/configurations.ts";
 import { recordDeclaredTags, reloadHostAgent } from "../membership/hostReload.ts";
 import { ownAddressAdvice } from "../membership/peers.ts";
-import { ask, type HostView, membersSeenBy } from "../membership/views.ts";
+import { withAgent, type HostView, membersSeenBy } from "../membership/views.ts";
 
 export interface HostAgentInput
   extends
@@ -145,7 +145,8 @@ async function awaitJoin(engine: Engine, input: HostAgentInput, view: HostView):
   };
   // An agent only tries to join at startup. If all other members have been recreated since, the agent must be told
   // to join again.
-  const join = () => ask(view, (agent) => agent.join([input.join], 5000)).catch(() => undefined);
+  const join = () =>
+    withAgent(view, (agent) => agent.join([input.join], 5000)).catch(() => undefined);
   const between = atMostEvery(joinInterval, join);
   if (
     await poll(hasJoined, { until: Boolean, timeout: input.timeout * 1000, interval: 50, between })
@@ -180,7 +181,7 @@ export async function stopHostAgent(
   const agents = await stopStackAgent(
     hasIdentity ? { ...input, token: () => input.rpcToken } : agentIn(engine, input.dir),
   );
-  if (!agents.some(isForeignAgentInClone)) await removeFiles(input.dir);
+  if (!agents.some(isForeignAgentInClone)) await removeAgentFolder(input.dir);
   const endpoint = hasIdentity ? `-bind=${gossipEndpoint(input)}` : "";
   for (const { name, pid, belonging, args } of agents) {
     if (belonging !== "unknown" || !args.includes(endpoint)) continue;

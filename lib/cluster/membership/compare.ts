@@ -8,7 +8,7 @@ import type { ExpectedMember, Member } from "../../serf/members.ts";
 import { foreignContainersOnNetwork } from "../containers/guests.ts";
 import { disconnect } from "../containers/lifecycle.ts";
 import { memberNameOf, type OwnMember, ownMembers } from "./own.ts";
-import { ask, joinFew, membersSeenBy, type View } from "./views.ts";
+import { withAgent, joinFew, membersSeenBy, type View } from "./views.ts";
 
 export function byName(members: readonly Member[]): ReadonlyMap<string, Member> {
   return new Map(members.map((member) => [member.name, member]));
@@ -145,7 +145,7 @@ export async function forgetFailedMembers(
     ({ status }) => status === "failed",
   );
   for (const member of failed) {
-    await ask(view, (agent) => agent.forget(memberNameOf(member))).catch(() => undefined);
+    await withAgent(view, (agent) => agent.forget(memberNameOf(member))).catch(() => undefined);
   }
 }
 

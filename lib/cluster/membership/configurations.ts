@@ -17,7 +17,12 @@ import {
   createSeal,
 } from "../../serf/keyring.ts";
 import { groupLabel, type Labels } from "../../naming/labels.ts";
-import { readFiles, withWriter, type WriterArgs, writeFiles } from "../containers/configVolume.ts";
+import {
+  readConfigVolume,
+  withWriter,
+  type WriterArgs,
+  writeConfigVolume,
+} from "../containers/configVolume.ts";
 import { reloadAgent } from "../containers/lifecycle.ts";
 import { runningAgentContainers, type FoundContainer } from "../../docker/found.ts";
 import { listContainers } from "../../docker/inventory.ts";
@@ -69,7 +74,7 @@ export async function updateConfigurations(
     [sealFile(part), createSeal(files, fileNames, generation)] as const;
   return await withWriter(engine, input, async (writer) => {
     const [existingFiles, agents] = await Promise.all([
-      readFiles(engine, writer),
+      readConfigVolume(engine, writer),
       runningAgents(engine, labels),
     ]);
     const hasReaders = agents.some((agent) => hasKeys || configs.has(configFileOf(agent)));
@@ -77,7 +82,7 @@ export async function updateConfigurations(
       // No agent can read one file before the others, so a single request writes all of them.
       const files = new Map(configs);
       if (hasKeys) files.set(tokenName, rpcToken).set(keyringName, keyringFile([gossipKey]));
-      await writeFiles(engine, writer, [...files, sealEntry(files)]);
+      await writeConfigVolume(engine, writer, [...files, sealEntry(files)]);
       return configs.size;
     }
     // Without an intact seal, an interrupted run may have written files that no agent has reloaded.
@@ -89,7 +94,7 @@ export async function updateConfigurations(
     const keyring = existingFiles.get(keyringName);
     if (hasKeys) files.set(tokenName, rpcToken);
     if (hasKeys && keyring !== undefined) files.set(keyringName, keyring);
-    await writeFiles(engine, writer, files);
+    await writeConfigVolume(engine, writer, files);
     const running = await runningAgents(engine, labels);
     const affected = running.filter((agent) => changed.includes(configFileOf(agent)));
     await Promise.all(affected.map(reloadAgent));
@@ -104,12 +109,12 @@ export async function updateConfigurations(
     if (hasKeys) {
       await rotateTo(engine, gossipKey, {
         keys: parseKeyring(keyring),
-        write: (keys) => writeFiles(engine, writer, [[keyringName, keyringFile(keys)]]),
+        write: (keys) => writeConfigVolume(engine, writer, [[keyringName, keyringFile(keys)]]),
         agents: running.map(({ name }) => name),
         ownAgents: running.map(namedAgent),
       });
     }
-    await writeFiles(engine, writer, [sealEntry(await readFiles(engine, writer))]);
+    await writeConfigVolume(engine, writer, [sealEntry(await readConfigVolume(engine, writer))]);
     return changed.length;
   });
 }

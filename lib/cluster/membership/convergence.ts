@@ -32,7 +32,14 @@ import {
 import { reloadHostAgent } from "./hostReload.ts";
 import { asListed } from "./own.ts";
 import { ownAddressAdvice } from "./peers.ts";
-import { ask, containerView, repairInterval, synchronize, type View, viewFrom } from "./views.ts";
+import {
+  withAgent,
+  containerView,
+  repairInterval,
+  synchronize,
+  type View,
+  viewFrom,
+} from "./views.ts";
 
 export interface ConvergenceInput {
   readonly expected: readonly ExpectedMember[];
@@ -92,7 +99,7 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   const { engines, expected, formerHostDir, leaving = [] } = input;
   let { views } = input;
   // The first connection to an agent is the slowest, so it is opened in the background.
-  for (const view of views) void ask(view, () => Promise.resolve()).catch(() => undefined);
+  for (const view of views) void withAgent(view, () => Promise.resolve()).catch(() => undefined);
   const previousHost = formerHostDir === undefined ? [] : [agentIn(engines[0], formerHostDir)];
   const agents = await agentsOf(input);
   const isExpected = (name: string) => expected.some((member) => member.name === name);
@@ -254,7 +261,7 @@ export function adviceOnLargeCluster(members: number, profile: Profile): string 
 
 export interface GracefulLeaveInput {
   readonly name: string;
-  /** The rollout slot. Members with the same slot leave one after the other. */
+  /** The member's `leaveQueue`, under the key that states have. Members with the same one leave one after the other. */
   readonly turn: number;
   readonly labels: Labels;
 }
@@ -262,10 +269,10 @@ export interface GracefulLeaveInput {
 /** Lets a member leave gracefully once its rollout slot is free, and removes its container. */
 export async function leaveInOrder(
   engine: Engine,
-  { name, turn, labels }: GracefulLeaveInput,
+  { name, turn: queue, labels }: GracefulLeaveInput,
 ): Promise<void> {
   // Pulumi runs these helper scripts concurrently, on the same machine and as the same user.
-  const lock = lockPath(labels, `leaving-${turn}`);
+  const lock = lockPath(labels, `leaving-${queue}`);
   const leave = async () => {
     const agents = await agentContainers(engine, labels);
     await removeContainers(

@@ -4,7 +4,7 @@ import type { Stored } from "../../docker/storedEngines.ts";
 import type { Member } from "../../serf/members.ts";
 import { hashOf } from "../containers/description.ts";
 import type { DeclaredEvent } from "../../settings/events.ts";
-import { ask, type View, viewFrom } from "./views.ts";
+import { withAgent, type View, viewFrom } from "./views.ts";
 import { printNote } from "../../host/printable.ts";
 
 export interface MemberEventsInput {
@@ -31,7 +31,7 @@ export async function sendEvents(
   const digest = hashOf([members, incarnations]);
   if (previous.digest === digest) return { digest };
   for (const { name, payload, coalesce } of events) {
-    await ask(sender, (agent) => agent.event(name, Buffer.from(payload), coalesce));
+    await withAgent(sender, (agent) => agent.event(name, Buffer.from(payload), coalesce));
     printNote(`Event ${name} was sent through ${sender.name}.`);
   }
   return { digest };

@@ -37,18 +37,19 @@ export interface MembersView {
 
 export interface RolloutView {
   readonly present: readonly PresentMember[];
-  readonly looks: readonly MembersView[];
+  readonly views: readonly MembersView[];
 }
 
 /** Whether an agent responds but does not see the member alive. */
-export function misses({ seen }: MembersView, name: string): boolean {
+export function isMissingFrom({ seen }: MembersView, name: string): boolean {
   return seen !== undefined && seen.get(name)?.status !== "alive";
 }
 
 /** The members that are not running, do not answer, or are not alive in at least one view. */
-export function downMembers({ present, looks }: RolloutView): string[] {
+export function downMembers({ present, views }: RolloutView): string[] {
   const isDown = ({ name, isRunning }: PresentMember) =>
-    !isRunning || looks.some((view) => misses(view, name) || (!view.seen && view.viewer === name));
+    !isRunning ||
+    views.some((view) => isMissingFrom(view, name) || (!view.seen && view.viewer === name));
   return present.filter(isDown).map(({ name }) => name);
 }
 
@@ -56,10 +57,10 @@ export function downMembers({ present, looks }: RolloutView): string[] {
  * Whether taking a member down makes no difference: it does not exist, is not running, or is not alive in the view of
  * any other agent that knows it. A new agent has never heard of a member that died before it joined.
  */
-export function isAlreadyDown(name: string, { present, looks }: RolloutView): boolean {
+export function isAlreadyDown(name: string, { present, views }: RolloutView): boolean {
   const member = present.find((other) => other.name === name);
   if (member?.isRunning !== true) return true;
-  const statuses = looks
+  const statuses = views
     .filter(({ viewer }) => viewer !== name)
     .flatMap(({ seen }) => seen?.get(name)?.status ?? []);
   return statuses.length > 0 && !statuses.includes("alive");
@@ -106,13 +107,13 @@ export interface StepState {
  */
 export function evaluateStep(
   batch: readonly string[],
-  { present, looks }: RolloutView,
+  { present, views }: RolloutView,
   excused: readonly string[],
 ): StepState {
   const isOther = (name: string) => !batch.includes(name) && !excused.includes(name);
   const others = present.filter(({ name }) => isOther(name));
-  const otherViews = looks.filter(({ viewer }) => isOther(viewer));
-  const lost = downMembers({ present: others, looks: otherViews });
+  const otherViews = views.filter(({ viewer }) => isOther(viewer));
+  const lost = downMembers({ present: others, views: otherViews });
   const reasons = new Map<string, string>();
   for (const name of batch) {
     const reason = whyNotUp(name);
@@ -124,15 +125,15 @@ export function evaluateStep(
     if (present.find((member) => member.name === name)?.isRunning !== true) {
       return "its container is not running";
     }
-    const ownView = looks.find(({ viewer }) => viewer === name);
+    const ownView = views.find(({ viewer }) => viewer === name);
     if (ownView !== undefined && ownView.seen === undefined) return "its agent does not answer";
-    const viewWithoutMember = otherViews.find((view) => misses(view, name));
+    const viewWithoutMember = otherViews.find((view) => isMissingFrom(view, name));
     if (viewWithoutMember) {
       return `${viewWithoutMember.viewer} sees it as ${viewWithoutMember.seen?.get(name)?.status ?? "missing"}`;
     }
     const unseen = others
       .map((other) => other.name)
-      .filter((other) => !lost.includes(other) && ownView && misses(ownView, other));
+      .filter((other) => !lost.includes(other) && ownView && isMissingFrom(ownView, other));
     return unseen.length === 0 ? undefined : `it does not see ${summarizeNames(unseen)} alive`;
   }
 }

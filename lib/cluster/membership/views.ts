@@ -52,7 +52,7 @@ const connections = new Map<string, Promise<SerfRpc>>();
  * @param timeout milliseconds for each step of connecting. Default: 10,000.
  * @throws RpcError or EngineError when the agent does not answer or refuses.
  */
-export async function ask<T>(
+export async function withAgent<T>(
   view: View,
   request: (agent: SerfRpc) => Promise<T>,
   timeout?: number,
@@ -60,9 +60,9 @@ export async function ask<T>(
   return await request(await getConnection(view, timeout));
 }
 
-/** The members in a view. Throws the same errors as {@link ask}. */
+/** The members in a view. Throws the same errors as {@link withAgent}. */
 export function membersSeenBy(view: View, timeout?: number): Promise<Member[]> {
-  return ask(view, (agent) => agent.members({}, timeout), timeout);
+  return withAgent(view, (agent) => agent.members({}, timeout), timeout);
 }
 
 export async function closeViews(): Promise<void> {
@@ -118,7 +118,7 @@ const joinBatchSize = 10;
 export async function joinFew(view: View, addresses: readonly string[]): Promise<void> {
   if (addresses.length === 0) return;
   const batch = addresses.slice(0, 3);
-  await ask(view, (agent) => agent.join(batch, 5000), 5000).catch(() => undefined);
+  await withAgent(view, (agent) => agent.join(batch, 5000), 5000).catch(() => undefined);
 }
 
 /**
@@ -143,7 +143,7 @@ export async function synchronize(
     const batch = rounds.slice(start, start + joinBatchSize);
     // Connecting may have used up the time.
     const join = (agent: SerfRpc) => agent.join(batch, Math.max(deadline - Date.now(), 1));
-    joined += await ask(seed, join).catch(() => 0);
+    joined += await withAgent(seed, join).catch(() => 0);
   }
   if (joined === rounds.length) return "all";
   return joined > 0 || Date.now() >= deadline ? "some" : "none";

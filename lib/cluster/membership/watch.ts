@@ -17,7 +17,7 @@ import {
   containerView,
 } from "./views.ts";
 import {
-  misses,
+  isMissingFrom,
   type MembersView,
   type PresentMember,
   type Rolling,
@@ -50,18 +50,18 @@ export async function watch<T>(
 ): Promise<T | undefined> {
   const check = async () => {
     const present = await presentMembers(rolling);
-    const looks = await Promise.all(
+    const views = await Promise.all(
       selectMembersToAsk(present, rolling, newMembers).map((member) => readView(member, present)),
     );
-    return { present, looks, decision: await decide({ present, looks }) };
+    return { present, views, decision: await decide({ present, views }) };
   };
   try {
     const { decision } = await poll(check, {
       until: ({ decision }) => decision !== undefined,
       timeout: rolling.timeout * 1000,
       interval: pollInterval,
-      between: atMostEvery(repairInterval, ({ present, looks }) =>
-        joinMissing(present, looks, newMembers),
+      between: atMostEvery(repairInterval, ({ present, views }) =>
+        joinMissing(present, views, newMembers),
       ),
     });
     return decision;
@@ -90,7 +90,9 @@ async function joinMissing(
     if (isRunning && !isStarting) joinable.add(name);
   }
   const missingFrom = (view: MembersView) =>
-    present.filter(({ name }) => joinable.has(name) && name !== view.viewer && misses(view, name));
+    present.filter(
+      ({ name }) => joinable.has(name) && name !== view.viewer && isMissingFrom(view, name),
+    );
   await Promise.all(
     views
       .filter(({ viewer }) => joinable.has(viewer))

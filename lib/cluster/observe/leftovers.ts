@@ -14,7 +14,7 @@ import type { SwarmObject } from "../../docker/swarm.ts";
 import { backendAddress } from "../../host/backend.ts";
 import {
   backendLabel,
-  carries,
+  hasLabels,
   creatorLabel,
   type Labelled,
   type Labels,
@@ -44,7 +44,7 @@ export async function readObjects(labels: Labels, engines: Engines): Promise<Doc
     listNetworks(engines[0]),
     objectsInSwarm(engines[0], { ...labels }),
   ]);
-  const isOurs = (found: Pick<FoundVolume, "labels">) => carries(found.labels, labels);
+  const isOurs = (found: Pick<FoundVolume, "labels">) => hasLabels(found.labels, labels);
   return {
     containers: containers.filter(isManagedContainer),
     networks: networks.filter(isOurs),
@@ -150,7 +150,7 @@ export interface FoundState {
 }
 
 /** Describes a stack and its owner, as part of a sentence: `the stack dev of anna, created …, with its state in …`. */
-export function whose(stack: string, { owner, backend, since }: FoundState): string {
+export function describeOwner(stack: string, { owner, backend, since }: FoundState): string {
   const lengthToMinute = "2026-12-31T23:59".length;
   return [
     `the stack ${stack}${owner === undefined ? "" : ` of ${owner}`}`,

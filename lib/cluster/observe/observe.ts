@@ -6,7 +6,7 @@ import { parseKeyring, sealedGeneration } from "../../serf/keyring.ts";
 import { agentFiles, runsInAnotherFolder, readRunningAgent } from "../../serf/process.ts";
 import type { Member } from "../../serf/members.ts";
 import type { ContainerInputs } from "../containers/args.ts";
-import { readFiles } from "../containers/configVolume.ts";
+import { readConfigVolume } from "../containers/configVolume.ts";
 import { findDriftedContainers, type Edit } from "../containers/edits.ts";
 import {
   agentsAmong,
@@ -99,7 +99,7 @@ export async function observeCluster(
   }
   // All advertised members have the same address.
   for (const name of isShared ? [] : containersWithExtraAgent(members ?? [], agents))
-    addDrift(name, agentDrift.invaded);
+    addDrift(name, agentDrift.extraAgent);
   return {
     inventory,
     drifted,
@@ -123,7 +123,7 @@ async function filesOf(
     [...byEngine].map(async ([name, engineContainers]) =>
       view !== undefined && view.engine.name === name
         ? view.files
-        : await firstResponse(engineContainers, ({ id, engine }) => readFiles(engine, id)),
+        : await firstResponse(engineContainers, ({ id, engine }) => readConfigVolume(engine, id)),
     ),
   );
   const readable = found.filter((files) => files !== undefined);
@@ -135,9 +135,9 @@ async function filesOf(
  */
 function firstResponse<T>(
   containers: readonly FoundContainer[],
-  ask: (container: FoundContainer) => Promise<T>,
+  query: (container: FoundContainer) => Promise<T>,
 ): Promise<T | undefined> {
-  return firstAnswer(containers.slice(0, maxAgentsQueried), ask).catch(() => undefined);
+  return firstAnswer(containers.slice(0, maxAgentsQueried), query).catch(() => undefined);
 }
 
 interface AgentView {

@@ -37,7 +37,7 @@ export const agentDrift = {
   silent: { what: "agent", expected: "answering", found: "not answering" },
   otherKey: { what: "gossip key", expected: "the cluster's", found: "another" },
   otherFolder: { what: "folder", expected: "this clone's", found: "another" },
-  invaded: { what: "number of agents", expected: "one", found: "more than one" },
+  extraAgent: { what: "number of agents", expected: "one", found: "more than one" },
 } as const satisfies Readonly<Record<string, Edit>>;
 
 /** The differences as the rest of a sentence. */

@@ -16,7 +16,7 @@ import {
   type UsedAddresses,
   subnetPool,
   type Allocation,
-  together,
+  mergeUsedAddresses,
 } from "../../settings/allocate.ts";
 import { readProcNet } from "../../host/procNet.ts";
 
@@ -116,5 +116,5 @@ async function readReservations(folder: string): Promise<UsedAddresses> {
     await rm(join(folder, name), { force: true });
     return noUsedAddresses;
   });
-  return together(...(await Promise.all(taken)));
+  return mergeUsedAddresses(...(await Promise.all(taken)));
 }

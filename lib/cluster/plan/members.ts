@@ -20,7 +20,7 @@ export interface PlacedMember {
    * The rollout slot: members that share a slot leave one after the other. Undefined: the member leaves when it is
    * deleted.
    */
-  readonly turn?: number | undefined;
+  readonly leaveQueue?: number | undefined;
 }
 
 /** The placement of the member containers as recorded in the state, by container name. */
@@ -76,8 +76,8 @@ export function placeMembers(
     joiners: joiners.map((joiner, index): PlacedMember => {
       // A joiner keeps its graceful-leave resource: deleting only that resource would make the member leave.
       const hasRolloutSlot = maxUnavailable !== undefined || gracefulLeaves.has(joiner.id);
-      const turn = hasRolloutSlot ? index % (maxUnavailable ?? Infinity) : undefined;
-      return { ...withAddress(joiner), turn };
+      const leaveQueue = hasRolloutSlot ? index % (maxUnavailable ?? Infinity) : undefined;
+      return { ...withAddress(joiner), leaveQueue };
     }),
     /** In the order of the engines. */
     hosts: hostAgent && engines.length === 0 ? [onlyHost] : hosts.map(withAddress),

@@ -37,7 +37,7 @@ export async function findSeveralEnginesErrors(
   const { foreign, networks } = inventory;
   const containers = [...containersOf(agents).keys()];
   const volumes = engines.flatMap(({ name }) => Object.values(volumesOn(names.volumes, name)));
-  const stateErrors = otherStateErrors(owner.labels, inventory.namesakes, [
+  const stateErrors = otherStateErrors(owner.labels, inventory.otherStates, [
     ...containers,
     names.network,
   ]);
@@ -93,7 +93,7 @@ export async function findSwarmErrors(
           "that it prints on each other host",
     ];
   }
-  const stateErrors = otherStateErrors(owner.labels, inventory.namesakes, [names.network]);
+  const stateErrors = otherStateErrors(owner.labels, inventory.otherStates, [names.network]);
   if (stateErrors.length > 0) return stateErrors;
   const found = (await listSwarmObjects(engine, "service")).filter(
     (service) => !owns(owner, service),

@@ -54,7 +54,7 @@ export async function findSingleEngineErrors(
     agents,
   } = wanted;
   const wantedNames = [...containerNames(wanted), names.network];
-  const stateErrors = otherStateErrors(owner.labels, inventory.namesakes, wantedNames);
+  const stateErrors = otherStateErrors(owner.labels, inventory.otherStates, wantedNames);
   if (stateErrors.length > 0) return stateErrors;
   const agentEngine = { isHere: await isEngineOnThisHost(engine), info: await engineInfo(engine) };
   const { containers } = inventory;

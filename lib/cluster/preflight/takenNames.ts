@@ -1,9 +1,9 @@
-import type { FoundNetwork, Inventory, SameNameObjects } from "../../docker/found.ts";
+import type { FoundNetwork, Inventory, OtherStateObjects } from "../../docker/found.ts";
 import { assignment, byUsage, destroyCommand, ownCommand } from "../../host/advice.ts";
 import { wayToShare } from "../../host/backend.ts";
 import { type Labels, type Owner, owns, stackLabel, stateLabel } from "../../naming/labels.ts";
 import { joinerNames } from "../../settings/groups.ts";
-import { statesOf, whose } from "../observe/leftovers.ts";
+import { statesOf, describeOwner } from "../observe/leftovers.ts";
 import type { MemberPlanInput } from "../plan/agents.ts";
 
 type WantedNames = Pick<MemberPlanInput, "settings" | "names" | "extension">;
@@ -78,7 +78,7 @@ export function containerNames({ settings, names, extension }: WantedNames): str
  */
 export function otherStateErrors(
   { [stackLabel]: stack }: Labels,
-  { containers, networks, volumes }: SameNameObjects,
+  { containers, networks, volumes }: OtherStateObjects,
   wanted: readonly string[],
 ): string[] {
   const conflicting = [...containers, ...networks].filter(({ name }) => wanted.includes(name));
@@ -88,7 +88,7 @@ export function otherStateErrors(
     .map((state) => {
       const sharingAdvice =
         state.backend === undefined ? "" : `to work on that one, ${wayToShare(state.backend)}; or `;
-      const found = `the engine has ${whose(stack, state)}, which is not the current state`;
+      const found = `the engine has ${describeOwner(stack, state)}, which is not the current state`;
       return byUsage(
         `${found}; ${sharingAdvice}give yours another name, ${ownCommand("start", "--stack NAME")}, or, if that state is lost, remove what it ` +
           `has here with ${ownCommand("stop", `--stack ${stack}`)}`,

@@ -4,7 +4,7 @@ import type { Stored } from "../../docker/storedEngines.ts";
 import { atMostEvery, poll } from "../../host/poll.ts";
 import type { Profile } from "../../serf/config.ts";
 import type { Member } from "../../serf/members.ts";
-import { placeOf } from "../../naming/names.ts";
+import { stableTaskName } from "../../naming/names.ts";
 import { EngineError } from "../../docker/api.ts";
 import { quoted } from "../../host/printable.ts";
 import { pause } from "../../host/run.ts";
@@ -17,7 +17,13 @@ import {
   missingFrom,
   type ViewState,
 } from "../membership/compare.ts";
-import { ask, membersSeenBy, repairInterval, storedView, type View } from "../membership/views.ts";
+import {
+  withAgent,
+  membersSeenBy,
+  repairInterval,
+  storedView,
+  type View,
+} from "../membership/views.ts";
 import { taskLog } from "../../docker/logs.ts";
 import { readSwarm, type Swarm, type SwarmPart } from "../../docker/swarm.ts";
 import {
@@ -192,11 +198,11 @@ const pruneTimeout = 15_000;
 /** Waits for leaving members, and removes members that failed or whose slot another task has taken. */
 async function prune({ view, members }: ViewState, { expected }: SwarmObservation): Promise<void> {
   const names = new Set(expected.map(({ name }) => name));
-  const slots = new Set(expected.map(placeOf));
+  const slots = new Set(expected.map(stableTaskName));
   const isLeaving = ({ name, status }: Member) => status === "leaving" && !names.has(name);
   const isLost = (member: Member) =>
     (member.status === "failed" && !names.has(member.name)) ||
-    (member.status === "left" && slots.has(placeOf(member)));
+    (member.status === "left" && slots.has(stableTaskName(member)));
   const deadline = Date.now() + pruneTimeout;
   const pruned = new Set<string>();
   for (let seen = members; Date.now() < deadline;) {
@@ -204,7 +210,7 @@ async function prune({ view, members }: ViewState, { expected }: SwarmObservatio
     for (const { name } of lost) {
       if (pruned.has(name)) continue;
       pruned.add(name);
-      void ask(view, (agent) => agent.forget(name)).catch(() => undefined);
+      void withAgent(view, (agent) => agent.forget(name)).catch(() => undefined);
     }
     if (lost.length === 0 && !seen.some(isLeaving)) return;
     await pause(pollInterval);

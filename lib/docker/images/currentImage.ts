@@ -12,7 +12,7 @@ import {
   repositoryOf,
   ignoreEngineError,
 } from "./pull.ts";
-import { askRegistry, type RegistryAnswer } from "./registry.ts";
+import { queryRegistry, type RegistryAnswer } from "./registry.ts";
 import { type RegistryFailure, registryFailure } from "./registryFailure.ts";
 
 export interface CurrentImage {
@@ -46,7 +46,7 @@ export async function currentImage(
   if (origin.digest === undefined) {
     return { id: localImage.Id, isPulled: false, onEngine: localImage, failure: origin.failure };
   }
-  const { digest, failure } = await (mayPull ? pullDigest : askRegistry)(engine, image, login);
+  const { digest, failure } = await (mayPull ? pullDigest : queryRegistry)(engine, image, login);
   if (digest === undefined || localDigests.includes(digest)) {
     const onEngine = mayPull ? await findImage(engine, image) : localImage;
     return { id: digest ?? localDigests[0]!, isPulled: false, onEngine, failure };
@@ -68,7 +68,7 @@ async function findOrigin(
   const [digest] = digestsOf(localImage, image);
   if (digest === undefined || !hasUnknownOrigin(localImage)) return { digest };
   const repository = repositoryOf(image);
-  const { failure } = await askRegistry(engine, `${repository}@${digest}`, login);
+  const { failure } = await queryRegistry(engine, `${repository}@${digest}`, login);
   if (failure === undefined) return { digest };
   if (failure.kind === "rate limited") return { failure };
   // Registries also refuse a repository that does not exist. Docker Hub's names without a slash are all public.

@@ -17,7 +17,7 @@ const registryTimeout = 5000;
  *
  * @param login default: the docker client's.
  */
-export async function askRegistry(
+export async function queryRegistry(
   engine: Engine,
   image: string,
   login?: RegistryLogin,
@@ -41,7 +41,7 @@ export async function askRegistry(
 
 /** Undefined if the registry does not have the image, refuses the login or cannot be reached. */
 export async function registryDigest(engine: Engine, image: string): Promise<string | undefined> {
-  return (await askRegistry(engine, image)).digest;
+  return (await queryRegistry(engine, image)).digest;
 }
 
 /** The registry from which the nodes of a Swarm pull the image, given validated settings. */

@@ -1,6 +1,6 @@
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { gossipPort as innerPort, stopGrace } from "../../../lib/serf/config.ts";
-import { withWriter, writeFiles } from "../../../lib/cluster/containers/configVolume.ts";
+import { withWriter, writeConfigVolume } from "../../../lib/cluster/containers/configVolume.ts";
 import { engineMounts, engineContainer } from "../../../lib/cluster/containers/description.ts";
 import { query } from "../../../lib/docker/api.ts";
 import { forEachParallel } from "../../../lib/host/run.ts";
@@ -75,7 +75,7 @@ async function createVolumes(cluster: Cluster): Promise<void> {
     await clientEngine().client.request({ method: "POST", path: "/volumes/create", body });
   }
   await withWriter(clientEngine(), { image: keptImage, volumes, labels }, (writer) =>
-    writeFiles(clientEngine(), writer, configFiles(cluster)),
+    writeConfigVolume(clientEngine(), writer, configFiles(cluster)),
   );
 }
 

@@ -2,7 +2,7 @@ import { readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { clientEngine } from "../../../lib/docker/engine.ts";
-import { carries, labelsOf } from "../../../lib/naming/labels.ts";
+import { hasLabels, labelsOf } from "../../../lib/naming/labels.ts";
 import { namesOf, project } from "../../../lib/naming/names.ts";
 import { EngineError, type EngineRequest } from "../../../lib/docker/api.ts";
 import type { FoundVolume } from "../../../lib/docker/found.ts";
@@ -53,7 +53,7 @@ export function isOfBench({ name, labels }: Pick<FoundVolume, "name" | "labels">
   if (labels[benchLabel] === "1") return true;
   const { prefix, network } = namesOf(project, stack);
   const isNamed = name === network || name.startsWith(`${prefix}-`);
-  return isNamed && carries(labels, labelsOf(project, stack));
+  return isNamed && hasLabels(labels, labelsOf(project, stack));
 }
 
 /** Removes all that the bench or an earlier run has left on this machine. */

@@ -1,7 +1,7 @@
 import { listContainers } from "../../../lib/docker/inventory.ts";
 import { listedEngine } from "../../../lib/docker/storedEngines.ts";
 import { forEachParallel, pause } from "../../../lib/host/run.ts";
-import { ask, closeViews, type View } from "../../../lib/cluster/membership/views.ts";
+import { withAgent, closeViews, type View } from "../../../lib/cluster/membership/views.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
 
 /** The mean resource usage of a stack's idle agents. */
@@ -80,7 +80,7 @@ export async function gossipTimes(
   const engine = listedEngine({ name: one.name, host: one.socketHost });
   const view: View = { kind: "container", name: container!, engine };
   try {
-    const times = await ask(view, async (agent) => {
+    const times = await withAgent(view, async (agent) => {
       const started = performance.now();
       const times: number[] = [];
       const query = { name: "reached", payload: Buffer.from(""), timeout: 10 };

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, vi } from "vitest";
 import type { Member } from "../../../lib/serf/members.ts";
-import { placeOf } from "../../../lib/naming/names.ts";
+import { stableTaskName } from "../../../lib/naming/names.ts";
 import type { Project } from "../support/project.ts";
 import { record } from "../support/recording/record.ts";
 import { projectWith } from "../support/stack.ts";
@@ -69,10 +69,10 @@ export class BedStack {
   async count(): Promise<Record<string, number>> {
     const found: Record<string, number> = {};
     const members = await this.members();
-    const taken = new Set(members.filter(({ status }) => status === "alive").map(placeOf));
+    const taken = new Set(members.filter(({ status }) => status === "alive").map(stableTaskName));
     for (const member of members) {
       const { status, tags } = member;
-      if (status === "left" && !taken.has(placeOf(member))) continue;
+      if (status === "left" && !taken.has(stableTaskName(member))) continue;
       const key = status === "alive" ? tags["role"]! : status;
       found[key] = (found[key] ?? 0) + 1;
     }

@@ -5,7 +5,7 @@ import type { EngineInfo } from "../../../lib/docker/engineInfo.ts";
 export const emptyInventory: Inventory = {
   containers: [],
   foreign: { containers: [], volumes: [], stackVolumes: [], images: [] },
-  namesakes: { containers: [], networks: [], volumes: [] },
+  otherStates: { containers: [], networks: [], volumes: [] },
   networks: [],
   images: [],
   volumes: [],

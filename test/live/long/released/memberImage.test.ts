@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { beforeAll, describe, expect, test } from "vitest";
-import { askBalancer } from "../../../../lib/apps/balancer/control.ts";
+import { queryBalancer } from "../../../../lib/apps/balancer/control.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
@@ -110,7 +110,7 @@ describe("a site of 0.2.0", () => {
   test("then has balancers with this version's program and configuration", async () => {
     for (const index of [1, 2]) {
       const balancer = `serf-${stack}-balancer-${index}`;
-      const { servers } = await askBalancer(clientEngine(), balancer, { command: "status" });
+      const { servers } = await queryBalancer(clientEngine(), balancer, { command: "status" });
       expect(servers).toMatchObject([{ member: "web-1", status: "up" }]);
       expect(await docker(["exec", balancer, "cat", "/run/serf/haproxy.cfg"])).not.toContain(
         "resolvers",

@@ -6,7 +6,7 @@ import { configFile, groupConfig, keyringPath, tokenPath } from "../../../../lib
 import { keyringFile } from "../../../../lib/serf/keyring.ts";
 import { balancerConfig, balancerConfigFile } from "../../../../lib/apps/balancer/config.ts";
 import {
-  askBalancer,
+  queryBalancer,
   type BalancedServer,
   balancerStatus,
 } from "../../../../lib/apps/balancer/control.ts";
@@ -15,7 +15,7 @@ import { balancerPorts } from "../../../../lib/apps/balancer/ports.ts";
 import type { BalancedApp, BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
 import { type Balancer, parseBalancer } from "../../../../lib/settings/apps/balancer.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
-import { withWriter, writeFiles } from "../../../../lib/cluster/containers/configVolume.ts";
+import { withWriter, writeConfigVolume } from "../../../../lib/cluster/containers/configVolume.ts";
 import {
   type ContainerDescription,
   describeContainer,
@@ -166,7 +166,7 @@ export class Bed extends Agents {
   async #write(files: readonly (readonly [string, string])[]): Promise<void> {
     const place = { image: this.name, volumes: this.#volumes, labels: this.#labels };
     await withWriter(clientEngine(), place, (container) =>
-      writeFiles(clientEngine(), container, files),
+      writeConfigVolume(clientEngine(), container, files),
     );
   }
 
@@ -225,7 +225,7 @@ export class Bed extends Agents {
   /** Waits until a backend's servers get requests. `hosts` are the last bytes of their addresses. */
   async awaitServers(backend: string, hosts: readonly number[], timeout = 60): Promise<void> {
     const addresses = hosts.map((host) => this.address(host));
-    await askBalancer(
+    await queryBalancer(
       clientEngine(),
       this.balancer,
       { command: "await", backend, addresses, timeout },
@@ -234,7 +234,7 @@ export class Bed extends Agents {
   }
 
   drain(address: string): Promise<BalancedServer[]> {
-    return askBalancer(
+    return queryBalancer(
       clientEngine(),
       this.balancer,
       { command: "drain", addresses: [address], timeout: 30 },

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { beforeAll, expect, test } from "vitest";
-import { askBalancer } from "../../../../lib/apps/balancer/control.ts";
+import { queryBalancer } from "../../../../lib/apps/balancer/control.ts";
 import { drain } from "../../../../lib/apps/drain.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { connectFrom, requestThroughTunnel } from "../../../../lib/docker/tunnel.ts";
@@ -102,7 +102,7 @@ test("an outgoing instance finishes its request, and is then disconnected and re
   // The release waits for this, so it must not take until HAProxy closes idle connections by itself.
   const outgoing = async () =>
     Object.keys(
-      (await askBalancer(clientEngine(), bed.balancer, { command: "connections" })).peers,
+      (await queryBalancer(clientEngine(), bed.balancer, { command: "connections" })).peers,
     ).filter((peer) => [101, 102].some((host) => peer === bed.address(host)));
   await expect.poll(outgoing, { timeout: 2500 }).toEqual([]);
   const members = async () => (await bed.servers()).map((server) => server.member);

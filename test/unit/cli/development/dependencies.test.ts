@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import {
   declarationsIn,
-  dependenciesOf,
+  importGraphOf,
   testsOf,
 } from "../../../../cli/development/dependencies.ts";
 
@@ -23,7 +23,7 @@ const sources = new Map([
 ]);
 
 test("a file depends on its imports, including cyclic ones and those in comments", () => {
-  const all = dependenciesOf(sources);
+  const all = importGraphOf(sources);
   expect([...all.get("lib/a.ts")!].sort()).toEqual([
     ...["lib/a.ts", "lib/b.ts", "lib/c.mjs", "lib/d.ts"],
   ]);

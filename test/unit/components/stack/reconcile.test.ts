@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, expect, test, vi } from "vitest";
-import { reconcile, restartStranded } from "../../../../components/stack/reconcile.ts";
+import { reconcile, restartAfterPowerLoss } from "../../../../components/stack/reconcile.ts";
 import * as runMode from "../../../../components/stack/runMode.ts";
 import * as lifecycle from "../../../../lib/cluster/containers/lifecycle.ts";
 import * as leftovers from "../../../../lib/cluster/observe/leftovers.ts";
@@ -30,7 +30,7 @@ const container = (name: string) => ({
   published: [],
   engine: onlyEngine,
 });
-const [unrecorded, stranded] = [container("unrecorded"), container("stranded")];
+const [unrecorded, unstarted] = [container("unrecorded"), container("stranded")];
 
 test.each([
   {
@@ -48,8 +48,8 @@ test.each([
   async ({ isReadOnly, changes, notes }) => {
     vi.clearAllMocks();
     vi.mocked(runMode.isReadOnlyRun).mockReturnValue(isReadOnly);
-    vi.mocked(lifecycle.findStranded).mockResolvedValue([stranded]);
-    vi.mocked(lifecycle.startStranded).mockResolvedValue([stranded]);
+    vi.mocked(lifecycle.findUnstarted).mockResolvedValue([unstarted]);
+    vi.mocked(lifecycle.retryUnstarted).mockResolvedValue([unstarted]);
     const info = vi.spyOn(pulumi.log, "info").mockResolvedValue(undefined);
     const layer = { reconcile: vi.fn() };
     const listed = { name: "a", host: "tcp://a.example:2375" };
@@ -63,7 +63,7 @@ test.each([
     };
     const found = {
       engines,
-      inventory: { ...emptyInventory, containers: [unrecorded, stranded] },
+      inventory: { ...emptyInventory, containers: [unrecorded, unstarted] },
       services: [],
     };
 
@@ -72,7 +72,7 @@ test.each([
       wanted as never,
       found,
       layer as never,
-      { repair: restartStranded } as never,
+      { repair: restartAfterPowerLoss } as never,
     );
 
     expect(after.containers).toMatchObject([{ name: "stranded", isRunning: true }]);
@@ -81,7 +81,7 @@ test.each([
     );
     for (const change of [
       leftovers.removeObjects,
-      lifecycle.startStranded,
+      lifecycle.retryUnstarted,
       stackAgent.stopStackAgent,
     ]) {
       expect(change).toHaveBeenCalledTimes(changes);

@@ -57,7 +57,7 @@ class FakeCluster {
     this.#broken = new Set(broken);
     this.#up = new Set(names.filter((name) => !broken.includes(name) && !absent.includes(name)));
     vi.mocked(watch).mockImplementation(async (_, __, decide) => {
-      for (let looks = 0; looks < 30; looks++) {
+      for (let views = 0; views < 30; views++) {
         const decision = await decide(this.#scene());
         if (decision !== undefined) return decision;
         await moment();
@@ -85,7 +85,7 @@ class FakeCluster {
         { status: this.#up.has(name) ? ("alive" as const) : ("failed" as const) },
       ]),
     );
-    return { present, looks: [...this.#up].map((viewer) => ({ viewer, seen })) };
+    return { present, views: [...this.#up].map((viewer) => ({ viewer, seen })) };
   }
 
   /** Creates and replaces members as Pulumi does, each in its rollout slot. */
@@ -93,7 +93,7 @@ class FakeCluster {
     for (const name of fresh) void this.#make(change, name);
     for (const name of replaced.flat()) {
       const replace = async () => {
-        await change.slotOf(name).turn;
+        await change.slotOf(name).ready;
         this.taken.push(name);
         this.#up.delete(name);
         this.#countDown();
@@ -160,8 +160,8 @@ describe("a rolling change", () => {
   test("creates new members first, without waiting, also while one is down that is replaced later", async () => {
     const cluster = new FakeCluster(names, { absent: ["d"], broken: ["c"] });
     const change = begin(1, { fresh: ["d"], replaced: [["a", "c"]] }, cluster);
-    expect(change.slotOf("d").turn).toBeUndefined();
-    expect(change.slotOf("a").turn).toBeInstanceOf(Promise);
+    expect(change.slotOf("d").ready).toBeUndefined();
+    expect(change.slotOf("a").ready).toBeInstanceOf(Promise);
     await change.run();
     expect(cluster.taken).toEqual(["c", "a"]);
   });
@@ -189,12 +189,12 @@ describe("a rolling change", () => {
     const change = begin(1, { fresh: [], replaced: [["a", "b"]] }, cluster);
     const look = vi.mocked(watch).getMockImplementation()!;
     vi.mocked(watch).mockImplementation((rolling, also, decide) =>
-      look(rolling, also, ({ present, looks }) => {
+      look(rolling, also, ({ present, views }) => {
         const isLost = cluster.taken.includes("a");
         const seen = present.map((member) =>
           member.name === "e" && isLost ? { ...member, isRunning: false } : member,
         );
-        return decide({ present: seen, looks });
+        return decide({ present: seen, views });
       }),
     );
     await expect(change.run()).rejects.toThrow(
@@ -219,8 +219,8 @@ describe("a rolling change", () => {
     new FakeCluster(names, { absent: ["d"] });
     const change = new RollingChange(rolling(2), { fresh: ["d"], replaced: [["a", "b", "c"]] });
     for (const name of ["a", "b", "c", "d"]) {
-      const { turn = Promise.resolve(), report } = change.slotOf(name);
-      report(turn.then(() => targets.includes(name)));
+      const { ready = Promise.resolve(), report } = change.slotOf(name);
+      report(ready.then(() => targets.includes(name)));
     }
     await change.run();
     expect(vi.mocked(pulumi.log.info).mock.calls.flat()).toEqual(messages);

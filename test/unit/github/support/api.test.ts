@@ -1,6 +1,11 @@
 import { RequestError } from "@octokit/request-error";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { connect, createOnce, refusal, secondsToWait } from "../../../../github/support/api.ts";
+import {
+  connect,
+  createOnce,
+  explainRefusal,
+  secondsToWait,
+} from "../../../../github/support/api.ts";
 import type { Refusal } from "./repository.ts";
 import { startGitHub } from "./server.ts";
 
@@ -17,7 +22,7 @@ async function askFor(...refusals: readonly Refusal[]) {
   const { octokit, place } = connect(env, 1);
   const answer = await octokit
     .request("GET /repos/{owner}/{repo}/pulls/{pull_number}", { ...place, pull_number: 1 })
-    .catch(refusal("show pull request 1", "pull-requests: read"))
+    .catch(explainRefusal("show pull request 1", "pull-requests: read"))
     .then(
       ({ data }) => data.number,
       (error: unknown) => (error as Error).message,

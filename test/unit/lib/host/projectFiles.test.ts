@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import {
-  configFile,
+  stackFileOf,
   projectFolder,
   projectLocations,
   readYaml,
@@ -41,7 +41,7 @@ test("the project's file may name the backend and the folder of the stacks' file
 });
 
 test("this project has its stacks' files beside its own", () => {
-  expect(configFile("dev")).toBe("Pulumi.dev.yaml");
+  expect(stackFileOf("dev")).toBe("Pulumi.dev.yaml");
 });
 
 test("a folder belongs to the nearest project above it", () => {

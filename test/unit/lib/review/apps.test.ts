@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { labelList } from "../../../../lib/naming/labels.ts";
-import { appNotes, siteWarnings, stepsSinceRelease } from "../../../../lib/review/apps.ts";
+import { appReviewNotes, siteWarnings, stepsSinceRelease } from "../../../../lib/review/apps.ts";
 import type { PreviewStep } from "../../../../lib/review/preview.ts";
 import { serviceChanges } from "../../../../lib/review/services.ts";
 import { dataLossWarnings } from "../../../../lib/review/verdict.ts";
@@ -29,7 +29,7 @@ const step = (op: string, name: string, group: string, from?: string, to?: strin
 
 test("an app has a sentence with its instances and its version", () => {
   expect(
-    appNotes([
+    appReviewNotes([
       step("replace", "web-1-app", "web", "nginx:1", "nginx:2"),
       step("create", "web-2-app", "web", undefined, "nginx:2"),
       step("delete", "api-1-app", "api", "node:1"),
@@ -51,7 +51,7 @@ test("a replaced group proxy is named once for all engines, and a new one not at
       newState: proxy,
     };
   };
-  const notes = appNotes([
+  const notes = appReviewNotes([
     proxyStep("replace", "one-db-proxy", "db"),
     proxyStep("replace", "two-db-proxy", "db"),
     proxyStep("create", "web-proxy", "web"),
@@ -71,11 +71,11 @@ test.each([
     oldState: found,
     newState: found,
   }));
-  expect(appNotes(steps)).toEqual([expect.stringMatching(expected)]);
+  expect(appReviewNotes(steps)).toEqual([expect.stringMatching(expected)]);
 });
 
 test("a new balancer interrupts all requests", () => {
-  expect(appNotes([step("replace", "balancer-1", "balancer", "", "")])).toEqual([
+  expect(appReviewNotes([step("replace", "balancer-1", "balancer", "", "")])).toEqual([
     "The balancer is replaced: for a few seconds it takes no requests.",
   ]);
 });
@@ -88,7 +88,7 @@ test.each([
 ])("of several balancers: %s, with ports: %s", (balancer, port, expected) => {
   const held = state({ "serf.role": "port", "serf.group": "balancer" });
   const ofPort = { op: port, urn: `urn:pulumi:dev::serf::${container}::balancer-port-80` };
-  const notes = appNotes([
+  const notes = appReviewNotes([
     step(balancer, "balancer-1", "balancer", "", ""),
     { ...ofPort, ...(port !== "create" && { oldState: held }), newState: held },
   ]);
@@ -124,10 +124,10 @@ test("an app that is a service is counted by its instances", () => {
       newState: service(after),
     },
   ];
-  expect(appNotes(change(3, 3))).toEqual([
+  expect(appReviewNotes(change(3, 3))).toEqual([
     "The app of web: 3 instances are replaced by new ones that answer.",
   ]);
-  expect(appNotes(change(3, 4))).toEqual([
+  expect(appReviewNotes(change(3, 4))).toEqual([
     "The app of web: 1 instance starts, 3 instances are replaced by new ones that answer.",
   ]);
   expect(serviceChanges(change(3, 4))).toEqual([]);
@@ -186,7 +186,7 @@ test("after a failed `up` the review names what is in the state but was never re
       { kind: "unreleased", instance: "web-2" },
     ] as const,
   };
-  expect(appNotes(stepsSinceRelease(preview))).toEqual([
+  expect(appReviewNotes(stepsSinceRelease(preview))).toEqual([
     "The app of web: 1 instance starts, 1 instance is replaced by a new one that answers, from nginx:1 to nginx:2.",
   ]);
 });
@@ -200,8 +200,8 @@ test("the volumes of an app that is removed are named, but not when it only shri
     ];
     return { ...rest, oldState: { ...oldState!, inputs: { ...oldState!.inputs, volumes } } };
   };
-  expect(appNotes([withData("delete", 1), withData("delete", 2)]).at(-1)).toMatch(
+  expect(appReviewNotes([withData("delete", 1), withData("delete", 2)]).at(-1)).toMatch(
     /data of db stays .* serf-dev-db-1-data, serf-dev-db-2-data\.$/,
   );
-  expect(appNotes([withData("same", 1), withData("delete", 2)]).join()).not.toContain("data");
+  expect(appReviewNotes([withData("same", 1), withData("delete", 2)]).join()).not.toContain("data");
 });

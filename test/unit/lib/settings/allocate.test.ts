@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import {
   allocate,
   noUsedAddresses,
-  together,
+  mergeUsedAddresses,
   type Wanted,
   portPools,
   subnetPool,
@@ -87,7 +87,7 @@ test("the pool overlaps neither Docker's pools nor another stack in this folder"
 test("what is taken adds up", () => {
   const one = { subnets: ["10.0.0.0/24"], ports: new Set([1, 2]) };
   const other = { subnets: ["10.0.1.0/24"], ports: new Set([2, 3]) };
-  expect(together(one, other)).toEqual({
+  expect(mergeUsedAddresses(one, other)).toEqual({
     subnets: ["10.0.0.0/24", "10.0.1.0/24"],
     ports: new Set([1, 2, 3]),
   });

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import type { Stack } from "../../../../../cli/support/stack/state.ts";
-import { look } from "../../../../../cli/support/status/readStatus.ts";
+import { readStatus } from "../../../../../cli/support/status/readStatus.ts";
 import { onlyEngine } from "../../../support/engines.ts";
 
 const balancer = (name: string) => ({ name, engine: onlyEngine });
@@ -39,7 +39,11 @@ vi.mock("../../../../../lib/apps/balancer/control.ts", () => {
 
 test("the balancers' reports are merged, and a balancer that serves nothing is named", async () => {
   expect(
-    await look({ resources: [], engine: onlyEngine, engines: [onlyEngine] } as unknown as Stack),
+    await readStatus({
+      resources: [],
+      engine: onlyEngine,
+      engines: [onlyEngine],
+    } as unknown as Stack),
   ).toMatchObject({
     silent: ["two", "hung", "new"],
     unconfigured: ["new"],

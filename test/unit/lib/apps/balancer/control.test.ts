@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import {
-  askBalancer,
+  queryBalancer,
   balancerStatus,
   whyNotReady,
 } from "../../../../../lib/apps/balancer/control.ts";
@@ -18,7 +18,7 @@ const fails = (reason: string) =>
 test("a long request is split into arguments that the kernel accepts, between whole characters", async () => {
   const request = { command: "check", config: "a😀".repeat(100_000) } as const;
   responds(null);
-  await askBalancer(clientEngine(), "one", request);
+  await queryBalancer(clientEngine(), "one", request);
   const pieces = vi
     .mocked(execute)
     .mock.lastCall![2].slice(1)

@@ -3,8 +3,8 @@ import {
   logsOfExited,
   reloadAgent,
   removeContainers,
-  startStranded,
-  findStranded,
+  retryUnstarted,
+  findUnstarted,
 } from "../../../../../lib/cluster/containers/lifecycle.ts";
 import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
@@ -127,7 +127,7 @@ test("only containers that failed to start because of a missing network are star
     "POST /v1.41/containers/stuck/start": { status: 500, body: '{"message":"no"}' },
   };
   const others = [container("runs"), container("stopped", "exited")];
-  const stranded = await findStranded([...others, lost, stuck]);
-  expect(stranded).toEqual([lost, stuck]);
-  expect(await startStranded(stranded)).toEqual([lost]);
+  const unstarted = await findUnstarted([...others, lost, stuck]);
+  expect(unstarted).toEqual([lost, stuck]);
+  expect(await retryUnstarted(unstarted)).toEqual([lost]);
 });

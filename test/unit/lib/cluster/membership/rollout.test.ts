@@ -46,8 +46,8 @@ describe("downMembers", () => {
     ["those that do not answer", present(), [look("seed"), silent("b")], ["b"]],
     ["one that one sees as failed", present(), [look("seed"), look("a", { c: "failed" })], ["c"]],
     ["one that a new seed does not know", present(), [look("seed", { a: "unknown" })], ["a"]],
-  ])("are %s", (_, members, looks, expected) => {
-    expect(downMembers({ present: members, looks })).toEqual(expected);
+  ])("are %s", (_, members, views, expected) => {
+    expect(downMembers({ present: members, views })).toEqual(expected);
   });
 });
 
@@ -73,8 +73,8 @@ describe("isAlreadyDown", () => {
     // A seed that was just replaced knows no other member, although all may be alive.
     [false, "the only member that was asked does not know", present(), [look("seed", unknown)]],
     [false, "is not reported on by any member", present(), [silent("seed")]],
-  ])("is %s for a member that: %s", (expected, _, members, looks) => {
-    expect(isAlreadyDown("a", { present: members, looks })).toBe(expected);
+  ])("is %s for a member that: %s", (expected, _, members, views) => {
+    expect(isAlreadyDown("a", { present: members, views })).toBe(expected);
   });
 });
 
@@ -82,9 +82,9 @@ describe("nextBatch", () => {
   const waiting = ["a", "b", "c"];
   const next = (
     maxUnavailable: number,
-    looks: MembersView[],
+    views: MembersView[],
     { some = waiting, members = present(), balancers = [] as string[] } = {},
-  ) => nextBatch(some, { present: members, looks }, { maxUnavailable, serial: balancers });
+  ) => nextBatch(some, { present: members, views }, { maxUnavailable, serial: balancers });
 
   test("takes as many as may be down, one less for each that is down already", () => {
     expect(next(1, [look("seed")])).toEqual(["a"]);
@@ -103,8 +103,8 @@ describe("nextBatch", () => {
   test("takes one of several balancers, whatever else may be down, and none while another is", () => {
     const balancers = ["a", "b"];
     expect(next(Infinity, [look("seed")], { balancers })).toEqual(["a", "c"]);
-    const looks = [look("seed"), silent("a")];
-    expect(next(Infinity, looks, { balancers, some: ["b", "c"] })).toEqual(["c"]);
+    const views = [look("seed"), silent("a")];
+    expect(next(Infinity, views, { balancers, some: ["b", "c"] })).toEqual(["c"]);
   });
 
   test("does not trust the view of a seed that knows no other member", () => {
@@ -113,8 +113,8 @@ describe("nextBatch", () => {
 });
 
 describe("evaluateStep", () => {
-  const judge = (looks: MembersView[], members = present(), excused: readonly string[] = []) => {
-    const { failures, lost } = evaluateStep(["a"], { present: members, looks }, excused);
+  const judge = (views: MembersView[], members = present(), excused: readonly string[] = []) => {
+    const { failures, lost } = evaluateStep(["a"], { present: members, views }, excused);
     return { failures: Object.fromEntries(failures), lost };
   };
   const nothing = { failures: {}, lost: [] };
@@ -134,21 +134,21 @@ describe("evaluateStep", () => {
       [look("seed"), look("a", { seed: "unknown", b: "failed" })],
       present(),
     ],
-  ])("reports that a new member %s", (problem, looks, members) => {
-    expect(judge(looks, members)).toEqual({ failures: { a: problem }, lost: [] });
+  ])("reports that a new member %s", (problem, views, members) => {
+    expect(judge(views, members)).toEqual({ failures: { a: problem }, lost: [] });
   });
 
   test("does not blame the new member for another member's failure, or for members that were already down", () => {
-    const looks = [look("seed", { c: "failed" }), look("a", { c: "failed" })];
-    expect(judge(looks)).toEqual({ failures: {}, lost: ["c"] });
-    expect(judge(looks, present(), ["c"])).toEqual(nothing);
+    const views = [look("seed", { c: "failed" }), look("a", { c: "failed" })];
+    expect(judge(views)).toEqual({ failures: {}, lost: ["c"] });
+    expect(judge(views, present(), ["c"])).toEqual(nothing);
     const blind = [look("seed"), look("a"), look("c", { a: "failed" })];
     expect(judge(blind, present(), ["c"])).toEqual(nothing);
   });
 
   test("judges each of several new members by itself", () => {
-    const looks = [look("seed", { b: "left" }), look("a", { b: "left" }), silent("b")];
-    const { failures, lost } = evaluateStep(["a", "b"], { present: present(), looks }, []);
+    const views = [look("seed", { b: "left" }), look("a", { b: "left" }), silent("b")];
+    const { failures, lost } = evaluateStep(["a", "b"], { present: present(), views }, []);
     expect([...failures]).toEqual([["b", "its agent does not answer"]]);
     expect(lost).toEqual([]);
   });

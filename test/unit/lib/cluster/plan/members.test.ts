@@ -36,7 +36,7 @@ test("with a limit joiners leave in rollout slots, and those that had a slot kee
       names,
       { ...nothing, gracefulLeaves: new Set(gracefulLeaves) },
       (resource) => `shop-${resource}`,
-    ).joiners.map(({ turn }) => turn);
+    ).joiners.map(({ leaveQueue }) => leaveQueue);
   expect(turns(undefined)).toEqual([undefined, undefined, undefined]);
   expect(turns(1)).toEqual([0, 0, 0]);
   expect(turns(2)).toEqual([0, 1, 0]);

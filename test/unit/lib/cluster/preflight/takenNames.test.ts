@@ -134,13 +134,13 @@ test("a stack of the same name with another state conflicts if it uses a require
     labels: other,
   };
   const lease = { "serf.owner": "anna", "serf.backend": "file://host/home/anna/state" };
-  const namesakes = {
+  const otherStates = {
     containers: [{ ...seed, created: Date.UTC(2026, 11, 17, 20, 5) }],
     networks: [],
     volumes: [{ name: "serf-test-lease", labels: { ...other, ...lease }, engine: onlyEngine }],
   };
-  expect(otherStateErrors(labels, namesakes, ["serf-test-joiner-1"])).toEqual([]);
-  expect(otherStateErrors(labels, namesakes, ["serf-test-seed"])).toEqual([
+  expect(otherStateErrors(labels, otherStates, ["serf-test-joiner-1"])).toEqual([]);
+  expect(otherStateErrors(labels, otherStates, ["serf-test-seed"])).toEqual([
     "the engine has the stack test of anna, created 2026-12-17 20:05 UTC, with its state in " +
       "file://host/home/anna/state, which is not the current state; to work on that one, move that state to a backend " +
       "that both reach; or give yours another name, " +

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 // First, so that the program's modules get its mocks.
 import { declare, stateOf, types } from "../../../support/mocks.ts";
 import { stackCluster } from "../../../../../components/stack/cluster.ts";
-import { readState } from "../../../../../components/stack/identity.ts";
+import { readClusterState } from "../../../../../components/stack/identity.ts";
 import { recordedHaproxyFallback } from "../../../../../lib/apps/balancer/image.ts";
 import { recordedApps } from "../../../../../lib/apps/recorded.ts";
 import {
@@ -271,7 +271,10 @@ test.each([false, true])(
     const secret = stateOf([[types.command, "x", { stdout: pulumi.secret("token") }]]);
     let read: RecordedState | undefined;
     const all = [...state, ...secret];
-    await declare(async () => (read = await readState(stackCluster())), { preview, state: all });
+    await declare(async () => (read = await readClusterState(stackCluster())), {
+      preview,
+      state: all,
+    });
     const expected = summaryOf(readRecordedState(state));
     expect(summaryOf(read!)).toEqual({
       ...expected,
