@@ -118,6 +118,11 @@ function completeCluster<Plan extends StackPlan>(
   const { engines } = base;
   const agents = withJoiners(planned.agents, joiners.members, planned.engines);
   const plan = { ...planned, agents };
+  // `Joiners` may have been given a lower count than was planned. A rolling change must not wait for the others.
+  const declared = new Set(joiners.members.map(({ name }) => name));
+  for (const { name } of planned.agents.joiners) {
+    if (!declared.has(name)) plan.change?.slotOf(name).report(Promise.resolve(false));
+  }
   const formed = declareConvergence(plan, engines, seed, joiners, host);
   const layer = declareLayer(plan, images, engines, formed.convergence);
   declareProtection(plan, [

@@ -52,9 +52,6 @@ export class RollingChange {
   /** Resolve to the value passed to {@link RolloutSlot.report}. */
   readonly #reports: ReadonlyMap<string, PromiseWithResolvers<boolean>>;
 
-  /** The members that the program has declared. It may declare fewer than were planned. */
-  readonly #declared = new Set<string>();
-
   /** @param readinessChecks by member. */
   constructor(
     rolling: Rolling,
@@ -71,7 +68,6 @@ export class RollingChange {
   }
 
   slotOf(name: string): RolloutSlot {
-    this.#declared.add(name);
     return {
       ready: this.#permits.get(name)?.promise,
       report: (isChanged) => {
@@ -110,9 +106,8 @@ export class RollingChange {
   }
 
   async #changedAmong(names: readonly string[]): Promise<string[]> {
-    const declared = names.filter((name) => this.#declared.has(name));
-    const reports = await Promise.all(declared.map((name) => this.#reports.get(name)!.promise));
-    return declared.filter((_, index) => reports[index]);
+    const reports = await Promise.all(names.map((name) => this.#reports.get(name)!.promise));
+    return names.filter((_, index) => reports[index]);
   }
 
   async #awaitNextBatch(waiting: readonly string[]) {

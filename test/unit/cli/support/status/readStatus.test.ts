@@ -5,20 +5,22 @@ import { onlyEngine } from "../../../support/engines.ts";
 
 const balancer = (name: string) => ({ name, engine: onlyEngine });
 
-vi.mock("../../../../../cli/support/drift/inspect.ts", () => ({
-  isComplete: () => true,
-  inspectForDrift: () =>
-    Promise.resolve({
-      expected: [],
-      members: [],
-      containers: [],
-      views: [],
-      balancers: ["one", "two", "three", "hung", "new", "outdated"].map(balancer),
-      faults: [],
-    }),
+vi.mock("../../../../../cli/support/drift/topology.ts", () => ({
+  topologyOf: () => ({
+    isComplete: true,
+    inspect: () =>
+      Promise.resolve({
+        expected: [],
+        members: [],
+        containers: [],
+        views: [],
+        balancers: ["one", "two", "three", "hung", "new", "outdated"].map(balancer),
+        faults: [],
+      }),
+    readReleases: () => Promise.resolve({}),
+    listVolumes: () => Promise.resolve([]),
+  }),
 }));
-
-vi.mock("../../../../../cli/support/data.ts", () => ({ stackData: () => Promise.resolve([]) }));
 
 vi.mock("../../../../../lib/apps/balancer/control.ts", () => {
   const server = { backend: "web", member: "web-1", address: "10.0.0.9", port: 80, check: "" };

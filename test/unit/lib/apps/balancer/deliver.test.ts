@@ -14,8 +14,8 @@ const place = vi.hoisted(() => ({
 
 vi.mock("../../../../../lib/cluster/containers/configVolume.ts", () => ({
   withWriter: (_engine: unknown, _: unknown, work: (writer: string) => unknown) => work("writer"),
-  readFiles: () => Promise.resolve(new Map(place.files)),
-  writeFiles: (_engine: unknown, _: string, files: Iterable<[string, string]>) => {
+  readConfigVolume: () => Promise.resolve(new Map(place.files)),
+  writeConfigVolume: (_engine: unknown, _: string, files: Iterable<[string, string]>) => {
     for (const [name, content] of files) place.files.set(name, content);
     return Promise.resolve();
   },

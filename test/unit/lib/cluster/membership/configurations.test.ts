@@ -12,8 +12,8 @@ const volume = vi.hoisted(() => ({
 
 vi.mock("../../../../../lib/cluster/containers/configVolume.ts", () => ({
   withWriter: (_engine: unknown, _: unknown, work: (writer: string) => unknown) => work("writer"),
-  readFiles: () => Promise.resolve(new Map(volume.files)),
-  writeFiles: (_engine: unknown, _: string, files: Iterable<readonly [string, string]>) => {
+  readConfigVolume: () => Promise.resolve(new Map(volume.files)),
+  writeConfigVolume: (_engine: unknown, _: string, files: Iterable<readonly [string, string]>) => {
     const all = [...files];
     volume.writes.push(all.map(([name]) => name));
     for (const [name, content] of all) volume.files.set(name, content);

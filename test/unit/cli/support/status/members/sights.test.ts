@@ -17,7 +17,7 @@ vi.mock("../../../../../../lib/cluster/membership/views.ts", async (original) =>
     name === "silent"
       ? Promise.reject(new Error("no answer"))
       : Promise.resolve([member("a"), member("b", name === "a" ? "failed" : "alive")]),
-  ask: (_: View, question: (agent: object) => unknown) =>
+  withAgent: (_: View, question: (agent: object) => unknown) =>
     question({
       coordinate: (name: string) =>
         name === "c"
