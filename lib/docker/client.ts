@@ -1,4 +1,4 @@
-/** Checks which installed docker clients are compatible with the current engine. */
+/** Checks which installed docker clients are compatible with an engine. */
 import { CommandError, run } from "../host/run.ts";
 import { findExecutables } from "../host/searchPath.ts";
 import { type Engine, environmentFor, runDocker } from "./engine.ts";

@@ -57,7 +57,7 @@ export async function listOnEach<T>(
   engines: readonly Engine[],
   list: (engine: Engine) => Promise<readonly T[]>,
 ): Promise<T[]> {
-  return (await Promise.all(engines.map((engine) => list(engine)))).flat(1) as T[];
+  return (await Promise.all(engines.map((engine) => list(engine)))).flatMap((listed) => listed);
 }
 
 /** Returns the engine's version. Throws like {@link EngineClient.request}. */

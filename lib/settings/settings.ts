@@ -154,7 +154,7 @@ export function configuredEngines(
 }
 
 /** The engine in a stack's configuration, if it is valid. It is needed before the configuration is validated. */
-export function configuredEngine(values: Readonly<Record<string, string>>): EngineHost | undefined {
+function configuredEngine(values: Readonly<Record<string, string>>): EngineHost | undefined {
   const configured = readAll(table, new SettingsReader(values));
   const { engines, dockerHost: host, dockerCertPath: certPath } = configured;
   return engines[0] ?? (host === undefined ? undefined : { host, certPath });

@@ -30,7 +30,7 @@ export interface AttributeReport {
   readonly gidMap: string;
 }
 
-/** Returns the name of the program's image on the current engine. Throws if the engine cannot have it. */
+/** Returns the name of the program's image on an engine. Throws if the engine cannot have it. */
 export type ProvideImage = () => Promise<string>;
 
 /**

@@ -20,7 +20,7 @@ export interface BackupSource {
   readonly group: string;
   /** The stack's prefix of names. */
   readonly prefix: string;
-  /** All on the current engine. */
+  /** All on one engine. */
   readonly volumes: readonly FoundVolume[];
   readonly provideImage: ProvideImage;
 }

@@ -34,7 +34,7 @@ export interface RestoreTarget {
 }
 
 /**
- * Restores a verified archive on the current engine, and returns the names of the volumes. If that fails, the volumes
+ * Restores a verified archive on an engine, and returns the names of the volumes. If that fails, the volumes
  * that it has created are removed.
  *
  * @param manifest with the group and the volumes to restore. The archive may have more.

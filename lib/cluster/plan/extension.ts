@@ -39,7 +39,7 @@ export interface MemberExtension {
   readonly whyNotReady?: ReadinessCheck;
 }
 
-export type ReadinessCheck = (engine: Engine, container: string) => Promise<string | undefined>;
+type ReadinessCheck = (engine: Engine, container: string) => Promise<string | undefined>;
 
 /** A service with one task on each node, which publishes ports there. Its tasks are replaced one at a time. */
 export interface ServiceExtension {

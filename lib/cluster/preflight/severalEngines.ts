@@ -130,8 +130,8 @@ export function hasRecordedObjects(
 type OwnObjects = Pick<Inventory, "containers" | "networks" | "volumes">;
 
 /**
- * Inspects the Docker engine to which the stack was deployed, if this process uses a different one. An engine can have
- * several addresses, so the objects on the current engine are compared first.
+ * Inspects the Docker engine to which the stack was deployed, if it is not this one. An engine can have
+ * several addresses, so the objects on this one are compared first.
  */
 export async function checkPreviousEngine(
   engine: Engine,
