@@ -36,14 +36,14 @@ func endIsolation(ownKey string) error {
 	}
 	var requests []rpcRequest
 	for _, key := range keys {
-		requests = append(requests, rpcRequest{"install-key", "Key", key})
+		requests = append(requests, rpcRequest{"install-key", object{"Key": key}})
 	}
-	requests = append(requests, rpcRequest{"use-key", "Key", keys[0]}, rpcRequest{"remove-key", "Key", ownKey})
+	requests = append(requests, rpcRequest{"use-key", object{"Key": keys[0]}}, rpcRequest{"remove-key", object{"Key": ownKey}})
 	// Serf records each change in this file, which is thus the proof of success.
 	if err := os.Remove(keyringPath()); err != nil {
 		return err
 	}
-	if err := sendRequests(requests); err != nil {
+	if _, err := sendRequests(requests); err != nil {
 		return err
 	}
 	if installed, err := readKeys(keyringPath()); err != nil || !slices.Equal(installed, keys) {

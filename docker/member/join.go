@@ -21,7 +21,7 @@ func joinCluster(config groupConfig, known []string, ownAddress string) {
 	for {
 		// One at a time, because Serf waits for seconds for each address that does not answer.
 		for _, address := range slices.Concat(config.RetryJoin, sample(others, 3)) {
-			if _, err := serf("join", "-replay="+strconv.FormatBool(config.ReplayOnJoin), address); err == nil {
+			if joinAny([]string{address}, config.ReplayOnJoin) == nil {
 				return
 			}
 		}
@@ -59,8 +59,8 @@ func announceReturn(known []string) {
 		}
 		lost := slices.DeleteFunc(slices.Clone(known), func(address string) bool { return slices.Contains(alive, address) })
 		isDown := func(address string) bool { return checkAgent(address) != nil }
-		// Without -replay the agent would ignore the events that are still on their way to it.
-		serf(slices.Concat([]string{"join", "-replay"}, sample(alive, 6), slices.DeleteFunc(sample(lost, 2), isDown))...)
+		// Without a replay the agent would ignore the events that are still on their way to it.
+		joinAny(slices.Concat(sample(alive, 6), slices.DeleteFunc(sample(lost, 2), isDown)), true)
 	}
 }
 

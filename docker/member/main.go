@@ -27,6 +27,7 @@ var commands = map[string]func(arguments []string) int{
 	"serf":           runSerf,
 	"exec":           runWithEnvironment,
 	"ready":          reportReadiness,
+	"responsive":     reportResponsive,
 	"joined":         reportJoined,
 	"peers":          reportPeers,
 	"connect":        connect,

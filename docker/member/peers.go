@@ -9,7 +9,6 @@ import (
 	"net"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -54,7 +53,7 @@ type departureWatch struct{ events net.Conn }
 // haveHappened reports whether a member may have failed or left since the last call.
 func (w *departureWatch) haveHappened() bool {
 	if w.events == nil {
-		if events, err := startRequests([]rpcRequest{{"stream", "Type", "member-failed,member-leave"}}); err == nil {
+		if events, err := startRequests([]rpcRequest{{"stream", object{"Type": "member-failed,member-leave"}}}); err == nil {
 			w.events = events
 		}
 		return true
@@ -125,7 +124,7 @@ func joinPeer(peer string, replays bool) error {
 	replays = replays || len(othersAmong(members, ownSuffix())) > 0
 	for _, address := range addresses {
 		if err = checkAgent(address); err == nil {
-			if _, err = serf("join", "-replay="+strconv.FormatBool(replays), address); err == nil {
+			if err = joinAny([]string{address}, replays); err == nil {
 				break
 			}
 		}
@@ -172,9 +171,8 @@ func checkAgent(address string) error {
 
 // ownSuffix returns the end of the names of this stack's members; see memberSuffix in lib/naming/names.ts.
 func ownSuffix() string {
-	var info struct{ Agent struct{ Name string } }
-	serfJSON("info", &info)
-	return info.Agent.Name[max(strings.LastIndexByte(info.Agent.Name, '.'), 0):]
+	name, _, _ := describeAgent()
+	return name[max(strings.LastIndexByte(name, '.'), 0):]
 }
 
 // othersAmong returns the addresses of the live members of other stacks.
@@ -194,10 +192,7 @@ func greetOthers() {
 		time.Sleep(seconds * time.Second)
 		members, _ := listMembers()
 		for _, address := range sample(othersAmong(members, ownSuffix()), 2) {
-			if checkAgent(address) != nil {
-				continue
-			}
-			if _, err := serf("join", "-replay", address); err == nil {
+			if checkAgent(address) == nil && joinAny([]string{address}, true) == nil {
 				return
 			}
 		}

@@ -13,7 +13,7 @@ func pruneMembers([]string) int {
 	}
 	for _, name := range replacedMembers(members) {
 		// It fails if the announcement takes long to send, but the announcement is sent all the same.
-		serf("force-leave", "-prune", name)
+		call("force-leave", object{"Node": name, "Prune": true})
 	}
 	return 0
 }

@@ -1,17 +1,14 @@
 package main
 
 import (
-	"bytes"
-	"encoding/json"
-	"fmt"
-	"io"
+	"errors"
+	"net"
 	"os"
-	"os/exec"
-	"strings"
+	"strconv"
 	"syscall"
 )
 
-// runSerf is Serf's command line, with the RPC token of this container's agent.
+// runSerf is Serf's command line, with the RPC token of this container's agent. It is for users, handlers and workloads.
 func runSerf(arguments []string) int {
 	useToken()
 	return failure(syscall.Exec(serfPath, append([]string{"serf"}, arguments...), os.Environ()))
@@ -19,36 +16,9 @@ func runSerf(arguments []string) int {
 
 // useToken puts the RPC token into the environment of this process, if its user may read the token.
 func useToken() {
-	if token, err := os.ReadFile(tokenPath); err == nil {
-		os.Setenv("SERF_RPC_AUTH", strings.TrimSpace(string(token)))
+	if token, err := readToken(); err == nil {
+		os.Setenv("SERF_RPC_AUTH", token)
 	}
-}
-
-// serf runs a command of Serf against this container's agent, and returns its output.
-func serf(arguments ...string) ([]byte, error) {
-	reader, writer, err := os.Pipe()
-	if err != nil {
-		return nil, err
-	}
-	defer reader.Close()
-	child, err := startProcess(&exec.Cmd{Path: ownPath, Args: append([]string{"serf"}, arguments...), Stdout: writer})
-	writer.Close()
-	if err != nil {
-		return nil, err
-	}
-	output, err := io.ReadAll(reader)
-	if <-child.exited; child.code != 0 {
-		return nil, fmt.Errorf("serf %s: %s", arguments[0], bytes.TrimSpace(output))
-	}
-	return output, err
-}
-
-func serfJSON(command string, result any) error {
-	output, err := serf(command, "-format=json")
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(output, result)
 }
 
 type member struct {
@@ -59,22 +29,64 @@ type member struct {
 }
 
 func listMembers() ([]member, error) {
-	var result struct{ Members []member }
-	err := serfJSON("members", &result)
-	return result.Members, err
+	result, err := call("members", nil)
+	if err != nil {
+		return nil, err
+	}
+	return membersOf(result)
 }
 
-func currentTags() (map[string]string, error) {
-	var result struct{ Tags map[string]string }
-	err := serfJSON("info", &result)
-	return result.Tags, err
+func membersOf(result object) (members []member, err error) {
+	for _, item := range field[[]any](result, "Members") {
+		entry, _ := item.(object)
+		host, port := net.IP(field[string](entry, "Addr")).String(), strconv.Itoa(field[int](entry, "Port"))
+		members = append(members, member{field[string](entry, "Name"), net.JoinHostPort(host, port), field[string](entry, "Status")})
+	}
+	// An agent knows at least itself.
+	if len(members) == 0 {
+		return nil, errIncomplete
+	}
+	return members, nil
 }
 
-// reportJoined is the health check of a Swarm task: it succeeds if the agent knows another member.
+// describeAgent returns the name and the current tags of this container's agent.
+func describeAgent() (name string, tags map[string]string, err error) {
+	stats, err := call("stats", nil)
+	if err != nil {
+		return "", nil, err
+	}
+	if stats == nil {
+		return "", nil, errIncomplete
+	}
+	tags = map[string]string{}
+	for key, value := range field[object](stats, "tags") {
+		tags[key], _ = value.(string)
+	}
+	return field[string](field[object](stats, "agent"), "name"), tags, nil
+}
+
+// joinAny succeeds if one of the addresses answers. Without replays the agent ignores the events that precede the join.
+func joinAny(addresses []string, replays bool) error {
+	if len(addresses) == 0 {
+		return errors.New("there is no address to join")
+	}
+	_, err := call("join", object{"Existing": addresses, "Replay": replays})
+	return err
+}
+
+// reportResponsive is the health check of a Swarm's seed: it succeeds if the agent answers.
+func reportResponsive([]string) int {
+	if _, _, err := describeAgent(); err != nil {
+		return failure(err)
+	}
+	return 0
+}
+
+// reportJoined is the health check of the other Swarm tasks: it succeeds if the agent knows another member.
 func reportJoined([]string) int {
 	members, err := listMembers()
 	if err == nil && len(members) < 2 {
-		err = fmt.Errorf("the agent knows no other member")
+		err = errors.New("the agent knows no other member")
 	}
 	if err != nil {
 		return failure(err)

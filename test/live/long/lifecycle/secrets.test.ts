@@ -83,14 +83,15 @@ function processes(): Buffer {
 }
 
 describe("the key and the token are only where agents read them", () => {
-  test("in 20 containers and on the host, readable only by the agent's user and root", async () => {
+  test("in 20 containers and on the host, readable only by the agent's user and group, and root", async () => {
     expect(withStatus(await membersIn(seed), "alive")).toHaveLength(21);
     for (const secret of await secrets()) {
       expect(Buffer.from(secret, "base64")).toHaveLength(32);
     }
     const configured = (await inSeed("ls", "-ln", "/etc/serf/config")).trim().split("\n").slice(1);
     expect(configured.length).toBeGreaterThan(2);
-    for (const file of configured) expect(file).toMatch(/^-r-------- +1 7946 +7946 /);
+    // A workload reads them as a member of the group.
+    for (const file of configured) expect(file).toMatch(/^-r--r----- +1 7946 +7946 /);
     expect(await inSeed("stat", "-c", "%a %u", "/run/serf/keyring")).toBe("600 7946\n");
     const files = ["/etc/serf/config/keyring", "/etc/serf/config/rpc-token", "/run/serf/keyring"];
     const others = ["exec", "--user", "1000", seed, "cat"];
@@ -113,7 +114,7 @@ describe("the key and the token are only where agents read them", () => {
     await expectNoSecret("docker network", await docker(["network", "inspect", `serf-${stack}`]));
   });
 
-  // Serf's command line takes the token from its environment, but only users and handlers run it.
+  // Serf's command line takes the token from its environment, but only users, handlers and workloads run it.
   test("not in arguments and environments, even while Pulumi is running", async () => {
     await expectNoSecret("processes", processes());
     const samples: Buffer[] = [];
