@@ -1,9 +1,10 @@
+import * as pulumi from "@pulumi/pulumi";
 import { expect, test } from "vitest";
 import { assignAddressesFromEnd } from "../../../../lib/cluster/plan/members.ts";
 import { planSubnet } from "../../../../lib/docker/subnet.ts";
 import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
 import { type Declared, labelsIn, ofType, stateOf, told, types } from "../../support/mocks.ts";
-import { deploy, engine } from "../../support/program.ts";
+import { deploy, deployWatched, engine } from "../../support/program.ts";
 
 const configOf = (app: object = {}) => ({
   subnet: "172.30.0.0/24",
@@ -60,6 +61,34 @@ test.each([
   expect(specOf(await instanceOf(after, state))).toBe(specOf(first));
   expect(specOf(await instanceOf({ ...after, user: "1" }, state))).not.toBe(specOf(first));
 });
+
+test.each([
+  ["1", 1],
+  ["2", 2],
+  ["9", 5],
+  ["all", 5],
+])(
+  "with maxUnavailable %s, %i of five proxies are replaced at once",
+  async (maxUnavailable, most) => {
+    const declared = new Map<unknown, unknown>();
+    const spy: pulumi.ResourceTransformation = ({ type, name, resource, opts }) => {
+      if (type === types.container && name.endsWith("-proxy"))
+        declared.set(resource, opts.dependsOn);
+      return undefined;
+    };
+    const group = { count: 1, app: { image: "api:1", port: 80 } };
+    const groups = JSON.stringify({ a: group, b: group, c: group, d: group, e: group });
+    await deployWatched(spy, { config: { groups, maxUnavailable } });
+    expect(declared.size).toBe(5);
+    // Chains that do not branch: however long each replacement takes, each chain has one under way.
+    const awaited = await new Promise<unknown[][]>((resolve) => {
+      pulumi.output([...declared.values()] as unknown[][]).apply(resolve);
+    });
+    const previous = awaited.map((resources) => resources.filter((other) => declared.has(other)));
+    expect(previous.filter(({ length }) => length === 0)).toHaveLength(most);
+    expect(new Set(previous.flat()).size).toBe(5 - most);
+  },
+);
 
 test("proxies keep their addresses, and take none of a member", () => {
   const subnet = planSubnet("172.30.0.0/28")!;
