@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand"
 	"net"
 	"net/netip"
@@ -95,6 +96,20 @@ func TestAdmissionTurnsOnTheChecksThatAServerHas(t *testing.T) {
 				t.Errorf("%s: %v", options, enabled)
 			}
 		}
+	}
+}
+
+// After a restart, another container may have the address at which a release has checked an instance.
+func TestABalancerThatStartsLaterQueriesAllAddresses(t *testing.T) {
+	cfg := config{Apps: map[string]app{"web": {Instances: []instance{{"web-1", "a", 80}, {"web-2", "b", 80}}}}}
+	started := newTracker()
+	if hosts := started.hosts(cfg); !slices.Equal(hosts, []string{"a", "b"}) {
+		t.Errorf("it looks up %v", hosts)
+	}
+	unresolved := target{netip.AddrPortFrom(noAddress, 80), true}
+	expected := map[server]target{{"web", "web-1:a:80"}: unresolved, {"web", "web-2:b:80"}: unresolved}
+	if servers := started.expected(cfg); !maps.Equal(servers, expected) {
+		t.Errorf("before any answer it has %v", servers)
 	}
 }
 

@@ -6,7 +6,9 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"io"
 	"math/rand"
+	"net"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -69,6 +71,32 @@ func TestReports(t *testing.T) {
 		if found := reportIn(t, "web,a:b:80,0,0,"+columns+",10.0.0.9:80"); found.Status+": "+found.Check != expected {
 			t.Errorf("%s: %s: %s", columns, found.Status, found.Check)
 		}
+	}
+}
+
+// TypeScript takes a status without the field for "unknown".
+func TestABalancerWithoutServersReportsNone(t *testing.T) {
+	socket := masterSocket
+	t.Cleanup(func() { masterSocket = socket })
+	masterSocket = t.TempDir() + "/master"
+	listener, err := net.Listen("unix", masterSocket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	go func() {
+		for connection, err := listener.Accept(); err == nil; connection, err = listener.Accept() {
+			if command, _ := io.ReadAll(connection); strings.Contains(string(command), showServers) {
+				fmt.Fprint(connection, "# pxname,svname,status,\n\n")
+			} else {
+				fmt.Fprint(connection, "#<PID> <type> <reloads> <uptime> <version>\n1 master 0 0d00h00m01s 3.2\n# workers\n8 worker 0 0d00h00m01s 3.2\n")
+			}
+			connection.Close()
+		}
+	}()
+	servers, err := readReports()
+	if encoded, _ := json.Marshal(status{Servers: servers}); err != nil || !strings.Contains(string(encoded), `"servers":[]`) {
+		t.Errorf("%s %v", encoded, err)
 	}
 }
 
