@@ -20,6 +20,9 @@ import { ScriptedStack } from "../apps/scripted.ts";
 const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
 const random = randomNumbers(seed);
 
+/** New connections a second to `api`. */
+const rate = 200;
+
 const stack = "e2e-plain-traffic";
 const [port, reportPort, ...apiPorts] = [18_163, 18_164, 18_165, 18_166];
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
@@ -55,7 +58,7 @@ function declare(apps: Apps): void {
     const app = { ...common, command: ["serve"], environment, startTimeout: 15, ...own, ...others };
     return { count, app };
   };
-  const calls = ["call", ":8000", "200=http://api:8000/", "20=http://db:8000/"];
+  const calls = ["call", ":8000", `${rate}=http://api:8000/`, "20=http://db:8000/"];
   site.declare(
     {
       web: group(apps.web, { check: "/" }),
@@ -73,12 +76,18 @@ function declare(apps: Apps): void {
 /** How often each outcome has occurred. */
 type Outcomes = Readonly<Record<string, number>>;
 
+/** All connections to `api` since the first report. */
+const load = { since: 0, connections: 0 };
+
 /** What the clients have seen since the last call. */
 async function takeReport(): Promise<Record<Group, Outcomes>> {
   const outside = await (await fetch(`http://127.0.0.1:${reportPort}/`)).json();
   const inside = JSON.parse(await site.get("client:8000")) as Record<string, Outcomes>;
   const { "127.0.0.1": web = {} } = outside as Record<string, Outcomes>;
-  return { web, api: inside["api"] ?? {}, db: inside["db"] ?? {} };
+  const { api = {}, db = {} } = inside;
+  if (load.since === 0) load.since = Date.now();
+  else for (const count of Object.values(api)) load.connections += count;
+  return { web, api, db };
 }
 
 async function expectNoFailures(except: readonly Group[] = []): Promise<void> {
@@ -247,3 +256,10 @@ test.each(steps)(
     expect(killedForMemory).toBe("");
   },
 );
+
+test("the clients have kept up their rate", async ({ annotate }) => {
+  await expectNoFailures();
+  const reached = load.connections / ((Date.now() - load.since) / 1000);
+  await annotate(`${load.connections} connections to api, ${reached.toFixed(1)} a second`);
+  expect(reached).toBeGreaterThan(0.95 * rate);
+});
