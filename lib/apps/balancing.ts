@@ -2,7 +2,7 @@
 import type { BalancedInstance } from "../settings/apps/balancedApps.ts";
 import { balancerConfig } from "./balancer/config.ts";
 import { customLineErrors } from "./balancer/customLines.ts";
-import { deliverConfig } from "./balancer/deliver.ts";
+import { deliverConfig, type Undo } from "./balancer/deliver.ts";
 import type { Labels } from "../naming/labels.ts";
 import { dnsName, type InstanceContainer, instanceState } from "./instances.ts";
 import type { AppRelease, Balancing } from "./releaseInput.ts";
@@ -29,7 +29,7 @@ export async function switchTraffic(
   { settings, subnet, apps, certificate, balancers }: Balancing,
   released: readonly AppRelease[],
   labels: Labels,
-): Promise<() => Promise<void>> {
+): Promise<Undo> {
   const directed = apps.map(async (app) => {
     const appRelease = released.find(({ group }) => group === app.group);
     const instances = appRelease?.instances.map((instance) =>

@@ -10,7 +10,7 @@
  * An app with data is the exception. Its new version may have upgraded or initialized the data, so once it is healthy it
  * is never rolled back.
  */
-import { type Outcome, refusalError, rollbackError } from "./releaseOutcome.ts";
+import { type Outcome, refusalError, rollbackError, switchedBackNote } from "./releaseOutcome.ts";
 import { idsOf, Progress, runAll } from "./releaseProgress.ts";
 import type { ReleasedApp, Site } from "./releaseSite.ts";
 import { startCandidates } from "./releaseStartup.ts";
@@ -79,8 +79,17 @@ class Release {
     const revocable = progress.declared.filter((id) => !fallback.includes(id));
     const hasPrevious = idsOf(progress.outgoing).some((id) => fallback.includes(id));
     if (revocable.length === 0 || !hasPrevious) return;
-    const refusals = await this.#site.watch(revocable);
-    if (refusals.length > 0) throw refusalError(refusals);
+    const watching = this.#site.watch(revocable);
+    // If the watch itself fails, the rollback switches back.
+    const isRefused = watching.then(
+      ({ length }) => length > 0,
+      () => false,
+    );
+    await this.#site.switchBack(isRefused);
+    const refusals = await watching;
+    if (refusals.length === 0) return;
+    this.#hasSwitched = false;
+    throw refusalError(refusals, [switchedBackNote]);
   }
 
   async #rollBack(): Promise<Outcome> {
@@ -90,7 +99,7 @@ class Release {
     const kept = progress.keptGroups();
     try {
       // First, so that the balancers never point to containers that Docker would not restart.
-      if (this.#hasSwitched) await site.switchBack();
+      if (this.#hasSwitched) await site.switchBack(Promise.resolve(true));
       await site.setReleased(fallback);
       // A group's proxy that has failed must not keep the previous containers from starting.
       const routing = progress.apps.map(({ group }) =>

@@ -28,8 +28,11 @@ export function irreversibleNote(group: string): string {
   );
 }
 
-export function refusalError(refusals: readonly Refusal[], advice: readonly string[] = []): Error {
-  return new Error([...refusals.map(({ reason }) => reason), ...advice].join("\n"));
+export const switchedBackNote =
+  "Traffic had already switched to the new version, so requests may have failed until it was switched back.";
+
+export function refusalError(refusals: readonly Refusal[], notes: readonly string[] = []): Error {
+  return new Error([...refusals.map(({ reason }) => reason), ...notes].join("\n"));
 }
 
 /** @param unreplaced the groups whose previous version was still in place when the app of `group` exited. */

@@ -73,8 +73,8 @@ export interface Site {
   route(group: string, containers: readonly string[], standby: readonly string[]): Promise<void>;
   /** Switches the balancers to the declared instances, for all apps together. */
   switchOver(): Promise<void>;
-  /** Undoes `switchOver`. */
-  switchBack(): Promise<void>;
+  /** Prepares to undo `switchOver`, and does so as soon as that turns out to be needed. */
+  switchBack(isNeeded: Promise<boolean>): Promise<void>;
   /** Waits until a container has finished its requests, up to its app's stop timeout. */
   drain(container: string): Promise<void>;
 }

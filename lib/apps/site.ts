@@ -63,7 +63,7 @@ export class DockerSite implements Site {
   readonly #serializeByKey = serializeByKey();
   #marks: ReleaseMarks | undefined;
   #switchedAt = 0;
-  #undoSwitch: (() => Promise<void>) | undefined;
+  #undoSwitch: Site["switchBack"] | undefined;
 
   constructor(args: DockerSiteArgs) {
     const { apps } = args.input;
@@ -255,9 +255,9 @@ export class DockerSite implements Site {
     this.#switchedAt = Date.now();
   }
 
-  async switchBack(): Promise<void> {
-    await this.#undoSwitch?.();
-    this.#switchedAt = Date.now();
+  async switchBack(isNeeded: Promise<boolean>): Promise<void> {
+    await this.#undoSwitch?.(isNeeded);
+    if (await isNeeded) this.#switchedAt = Date.now();
   }
 
   async drain(id: string): Promise<void> {

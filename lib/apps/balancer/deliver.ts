@@ -29,6 +29,9 @@ interface BalancerConfigInput extends WriterArgs, Pick<BalancerTarget, "generati
   readonly containers: readonly string[];
 }
 
+/** @param isNeeded for a caller that does not know yet. Everything is prepared meanwhile. Default: true. */
+export type Undo = (isNeeded?: Promise<boolean>) => Promise<void>;
+
 /** Milliseconds that a balancer may take to apply a configuration. */
 const applyTimeout = 30_000;
 
@@ -39,10 +42,7 @@ const applyTimeout = 30_000;
  * @throws EngineError with HAProxy's reason for rejecting the files. The previous configuration stays active, even
  * after a container restart.
  */
-export async function deliverConfig(
-  engine: Engine,
-  input: BalancerConfigInput,
-): Promise<() => Promise<void>> {
+export async function deliverConfig(engine: Engine, input: BalancerConfigInput): Promise<Undo> {
   const { config, certificate, containers } = input;
   return await withWriter(engine, input, async (writer) => {
     const previousFiles = await readConfigVolume(engine, writer);
@@ -61,10 +61,14 @@ export async function deliverConfig(
       await apply(engine, containers).catch(() => undefined);
       throw error;
     }
-    return async () => {
+    return async (isNeeded = Promise.resolve(true)) => {
       if (!previousFiles.has(balancerConfigFile)) return;
-      await withWriter(engine, input, (laterWriter) => write(engine, laterWriter, previous));
-      await apply(engine, containers);
+      // Creating and removing the writer takes seconds on a busy host, and requests may be failing.
+      await withWriter(engine, input, async (laterWriter) => {
+        if (!(await isNeeded)) return;
+        await write(engine, laterWriter, previous);
+        await apply(engine, containers);
+      });
     };
   });
 }

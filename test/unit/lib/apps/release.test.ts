@@ -11,7 +11,7 @@ function outcomeOf(error: unknown): "killed" | "interrupted" | "refused" {
   const { cause, message } = error as Error;
   if (error instanceof Killed || cause instanceof Killed) return "killed";
   const ending = String.raw`(\S+ stays at its new version.*\n)*(The release was rolled back\. .*)?(Fix|Run) .*$`;
-  const advice = String.raw`(If \S+ needs the new version .*\n)*`;
+  const advice = String.raw`((If \S+ needs the new version|Traffic had already switched) .*\n)*`;
   if (new RegExp(`^The release was interrupted\\.\n${ending}`).test(message)) return "interrupted";
   if (new RegExp(`^(\\S+ (is refused|cannot be prepared)\n)+${advice}${ending}`).test(message))
     return "refused";

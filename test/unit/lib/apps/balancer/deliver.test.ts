@@ -8,12 +8,17 @@ import { EngineError } from "../../../../../lib/docker/api.ts";
 /** The volume's files, and the one with which each balancer was reloaded. */
 const place = vi.hoisted(() => ({
   files: new Map<string, string>(),
+  /** How many writers exist. */
+  writers: 0,
   reloads: [] as [container: string, config: string][],
   refuses: (config: string): boolean => config === "",
 }));
 
 vi.mock("../../../../../lib/cluster/containers/configVolume.ts", () => ({
-  withWriter: (_engine: unknown, _: unknown, work: (writer: string) => unknown) => work("writer"),
+  withWriter: (_engine: unknown, _: unknown, work: (writer: string) => Promise<unknown>) => {
+    place.writers++;
+    return work("writer").finally(() => place.writers--);
+  },
   readConfigVolume: () => Promise.resolve(new Map(place.files)),
   writeConfigVolume: (_engine: unknown, _: string, files: Iterable<[string, string]>) => {
     for (const [name, content] of files) place.files.set(name, content);
@@ -61,4 +66,18 @@ test("a delivery can be undone later", async () => {
   expect(place.files.get(balancerConfigFile)).toBe("new");
   await undo();
   expect(place.reloads.map(([, config]) => config)).toEqual(["new", "new", "old", "old"]);
+});
+
+test.each([
+  [true, "old"],
+  [false, "new"],
+])("an undo has its writer before it is known to be needed: %s", async (isNeeded, config) => {
+  place.refuses = () => false;
+  const undo = await deliver();
+  const decision = Promise.withResolvers<boolean>();
+  const undone = undo(decision.promise);
+  expect([place.writers, place.files.get(balancerConfigFile)]).toEqual([1, "new"]);
+  decision.resolve(isNeeded);
+  await undone;
+  expect([place.writers, place.reloads.at(-1)]).toEqual([0, ["two", config]]);
 });

@@ -252,7 +252,9 @@ export class Model {
         age(containers.map(the));
         return Promise.resolve(containers.flatMap((container) => recheck(the(container)) ?? []));
       },
-      switchBack: () => act(() => (this.directed = directedBefore)),
+      switchBack: async (isNeeded) => {
+        if (await isNeeded) await act(() => (this.directed = directedBefore));
+      },
       switchOver: () =>
         act(() => {
           const dead = declared.filter(({ isRunning }) => !isRunning);
