@@ -120,7 +120,7 @@ interface ObservedMembers extends Pick<DriftObservation, "expected" | "members" 
   readonly servers: readonly BalancedServer[] | undefined;
 }
 
-/** The groups in the order of the expected members. */
+/** The groups in the order of the expected members, and then those that a failed `up` has not removed. */
 export function groupsOf({
   expected,
   members = [],
@@ -128,13 +128,22 @@ export function groupsOf({
   servers,
 }: ObservedMembers): GroupStatus[] {
   const alive = new Set(members.filter(({ status }) => status === "alive").map(({ name }) => name));
-  const groups = new Set(expected.map(({ tags }) => tags["role"] ?? ""));
+  const serving = containers.filter(
+    ({ isRunning, labels }) => isRunning && labels[roleLabel] === appRole,
+  );
+  const groups = new Set([
+    ...expected.map(({ tags }) => tags["role"] ?? ""),
+    ...serving.flatMap(({ labels }) => labels[groupLabel] ?? []),
+  ]);
   return [...groups].map((group) => {
     const wanted = expected.filter(({ tags }) => tags["role"] === group);
     const instances = containers.filter(
       ({ labels }) => labels[roleLabel] === appRole && labels[groupLabel] === group,
     );
-    const isBalanced = wanted.some(({ tags }) => appTag in tags);
+    const isBalanced =
+      wanted.length === 0
+        ? servers?.some(({ backend }) => backend === group)
+        : wanted.some(({ tags }) => appTag in tags);
     const groupServers = isBalanced
       ? servers?.filter(({ backend }) => backend === group)
       : undefined;

@@ -1,6 +1,7 @@
 /** Reads a cluster's status once, for every output format of `npm run status`. */
 import { describeOwner } from "../../../lib/cluster/observe/leftovers.ts";
-import { ownCommand } from "../../../lib/host/advice.ts";
+import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
+import { ownCommand, upCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { roleLabel, schedulerRole } from "../../../lib/naming/labels.ts";
 import {
@@ -27,9 +28,20 @@ export async function readStatus(target: Stack): Promise<Status> {
     return { ...status, ...(volumes && { volumes }) };
   }
   const [otherState] = (await unrecorded(target)).others;
-  if (otherState === undefined) throw notUpError(stack);
+  if (otherState === undefined) {
+    throw readRecordedState(target.resources).hasResources
+      ? incompleteError(stack)
+      : notUpError(stack);
+  }
   throw new UserError(
     `The engine has ${describeOwner(stack, otherState)}, which is not the current state. ${ownCommand("drift")} lists what it has.`,
+  );
+}
+
+function incompleteError(stack: string): UserError {
+  return new UserError(
+    `The first \`up\` of stack ${stack} has not completed, but some of its containers may run. Fix the error that it reported, and ` +
+      `run ${upCommand(stack)} again; ${ownCommand("stop", `--stack ${stack}`)} removes them.`,
   );
 }
 

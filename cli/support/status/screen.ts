@@ -102,7 +102,9 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
     );
   }
   for (const { group, app } of groups) {
-    if (app?.up === 0) addNote(`Nothing answers the requests for ${group}.`);
+    // The group that it succeeds may still answer them.
+    if (app?.up === 0 && !unreleased.includes(group))
+      addNote(`Nothing answers the requests for ${group}.`);
     if (app?.running !== 0) continue;
     addNote(
       unreleased.includes(group)

@@ -125,6 +125,21 @@ test("after a failed first release nothing is said to have stopped answering", (
   expect(screen).not.toMatch(/does not answer|brings it back/);
 });
 
+test("after a failed rename the previous group is shown, and no requests are said to fail", () => {
+  const renamed = [{ ...member("site-1", "site"), tags: { role: "site", app: "80" } }];
+  const candidate = instance("site-1", "nginx:2", false);
+  const containers = [
+    instance("web-1", "nginx:1"),
+    { ...candidate, labels: { ...candidate.labels, "serf.group": "site" } },
+  ];
+  const servers = [server("web-1", "up")];
+  const groups = groupsOf({ expected: renamed, members: renamed, containers, servers });
+  expect(groups).toMatchObject([{ group: "site" }, { group: "web", app: { running: 1, up: 1 } }]);
+  const screen = formatStatus("dev", { ...noStatus, groups, unreleased: ["site"] });
+  expect(screen).toContain("site has not been released");
+  expect(screen).not.toContain("Nothing answers");
+});
+
 test("each host has its certificate, or the reason why it has none", () => {
   const certificates = [
     { host: "shop.example", until: "2027-03-01T10:00:00Z", fault: "" },
