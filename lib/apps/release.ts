@@ -10,7 +10,13 @@
  * An app with data is the exception. Its new version may have upgraded or initialized the data, so once it is healthy it
  * is never rolled back.
  */
-import { type Outcome, refusalError, rollbackError, switchedBackNote } from "./releaseOutcome.ts";
+import {
+  lateExitNote,
+  type Outcome,
+  refusalError,
+  rollbackError,
+  switchedBackNote,
+} from "./releaseOutcome.ts";
 import { idsOf, Progress, runAll } from "./releaseProgress.ts";
 import type { ReleasedApp, Site } from "./releaseSite.ts";
 import { startCandidates } from "./releaseStartup.ts";
@@ -33,6 +39,8 @@ class Release {
   readonly #site: Site;
   readonly #signal: AbortSignal;
   #hasSwitched = false;
+  /** The candidates that have served their first requests without a failure. */
+  #watched: readonly string[] = [];
 
   constructor(progress: Progress, site: Site, signal: AbortSignal) {
     this.#progress = progress;
@@ -60,6 +68,7 @@ class Release {
       await site.drain(id);
       await site.stop(id);
     });
+    await this.#refuseLateExits();
   }
 
   async #switchOver(): Promise<void> {
@@ -87,9 +96,18 @@ class Release {
     );
     await this.#site.switchBack(isRefused);
     const refusals = await watching;
-    if (refusals.length === 0) return;
-    this.#hasSwitched = false;
-    throw refusalError(refusals, [switchedBackNote]);
+    if (refusals.length > 0) {
+      this.#hasSwitched = false;
+      throw refusalError(refusals, [switchedBackNote]);
+    }
+    this.#watched = revocable;
+  }
+
+  /** Docker restarts a released instance, so one that keeps exiting may look healthy at the end of the `up`. */
+  async #refuseLateExits(): Promise<void> {
+    const results = await Promise.all(this.#watched.map((id) => this.#site.recheck(id)));
+    const exits = results.flatMap((refusal) => (refusal?.hasExited ? [refusal] : []));
+    if (exits.length > 0) throw refusalError(exits, [lateExitNote()]);
   }
 
   async #rollBack(): Promise<Outcome> {
@@ -97,6 +115,8 @@ class Release {
     const fallback = progress.fallback();
     const rejected = progress.all.filter((id) => !fallback.includes(id));
     const kept = progress.keptGroups();
+    const displaced = new Set([...progress.displaced].map((id) => progress.groupOf(id)));
+    const stopped = [...displaced].filter((group) => !kept.includes(group));
     try {
       // First, so that the balancers never point to containers that Docker would not restart.
       if (this.#hasSwitched) await site.switchBack(Promise.resolve(true));
@@ -115,11 +135,9 @@ class Release {
       await Promise.all(routing);
       const unhealthy = await site.findUnhealthy(fallback);
       const isPrevious = (id: string) => !kept.includes(progress.groupOf(id));
-      return { kept, unhealthy, hasPrevious: fallback.some(isPrevious) };
+      return { kept, stopped, unhealthy, hasPrevious: fallback.some(isPrevious) };
     } catch (error) {
-      const stopped = [...progress.displaced].map((id) => progress.groupOf(id));
-      const atRisk = [...new Set(stopped)].filter((group) => !kept.includes(group));
-      return { kept, error: error as Error, atRisk };
+      return { kept, stopped, error: error as Error };
     }
   }
 }

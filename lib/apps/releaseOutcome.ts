@@ -11,13 +11,13 @@ interface RolledBack {
 
 interface NotRolledBack {
   readonly error: Error;
-  /** The groups whose previous containers were stopped. */
-  readonly atRisk: readonly string[];
 }
 
 export type Outcome = (RolledBack | NotRolledBack) & {
   /** The groups that stay at their new version, because they have data. */
   readonly kept: readonly string[];
+  /** The other groups whose previous containers were stopped. */
+  readonly stopped: readonly string[];
 };
 
 /** What a preview says of an app with volumes whose instances are replaced. */
@@ -30,6 +30,13 @@ export function irreversibleNote(group: string): string {
 
 export const switchedBackNote =
   "Traffic had already switched to the new version, so requests may have failed until it was switched back.";
+
+export function lateExitNote(): string {
+  return (
+    "It was too late to switch back, so the new version is released, and Docker restarts it. Fix the setting or the app, and " +
+    `run \`up\` again; ${ownCommand("rollback")} returns to the previous image.`
+  );
+}
 
 export function refusalError(refusals: readonly Refusal[], notes: readonly string[] = []): Error {
   return new Error([...refusals.map(({ reason }) => reason), ...notes].join("\n"));
@@ -53,13 +60,18 @@ export function rollbackError(cause: unknown, isInterrupted: boolean, outcome: O
     ),
   ];
   if ("error" in outcome) {
-    const { error, atRisk } = outcome;
+    const { error, stopped } = outcome;
     lines.push(
       `The release could not be rolled back: ${error.message}`,
-      (atRisk.length > 0 ? `These apps may be down: ${atRisk.join(", ")}. ` : "") +
+      (stopped.length > 0 ? `These apps may be down: ${stopped.join(", ")}. ` : "") +
         `${ownCommand("status")} shows what runs. Fix the error, and run \`up\` again.`,
     );
     return new Error(lines.join("\n"), { cause: error });
+  }
+  if (outcome.stopped.length > 0) {
+    lines.push(
+      `The release had stopped ${outcome.stopped.join(", ")}, and has started the previous version again.`,
+    );
   }
   const advice = isInterrupted
     ? "Run `up` again to release the new version."

@@ -54,6 +54,7 @@ test("an old container stops only after traffic has switched to the new one and 
     "route new",
     "drain old",
     "stop old",
+    "check again new",
   ]);
 });
 

@@ -3,7 +3,7 @@ import { release } from "../../../../../lib/apps/release.ts";
 import type { Site } from "../../../../../lib/apps/releaseSite.ts";
 import { type App, type Apps, Model } from "./model.ts";
 
-// When a candidate that has exited gets another try.
+// When a candidate that has exited gets another try, and what the error says if it does not.
 
 const app = (version: number, more: Partial<App> = {}): App => ({
   version,
@@ -109,4 +109,23 @@ describe("a new app that needs the new version of a database", () => {
     expect(error).toContain("shop-0 is refused");
     expect(error).not.toContain("app.after");
   });
+});
+
+test("the error names a database that was stopped and started again", async () => {
+  const { error } = await failure({ db: db(1), web: app(1) }, { db: db(2, ends), web: app(2) });
+  expect(error).toMatch(/stopped db, .*previous version again/);
+});
+
+test("an exit while the previous instances drain fails the release, which stays in place", async () => {
+  const model = new Model();
+  await run(model, { web: app(1) });
+  const exitsDuringDrain = (site: Site): Site => ({
+    ...site,
+    drain: () => site.stop(model.recorded.get("web-0")!),
+  });
+  await expect(run(model, { web: app(2) }, exitsDuringDrain)).rejects.toThrow(
+    /web-0 is refused\n.*too late.*rollback/,
+  );
+  model.restartHost();
+  expect([...model.answers("web")]).toEqual([2]);
 });
