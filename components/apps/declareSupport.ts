@@ -16,8 +16,9 @@ import { optionsAfter } from "../stack/stackPlan.ts";
 import { GroupProxies, type GroupProxiesArgs } from "./groupProxies.ts";
 import type { AppsPlan } from "./layer.ts";
 import { PortProxies } from "./portProxies.ts";
+import { warnOfRemovedAliases } from "./releaseNotes.ts";
 import { Scheduler, type SchedulerArgs } from "./scheduler.ts";
-import { planSupportContainer } from "./supportContainer.ts";
+import { planSupportContainer, type SupportContainer } from "./supportContainer.ts";
 
 export function networkOf({ app }: GroupApp, [{ network }]: StackEngines): pulumi.Input<string> {
   return app.network === undefined
@@ -50,6 +51,10 @@ export function declareGroupProxies(
     settings.subnet,
     new Map([...memberAddresses, ...recorded.addresses]),
   );
+  const outputsOf = ({ name }: SupportContainer) =>
+    recorded.resources.find(
+      ({ type, outputs }) => type === containerType && outputs["name"] === name,
+    )?.outputs ?? {};
   const proxies = wanted.map(({ groupApp, container }) => ({
     ...container,
     group: groupApp.group,
@@ -57,10 +62,10 @@ export function declareGroupProxies(
     address: addresses.get(container.name),
     aliases: groupApp.app.aliases,
     ports: groupApp.app.ports,
-    recordedPorts: recorded.resources.find(
-      ({ type, outputs }) => type === containerType && outputs["name"] === container.name,
-    )?.outputs["ports"],
+    recordedPorts: outputsOf(container)["ports"],
   }));
+  for (const { groupApp, container } of wanted)
+    warnOfRemovedAliases(groupApp, outputsOf(container));
   const args = {
     proxies,
     image: planSupportImage(plan, proxyImage, "proxy"),

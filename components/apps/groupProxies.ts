@@ -92,10 +92,14 @@ export class GroupProxies extends pulumi.ComponentResource {
   }
 }
 
+/** By `proxies.GROUP`, a proxy tells the group's other proxies from its instances. */
+export function proxyNames(group: string, aliases: readonly string[]): string[] {
+  return [group, ...aliases, `proxies.${group}`];
+}
+
 function containerArgs(proxy: PlannedProxy, image: pulumi.Input<string>): docker.ContainerArgs {
   const { group, network, address: ipv4Address, ports } = proxy;
-  // By `proxies.GROUP`, a proxy tells the group's other proxies from its instances.
-  const aliases = [group, ...proxy.aliases, `proxies.${group}`];
+  const aliases = proxyNames(group, proxy.aliases);
   return {
     ...supportArgs(proxy, proxyRole, group, { memory: 64, cpus: 1 }),
     image,

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { assignAddressesFromEnd } from "../../../../lib/cluster/plan/members.ts";
 import { planSubnet } from "../../../../lib/docker/subnet.ts";
 import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
@@ -89,6 +89,22 @@ test.each([
     expect(new Set(previous.flat()).size).toBe(5 - most);
   },
 );
+
+test.each([
+  [["new_api"], [expect.stringMatching(/alias old_api .*groups\.api\.app\.aliases/)]],
+  [["old_api", "new_api"], []],
+])("a change of the aliases to %j warns of those that it removes", async (aliases, expected) => {
+  const { declared } = await deploy({ config: configOf({ aliases: ["old_api"] }) });
+  const { inputs } = ofType(declared, types.container)["api-proxy"]!;
+  const state = stateOf([[types.container, "api-proxy", { ...inputs, id: "1" }]]);
+  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+  onTestFinished(() => warn.mockRestore());
+  engine.isReachable = false;
+  await deploy({ config: configOf({ aliases }), state, preview: true });
+  expect(warn.mock.calls.map(([text]) => text).filter((text) => text.includes("alias"))).toEqual(
+    expected,
+  );
+});
 
 test("proxies keep their addresses, and take none of a member", () => {
   const subnet = planSubnet("172.30.0.0/28")!;
