@@ -94,24 +94,28 @@ async function providePinnedPulumi(signal: AbortSignal): Promise<void> {
   } catch (error) {
     if (!(error instanceof Unreachable)) throw error;
     signal.throwIfAborted();
-    say("Pulumi's releases cannot be reached from here, so it is built from its Go modules, once");
-    await build(signal);
+    await build(`Pulumi's release cannot be downloaded (${error.message})`, signal);
   }
 }
 
-async function build(signal: AbortSignal): Promise<void> {
+/** @param reason why the official tools are not used, as a sentence without its period. */
+async function build(reason: string, signal: AbortSignal): Promise<void> {
+  say(`${reason}, so the tools are built from their Go modules, once`);
   const cloud = neededCloud();
   if (cloud !== undefined)
     say(`${cloud} needs Pulumi with its clouds, which takes longer to build`);
   const isLean = cloud === undefined;
   try {
     const go = await findGo();
-    await provide(buildEntry(isLean), (folder) => buildTools(folder, go, isLean, signal));
+    const folder = await provide(buildEntry(isLean), (folder) =>
+      buildTools(folder, go, isLean, signal),
+    );
+    say(`this build is used from now on; delete ${folder} to try the official tools again`);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     throw new UserError(
-      `Pulumi is not installed and could not be set up: ${error.message}\n` +
-        "Or install Pulumi yourself: https://www.pulumi.com/docs/install",
+      `${reason}. Run this command again when that works, or install Pulumi yourself: https://www.pulumi.com/docs/install\n` +
+        `The tools could not be built instead: ${error.message}`,
     );
   }
 }
@@ -136,13 +140,20 @@ const installedTool: Tool = {
 
 async function providePlugins(signal: AbortSignal): Promise<void> {
   for (const [name, version] of Object.entries(versions.plugins)) {
+    const install = () =>
+      run("pulumi", ["plugin", "install", "resource", name, version], { timeout: 300_000 });
     try {
-      await during(`installing the ${name} plugin ${version}`, () =>
-        run("pulumi", ["plugin", "install", "resource", name, version], { timeout: 300_000 }),
-      );
+      // Pulumi repeats a failed download by itself.
+      await during(`installing the ${name} plugin ${version}`, install);
     } catch (error) {
-      say(`it cannot be installed, so the plugins are built: ${(error as Error).message}`);
-      await build(signal);
+      const { message } = error as Error;
+      if (message.includes("x509:")) {
+        throw new UserError(
+          `The ${name} plugin cannot be installed, since a certificate is not trusted. If your network inspects TLS, add its ` +
+            `certificate authority to the system's, or name the file in SSL_CERT_FILE. ${message}`,
+        );
+      }
+      await build(`The ${name} plugin cannot be installed (${message})`, signal);
       return;
     }
   }

@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { UserError } from "../../../lib/host/errors.ts";
-import { poll } from "../../../lib/host/poll.ts";
+import { poll, retry } from "../../../lib/host/poll.ts";
 import { run } from "../../../lib/host/run.ts";
 import { installExecutables } from "./cache.ts";
 import { during } from "./progress.ts";
@@ -16,8 +16,16 @@ export class Unreachable extends Error {
   override readonly name = "Unreachable";
 }
 
-/** Timeouts in milliseconds: until the response starts, and between two chunks. */
-const defaultTimeouts = { answer: 5_000, silence: 20_000 };
+/**
+ * In milliseconds: the timeouts until the first attempt's response starts and between two chunks, and the pause after
+ * the first attempt. Each later attempt waits longer.
+ */
+const defaultTimeouts = { answer: 5_000, silence: 20_000, pause: 1_000 };
+
+const maxAttempts = 3;
+
+/** A failure that another attempt may not have. */
+class TransientFailure extends Error {}
 
 export async function fetchText(url: string, timeouts = defaultTimeouts): Promise<string> {
   const chunks = await startDownload(url, timeouts);
@@ -52,7 +60,7 @@ export async function download(
   const error = await poll(transfer, {
     // Retrying does not help when the disk is full.
     until: (error) => error === undefined || ["open", "write"].includes(error.syscall ?? ""),
-    attempts: 3,
+    attempts: maxAttempts,
     interval: 0,
   });
   if (error !== undefined) {
@@ -84,23 +92,60 @@ export function checksumIn(list: string, url: string): string {
   throw new UserError(`The list of checksums for ${url} does not have ${name}.`);
 }
 
-/** Starts a download and returns its chunks as they arrive. Fails with {@link Unreachable}. */
-async function startDownload(url: string, { answer, silence }: typeof defaultTimeouts) {
+/**
+ * Starts a download and returns its chunks as they arrive.
+ *
+ * @throws Unreachable, after several attempts if the server is slow or overloaded.
+ * @throws UserError if its certificate is not trusted. A fallback would hide that, and fail in the same way later.
+ */
+async function startDownload(url: string, timeouts: typeof defaultTimeouts) {
+  let attempt = 0;
+  const start = () => request(url, timeouts.answer * 2 ** attempt++, timeouts.silence);
+  try {
+    return await retry(start, {
+      isTransient: (error) =>
+        error instanceof TransientFailure || transientCodes.includes(codeOf(error)),
+      attempts: maxAttempts,
+      interval: (attempt) => attempt * timeouts.pause,
+    });
+  } catch (error) {
+    if (/CERT|UNABLE_TO_VERIFY/.test(codeOf(error))) {
+      throw new UserError(
+        `The certificate of ${new URL(url).host} is not trusted (${reasonOf(error)}). If your network inspects TLS, set ` +
+          "NODE_EXTRA_CA_CERTS to the file with its certificate authority, and run this command again.",
+        { cause: error },
+      );
+    }
+    const attempts = attempt > 1 ? `, after ${attempt} attempts` : "";
+    throw new Unreachable(`${url}: ${reasonOf(error)}${attempts}`, { cause: error });
+  }
+}
+
+/** A connection that was cut. One that is refused, or a name that is unknown, means that there is no way. */
+const transientCodes = ["ECONNRESET", "UND_ERR_SOCKET", "UND_ERR_CONNECT_TIMEOUT", "ETIMEDOUT"];
+
+async function request(url: string, answer: number, silence: number) {
   const transfer = new AbortController();
   const abortAfter = (milliseconds: number) =>
     setTimeout(() => {
-      transfer.abort(new Error(`no answer for ${milliseconds / 1000} s`));
+      transfer.abort(new TransientFailure(`no answer for ${milliseconds / 1000} s`));
     }, milliseconds);
   const timer = abortAfter(answer);
   try {
-    const response = await fetch(url, { signal: transfer.signal });
-    if (!response.ok) throw new Error(`the server answers ${response.status}`);
-    return readChunks(response.body!, abortAfter(silence));
-  } catch (error) {
-    throw new Unreachable(`${url}: ${reasonOf(error)}`, { cause: error });
+    const { ok, status, body } = await fetch(url, { signal: transfer.signal });
+    if (ok) return readChunks(body!, abortAfter(silence));
+    await body?.cancel();
+    const isTransient = status >= 500 || status === 408 || status === 429;
+    throw new (isTransient ? TransientFailure : Error)(`the server answers ${status}`);
   } finally {
     clearTimeout(timer);
   }
+}
+
+/** The code of the error that `fetch` has wrapped; empty if there is none. */
+function codeOf(error: unknown): string {
+  const { code } = ((error as Error).cause ?? {}) as { readonly code?: unknown };
+  return typeof code === "string" ? code : "";
 }
 
 /** @param timer restarts with each chunk. */

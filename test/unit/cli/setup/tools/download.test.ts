@@ -1,10 +1,12 @@
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
+import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer, type Server, type ServerResponse } from "node:http";
+import { createServer as createSecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { toolFolder } from "../../../../../cli/setup/tools/cache.ts";
 import {
   checksumIn,
@@ -18,10 +20,10 @@ import { UserError } from "../../../../../lib/host/errors.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 /** Long enough for a busy machine. */
-const within = { answer: 10_000, silence: 10_000 };
+const within = { answer: 10_000, silence: 10_000, pause: 1 };
 
 /** Short enough to test a silent server. */
-const hardly = { answer: 500, silence: 300 };
+const hardly = { answer: 100, silence: 300, pause: 1 };
 
 let server: Server;
 let origin: string;
@@ -94,20 +96,68 @@ describe("download", () => {
     answer = (_, response) => {
       begin(response);
     };
-    await expect(fetchIt(undefined, hardly)).rejects.toThrow(/broke off \(no answer for 0\.3 s\)/);
+    await expect(fetchIt(undefined, { ...hardly, answer: 10_000 })).rejects.toThrow(
+      /broke off \(no answer for 0\.3 s\)/,
+    );
   });
 
   test("does not wait for a server that does not answer", async () => {
     answer = () => undefined;
     const start = Date.now();
     await expect(fetchIt(undefined, hardly)).rejects.toThrow(Unreachable);
-    await expect(fetchText(`${origin}/list`, hardly)).rejects.toThrow(/no answer for 0\.5 s/);
+    await expect(fetchText(`${origin}/list`, hardly)).rejects.toThrow(
+      /no answer for 0\.4 s, after 3 attempts/,
+    );
     expect(Date.now() - start).toBeLessThan(5_000);
+  });
+
+  test.each([
+    ["answers 503", (response: ServerResponse) => response.writeHead(503).end()],
+    ["answers 429", (response: ServerResponse) => response.writeHead(429).end()],
+    ["cuts the connection", (response: ServerResponse) => response.destroy()],
+  ])("tries again if the server %s, and says so if it keeps doing that", async (_, fail) => {
+    answer = (_, response) => (requests.length < 3 ? fail(response) : response.end(content));
+    expect(await fetchIt()).toEqual(content);
+    answer = (_, response) => fail(response);
+    const failure = fetchText(`${origin}/list`, within);
+    await expect(failure).rejects.toThrow(/\/list: .+, after 3 attempts$/);
+    await expect(failure).rejects.toBeInstanceOf(Unreachable);
+  });
+
+  test("waits longer for a server that has missed the first timeout", async () => {
+    answer = (_, response) => setTimeout(() => response.end("late"), 450);
+    expect(await fetchText(`${origin}/list`, { ...within, answer: 400 })).toBe("late");
+  });
+
+  test("an untrusted certificate is an error that names the fix, and no reason for a fallback", async () => {
+    const pem = join(temporaryFolder(), "server.pem");
+    const key = [
+      "-newkey",
+      "ec",
+      "-pkeyopt",
+      "ec_paramgen_curve:prime256v1",
+      "-nodes",
+      "-keyout",
+      pem,
+    ];
+    const cert = execFileSync("openssl", ["req", "-x509", ...key, "-subj", "/CN=test"], {
+      stdio: "pipe",
+    });
+    const secure = createSecureServer({ key: readFileSync(pem), cert });
+    onTestFinished(() => void secure.close());
+    await once(secure.listen(0, "127.0.0.1"), "listening");
+    const failure = fetchText(
+      `https://127.0.0.1:${(secure.address() as AddressInfo).port}/`,
+      within,
+    );
+    await expect(failure).rejects.toThrow(/certificate of 127.0.0.1.* NODE_EXTRA_CA_CERTS/);
+    await expect(failure).rejects.toBeInstanceOf(UserError);
   });
 
   test("treats a missing file or server as unreachable", async () => {
     answer = (_, response) => response.writeHead(404).end();
     await expect(fetchIt()).rejects.toThrow(/the server answers 404/);
+    expect(requests).toHaveLength(1);
     await expect(fetchText("http://127.0.0.1:1/", within)).rejects.toThrow(Unreachable);
   });
 
