@@ -17,6 +17,16 @@ runtime:
     typescript: false
     nodeargs: --import=serf-cluster/preload
 main: ${entryFile}
+config:
+  # Puts the stack's name into the names of app containers, and keeps those of Swarm services short.
+  pulumi:autonaming:
+    value:
+      providers:
+        docker:
+          pattern: \${project}-\${stack}-\${name}-\${hex(7)}
+          resources:
+            docker:index/service:Service:
+              pattern: \${name}-\${hex(7)}
 `,
     [entryFile]: `// The Pulumi program. Its settings are in Pulumi.STACK.yaml.
 export * from "serf-cluster/stack";

@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
-import { addIgnoreRules, starterStack } from "../../../../cli/support/newProject.ts";
+import { parse } from "yaml";
+import { addIgnoreRules, projectFiles, starterStack } from "../../../../cli/support/newProject.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 beforeEach(() => {
@@ -28,4 +29,14 @@ test("ignore rules are added once, after the user's own, also to a Dockerfile's 
     "*\n!src\n.serf\nPulumi.*\nnode_modules\n.git\n",
   );
   expect((await addIgnoreRules()).size).toBe(0);
+});
+
+test("a new project names its containers as a clone does", () => {
+  const autonaming = (text: string) =>
+    (parse(text) as { config: Record<string, unknown> }).config["pulumi:autonaming"];
+  const ofClone = autonaming(
+    readFileSync(new URL("../../../../Pulumi.yaml", import.meta.url), "utf8"),
+  );
+  expect(ofClone).toBeDefined();
+  expect(autonaming(projectFiles()["Pulumi.yaml"]!)).toEqual(ofClone);
 });
