@@ -12,18 +12,22 @@ import { mayInstall } from "./npm.mjs";
 import type { Part, Provider } from "./parts/part.ts";
 import { pulumiProvider, hasLogin } from "./parts/pulumi.ts";
 
-/**
- * Finds all tools at the same time, and provides those that are missing.
- *
- * @param needs whether the HAProxy image is required too. Only stacks with a balancer need it.
- */
-export function toolchain(engine: Engine, needs: { readonly haproxy?: boolean } = {}) {
+/** The base images that a stack needs from setup. */
+export interface ImageNeeds {
+  /** Only a stack with a balancer needs it. Default: false. */
+  readonly haproxy?: boolean;
+  /** The build arguments of the images that the stack's settings replace. Default: none. */
+  readonly replaced?: readonly ("BUILDER_IMAGE" | "RUNTIME_IMAGE")[];
+}
+
+/** Finds all tools at the same time, and provides those that are missing. */
+export function toolchain(engine: Engine, needs: ImageNeeds = {}) {
   const haproxy = haproxyImageProvider(engine);
   return provideTools(
     [
       engineProvider(engine),
       clientProvider,
-      baseImageProvider(engine),
+      baseImageProvider(engine, needs.replaced),
       needs.haproxy ? haproxy : ifPresent(haproxy),
     ],
     [pulumiProvider],

@@ -15,15 +15,29 @@ const fallbacks = {
   BUILDER_IMAGE: fallbackImages.builderImage,
 };
 
-/** The images that Serf is compiled in and runs in. */
-export function baseImageProvider(engine: Engine): Provider {
-  return imageProvider(
-    engine,
-    "docker",
-    fallbacks,
-    "Debian's busybox and this machine's Go",
-    makeSerfBaseImages,
+/**
+ * The images that Serf is compiled in and runs in.
+ *
+ * @param replaced those that a stack's settings replace, for example with a mirror's. Default: none.
+ */
+export function baseImageProvider(
+  engine: Engine,
+  replaced: readonly (keyof typeof fallbacks)[] = [],
+): Provider {
+  const needed = Object.entries(fallbacks).filter(
+    ([name]) => !replaced.some((other) => other === name),
   );
+  const providerOf = (images: Readonly<Record<string, string>>) =>
+    imageProvider(
+      engine,
+      "docker",
+      images,
+      "Debian's busybox and this machine's Go",
+      makeSerfBaseImages,
+    );
+  const [all, reduced] = [providerOf(fallbacks), providerOf(Object.fromEntries(needed))];
+  // Commands that do not read the settings look for all images, and must come to the same choice.
+  return { ...reduced, find: async () => (await all.find()) ?? (await reduced.find()) };
 }
 
 const haproxy = { HAPROXY_IMAGE: fallbackImages.haproxyImage };

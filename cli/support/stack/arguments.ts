@@ -14,7 +14,7 @@ import { allowedStackNames, isStackName, project } from "../../../lib/naming/nam
 import { main } from "../../setup/main.ts";
 import { rejectOptionsConsumedByNpm } from "../../setup/npmOptions.ts";
 import { findCluster } from "./clusters.ts";
-import { enginesOf, namesEngine, pulumiEnvironment } from "./engineOfStack.ts";
+import { enginesOf, imageNeeds, namesEngineOrImages, pulumiEnvironment } from "./engineOfStack.ts";
 import { StackSettings } from "./settings.ts";
 import { noState, readProgramState, readStack, refuseUnusable, type Stack } from "./state.ts";
 
@@ -136,16 +136,16 @@ async function loadProjectStack(stack: string, line: CommandLine): Promise<Comma
   process.env[commandStackVariable] = stack;
   // Imported lazily, because the commands of another program do not need the setup.
   const setup = await import("../../setup/toolchain.ts");
-  const isLocal = line.bringsUp && !namesEngine(stack);
+  const isLocal = line.bringsUp && !namesEngineOrImages(stack);
   const { env } = await (isLocal ? setup.pulumiToolsFirst() : setup.pulumiTools());
   const configured = await readStack(stack, env, line.state !== undefined);
   const engines = await enginesOf(stack, configured.settings);
   const target = { ...configured, ...engines, env: pulumiEnvironment(env, engines) };
-  const haproxy = line.bringsUp === true && target.settings.hasBalancer;
+  const needs = imageNeeds(target.settings, line.bringsUp === true);
   return {
     ...target,
     withTools: async () => {
-      const tools = await setup.toolchain(target.engine, { haproxy });
+      const tools = await setup.toolchain(target.engine, needs);
       return { ...target, env: pulumiEnvironment(tools.env, target) };
     },
     readAgain: () => loadProjectStack(stack, line),

@@ -6,6 +6,7 @@ import {
   noAnswerMessage,
   pingEngine,
 } from "../../../lib/docker/engine.ts";
+import { isMap, parseJson } from "../../../lib/host/json.ts";
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
 import { project, namesOf } from "../../../lib/naming/names.ts";
@@ -22,6 +23,7 @@ import { UserError } from "../../../lib/host/errors.ts";
 import { printNote } from "../../../lib/host/printable.ts";
 import { firstAnswer } from "../../../lib/host/run.ts";
 import { stackFileOf, yamlText } from "../../../lib/host/projectFiles.ts";
+import type { ImageNeeds } from "../../setup/toolchain.ts";
 import type { StackSettings } from "./settings.ts";
 import { ownerOf, type Stack } from "./state.ts";
 
@@ -66,11 +68,27 @@ export function pulumiEnvironment(
  */
 const sshParallelism = 8;
 
-/** Whether a stack's file configures a Docker engine. Reads the file directly: Pulumi may not be installed yet. */
-export function namesEngine(stack: string): boolean {
+/** Whether a stack's file configures a Docker engine or base images. Reads the file directly: Pulumi may not be installed yet. */
+export function namesEngineOrImages(stack: string): boolean {
   const file = stackFileOf(stack);
   const text = existsSync(file) ? yamlText(file) : undefined;
-  return new RegExp(`^\\s*["']?${project}:(dockerHost|engines)\\b`, "m").test(text ?? "");
+  return new RegExp(
+    `^\\s*["']?${project}:(dockerHost|engines|builderImage|runtimeImage)\\b`,
+    "m",
+  ).test(text ?? "");
+}
+
+/** Setup must not pull from Docker Hub what the settings take from a mirror. */
+export function imageNeeds(settings: StackSettings, bringsUp: boolean): ImageNeeds {
+  const balancer = parseJson(settings.value("balancer") ?? "");
+  const hasOwnHaproxy = isMap(balancer) && Boolean(balancer["image"]);
+  return {
+    haproxy: bringsUp && settings.hasBalancer && !hasOwnHaproxy,
+    replaced: [
+      ...(settings.isSet("builderImage") ? (["BUILDER_IMAGE"] as const) : []),
+      ...(settings.isSet("runtimeImage") ? (["RUNTIME_IMAGE"] as const) : []),
+    ],
+  };
 }
 
 function configuredEngine(settings: StackSettings): EngineHost | undefined {

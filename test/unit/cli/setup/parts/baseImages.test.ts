@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { isUnreachable } from "../../../../../cli/setup/parts/baseImages.ts";
+import { baseImageProvider, isUnreachable } from "../../../../../cli/setup/parts/baseImages.ts";
+import type { Engine } from "../../../../../lib/docker/engine.ts";
 
 const daemon = "docker pull busybox: Error response from daemon:";
 const registry = '"https://registry.example/v2/"';
@@ -23,4 +24,17 @@ test.each([
   "docker pull busybox: failed to register layer: no space left on device",
 ])("setup fails after %s", (message) => {
   expect(isUnreachable(message)).toBe(false);
+});
+
+test("setup does not need the images that a stack's settings replace", async () => {
+  const empty = { client: { request: () => Promise.resolve([]) } } as unknown as Engine;
+  expect(await baseImageProvider(empty).find()).toBeUndefined();
+  expect(await baseImageProvider(empty, ["BUILDER_IMAGE", "RUNTIME_IMAGE"]).find()).toEqual({
+    tools: [],
+    env: {},
+  });
+  const partly = baseImageProvider(empty, ["RUNTIME_IMAGE"]);
+  expect(await partly.find()).toBeUndefined();
+  expect(partly.missing()).toContain("docker pull golang");
+  expect(partly.missing()).not.toContain("busybox");
 });

@@ -2,7 +2,8 @@ import { writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import {
   enginesOf,
-  namesEngine,
+  imageNeeds,
+  namesEngineOrImages,
   pulumiEnvironment,
 } from "../../../../../cli/support/stack/engineOfStack.ts";
 import { StackSettings } from "../../../../../cli/support/stack/settings.ts";
@@ -48,8 +49,28 @@ test("the engine that a stack's file names is found without Pulumi", () => {
     writeFileSync("Pulumi.other.yaml", "config:\n  serf:joiners: 3\n  app:dockerHost: a\n");
     writeFileSync("Pulumi.far.yaml", "config:\n  serf:dockerHost: ssh://me@edge.example\n");
     writeFileSync("Pulumi.many.yaml", "config:\n  serf:engines:\n    - name: a\n");
-    expect(["new", "other", "far", "many"].filter(namesEngine)).toEqual(["far", "many"]);
+    expect(["new", "other", "far", "many"].filter(namesEngineOrImages)).toEqual(["far", "many"]);
   } finally {
     process.chdir(before);
   }
+});
+
+test("setup pulls no base image that the settings take from a mirror", () => {
+  const needs = (values: Record<string, string>) =>
+    imageNeeds(
+      new StackSettings(
+        Object.fromEntries(
+          Object.entries(values).map(([key, value]) => [`serf:${key}`, { value }]),
+        ),
+      ),
+      true,
+    );
+  expect(needs({ balancer: '{"port":80}' })).toEqual({ haproxy: true, replaced: [] });
+  expect(
+    needs({
+      balancer: '{"port":80,"image":"mirror/haproxy"}',
+      builderImage: "mirror/golang",
+      runtimeImage: "",
+    }),
+  ).toEqual({ haproxy: false, replaced: ["BUILDER_IMAGE"] });
 });
