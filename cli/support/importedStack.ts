@@ -45,9 +45,10 @@ export function stackFileText(
     Seq: (_, list) => {
       list.flow = list.items.every(isScalar);
     },
-    // Go's parser takes more spellings for numbers than the specification, and refuses some tabs in a block.
+    // Go's parser takes more spellings for numbers than the specification, refuses some tabs in a block, and takes
+    // `?` and a leading `:` in brackets for a key's markers.
     Scalar: (_, scalar) => {
-      if (typeof scalar.value === "string" && /^[-+.]?\d|^\s|[^ -~]/.test(scalar.value))
+      if (typeof scalar.value === "string" && /^[-+.]?\d|^[\s:]|\?|[^ -~]/.test(scalar.value))
         scalar.type = "QUOTE_DOUBLE";
     },
   });

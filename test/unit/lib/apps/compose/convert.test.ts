@@ -209,6 +209,12 @@ test("no string is written as a block or with a raw control character, which Go'
   expect(parse(file, { version: "1.1" })).toEqual({ config: { "serf:environment": environment } });
 });
 
+test("what Go's parser takes for the marker of a key is quoted in a list", () => {
+  expect(stackFileText({ command: ["a:b", ":9001", "a?b"] }, {})).toContain(
+    '[a:b, ":9001", "a?b"]',
+  );
+});
+
 test.each(["\ta\nb", "\na"])(
   "%j, which Pulumi cannot keep in plain text, still arrives",
   (text) => {
