@@ -4,6 +4,12 @@ import { type Span, spansOfWords } from "./shellWords.ts";
 const secretWord =
   /^(pass|pw|salt|pepper|webhook|masterauth|(api|access|private|master|app|auth|license|encryption|signing)?keys?)$|passw(or)?d|passphrase|pwd|requirepass|secret|token(?!i[sz])|credential/;
 
+/** The ends of names whose words mean no secret on their own. */
+const secretEnd = /\b((redis|valkey) ?(cli)? auth|(erlang|release|node) cookie)$/;
+
+/** A user and a password in one value, as in `admin:x` or `neo4j/x`. Other values of `AUTH` are methods or URLs. */
+const login = /^[\w.@-]+[:/](?!\/)\S/;
+
 /** The last words of names that only describe a secret, or say where it is. */
 const descriptiveEnd =
   /^(file|path|dir|length|size|ttl|enabled?|required|method|type|algorithm|alg|name|header|prefix|id|policy|encryption)$/;
@@ -29,7 +35,8 @@ export function isNamedSecret(name: string, value: string): boolean {
     descriptiveEnd.test(words.at(-1) ?? "") ||
     (has(limitWord) && /^\d{1,8} ?[a-z]{0,7}$/i.test(value)) ||
     (has(/^(public|publishable)$/) && has(/^key$/) && !has(/secret|private/));
-  return has(secretWord) && !isHarmless;
+  const isLogin = words.at(-1) === "auth" && login.test(value);
+  return (has(secretWord) || secretEnd.test(words.join(" ")) || isLogin) && !isHarmless;
 }
 
 /** A value in quotes, or up to one of these characters. */
@@ -43,10 +50,13 @@ const patterns = [
   String.raw`https?://(?<value>[^\s:@/]+)@`,
   // The connection strings of Go's MySQL driver.
   String.raw`(?<![\w.-])[\w.-]+:(?!//)(?<value>\S{1,2000})@(?:(?:tcp|unix)\(|/)`,
-  // A query parameter, a part of a connection string, an option or JSON.
+  // A query parameter, a part of a connection string or an option.
   String.raw`(?<![\w.-])(?=(?<name>[\w.-]+)=${valueUpTo(";&")})`,
   String.raw`(?<![^\s"'])(?=--?(?<name>[\w.-]+) +(?!-)${valueUpTo(";&")})`,
-  String.raw`"(?<name>[\w.-]+)": *"(?<value>[^"]+)"`,
+  // JSON, and configuration in Ruby, PHP, INI or YAML.
+  String.raw`(?<![\w.-])(?=(?<name>[\w.-]+)(?:["']\]?)? *(?:=>?|:) *(?:"(?<value>[^"\s][^"]*)"|'(?<value>[^'\s][^']*)'))`,
+  String.raw`\bdefine\( *["'](?<name>\w+)["'], *${valueUpTo(")")}`,
+  String.raw`(?:^|\n)[ \t]*(?<name>[\w.-]+)(?::| +=) +(?<value>[^\s"']+)`,
   // The short options of well-known clients.
   String.raw`\b(?:mysql|mariadb)\S*\s(?:.*\s)?-p${valueUpTo(";&")}`,
   String.raw`\b(?:redis|valkey|keydb)-cli\s(?:.*\s)?-a +${valueUpTo(";&")}`,
