@@ -23,7 +23,7 @@ const otherPorts = [
 
 /** Tools with a web interface that run beside a site. */
 const toolName =
-  /adminer|phpmyadmin|pgadmin|pgweb|mongo-express|redis-?(commander|insight)|mail(hog|pit|catcher|dev)|flower|portainer|dozzle|cadvisor|exporter|prometheus|grafana|minio|swagger/;
+  /adminer|phpmyadmin|pgadmin|pgweb|mongo-express|redis-?(commander|insight)|mail(hog|pit|catcher|dev)|flower|portainer|dozzle|cadvisor|exporter|prometheus|alertmanager|grafana|loki|jaeger|zipkin|influxdb|minio|swagger/;
 
 /** The port through which visitors reach the site. */
 export interface Entrance {

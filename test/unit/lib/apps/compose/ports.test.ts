@@ -18,6 +18,18 @@ test.each([1880, 5678, 9000, 2283, 4000, 7777])(
   },
 );
 
+test("in a project of tools, the dashboard is the site, and not its data source", () => {
+  const { settings } = convert({
+    grafana: {
+      image: "grafana/grafana",
+      ports: [published("3000", 3000)],
+      depends_on: { logs: {} },
+    },
+    logs: { image: "grafana/loki", ports: [published("3100", 3100)] },
+  });
+  expect(settings["balancer"]).toMatchObject({ port: 3000 });
+});
+
 test("ports of other protocols get no balancer, and no advice about one", () => {
   const { settings, listed } = convert({
     db: { image: "postgres:18", ports: [published("5433", 5432)] },
