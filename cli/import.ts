@@ -35,9 +35,9 @@ const commandLine = {
 await command(commandLine, async ({ positionals, options, ...target }) => {
   const { stack } = target;
   const file = stackFileOf(stack);
+  const isDeployed = target.resources.length > 0;
   // The file that `init` has written is only a placeholder, as long as it is unchanged and not deployed.
-  const hasSettings =
-    (existsSync(file) && readText(file) !== starterStack()) || target.resources.length > 0;
+  const hasSettings = (existsSync(file) && readText(file) !== starterStack()) || isDeployed;
   if (hasSettings) {
     print(
       `Stack ${stack} has settings already, so nothing is written; name a new stack with --stack NAME, or delete ${file} if the stack was never started.`,
@@ -47,6 +47,8 @@ await command(commandLine, async ({ positionals, options, ...target }) => {
   const imported = convertProject(parsed.project, {
     stack,
     folder: parsed.folder,
+    inputs: parsed.inputs,
+    isDeployed,
     allowsHome: options["allow-home"] ?? false,
     engine: await observeEngine(target.engine, parsed.project),
   });

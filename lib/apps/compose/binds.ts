@@ -106,6 +106,16 @@ export function contentOf(
   }
 }
 
+/** The subfolders without any file, relative to a folder that can be read. */
+export function emptyFoldersIn(folder: string): string[] {
+  const subfolders: string[] = [];
+  const files = filesBelow(folder, (subfolder) => {
+    subfolders.push(subfolder);
+    return false;
+  });
+  return subfolders.filter((path) => !files.some((file) => file.startsWith(`${path}/`)));
+}
+
 /** Whether the Dockerfile copies a local folder to this path. */
 export function isCopied({ dockerfile }: Service, source: string, target: string): boolean {
   return (dockerfile?.copies ?? []).some(

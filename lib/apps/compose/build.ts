@@ -1,6 +1,7 @@
 /** Converts a service's `image` or `build`. */
 import { isAbsolute, relative, resolve } from "node:path";
 import { sshSource } from "../../docker/images/builder.ts";
+import { isWithin, realPath } from "../../host/secretFiles.ts";
 import {
   type Conversion,
   isStorable,
@@ -53,6 +54,9 @@ export function convertSource(conversion: Conversion, service: Service): Written
   });
   const isLocal = isAbsolute(context);
   if (isLocal) requireSource(conversion, service, "build", context);
+  const dockerfilePath = realPath(resolve(context, dockerfile));
+  if (isLocal && dockerfilePath && !isWithin(dockerfilePath, realPath(context) ?? context))
+    requireSource(conversion, service, "build.dockerfile", resolve(context, dockerfile));
   for (const [, key] of (ssh ?? []).map(sshSource)) {
     if (key !== undefined) requireSource(conversion, service, "build.ssh", resolve(key));
   }

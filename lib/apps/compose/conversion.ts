@@ -2,6 +2,7 @@
 import { relative, resolve, sep } from "node:path";
 import type { Dockerfile } from "./dockerfile.ts";
 import type { ImageFacts } from "./images.ts";
+import type { Input } from "./inputs.ts";
 import type { ComposeBuild, ComposeProject, ComposeService } from "./model.ts";
 import type { EngineFacts } from "./observe.ts";
 import type { Secrets } from "./secrets.ts";
@@ -11,6 +12,7 @@ export type WrittenApp = Readonly<Record<string, unknown>>;
 
 /** Something of the Compose file that the stack does not have, or has in another way. */
 export interface ImportNote {
+  /** The name of a service, or the path of a Compose file. */
   readonly service: string;
   /** Compose's key. */
   readonly key: string;
@@ -24,6 +26,9 @@ export interface ImportOptions {
   readonly stack: string;
   /** The folder of the Compose file. Together with the working directory it counts as the project. */
   readonly folder: string;
+  readonly inputs: readonly Input[];
+  /** Whether the stack is running, and so has had its first start. */
+  readonly isDeployed: boolean;
   /** Whether files in the home folder may be read although they are outside the project. */
   readonly allowsHome: boolean;
   /** Undefined if the Docker engine did not answer. */
@@ -39,8 +44,16 @@ export interface Conversion extends ImportOptions {
   readonly secrets: Secrets;
 }
 
-export interface Service {
+/** What notes are about: a service, or a Compose file. */
+export interface Subject {
   readonly name: string;
+  /** Reports a difference with which the site still works. */
+  readonly note: (key: string, text: string) => void;
+  /** Reports a difference that needs a decision; see {@link ImportNote.needsDecision}. */
+  readonly ask: (key: string, text: string) => void;
+}
+
+export interface Service extends Subject {
   readonly group: string;
   readonly compose: ComposeService;
   /** Its own, or that of the service that builds its image. */
@@ -48,10 +61,6 @@ export interface Service {
   /** Undefined if the image is not built, or the file cannot be read. */
   readonly dockerfile: Dockerfile | undefined;
   readonly image: ImageFacts;
-  /** Reports a difference with which the site still works. */
-  readonly note: (key: string, text: string) => void;
-  /** Reports a difference that needs a decision; see {@link ImportNote.needsDecision}. */
-  readonly ask: (key: string, text: string) => void;
 }
 
 /** A local path as a stack's file has it: relative to the project, so that it is valid in every checkout. */

@@ -7,18 +7,26 @@ import { sizeOf } from "../../host/localFiles.ts";
 import { shell } from "../entrypoint.ts";
 import { builderOf, convertSource } from "./build.ts";
 import { convertCommands } from "./commands.ts";
-import type { Conversion, ImportNote, ImportOptions, Service, WrittenApp } from "./conversion.ts";
+import {
+  type Conversion,
+  type ImportNote,
+  type ImportOptions,
+  projectPath,
+  type Service,
+  type Subject,
+  type WrittenApp,
+} from "./conversion.ts";
 import type { DataMove } from "./dataMoves.ts";
 import { readDockerfile } from "./dockerfile.ts";
 import { builtImageFacts, databasePort, imageNameOf, normalizeImage } from "./images.ts";
 import { type ComposeProject, countOf, mebibytes, seconds } from "./model.ts";
-import { convertMounts } from "./mounts.ts";
+import { convertMounts, writesToHost } from "./mounts.ts";
 import { convertNames, groupNames } from "./names.ts";
 import { convertOptions } from "./options.ts";
 import { findOneShots, Order } from "./order.ts";
 import { convertEntrance, convertPorts, type Entrance, findEntrance } from "./ports.ts";
 import { Secrets } from "./secrets.ts";
-import { requireSource } from "./sources.ts";
+import { requireInput, requireSource } from "./sources.ts";
 import { reportUnconverted } from "./unconverted.ts";
 import { convertSecrets, convertVariables } from "./variables.ts";
 import { convertVolumes, planMoves, planVolumes, type Volume } from "./volumes.ts";
@@ -29,6 +37,8 @@ export interface ImportedStack {
   readonly secrets: ReadonlyMap<string, string>;
   readonly notes: readonly ImportNote[];
   readonly moves: readonly DataMove[];
+  /** Whether the stack will write to folders of the host that the containers of Compose may still be using. */
+  readonly takesOverFolders: boolean;
 }
 
 /** What is decided for all services together. */
@@ -49,6 +59,8 @@ export function convertProject(project: ComposeProject, options: ImportOptions):
   const services = all.filter((service) => !oneShots.includes(service));
   const secrets = new Secrets(project.services ?? {});
   const conversion: Conversion = { ...options, project, services, oneShots, secrets };
+  for (const input of options.inputs)
+    requireInput(conversion, subject(projectPath(input.referrer), notes), input);
   for (const service of all) {
     const envFiles = (service.compose.env_file ?? []).filter(
       ({ path }) => sizeOf(path) !== undefined,
@@ -67,25 +79,30 @@ export function convertProject(project: ComposeProject, options: ImportOptions):
     settings: withoutEmpty({ groups: Object.fromEntries(groups), balancer }),
     secrets: secrets.values,
     moves: planMoves(conversion, volumes),
+    takesOverFolders:
+      !options.isDeployed && services.some((service) => writesToHost(conversion, service)),
     notes: notes.toSorted((a, b) => a.service.localeCompare(b.service)),
   };
 }
 
-/** @param notes receives what the services report. */
+/** @param notes receives what is reported. */
+function subject(name: string, notes: ImportNote[]): Subject {
+  const reporter = (needsDecision: boolean) => (key: string, text: string) =>
+    void notes.push({ service: name, key, text, needsDecision });
+  return { name, note: reporter(false), ask: reporter(true) };
+}
+
 function describeServices(project: ComposeProject, { engine }: ImportOptions, notes: ImportNote[]) {
   const services = project.services ?? {};
   const groups = groupNames(Object.keys(services));
   return Object.entries(services).map(([name, compose]): Service => {
-    const reporter = (needsDecision: boolean) => (key: string, text: string) =>
-      void notes.push({ service: name, key, text, needsDecision });
     const imageName = imageNameOf(project, name);
     const build = compose.build ?? services[builderOf(project, imageName) ?? name]!.build;
     const dockerfile = build && readDockerfile(build);
     const inspected = engine?.images.get(imageName);
     const base = engine?.images.get(normalizeImage(dockerfile?.base ?? "")) ?? inspected;
     const image = dockerfile ? builtImageFacts(dockerfile, base) : (inspected ?? {});
-    const [note, ask] = [reporter(false), reporter(true)];
-    return { name, group: groups.get(name)!, compose, build, dockerfile, image, note, ask };
+    return { ...subject(name, notes), group: groups.get(name)!, compose, build, dockerfile, image };
   });
 }
 
@@ -102,7 +119,6 @@ function convertService(
   const commands = convertCommands(conversion, service, order.stepsOf(service), variables);
   const { files, hostFolders, tmpfs } = convertMounts(conversion, service);
   const { stopFirst, ...volumes } = convertVolumes(relations.volumes, service);
-  const writesToHost = Object.values(hostFolders).some((folder) => !folder.endsWith(":ro"));
   const limits = compose.deploy?.resources?.limits ?? {};
   const { memory = compose.mem_limit, cpus = compose.cpus } = limits;
   reportUnconverted(conversion, service, ports.port !== undefined);
@@ -118,7 +134,7 @@ function convertService(
     files,
     ...volumes,
     hostFolders,
-    stopFirst: stopFirst || writesToHost || undefined,
+    stopFirst: stopFirst || writesToHost(conversion, service) || undefined,
     limits: { memory: memory && mebibytes(memory), cpus: cpus && Number(cpus) },
     user: compose.user,
     init: compose.init,

@@ -1,4 +1,5 @@
 /** The commands that copy the data of a Compose project into the volumes of a stack. */
+import { isAbsolute } from "node:path";
 import { shellWord } from "./shellWords.ts";
 
 export interface DataMove {
@@ -16,13 +17,21 @@ export interface DataMove {
 export const copyImage = "debian";
 
 /** The command lists the files of a volume that is not empty and fails, since two databases must not be mixed. */
-export function moveCommand({ from, container, to, needsPlaceholder }: DataMove): string {
-  const source =
-    container === undefined
-      ? shellWord(`${from}:/from:ro`)
-      : `"$(${lookup(container, from)})":/from:ro`;
+export function moveCommand(move: DataMove): string {
+  const { to, needsPlaceholder } = move;
   const script = `! ls -A /to | grep . && cp -a /from/. /to${needsPlaceholder ? " && touch /to/.keep" : ""}`;
-  return `docker run --rm --volume ${source} --volume ${shellWord(to)}:/to ${copyImage} sh -c ${shellWord(script)}`;
+  return `${runWithSource(move)} --volume ${shellWord(to)}:/to ${copyImage} sh -c ${shellWord(script)}`;
+}
+
+/** `--volume` alone would create a missing source, and the copy of nothing would succeed. */
+function runWithSource({ from, container }: DataMove): string {
+  const run = "docker run --rm";
+  if (container !== undefined) return `${run} --volume "$(${lookup(container, from)})":/from:ro`;
+  if (!isAbsolute(from))
+    return `docker volume inspect ${shellWord(from)} > /dev/null && ${run} --volume ${shellWord(from)}:/from:ro`;
+  // The option is a line of CSV.
+  const source = /[",\n]/.test(from) ? `"source=${from.replaceAll('"', '""')}"` : `source=${from}`;
+  return `${run} --mount ${shellWord(`type=bind,${source},target=/from,readonly`)}`;
 }
 
 /** Prints the name of a container's volume. `--volumes-from` would fail for a container with a tmpfs. */

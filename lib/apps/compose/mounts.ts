@@ -4,7 +4,15 @@ import { readText, sizeOf } from "../../host/localFiles.ts";
 import { maxFolderFiles } from "../../settings/apps/app.ts";
 import { isAtOrBelow } from "../../settings/apps/groups.ts";
 import { isTemporary } from "../instances.ts";
-import { type BindKind, bindKind, contentOf, dataIn, isCopied, mayWrite } from "./binds.ts";
+import {
+  type BindKind,
+  bindKind,
+  contentOf,
+  dataIn,
+  emptyFoldersIn,
+  isCopied,
+  mayWrite,
+} from "./binds.ts";
 import { type Conversion, projectPath, type Service } from "./conversion.ts";
 import type { ComposeMount } from "./model.ts";
 import { mayCopy, placeOf } from "./sources.ts";
@@ -78,6 +86,15 @@ export function convertMounts(conversion: Conversion, service: Service): Convert
   return converted;
 }
 
+export function writesToHost(conversion: Conversion, service: Service): boolean {
+  return (service.compose.volumes ?? []).some(
+    (mount) =>
+      kindOf(conversion, service, mount) === "hostFolder" &&
+      mount.read_only !== true &&
+      !timeZoneFiles.includes(mount.source!),
+  );
+}
+
 function writeAdvice(target: string): string {
   return (
     `What the app writes to ${target} is lost with the next deployment. If it writes there, put that data into a folder of ` +
@@ -123,6 +140,13 @@ function copyFiles(conversion: Conversion, service: Service, mount: ComposeMount
       "volumes",
       `${copy}${overlay}. Only root may change it, and changes do not persist.`,
     );
+  const empty = isFolder ? emptyFoldersIn(source) : [];
+  if (empty.length > 0) {
+    service.note(
+      "volumes",
+      `${target} lacks the empty folders ${empty.join(", ")}. If the app needs one, put a file into it.`,
+    );
+  }
   const exposed = files.find((file) => conversion.secrets.occursIn(readText(file) ?? ""));
   if (exposed !== undefined) {
     service.ask(

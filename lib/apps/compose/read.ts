@@ -5,6 +5,7 @@ import { UserError } from "../../host/errors.ts";
 import { isNestedTooDeeply, nestingError } from "../../host/json.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { CommandError, run, runWithErrorOutput } from "../../host/run.ts";
+import { findInputs, type Input } from "./inputs.ts";
 import type { ComposeProject } from "./model.ts";
 
 /** The plugin of the docker client, and the standalone program. */
@@ -19,6 +20,8 @@ export interface ParsedProject {
   readonly disabled: readonly string[];
   /** The folder that its relative paths start from. */
   readonly folder: string;
+  /** The files that Compose has read to load it. */
+  readonly inputs: readonly Input[];
   /** The command that runs Compose. */
   readonly program: string;
   /** Whether the services have their `env_file`. Compose prints that since version 2.35. */
@@ -48,7 +51,8 @@ export async function readCompose(
     const disabled = all.filter((name) => name !== "" && !project.services?.[name]);
     const folder = files[0] === undefined ? resolve() : dirname(files[0]);
     const listsEnvFiles = unresolved !== undefined;
-    return { project, disabled, folder, program: found.join(" "), listsEnvFiles };
+    const inputs = findInputs(files);
+    return { project, disabled, folder, inputs, program: found.join(" "), listsEnvFiles };
   } catch (error) {
     throw error instanceof CommandError ? refusal(error, timeout) : error;
   }

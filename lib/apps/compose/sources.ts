@@ -5,7 +5,8 @@ import { UserError } from "../../host/errors.ts";
 import { filesBelow, sizeOf } from "../../host/localFiles.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { isWithin, realPath, secretFileDetector } from "../../host/secretFiles.ts";
-import type { Conversion, ImportOptions, Service } from "./conversion.ts";
+import type { Conversion, ImportOptions, Service, Subject } from "./conversion.ts";
+import type { Input } from "./inputs.ts";
 
 const allowHome = "import again with --allow-home";
 
@@ -51,19 +52,31 @@ export function mayMove(conversion: Conversion, service: Service, folder: string
  */
 export function requireSource(
   conversion: Conversion,
-  service: Service,
+  subject: Subject,
   key: string,
   path: string,
 ): void {
-  const refusal = check(conversion, service, key, [path]);
-  if (refusal === undefined) return;
-  throw new UserError(onOneLine(`${service.name}, ${key}: ${refusal}. Nothing was written.`));
+  const refusal = check(conversion, subject, key, [path]);
+  if (refusal !== undefined) refuse(subject, key, refusal);
+}
+
+/** As {@link requireSource}, for a file that Compose reads. One that cannot be found may be in the home folder. */
+export function requireInput(conversion: Conversion, file: Subject, { key, path }: Input): void {
+  const unknown =
+    "the import cannot tell which files this reads, as with a variable, a URL, or the env_file of a nested include";
+  if (path !== undefined) requireSource(conversion, file, key, path);
+  else if (conversion.allowsHome) file.ask(key, `${unknown}. Check that the stack may have them.`);
+  else refuse(file, key, `${unknown}; check them and ${allowHome}`);
+}
+
+function refuse({ name }: Subject, key: string, reason: string): never {
+  throw new UserError(onOneLine(`${name}, ${key}: ${reason}. Nothing was written.`));
 }
 
 /** Returns why the paths must not be read, or else reports those outside the project. The first path is the source. */
 function check(
   conversion: Conversion,
-  { note, ask }: Service,
+  { note, ask }: Subject,
   key: string,
   paths: readonly string[],
 ): string | undefined {

@@ -105,6 +105,7 @@ export function planMoves(conversion: Conversion, volumes: readonly Volume[]): D
     const to = nameFor(volume.isShared ? 0 : 1);
     if (mount.source === undefined)
       return anonymousMoves(conversion, service, mount.target, nameFor);
+    if (isInUse(conversion, to)) return [];
     if (mount.type === "volume") return volumeMove(conversion, volume.owner, to);
     if (!mayMove(conversion, service, mount.source)) return [];
     reportFolder(conversion, volume, volumes);
@@ -118,6 +119,11 @@ export function planMoves(conversion: Conversion, volumes: readonly Volume[]): D
     ),
   );
   return [...declared, ...ofImages];
+}
+
+/** Whether a running stack has this volume already, so that it is too late to copy data into it. */
+function isInUse({ isDeployed, engine }: Conversion, volume: string): boolean {
+  return isDeployed && engine?.volumes.has(volume) === true;
 }
 
 const moveAdvice = "with the commands below, before the first start.";
@@ -224,11 +230,13 @@ function imageFolders(service: Service): string[] {
 
 /** Compose keeps an anonymous volume for as long as the service has a container. */
 function anonymousMoves(
-  { project, engine }: Conversion,
+  conversion: Conversion,
   service: Service,
   folder: string,
   nameFor: (index: number) => string,
 ): DataMove[] {
+  if (isInUse(conversion, nameFor(1))) return [];
+  const { project, engine } = conversion;
   const { name, compose } = service;
   return Array.from({ length: countOf(compose) }, (_, index): DataMove => {
     const container = compose.container_name ?? `${project.name}-${name}-${index + 1}`;

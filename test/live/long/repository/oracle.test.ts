@@ -110,7 +110,7 @@ describeUnless(skipReason, "an imported stack beside Compose", () => {
           probe.excuses.some(
             (excuse) =>
               excuse.fact === fact &&
-              new RegExp(`- ${probe.service}, ${excuse.line.source}`).test(
+              new RegExp(`- ([^,]* )?${probe.service}( [^,]*)?, ${excuse.line.source}`).test(
                 excuse.isSerious ? decisions! : printed,
               ),
           );
@@ -174,6 +174,16 @@ describeUnless(skipReason, "an imported stack beside Compose", () => {
       await expect(run("sh", ["-c", commands.at(-1)!], { timeout })).rejects.toThrow();
     });
 
+    test("a command fails if its source is missing, and does not create it", async () => {
+      const [volume, folder] = [`serf-${stack}-missing`, project.path('a,"b": c')];
+      const copy = (from: string) =>
+        run("sh", ["-c", withBusybox(moveCommand({ from, to: `serf-${stack}-odd` }))], { timeout });
+      for (const from of [volume, folder, volume, folder])
+        await expect(copy(from)).rejects.toThrow();
+      mkdirSync(folder);
+      await copy(folder);
+    });
+
     test("a command finds an anonymous volume whose name the import could not see", async () => {
       const to = `serf-${stack}-copy`;
       const line = moveCommand({ container: `${stack}-db-1`, from: "/store", to });
@@ -214,7 +224,9 @@ describeUnless(skipReason, "an imported stack beside Compose", () => {
         rmSync(project.path(stack, "templates", `first-${service}`), { force: true });
       const changed = files["compose.yaml"]!.replace('"007"', '"008"').replace("Vx9", "Wy0");
       writeFiles(stack, { "compose.yaml": changed });
-      const [changes] = (await importFile(1)).split("Decide before");
+      const output = await importFile(1);
+      expect(output).not.toContain(":/to");
+      const [changes] = output.split(/Decide before|What else differs/);
       expect(changes!.match(/^ {2}- .*/gm)).toEqual([
         expect.stringMatching(/environment\.ZEROS: "007" .* "008"/),
         expect.stringMatching(/secrets\.stripe_key_live: has another value$/),

@@ -44,10 +44,19 @@ export function convert(
   more: Partial<ComposeProject> = {},
   options: Partial<ImportOptions> = {},
 ) {
-  const { settings, secrets, notes, moves } = convertProject(
+  const imported = convertProject(
     { name: "shop", services, ...more },
-    { stack: "dev", folder: resolve(), allowsHome: false, engine: undefined, ...options },
+    {
+      stack: "dev",
+      folder: resolve(),
+      inputs: [],
+      isDeployed: false,
+      allowsHome: false,
+      engine: undefined,
+      ...options,
+    },
   );
+  const { settings, secrets, notes } = imported;
   const values = Object.entries({ ...settings, secrets: Object.fromEntries(secrets) }).map(
     ([key, value]) => [key, JSON.stringify(value)] as const,
   );
@@ -61,7 +70,7 @@ export function convert(
   const text = (selected: typeof notes) =>
     selected.map(({ service, key, text }) => `${service}, ${key}: ${text}`).join("\n");
   const asked = text(notes.filter(({ needsDecision }) => needsDecision));
-  return { settings, secrets, apps, moves, listed: text(notes), asked };
+  return { ...imported, apps, listed: text(notes), asked };
 }
 
 export const image = "site:1";

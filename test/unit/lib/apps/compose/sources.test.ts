@@ -1,6 +1,7 @@
-import { mkdirSync, symlinkSync } from "node:fs";
+import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { resolve } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { findInputs } from "../../../../../lib/apps/compose/inputs.ts";
 import type { ComposeProject, ComposeService } from "../../../../../lib/apps/compose/model.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 import { bind, convert, enterEmptyFolder, image, write } from "./converted.ts";
@@ -68,6 +69,55 @@ test.each<[string, Reader]>([
     new RegExp(`web, ${key}: .*\\.ssh/id.*--allow-home`),
   );
   expect(read(reader, "../.ssh/id", true).listed).toMatch(/\.ssh\/id.*outside the project/);
+});
+
+test("so does a Dockerfile that links there", () => {
+  symlinkSync("../.ssh/id", "Dockerfile");
+  expect(() => convert({ web: { build: { context: resolve() } } })).toThrow(
+    /web, build\.dockerfile: .*\.ssh\/id.*--allow-home/,
+  );
+});
+
+/** Imports as if Compose had loaded the project from `compose.yaml`. */
+function load(text: string, allowsHome = false) {
+  write("compose.yaml", text);
+  return convert({ web: { image } }, {}, { inputs: findInputs([]), allowsHome });
+}
+
+test.each([
+  "include: [../other/a.yaml]",
+  "include: [{ path: empty.yaml, env_file: ../other/a.yaml }]",
+  "include: [sub/middle.yaml]",
+  "x-a: &a { extends: { file: ../other/a.yaml, service: a } }\nservices: { web: { <<: *a } }",
+  "name: a\n---\ninclude: [~/other/a.yaml]",
+])("%j stops the import unless the home folder is allowed", (text) => {
+  for (const file of ["../other/a.yaml", "empty.yaml"]) write(file);
+  write("sub/middle.yaml", "include: [../../other/a.yaml]");
+  expect(() => load(text)).toThrow(/other\/a\.yaml.*--allow-home/);
+  expect(load(text, true).listed).toMatch(/other\/a\.yaml.*outside the project/);
+});
+
+test("so does a .env that links to the home folder, or names a file there", () => {
+  write(".env", `COMPOSE_FILE=compose.yaml:${write("../a.yaml")}`);
+  expect(() => load("")).toThrow(/a\.yaml.*--allow-home/);
+  rmSync(".env");
+  symlinkSync("../.ssh/id", ".env");
+  expect(() => load("")).toThrow(/\.ssh\/id.*--allow-home/);
+});
+
+test.each(["${A}.yaml", "https://host.example/a.git", "oci://host.example/a"])(
+  "so does an include of %s, which cannot be followed, even if a file has that name",
+  (path) => {
+    write(path);
+    expect(() => load(`include: ["${path}"]`)).toThrow(/include: .*cannot tell.*--allow-home/);
+    expect(load(`include: ["${path}"]`, true).asked).toContain("compose.yaml, include: ");
+  },
+);
+
+test("references within the project are not worth a note, even in a circle", () => {
+  write(".env", "A=1");
+  write("sub/a.yaml", "services: { a: { extends: { file: ../compose.yaml, service: b } } }");
+  expect(load("include: [sub/a.yaml]").listed).not.toContain(".yaml");
 });
 
 test.each(Object.entries(readers))(

@@ -149,6 +149,6 @@ test("a command passes any folder's name to Docker as one argument", () => {
   const from = "/srv/it's $(a) folder";
   const line = moveCommand({ from, to: "volume" }).replace("docker", "printf '%s\\n'");
   expect(execFileSync("/bin/sh", ["-c", line], { encoding: "utf8" })).toContain(
-    `\n${from}:/from:ro\n`,
+    `\ntype=bind,source=${from},target=/from,readonly\n`,
   );
 });
