@@ -26,14 +26,14 @@ export function builderOf(project: ComposeProject, image: string): string | unde
 
 export function convertSource(conversion: Conversion, service: Service): WrittenApp {
   const { project, secrets: passwords } = conversion;
-  const { compose, build, note, ask } = service;
+  const { compose, build, note, requireDecision } = service;
   if (build === undefined) return { image: compose.image };
   const { context, dockerfile = "Dockerfile", target, args = {}, secrets, ssh, ...others } = build;
   if (compose.image !== undefined)
     note("image", "is left out: the stack builds this image, and names it itself.");
   const baseBuilder = builderOf(project, normalizeImage(service.dockerfile?.base ?? ""));
   if (baseBuilder !== undefined && baseBuilder !== service.name) {
-    ask(
+    requireDecision(
       "build",
       `starts from the image of ${baseBuilder}, which only Compose builds under that name. Make the two stages of one Dockerfile.`,
     );
@@ -41,14 +41,20 @@ export function convertSource(conversion: Conversion, service: Service): Written
   for (const key of Object.keys(others)) {
     if (harmlessKeys.test(key)) note(`build.${key}`, "is left out: it has no equivalent.");
     else
-      ask(`build.${key}`, "is left out: it has no equivalent. Use a Dockerfile that does without.");
+      requireDecision(
+        `build.${key}`,
+        "is left out: it has no equivalent. Use a Dockerfile that does without.",
+      );
   }
   const plainArgs = Object.entries(args).filter(([name, value]) => {
     if (value === null) note("build.args", `${name} is left out: it has no value here.`);
     else if (passwords.isSecret(name, value))
-      ask("build.args", `${name} is left out: it is a secret. Use build.secrets.`);
+      requireDecision("build.args", `${name} is left out: it is a secret. Use build.secrets.`);
     else if (!isStorable(value))
-      ask("build.args", `${name} is left out: it must not begin with a tab or a line break.`);
+      requireDecision(
+        "build.args",
+        `${name} is left out: it must not begin with a tab or a line break.`,
+      );
     else return true;
     return false;
   });

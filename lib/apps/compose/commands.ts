@@ -104,7 +104,7 @@ function convertPrograms(
   steps: readonly Program[],
   scripts: Scripts,
 ): WrittenApp {
-  const { compose, note, ask } = service;
+  const { compose, note, requireDecision } = service;
   const own = programOf(service);
   const writtenCommand = compose.command?.length ? compose.command : undefined;
   // The stack cannot have an empty entrypoint.
@@ -137,7 +137,7 @@ function convertPrograms(
     const copy = compose.entrypoint
       ? ""
       : " The stack's file now has a copy of the image's entrypoint.";
-    (isKnown ? note : ask)(
+    (isKnown ? note : requireDecision)(
       "command",
       isKnown ? reason + copy : `${reason} It lacks the image's entrypoint. ${pullAdvice}.`,
     );
@@ -148,7 +148,7 @@ function convertPrograms(
     };
   }
   if (own.entrypoint?.length !== 0) {
-    ask(
+    requireDecision(
       "command",
       `${reason} That works only if the image's entrypoint executes its arguments. ${pullAdvice}.`,
     );

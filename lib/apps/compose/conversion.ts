@@ -50,7 +50,7 @@ export interface Subject {
   /** Reports a difference with which the site still works. */
   readonly note: (key: string, text: string) => void;
   /** Reports a difference that needs a decision; see {@link ImportNote.needsDecision}. */
-  readonly ask: (key: string, text: string) => void;
+  readonly requireDecision: (key: string, text: string) => void;
 }
 
 export interface Service extends Subject {

@@ -89,7 +89,7 @@ export function convertProject(project: ComposeProject, options: ImportOptions):
 function subject(name: string, notes: ImportNote[]): Subject {
   const reporter = (needsDecision: boolean) => (key: string, text: string) =>
     void notes.push({ service: name, key, text, needsDecision });
-  return { name, note: reporter(false), ask: reporter(true) };
+  return { name, note: reporter(false), requireDecision: reporter(true) };
 }
 
 function describeServices(project: ComposeProject, { engine }: ImportOptions, notes: ImportNote[]) {
@@ -146,11 +146,11 @@ function convertService(
 
 /** Resolves or reports what works together under Compose, but not in a stack. */
 function withoutConflicts(service: Service, app: WrittenApp): WrittenApp {
-  const { compose, dockerfile, note, ask } = service;
+  const { compose, dockerfile, note, requireDecision } = service;
   const { files, secrets, secretEnvironment } = withoutEmpty(app);
   const lacksShell = /^scratch$|distroless/.test(dockerfile?.base ?? compose.image ?? "");
   if (lacksShell && secretEnvironment !== undefined) {
-    ask(
+    requireDecision(
       "environment",
       `secretEnvironment needs ${shell}, which the image lacks. Use secrets, which are files.`,
     );

@@ -49,7 +49,7 @@ export interface ConvertedMounts {
 }
 
 export function convertMounts(conversion: Conversion, service: Service): ConvertedMounts {
-  const { compose, note, ask } = service;
+  const { compose, note, requireDecision } = service;
   const converted: ConvertedMounts = { files: {}, hostFolders: {}, tmpfs: {} };
   for (const mount of compose.volumes ?? []) {
     const { source = "", target } = mount;
@@ -68,10 +68,13 @@ export function convertMounts(conversion: Conversion, service: Service): Convert
       );
     if (kind === "missing") {
       const path = projectPath(source);
-      ask("volumes", `${target} is left out: ${path} does not exist. Create it, and import again.`);
+      requireDecision(
+        "volumes",
+        `${target} is left out: ${path} does not exist. Create it, and import again.`,
+      );
     }
     if (kind === "unsupported")
-      ask(
+      requireDecision(
         "volumes",
         `${target} is left out: this kind of mount has no equivalent. Mount a whole volume.`,
       );
@@ -79,7 +82,10 @@ export function convertMounts(conversion: Conversion, service: Service): Convert
   for (const { source, target = `/${source}` } of compose.configs ?? []) {
     const { file } = conversion.project.configs?.[source] ?? {};
     if (file === undefined)
-      ask("configs", `${source} is left out: save it as a file, and add that to files.`);
+      requireDecision(
+        "configs",
+        `${source} is left out: save it as a file, and add that to files.`,
+      );
     else if (mayCopy(conversion, service, "configs", file))
       converted.files[target] = projectPath(file);
   }
@@ -115,7 +121,7 @@ function reportSourceCode(conversion: Conversion, service: Service, mount: Compo
     !isReadOnly && writeAdvice(target),
     !isReadOnly && data.length > 0 && `These look like data: ${data.join(", ")}.`,
   ];
-  const report = hasCopy && isReadOnly ? service.note : service.ask;
+  const report = hasCopy && isReadOnly ? service.note : service.requireDecision;
   report("volumes", sentences.filter(Boolean).join(" "));
 }
 
@@ -125,7 +131,7 @@ function copyFiles(conversion: Conversion, service: Service, mount: ComposeMount
   const isFolder = sizeOf(source) === "folder";
   const files = isFolder ? contentOf(source)!.map((file) => join(source, file)) : [source];
   if (files.length > maxFolderFiles) {
-    service.ask(
+    service.requireDecision(
       "volumes",
       `${target} is left out: ${projectPath(source)} has more than ${maxFolderFiles} files. Copy it into an image, or add it to hostFolders.`,
     );
@@ -134,7 +140,8 @@ function copyFiles(conversion: Conversion, service: Service, mount: ComposeMount
   if (!mayCopy(conversion, service, "volumes", source)) return false;
   const copy = `${target} is a copy of ${projectPath(source)}`;
   const overlay = isFolder ? ", added to what the image has there" : "";
-  if (mayWrite(mount)) service.ask("volumes", `${copy}${overlay}. ${writeAdvice(target)}`);
+  if (mayWrite(mount))
+    service.requireDecision("volumes", `${copy}${overlay}. ${writeAdvice(target)}`);
   else if (isFolder || !isReadOnly)
     service.note(
       "volumes",
@@ -149,7 +156,7 @@ function copyFiles(conversion: Conversion, service: Service, mount: ComposeMount
   }
   const exposed = files.find((file) => conversion.secrets.occursIn(readText(file) ?? ""));
   if (exposed !== undefined) {
-    service.ask(
+    service.requireDecision(
       "volumes",
       `${projectPath(exposed)} has a password or a key, and the state stores files unencrypted. Move it to secrets.`,
     );
@@ -157,18 +164,18 @@ function copyFiles(conversion: Conversion, service: Service, mount: ComposeMount
   return true;
 }
 
-function hostFolder({ note, ask }: Service, mount: ComposeMount): string {
+function hostFolder({ note, requireDecision }: Service, mount: ComposeMount): string {
   const { source = "", target, read_only: isReadOnly = false } = mount;
   if (timeZoneFiles.includes(source)) {
     note("volumes", `${target} is ${source} of the Docker host, read-only. It has to exist there.`);
     return `${source}:ro`;
   }
   if ((mount.bind?.selinux ?? mount.bind?.propagation) !== undefined)
-    ask(
+    requireDecision(
       "volumes",
       `${target} has no SELinux label and no propagation. Check that the app can use it.`,
     );
-  ask(
+  requireDecision(
     "volumes",
     `${target} is ${source} of the Docker host, outside the project, and has to exist there. To allow it, relax the policy no-host-folders.`,
   );

@@ -63,7 +63,7 @@ export function convertOptions(
   service: Service,
   tmpfs: Readonly<Record<string, string>>,
 ): Record<string, unknown> {
-  const { note, ask } = service;
+  const { note, requireDecision } = service;
   const profiles = service.compose.security_opt?.flatMap((option) =>
     withProfile(conversion, service, option),
   );
@@ -76,14 +76,17 @@ export function convertOptions(
     const value = compose[key];
     if (value === undefined) continue;
     if (["pid", "ipc"].includes(key) && /^(service|container):/.test(value as string)) {
-      ask(key, "is left out: apps cannot share a namespace. Run both programs in one container.");
+      requireDecision(
+        key,
+        "is left out: apps cannot share a namespace. Run both programs in one container.",
+      );
       continue;
     }
     const convert = converters[key as keyof typeof composeOptions];
     options[option] = convert ? convert(value as never, compose) : value;
     const subject = `is containerOptions.${option}`;
     if (refusedKeys.includes(key))
-      ask(key, `${subject}. To allow it, relax the policy that a preview names.`);
+      requireDecision(key, `${subject}. To allow it, relax the policy that a preview names.`);
     if (checkedKeys.includes(key))
       note(key, `${subject}. A preview shows whether a policy refuses it.`);
   }
@@ -100,13 +103,13 @@ function withProfile(conversion: Conversion, service: Service, option: string): 
   if (!mayCopy(conversion, service, "security_opt", path)) return [];
   const profile = parseJson(readText(path) ?? "");
   if (!isMap(profile)) {
-    service.ask(
+    service.requireDecision(
       "security_opt",
       `seccomp is left out: ${file} must be a file with a profile in JSON.`,
     );
     return [];
   }
-  service.ask(
+  service.requireDecision(
     "security_opt",
     `has a copy of the seccomp profile ${file}. To allow it, relax the policy that a preview names.`,
   );

@@ -85,7 +85,7 @@ export class Order {
 
   #assign(oneShot: Service, entrance: Service | undefined): void {
     const { services, oneShots } = this.#conversion;
-    const { name, note, ask } = oneShot;
+    const { name, note, requireDecision } = oneShot;
     const { entrypoint, command } = programOf(oneShot);
     const isKnown = Boolean(entrypoint?.length) || Boolean(command?.length);
     const candidates = services.filter(
@@ -106,19 +106,19 @@ export class Order {
       const reason = isKnown
         ? "no app with its image can run it in time, as a release command. Run it yourself before each start, or add it to an app's image and release"
         : `its command is unknown. ${pullAdvice}`;
-      ask("service", `is left out: it runs once, and ${reason}.`);
+      requireDecision("service", `is left out: it runs once, and ${reason}.`);
       return;
     }
     this.#hosts.set(oneShot, host);
     const outcome = `so it is now the release command of ${host.group}, and runs before each new version of that app, with its settings.`;
     if (isAwaited(name, [...services, ...oneShots])) note("service", `runs once, ${outcome}`);
     else
-      ask(
+      requireDecision(
         "service",
         `seems to run once, ${outcome} If it keeps running, give it restart: always and import again.`,
       );
     for (const [key, what] of lostSettings(oneShot, host))
-      ask(
+      requireDecision(
         key,
         `${what} not as in ${host.group}, whose settings the release command gets. Give both the same.`,
       );

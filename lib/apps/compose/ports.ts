@@ -77,14 +77,14 @@ export function convertEntrance(entrance: Entrance): object {
       `${subject}. It waits 60 s for a response, unless you set balancer.answerTimeout.`,
     );
   } else {
-    service.ask(
+    service.requireDecision(
       "ports",
       `${subject}, which speaks only HTTP. For another protocol, move it to the app's ports and remove balancer.`,
     );
   }
   if (address === undefined) {
     // Only a site that is meant to be public has port 80.
-    (published === "80" ? service.ask : service.note)(
+    (published === "80" ? service.requireDecision : service.note)(
       "ports",
       `${published} is published on 127.0.0.1 only. For other hosts, set balancer.address to 0.0.0.0.`,
     );
@@ -114,12 +114,12 @@ export function convertPorts(
 }
 
 /** The entry of `ports`; undefined if there is no equivalent. */
-function publish({ note, ask }: Service, port: ComposePort): string | undefined {
+function publish({ note, requireDecision }: Service, port: ComposePort): string | undefined {
   const { host_ip: address, published, target, protocol = "tcp" } = port;
   const text = `${address === undefined ? "" : `${address}:`}${published ?? ""}:${target}${protocol === "tcp" ? "" : `/${protocol}`}`;
   if (parsePort(text) === undefined) {
     // Nothing can rely on a port that the engine chooses.
-    (published === undefined ? note : ask)(
+    (published === undefined ? note : requireDecision)(
       "ports",
       `${target} is not published: that needs one fixed port on an IPv4 address of the host. Add one to ports.`,
     );
@@ -127,12 +127,12 @@ function publish({ note, ask }: Service, port: ComposePort): string | undefined 
   }
   const proxied = "The app sees the address of its group's proxy instead of the client's.";
   if (address === undefined) {
-    (published === "443" ? ask : note)(
+    (published === "443" ? requireDecision : note)(
       "ports",
       `${text} is published on 127.0.0.1 only. For other hosts, write 0.0.0.0:${text} and relax the policy no-open-ports. ${proxied}`,
     );
   } else if (address === "0.0.0.0") {
-    ask(
+    requireDecision(
       "ports",
       `${text} is open to other hosts. To allow it, relax the policy no-open-ports. ${proxied}`,
     );

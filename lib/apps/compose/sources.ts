@@ -34,14 +34,15 @@ export function mayCopy(
 ): boolean {
   const below = sizeOf(path) === "folder" ? filesBelow(path).map((file) => join(path, file)) : [];
   const refusal = check(conversion, service, key, [path, ...below]);
-  if (refusal !== undefined) service.ask(key, `is left out: ${refusal}.`);
+  if (refusal !== undefined) service.requireDecision(key, `is left out: ${refusal}.`);
   return refusal === undefined;
 }
 
 /** As {@link mayCopy}, for a folder that a printed command would copy. Its links stay links. */
 export function mayMove(conversion: Conversion, service: Service, folder: string): boolean {
   const refusal = check(conversion, service, "volumes", [folder]);
-  if (refusal !== undefined) service.ask("volumes", `starts with an empty volume: ${refusal}.`);
+  if (refusal !== undefined)
+    service.requireDecision("volumes", `starts with an empty volume: ${refusal}.`);
   return refusal === undefined;
 }
 
@@ -65,7 +66,8 @@ export function requireInput(conversion: Conversion, file: Subject, { key, path 
   const unknown =
     "the import cannot tell which files this reads, as with a variable, a URL, or the env_file of a nested include";
   if (path !== undefined) requireSource(conversion, file, key, path);
-  else if (conversion.allowsHome) file.ask(key, `${unknown}. Check that the stack may have them.`);
+  else if (conversion.allowsHome)
+    file.requireDecision(key, `${unknown}. Check that the stack may have them.`);
   else refuse(file, key, `${unknown}; check them and ${allowHome}`);
 }
 
@@ -76,7 +78,7 @@ function refuse({ name }: Subject, key: string, reason: string): never {
 /** Returns why the paths must not be read, or else reports those outside the project. The first path is the source. */
 function check(
   conversion: Conversion,
-  { note, ask }: Subject,
+  { note, requireDecision }: Subject,
   key: string,
   paths: readonly string[],
 ): string | undefined {
@@ -96,7 +98,7 @@ function check(
   if (inHome !== undefined && !conversion.allowsHome)
     return `${inHome.name} is in your home folder, outside the project; if the stack may have its content, ${allowHome}`;
   for (const { name, place } of outside) {
-    const report = place === "home" ? note : ask;
+    const report = place === "home" ? note : requireDecision;
     report(key, `reads ${name}, which is outside the project. Check that the stack may have it.`);
   }
   return undefined;

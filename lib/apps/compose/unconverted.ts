@@ -42,20 +42,20 @@ export function reportUnconverted(
   service: Service,
   hasPort: boolean,
 ): void {
-  const { compose, note, ask } = service;
+  const { compose, note, requireDecision } = service;
   const keys = Object.keys(compose).filter(
     (key) => !handledKeys.includes(key) && !key.startsWith("x-"),
   );
   for (const key of keys) {
     if (harmless.has(key)) note(key, `is left out: ${harmless.get(key)!}.`);
     else
-      ask(
+      requireDecision(
         key,
         `is left out: ${advice.get(key) ?? `${noEquivalent}. Check that the app works without it`}.`,
       );
   }
   if (Object.keys(compose.labels ?? {}).some((label) => /^(traefik|caddy)\b/.test(label)))
-    ask(
+    requireDecision(
       "labels",
       "no proxy finds this app by its labels. Route its requests with port, host and path.",
     );
@@ -66,7 +66,7 @@ export function reportUnconverted(
   if (!hasPort && !alwaysRestarts(compose)) reportExit(service);
 }
 
-function reportDeploy({ compose, note, ask }: Service): void {
+function reportDeploy({ compose, note, requireDecision }: Service): void {
   const { resources: { limits = {}, ...resources } = {}, ...deploy } = compose.deploy ?? {};
   const otherLimits = Object.keys(limits).filter((key) => key !== "memory" && key !== "cpus");
   const otherKeys = Object.entries({ ...deploy, ...resources })
@@ -75,22 +75,25 @@ function reportDeploy({ compose, note, ask }: Service): void {
   for (const key of [...otherKeys, ...otherLimits])
     note("deploy", `${key} is left out: ${noEquivalent}.`);
   if (resources.reservations?.devices !== undefined)
-    ask("deploy", "the reserved devices are left out. For a GPU, set containerOptions.gpus.");
+    requireDecision(
+      "deploy",
+      "the reserved devices are left out. For a GPU, set containerOptions.gpus.",
+    );
 }
 
 /** Compose lets a container exit. A stack takes that for a failure. */
 function reportExit(service: Service): void {
-  const { compose, note, ask } = service;
+  const { compose, note, requireDecision } = service;
   if (databasePort(service) !== undefined) return;
   const mayExit = compose.restart === "no" || Boolean(compose["tty"] ?? compose["stdin_open"]);
-  (mayExit ? ask : note)(
+  (mayExit ? requireDecision : note)(
     "restart",
     "an app always restarts, and one that exits fails the start. If this one runs once, make it the release command of an app, or give it a schedule.",
   );
 }
 
 function reportNetworks({ project }: Conversion, service: Service): void {
-  const { group, compose, note, ask } = service;
+  const { group, compose, note, requireDecision } = service;
   const networks = Object.entries(compose.networks ?? {});
   if (networks.some(([network]) => network !== "default")) {
     note(
@@ -100,19 +103,22 @@ function reportNetworks({ project }: Conversion, service: Service): void {
   }
   for (const [network, options] of networks) {
     if (project.networks?.[network]?.external === true)
-      ask(
+      requireDecision(
         "networks",
         `${network} is external, and is left out. Attach its other containers to the cluster's network.`,
       );
     if (project.networks?.[network]?.internal === true)
       note("networks", `${network} is internal, but every app can reach the internet.`);
     if (options?.ipv4_address !== undefined)
-      ask("networks", `the fixed address is left out: other apps have to use the name ${group}.`);
+      requireDecision(
+        "networks",
+        `the fixed address is left out: other apps have to use the name ${group}.`,
+      );
   }
   for (const key of ["container_name", "hostname"].filter((key) => key in compose))
     note(key, "is only an alias: the stack names its containers itself.");
   if (compose.hostname !== undefined && shortName(service) === "rabbitmq")
-    ask(
+    requireDecision(
       "hostname",
       `RabbitMQ finds its data by this name. Set RABBITMQ_NODENAME to rabbit@${compose.hostname}.`,
     );

@@ -21,7 +21,10 @@ export function convertVariables({ secrets }: Conversion, service: Service): Var
     if (value === null) {
       unset.push(name);
     } else if (name === "<<") {
-      service.ask("environment", "<< is not set: YAML reserves that name. Rename the variable.");
+      service.requireDecision(
+        "environment",
+        "<< is not set: YAML reserves that name. Rename the variable.",
+      );
     } else if (!secrets.isSecret(name, value) && isStorable(value)) {
       environment.set(name, value);
     } else if (/^[a-zA-Z_]\w*$/.test(name)) {
@@ -32,7 +35,7 @@ export function convertVariables({ secrets }: Conversion, service: Service): Var
           `${name} is a secret: in plain text, Pulumi cannot keep its first character.`,
         );
     } else {
-      service.ask(
+      service.requireDecision(
         "environment",
         `${name} is not set: it has to be a secret, and a secret's variable must have only letters, digits and _. Rename it, or add it to environment.`,
       );
@@ -63,7 +66,10 @@ export function convertSecrets(
       (secrets.values.get(name) ?? value) !== value && "another secret has that name",
     ].find(Boolean);
     if (reason) {
-      service.ask("secrets", `${source} is left out: ${reason}. Add it to secrets yourself.`);
+      service.requireDecision(
+        "secrets",
+        `${source} is left out: ${reason}. Add it to secrets yourself.`,
+      );
       return [];
     }
     if (file === undefined)

@@ -69,7 +69,7 @@ export function planVolumes(conversion: Conversion): Volume[] {
 }
 
 export function convertVolumes(all: readonly Volume[], service: Service) {
-  const { note, ask } = service;
+  const { note, requireDecision } = service;
   const volumes: Record<string, string> = {};
   const sharedVolumes: Record<string, string> = {};
   for (const { name, owner, uses, isShared } of all) {
@@ -81,7 +81,10 @@ export function convertVolumes(all: readonly Volume[], service: Service) {
     if (isReadOnly === true)
       note("volumes", `${target} is writable: volumes cannot be mounted read-only.`);
     for (const { mount } of [first, ...others].filter(({ mount }) => mount.target !== target))
-      ask("volumes", `${mount.target} is left out: a volume is mounted once. Use ${target}.`);
+      requireDecision(
+        "volumes",
+        `${mount.target} is left out: a volume is mounted once. Use ${target}.`,
+      );
   }
   const shared = Object.values(sharedVolumes);
   // Compose never runs the old and the new container together, and a database must not.
@@ -137,7 +140,7 @@ function reportData(service: Service, target: string, origin: string, exists: bo
       `${subject} This Docker engine does not have ${origin}. If another host does, copy its data there ${moveAdvice}`,
     );
   } else {
-    service.ask("volumes", `${subject} Copy the data of ${origin} ${moveAdvice}`);
+    service.requireDecision("volumes", `${subject} Copy the data of ${origin} ${moveAdvice}`);
   }
 }
 
@@ -151,7 +154,7 @@ function volumeMove(
   const { name = `${project.name}_${source}`, driver = "local", driver_opts: options } = volume;
   reportData(service, target, `the volume ${name}`, engine?.volumes.has(name));
   if (driver !== "local" || options !== undefined || volume.external === true) {
-    service.ask(
+    service.requireDecision(
       "volumes",
       `${target} is a plain local volume, unlike ${name}, which is external or has a driver or options. To keep the data where it is, create ${to} with those options yourself.`,
     );
@@ -176,7 +179,7 @@ function folderMove({ service, mount }: Use, to: string): DataMove[] {
     );
     return [];
   }
-  service.ask(
+  service.requireDecision(
     "volumes",
     `${subject}, to which the user ${user} may be unable to write. Give it the owner of ${path} ${moveAdvice}`,
   );
@@ -190,7 +193,7 @@ function reportFolder(conversion: Conversion, { owner }: Volume, all: readonly V
   const { source = "" } = mount;
   const path = projectPath(source);
   if (hasAuthoredFiles(source) && databasePort(service) === undefined) {
-    service.ask(
+    service.requireDecision(
       "volumes",
       `${path} has code or configuration, but may have data too. It is a volume now, so a change in ${path} is not deployed. Add what you edit to files, or to the image.`,
     );
@@ -203,7 +206,7 @@ function reportFolder(conversion: Conversion, { owner }: Volume, all: readonly V
     .map(({ owner }) => owner.mount)
     .find((other) => other.type === "bind" && other !== mount && isWithin(source, other.source!));
   if (outer !== undefined) {
-    service.ask(
+    service.requireDecision(
       "volumes",
       `${path} is now separate from ${projectPath(outer.source!)}, which contains it. Mount the same folder in both places.`,
     );
@@ -215,7 +218,7 @@ function imageFolders(service: Service): string[] {
   const { volumes: mounts = [], tmpfs = [] } = service.compose;
   const { volumes } = service.image;
   if (volumes === undefined && mounts.length === 0 && databasePort(service) !== undefined) {
-    service.ask(
+    service.requireDecision(
       "volumes",
       `the database has no volume, so its data is in an anonymous one, and is not copied. ${pullAdvice} for the commands that copy it.`,
     );

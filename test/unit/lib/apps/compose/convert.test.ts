@@ -231,7 +231,7 @@ test.each(["\ta\nb", "\na"])(
 
 test("what Compose resolves or leaves out of its output arrives in containerOptions", () => {
   write("profile.json", '{ "defaultAction": "SCMP_ACT_ALLOW" }');
-  const { apps, asked } = convert({
+  const { apps, decisions } = convert({
     web: {
       image,
       security_opt: ["seccomp=./profile.json"],
@@ -247,7 +247,7 @@ test("what Compose resolves or leaves out of its output arrives in containerOpti
     ],
     tmpfs: { "/scratch": "size=1048576,mode=1770" },
   });
-  expect(asked).toContain("web, security_opt: ");
+  expect(decisions).toContain("web, security_opt: ");
 });
 
 test.each<[string, unknown]>([
@@ -261,13 +261,13 @@ test.each<[string, unknown]>([
   ["labels", { "traefik.enable": "true" }],
   ["environment", { "<<": "x" }],
 ])("%s: %j is left out, and needs a decision", (key, value) => {
-  const { apps, asked } = convert({ web: { image, [key]: value } });
-  expect(asked).toContain(`web, ${key}: `);
+  const { apps, decisions } = convert({ web: { image, [key]: value } });
+  expect(decisions).toContain(`web, ${key}: `);
   expect(JSON.stringify(apps)).not.toMatch(/service:|container:|seccomp|<</);
 });
 
 test("harmless differences need no decision", () => {
-  const { listed, asked } = convert({
+  const { listed, decisions } = convert({
     web: {
       image,
       logging: {},
@@ -276,20 +276,20 @@ test("harmless differences need no decision", () => {
       volumes: [bind("/etc/localtime", "/etc/localtime", true)],
     },
   });
-  expect(asked).toBe("");
+  expect(decisions).toBe("");
   expect(listed).toMatch(/web, healthcheck: timeout is 10 s instead of 45 s/);
 });
 
 test("the alias of a link is kept, and a name that cannot be kept needs a decision", () => {
-  const { apps, asked } = convert({
+  const { apps, decisions } = convert({
     balancer: { image, ports: [published("8080", 80)], links: ["db:mysql", "joiner"] },
     db: { image, hostname: "server" },
     joiner: { image, hostname: "server" },
   });
   expect(apps["db"]!["aliases"]).toEqual(["server", "mysql"]);
-  expect(asked).toMatch(/balancer, name: balancer .* Use balancer2/);
-  expect(asked).toMatch(/joiner, name: joiner .* Use joiner2/);
-  expect(asked).toMatch(/joiner, name: server .* db has that name/);
+  expect(decisions).toMatch(/balancer, name: balancer .* Use balancer2/);
+  expect(decisions).toMatch(/joiner, name: joiner .* Use joiner2/);
+  expect(decisions).toMatch(/joiner, name: server .* db has that name/);
 });
 
 test("a second import names each setting that differs", () => {

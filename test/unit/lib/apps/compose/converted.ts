@@ -69,8 +69,8 @@ export function convert(
   const apps = Object.fromEntries(groups.map(([name, { app }]) => [name, app]));
   const text = (selected: typeof notes) =>
     selected.map(({ service, key, text }) => `${service}, ${key}: ${text}`).join("\n");
-  const asked = text(notes.filter(({ needsDecision }) => needsDecision));
-  return { ...imported, apps, listed: text(notes), asked };
+  const decisions = text(notes.filter(({ needsDecision }) => needsDecision));
+  return { ...imported, apps, listed: text(notes), decisions };
 }
 
 export const image = "site:1";

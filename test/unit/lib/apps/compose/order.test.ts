@@ -29,7 +29,7 @@ test("services that name an image which another one builds get that build", () =
 });
 
 test("the site runs the migration, and the other apps that waited for it start after the site", () => {
-  const { apps, asked } = convert({
+  const { apps, decisions } = convert({
     celery: { image, depends_on: { migrate: completed } },
     migrate: { image, command: ["migrate"] },
     web: { image, ports: [published("8000", 8000)], depends_on: { migrate: completed } },
@@ -38,7 +38,7 @@ test("the site runs the migration, and the other apps that waited for it start a
     celery: { image, after: ["web"] },
     web: { image, port: 8000, release: ["migrate"] },
   });
-  expect(asked).toBe("");
+  expect(decisions).toBe("");
 });
 
 test("a chain of one-shot services runs in order, each with the image's entrypoint", () => {
@@ -58,28 +58,28 @@ test("a chain of one-shot services runs in order, each with the image's entrypoi
     command: ["exec rails server"],
     release: ["rails migrate && exec rails fill"],
   });
-  expect(convert(services).asked).toContain("web, command: ");
+  expect(convert(services).decisions).toContain("web, command: ");
 });
 
 test("a migration that nobody waits for is no app, unlike a server that migrates first", () => {
-  const { apps, asked } = convert({
+  const { apps, decisions } = convert({
     schema: { image, command: ["manage.py", "migrate"] },
     web: { image, command: ["sh", "-c", "manage.py migrate && serve"] },
   });
   expect(Object.keys(apps)).toEqual(["web"]);
   expect(apps["web"]).toMatchObject({ release: ["manage.py", "migrate"] });
-  expect(asked).toContain("schema, service: seems to run once");
+  expect(decisions).toContain("schema, service: seems to run once");
 });
 
 test("a migration keeps its volume, and settings that it would lose need a decision", () => {
   const volumes = [volume("data", "/data")];
-  const { apps, asked } = convert({
+  const { apps, decisions } = convert({
     migrate: { image, command: ["migrate"], volumes, user: "root", environment: { ROLE: "admin" } },
     web: { image, volumes, depends_on: { migrate: completed } },
   });
   expect(apps["web"]).toMatchObject({ sharedVolumes: { data: "/data" } });
-  expect(asked).toContain("migrate, environment: ROLE");
-  expect(asked).toContain("migrate, user: ");
+  expect(decisions).toContain("migrate, environment: ROLE");
+  expect(decisions).toContain("migrate, user: ");
 });
 
 test("in any graph, each service starts after the one-shot services that it waited for, or the import asks", () => {
@@ -103,7 +103,7 @@ test("in any graph, each service starts after the one-shot services that it wait
         depends_on: Object.fromEntries(needs.map((need) => [need, isOnce(need) ? completed : {}])),
       },
     ]);
-    const { apps, asked } = convert(
+    const { apps, decisions } = convert(
       Object.fromEntries(services.sort(() => random() - 0.5)),
       {},
       plainImage,
@@ -119,7 +119,7 @@ test("in any graph, each service starts after the one-shot services that it wait
       Object.keys(apps).find((app) => app === name || stepsOf(app).includes(name));
     for (const [name, needs] of edges) {
       const host = hostOf(name);
-      if (host === undefined) expect(asked).toContain(`${name}, service: is left out`);
+      if (host === undefined) expect(decisions).toContain(`${name}, service: is left out`);
       else {
         const earlier = isOnce(name)
           ? before(host).slice(0, before(host).indexOf(name))

@@ -134,8 +134,8 @@ describe("passwords", () => {
       entrypoint: ["/bin/sh", "-c"],
       command: ['exec /bin/search --master-key="${SECRET_SEARCH_PASSWORD}"'],
     });
-    expect(known.asked).toBe("");
-    expect(convert(services).asked).toContain("search, command: ");
+    expect(known.decisions).toBe("");
+    expect(convert(services).decisions).toContain("search, command: ");
   });
 
   test("in a command do not cost the app the variables that a shell drops", () => {

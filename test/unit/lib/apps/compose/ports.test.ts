@@ -7,14 +7,14 @@ beforeEach(enterEmptyFolder);
 test.each([1880, 5678, 9000, 2283, 4000, 7777])(
   "an app on port %i is the site, and not Adminer",
   (port) => {
-    const { settings, apps, asked } = convert({
+    const { settings, apps, decisions } = convert({
       admin: { image: "adminer:5", ports: [published("8081", 8080)] },
       app: { image, ports: [published(String(port), port)] },
     });
     expect(settings["balancer"]).toMatchObject({ port });
     expect(apps["admin"]).toMatchObject({ internal: true, ports: ["8081:8080"] });
     // Nothing says that this one speaks HTTP.
-    expect(asked.includes("app, ports: ")).toBe(port === 7777);
+    expect(decisions.includes("app, ports: ")).toBe(port === 7777);
   },
 );
 

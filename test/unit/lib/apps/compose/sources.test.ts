@@ -35,9 +35,9 @@ test.each(Object.entries(readers))(
   (key, reader) => {
     symlinkSync("../.ssh/id", "link");
     for (const path of ["../.ssh/id", "link"]) {
-      const { apps, secrets, asked } = read(reader, path);
+      const { apps, secrets, decisions } = read(reader, path);
       expect([apps["web"], secrets.size]).toEqual([{ image }, 0]);
-      expect(asked).toMatch(new RegExp(`web, ${key}: .*\\.ssh/id.*--allow-home`));
+      expect(decisions).toMatch(new RegExp(`web, ${key}: .*\\.ssh/id.*--allow-home`));
       const allowed = read(reader, path, true);
       expect(allowed.apps["web"]).not.toEqual({ image });
       expect(allowed.listed).toMatch(/\.ssh\/id.*outside the project/);
@@ -57,7 +57,7 @@ test("neither does a folder, a link in a folder, or a project that is the home f
 test("no printed command copies a folder of the home folder unless that is allowed", () => {
   const writing: Reader = (folder) => [{ image, volumes: [bind(folder, "/root/.ssh")] }];
   expect(read(writing, "../.ssh").moves).toEqual([]);
-  expect(read(writing, "../.ssh").asked).toMatch(/\.ssh.*--allow-home/);
+  expect(read(writing, "../.ssh").decisions).toMatch(/\.ssh.*--allow-home/);
   expect(read(writing, "../.ssh", true).moves).toHaveLength(1);
 });
 
@@ -110,7 +110,7 @@ test.each(["${A}.yaml", "https://host.example/a.git", "oci://host.example/a"])(
   (path) => {
     write(path);
     expect(() => load(`include: ["${path}"]`)).toThrow(/include: .*cannot tell.*--allow-home/);
-    expect(load(`include: ["${path}"]`, true).asked).toContain("compose.yaml, include: ");
+    expect(load(`include: ["${path}"]`, true).decisions).toContain("compose.yaml, include: ");
   },
 );
 
@@ -124,7 +124,7 @@ test.each(Object.entries(readers))(
   "%s elsewhere outside the project need a decision",
   (_, reader) => {
     const file = write(`${temporaryFolder()}/other`, "text");
-    expect(read(reader, file).asked).toContain(file);
+    expect(read(reader, file).decisions).toContain(file);
   },
 );
 

@@ -25,20 +25,20 @@ test.each([
   ["state", "queue.json"],
 ])("./%s with %s in a build context is data", (folder, file) => {
   write(`${folder}/${file}`);
-  const { apps, moves, asked } = convert({
+  const { apps, moves, decisions } = convert({
     web: { ...built(), volumes: [bind(folder, `/app/${folder}`)] },
   });
   expect(apps["web"]).toEqual({ build: ".", volumes: { [folder]: `/app/${folder}` } });
   expect(moves).toEqual([{ from: resolve(folder), to: `serf-dev-web-1-${folder}` }]);
-  expect(asked).toContain(`Copy the data of ./${folder}`);
+  expect(decisions).toContain(`Copy the data of ./${folder}`);
 });
 
 test("a folder with code and data persists, and the import says that its code is no longer deployed", () => {
   for (const file of ["plugins/a.php", "uploads/a.png"]) write(`wp-content/${file}`);
   const target = "/var/www/html/wp-content";
-  const { apps, asked } = convert({ blog: { image, volumes: [bind("wp-content", target)] } });
+  const { apps, decisions } = convert({ blog: { image, volumes: [bind("wp-content", target)] } });
   expect(apps["blog"]).toEqual({ image, volumes: { "wp-content": target } });
-  expect(asked).toContain("a change in ./wp-content is not deployed");
+  expect(decisions).toContain("a change in ./wp-content is not deployed");
 });
 
 test("templates are copied unless the image has them, and only :ro makes that certain", () => {
@@ -47,9 +47,9 @@ test("templates are copied unless the image has them, and only :ro makes that ce
     convert({ web: { ...service, volumes: [bind("templates", "/app/templates", isReadOnly)] } });
   const files = { "/app/templates": "./templates" };
   expect(mounting({ image }, false).apps["web"]).toEqual({ image, files });
-  expect(mounting({ image }, false).asked).toMatch(/\/app\/templates .* is lost .* add :ro/);
-  expect(mounting({ image }, true).asked).toBe("");
-  expect(mounting(built(), true)).toMatchObject({ apps: { web: { build: "." } }, asked: "" });
+  expect(mounting({ image }, false).decisions).toMatch(/\/app\/templates .* is lost .* add :ro/);
+  expect(mounting({ image }, true).decisions).toBe("");
+  expect(mounting(built(), true)).toMatchObject({ apps: { web: { build: "." } }, decisions: "" });
   expect(mounting(built(), true).apps["web"]).not.toHaveProperty("files");
   expect(mounting(built("FROM base\nCOPY . /srv\n"), true).apps["web"]).toEqual({
     build: ".",
@@ -67,27 +67,27 @@ test.each([
   ["db/", "/docker-entrypoint-initdb.d", false],
 ])("./%s at %s is copied; needs a decision: %s", (path, target, needsDecision) => {
   write(path.replace(/\/$/, "/schema.sql"));
-  const { apps, asked } = convert({ web: { image, volumes: [bind(path, target)] } });
+  const { apps, decisions } = convert({ web: { image, volumes: [bind(path, target)] } });
   expect(apps["web"]).toHaveProperty(["files", target]);
-  expect(asked.includes(target)).toBe(needsDecision);
+  expect(decisions.includes(target)).toBe(needsDecision);
 });
 
 test("a mounted project needs a decision, which names the data in it", () => {
   for (const file of ["db.sqlite3", "media/a.png", "shop/views.py"]) write(file);
-  const { asked } = convert({ web: { ...built(), volumes: [bind(".", "/app")] } });
-  expect(asked).toMatch(/\/app is left out.*db\.sqlite3, media\./);
+  const { decisions } = convert({ web: { ...built(), volumes: [bind(".", "/app")] } });
+  expect(decisions).toMatch(/\/app is left out.*db\.sqlite3, media\./);
 });
 
 test.runIf(process.getuid?.() === 0)("an empty folder gives its owner to the volume", () => {
   mkdirSync("uploads");
   chownSync("uploads", 1000, 1000);
-  const { moves, asked } = convert({
+  const { moves, decisions } = convert({
     web: { image, user: "1000:1000", volumes: [bind("uploads", "/u")] },
   });
   expect(moves).toEqual([
     { from: resolve("uploads"), to: "serf-dev-web-1-uploads", needsPlaceholder: true },
   ]);
-  expect(asked).toContain("1000:1000");
+  expect(decisions).toContain("1000:1000");
 });
 
 test("whatever a writable folder has, it either persists or needs a decision", () => {
@@ -101,11 +101,13 @@ test("whatever a writable folder has, it either persists or needs a decision", (
     for (const file of files) write(`${folder}/${file}`);
     const target = pick([`/app/${folder}`, "/config", "/etc/app", "/var/www/html", "/usr/src/app"]);
     const source = random() < 0.5 ? built() : { image };
-    const { apps, asked, moves } = convert({ web: { ...source, volumes: [bind(folder, target)] } });
+    const { apps, decisions, moves } = convert({
+      web: { ...source, volumes: [bind(folder, target)] },
+    });
     const persists = Object.values(apps["web"]!["volumes"] ?? {}).includes(target);
     const hasFiles = files.some((file) => file !== ".gitkeep");
     const scene = JSON.stringify({ folder, files, target });
-    if (hasFiles || !persists) expect(asked, scene).toContain(target);
+    if (hasFiles || !persists) expect(decisions, scene).toContain(target);
     if (hasFiles && persists) expect(moves, scene).toHaveLength(1);
   }
 });
@@ -122,10 +124,10 @@ test("a database's volume belongs to the database, although the web app mounts i
 
 test("a volume needs a decision unless the engine is known to lack it", () => {
   const services = { web: { image, volumes: [volume("data", "/data")] } };
-  expect(convert(services).asked).toContain("shop_data");
-  expect(convert(services, {}, engineWith({}, "shop_data")).asked).toContain("shop_data");
+  expect(convert(services).decisions).toContain("shop_data");
+  expect(convert(services, {}, engineWith({}, "shop_data")).decisions).toContain("shop_data");
   expect(convert(services, {}, engineWith({}))).toMatchObject({
-    asked: "",
+    decisions: "",
     moves: [{ from: "shop_data" }],
   });
 });
@@ -142,7 +144,7 @@ test("anonymous volumes persist and are copied, also those that only the image d
     { container: "site", from: "/cache", to: "serf-dev-web-1-cache" },
     { container: "shop-db-1", from: "/var/lib/mysql", to: "serf-dev-db-1-var-lib-mysql" },
   ]);
-  expect(convert({ db: { image: "mysql:8" } }).asked).toContain("db, volumes: ");
+  expect(convert({ db: { image: "mysql:8" } }).decisions).toContain("db, volumes: ");
 });
 
 test("a command passes any folder's name to Docker as one argument", () => {
