@@ -3,7 +3,6 @@ import * as pulumi from "@pulumi/pulumi";
 import { maxDepth, nestingError } from "../../lib/host/json.ts";
 import { namePart } from "../../lib/naming/names.ts";
 import { containerType, unknownString } from "../../lib/naming/resourceTypes.ts";
-import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { offlineEngine } from "../../lib/cluster/preflight/offline.ts";
 import { clusterLabel, ownResources } from "../../lib/cluster/state/ownResources.ts";
 import { configurationOf, secretArguments, inputAt } from "../../lib/settings/arguments.ts";
@@ -13,7 +12,12 @@ import type { Workload } from "../../lib/settings/workload.ts";
 import { claim, type Cluster } from "../stack/cluster.ts";
 import { readResources } from "../stack/identity.ts";
 import { unknown, valueOf } from "../stack/outputValues.ts";
-import { isProtected, partlyKnownValue, resourcesOf } from "../stack/pulumiInternals.ts";
+import {
+  isProtected,
+  partlyKnownValue,
+  providerSettings,
+  resourcesOf,
+} from "../stack/pulumiInternals.ts";
 import { refuseMoved, refuseOptions } from "./programOptions.ts";
 
 interface ProgramArgs {
@@ -86,19 +90,14 @@ export async function programCluster(
 async function clientSettings(
   provider: docker.Provider,
 ): Promise<Pick<Cluster, "logins" | "adviceOnEngine">> {
-  // Both are JSON, and missing in the SDK's types.
-  const { registryAuth, sshOpts } = provider as unknown as Readonly<Record<string, unknown>>;
-  const [auth, ssh] = await Promise.all([registryAuth, sshOpts].map(valueOf));
-  const logins = (typeof auth === "string" ? JSON.parse(auth) : []) as Partial<RegistryLogin>[];
-  const hasOptions = typeof ssh === "string" && ssh !== "[]";
+  const { logins, sshOptions } = await providerSettings(provider);
   return {
-    logins: logins.filter((login): login is RegistryLogin =>
-      Boolean(login.username && login.password),
-    ),
-    adviceOnEngine: hasOptions
-      ? `The provider's sshOpts are ${ssh}; the docker client, which builds the images, does not get them, so put the ` +
-        "same into ~/.ssh/config."
-      : undefined,
+    logins,
+    adviceOnEngine:
+      sshOptions.length > 0
+        ? `The provider's sshOpts are ${JSON.stringify(sshOptions)}; the docker client, which builds the images, does not get them, so put the ` +
+          "same into ~/.ssh/config."
+        : undefined,
   };
 }
 

@@ -6,26 +6,7 @@ import { clustersIn } from "../../lib/cluster/state/ownResources.ts";
 import { valueOf } from "../stack/outputValues.ts";
 import { aliasesOf } from "../stack/pulumiInternals.ts";
 
-/**
- * The options of a cluster, to which `retainOnDelete` is added when the cluster inherits it from a parent. Only
- * Pulumi's engine knows the inherited value, and passes it to transforms.
- */
-export function withInheritedOptions(
-  type: string,
-  options: pulumi.ComponentResourceOptions = {},
-): pulumi.ComponentResourceOptions {
-  // A transform is called for each resource in the cluster as well.
-  if (options.parent === undefined) return options;
-  const merged = { ...options };
-  const inherit: pulumi.ResourceTransform = (resource) => {
-    if (resource.type === type && resource.opts.retainOnDelete) merged.retainOnDelete = true;
-    return undefined;
-  };
-  merged.transforms = [...(options.transforms ?? []), inherit];
-  return merged;
-}
-
-/** @param options the result of {@link withInheritedOptions}, after the cluster has been registered. */
+/** @param options the result of `withInheritedOptions`, after the cluster has been registered. */
 export function refuseOptions(options: pulumi.ComponentResourceOptions): void {
   if (options.retainOnDelete === true) {
     throw new pulumi.RunError(
@@ -52,7 +33,7 @@ export async function refuseMoved(
   const recordedUrns = clustersIn(resources);
   const urn = (await valueOf(resource.urn)) as string;
   if (recordedUrns.includes(urn)) return;
-  const aliases = await Promise.all(aliasesOf(resource).map(valueOf));
+  const aliases = await aliasesOf(resource);
   const renamed = recordedUrns.find(
     (recordedUrn) => aliases.includes(recordedUrn) && nameFromUrn(recordedUrn) !== name,
   );

@@ -11,7 +11,7 @@ import { containerType } from "../../lib/naming/resourceTypes.ts";
 import { providerArgs } from "../stack/engineLink.ts";
 import { appAddresses, byGroup } from "./addresses.ts";
 import { programCluster, refuseOldNode } from "./programCluster.ts";
-import { withInheritedOptions } from "./programOptions.ts";
+import { withInheritedOptions } from "../stack/pulumiInternals.ts";
 import type { SerfClusterArgs } from "./serfClusterArgs.ts";
 
 export * from "./serfClusterArgs.ts";

@@ -3,10 +3,12 @@
  * user, so each function fails with a clear error if its part has changed: a guess could give a wrong plan.
  * test/live/quick/pulumiInternals.test.ts is the contract.
  */
+import type * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { resolve } from "node:path";
+import type { RegistryLogin } from "../../lib/docker/images/logins.ts";
 import { findAncestor } from "../../lib/host/ancestors.ts";
-import { isMap } from "../../lib/host/json.ts";
+import { isMap, parseJson } from "../../lib/host/json.ts";
 import { isStartedByPulumi } from "../../lib/host/packageFolder.ts";
 import { retry } from "../../lib/host/poll.ts";
 import {
@@ -19,19 +21,25 @@ import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
 function unsupported(part: string): pulumi.RunError {
   return new pulumi.RunError(
     `This version of Pulumi has changed ${part}, which serf-cluster needs. Update serf-cluster, or go back to the previous ` +
-      "version of Pulumi and of @pulumi/pulumi.",
+      "versions of Pulumi, @pulumi/pulumi and @pulumi/docker.",
   );
 }
 
 /** Reads a property that is missing in the SDK's types. */
 function internal<T>(owner: object, key: string, isExpected: (value: unknown) => value is T): T {
-  const value: unknown = Reflect.get(owner, key);
   // An output answers for any property that it lacks, with another output.
-  if (key in owner && isExpected(value)) return value;
+  if (key in owner) {
+    const value: unknown = Reflect.get(owner, key);
+    if (isExpected(value)) return value;
+  }
   throw unsupported(`the property ${key} of its SDK`);
 }
 
-const isFlag = (value: unknown) => value === undefined || typeof value === "boolean";
+const isFlag = (value: unknown) =>
+  value === undefined || value === null || typeof value === "boolean";
+const isString = (value: unknown) => typeof value === "string";
+const isOutput = (value: unknown) => pulumi.Output.isInstance<unknown>(value);
+const isResource = (value: unknown) => pulumi.Resource.isInstance(value);
 const isPromise = (value: unknown) => value instanceof Promise;
 const isMethod = (value: unknown): value is (...args: unknown[]) => unknown =>
   typeof value === "function";
@@ -41,26 +49,87 @@ export function isProtected(resource: pulumi.Resource): boolean {
   return internal(resource, "__protect", isFlag) ?? false;
 }
 
-/** The URNs of a resource's aliases as inputs, including those that it inherits. */
-export function aliasesOf(resource: pulumi.Resource): readonly unknown[] {
-  return internal(resource, "__aliases", Array.isArray);
+/**
+ * The options of a cluster, to which `retainOnDelete` is added when the cluster inherits it from a parent. Only
+ * Pulumi's engine knows the inherited value, and passes it to transforms.
+ */
+export function withInheritedOptions(
+  type: string,
+  options: pulumi.ComponentResourceOptions = {},
+): pulumi.ComponentResourceOptions {
+  // A transform is called for each resource in the cluster as well.
+  if (options.parent === undefined) return options;
+  const merged = { ...options };
+  const inherit: pulumi.ResourceTransform = (resource) => {
+    if (resource.type === type && resource.opts.retainOnDelete) merged.retainOnDelete = true;
+    return undefined;
+  };
+  merged.transforms = [...(options.transforms ?? []), inherit];
+  return merged;
+}
+
+/** The URNs of a resource's own aliases. Those that follow from a parent's aliases are known only to Pulumi's engine. */
+export async function aliasesOf(resource: pulumi.Resource): Promise<string[]> {
+  const aliases: unknown[] = internal(resource, "__aliases", Array.isArray);
+  const urns = await Promise.all(aliases.map((alias) => partlyKnownValue(pulumi.output(alias))));
+  const knownUrns = urns.filter((urn) => !pulumi.isUnknown(urn));
+  if (knownUrns.every(isString)) return knownUrns;
+  throw unsupported("the items of __aliases in its SDK");
 }
 
 /** Whether an `apply` of the output runs. */
 export async function isKnown(output: pulumi.Output<unknown>): Promise<boolean> {
-  return Boolean(await internal(output, "isKnown", isPromise));
+  const result: unknown = await internal(output, "isKnown", isPromise);
+  if (typeof result === "boolean") return result;
+  throw unsupported("the result of isKnown in its SDK");
 }
 
 /** The resources on which an output depends. */
-export async function resourcesOf(output: pulumi.Output<unknown>): Promise<Set<pulumi.Resource>> {
-  const resources = await internal(output, "allResources", isMethod).call(output);
-  if (resources instanceof Set) return resources as Set<pulumi.Resource>;
+export async function resourcesOf(output: pulumi.Output<unknown>): Promise<pulumi.Resource[]> {
+  const result = await internal(output, "allResources", isMethod).call(output);
+  const resources = result instanceof Set ? [...(result as Set<unknown>)] : undefined;
+  if (resources?.every(isResource)) return resources;
   throw unsupported("the result of allResources in its SDK");
 }
 
 /** The value of an output, in which `pulumi.isUnknown` finds the parts that a preview does not know. */
 export async function partlyKnownValue(output: pulumi.Output<unknown>): Promise<unknown> {
-  return await internal(output, "promise", isMethod).call(output, true);
+  // The unknown result of an `apply` is undefined, until `pulumi.output` marks it.
+  const marked = pulumi.output(output);
+  const value = await internal(marked, "promise", isMethod).call(marked, true);
+  // Without a mark, an unknown value would pass for one that is not set.
+  if ((await isKnown(marked)) || pulumi.containsUnknowns(value)) return value;
+  throw unsupported("the form of unknown values in its SDK");
+}
+
+/** The logins and SSH options of a Docker provider. A list that a preview does not know is empty. */
+export async function providerSettings(
+  provider: docker.Provider,
+): Promise<{ logins: RegistryLogin[]; sshOptions: string[] }> {
+  const isEntry = (value: unknown): value is Partial<RegistryLogin> =>
+    isMap(value) && isString(value["address"]);
+  const entries = await providerList(provider, "registryAuth", isEntry);
+  return {
+    // The other entries name a file of the docker client, or turn authentication off.
+    logins: entries.filter((entry): entry is RegistryLogin =>
+      Boolean(entry.username && entry.password),
+    ),
+    sshOptions: await providerList(provider, "sshOpts", isString),
+  };
+}
+
+/** The SDK sends a provider's lists as JSON, and leaves their outputs out of its types. */
+async function providerList<Item>(
+  provider: docker.Provider,
+  key: string,
+  isItem: (value: unknown) => value is Item,
+): Promise<Item[]> {
+  const value = await partlyKnownValue(internal(provider, key, isOutput));
+  if (value === undefined || pulumi.containsUnknowns(value)) return [];
+  const list = isString(value) ? parseJson(value) : value;
+  if (list === null) return [];
+  if (Array.isArray(list) && list.every(isItem)) return list;
+  throw unsupported(`the form of the Docker provider's ${key}`);
 }
 
 /**
@@ -76,12 +145,26 @@ export function sourcesOf(input: pulumi.Input<string>): pulumi.Input<pulumi.Reso
 
 /** Whether the program runs on `pulumi.runtime.setMocks`. */
 export function hasMocks(): boolean {
-  return "mocks" in (pulumi.runtime.getMonitor() ?? {});
+  const monitor = internal(pulumi.runtime, "getMonitor", isMethod)();
+  if (monitor === undefined) return false;
+  if (isMap(monitor) && "mocks" in monitor) return true;
+  // A real monitor is a gRPC client. Mocks that passed for one would let a unit test change a Docker engine.
+  if (isMap(monitor) && "getChannel" in monitor) return false;
+  throw unsupported("the resource monitor of its SDK");
 }
 
-/** The configuration keys whose values are secrets, with their namespaces. The language host passes them. */
+const secretKeysVariable = "PULUMI_CONFIG_SECRET_KEYS";
+
+/** The configuration keys whose values are secrets, with their namespaces. */
 export function secretConfigKeys(): readonly string[] {
-  return JSON.parse(process.env["PULUMI_CONFIG_SECRET_KEYS"] ?? "[]") as string[];
+  const isFromLanguageHost = isStartedByPulumi();
+  // The language host sets the variable even if there are no secrets.
+  const keys = parseJson(process.env[secretKeysVariable] ?? (isFromLanguageHost ? "" : "[]"));
+  const config = pulumi.runtime.allConfig();
+  const isKey = (key: unknown): key is string =>
+    isString(key) && (!isFromLanguageHost || Object.hasOwn(config, key));
+  if (Array.isArray(keys) && keys.every(isKey)) return keys;
+  throw unsupported(`the variable ${secretKeysVariable}`);
 }
 
 /**
@@ -96,11 +179,17 @@ export async function readStackResources(stackName: string): Promise<RecordedRes
     attempts: 50,
     interval: 100,
     isTransient: (error) => /checkpoint/.test((error as Error).message),
+  }).catch((error: unknown) => {
+    const isMissing = (error as Error).message.includes("unrecognized function name");
+    throw isMissing ? unsupported(`the function ${token}`) : error;
   });
   const resources = isMap(result) ? result["outputs"] : undefined;
-  const isResource = (value: unknown) =>
-    isMap(value) && typeof value["type"] === "string" && isMap(value["outputs"]);
-  if (!isMap(resources) || !Object.values(resources).every(isResource)) {
+  const isRecorded = ([urn, value]: [string, unknown]) =>
+    urn.startsWith("urn:") &&
+    isMap(value) &&
+    typeof value["type"] === "string" &&
+    isMap(value["outputs"]);
+  if (!isMap(resources) || !Object.entries(resources).every(isRecorded)) {
     throw unsupported(`the result of ${token}`);
   }
   return Object.entries(resources).map(([urn, resource]) => ({

@@ -1,0 +1,158 @@
+/** What `components/stack/pulumiInternals.ts` must answer in each kind of run of the real Pulumi CLI. */
+import { once } from "node:events";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { createServer } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { pulumiTools } from "../../../../cli/setup/toolchain.ts";
+import { runIn } from "../installedProgram.ts";
+import type { ExportedResource } from "../plainPulumi.ts";
+import type { Answers } from "./program.ts";
+
+const program = "test/live/support/pulumiContract/program.ts";
+
+const urn = (type: string, name: string) => `urn:pulumi:test::contract::${type}::${name}`;
+const part = "contract:index:Part";
+const sourceUrn = urn("pulumi:index:Stash", "source");
+const dependentUrn = urn(part, "dependent");
+
+const inEveryRun = {
+  hasMocks: false,
+  secretKeys: ["contract:hidden"],
+  isPlaceholderCurrent: true,
+  aliases: { renamed: [urn(`${part}$${part}`, "previous"), urn(part, "renamed")], plain: [] },
+  sources: { constant: [], id: ["source"], inner: ["plain", "source"] },
+  provider: {
+    logins: [{ address: "one.example", username: "team", password: "sesame" }],
+    sshOptions: ["-i", "key"],
+  },
+};
+
+const withKnownId = {
+  ...inEveryRun,
+  isKnown: { constant: true, id: true, nested: true },
+  values: { id: "id", nested: { plain: 1, list: ["first", "id"] } },
+};
+
+const deployedState = expect.arrayContaining([
+  { urn: dependentUrn, type: part, outputs: { plain: "dependent", hidden: "dependent" } },
+  expect.objectContaining({ urn: sourceUrn, type: "pulumi:index:Stash" }),
+]) as unknown;
+
+/**
+ * Declares the tests, which follow one stack from its first preview to its destroy.
+ *
+ * @param installSdk provides `node_modules` in the project's folder.
+ * @param nodeargs options for Node.js. Default: none.
+ */
+export function testPulumiContract(
+  installSdk: (folder: string) => void | Promise<void>,
+  nodeargs?: string,
+): void {
+  let folder: string;
+  let env: NodeJS.ProcessEnv;
+  // A Docker provider pings its engine, even if it has no resources.
+  const engine = createServer((_, response) => response.setHeader("API-Version", "1.44").end("OK"));
+
+  const readJson = (file: string): unknown => JSON.parse(readFileSync(join(folder, file), "utf8"));
+  const pulumi = (...args: string[]) =>
+    runIn(folder, ["pulumi", ...args, "--non-interactive"], { env, timeout: 240_000 });
+
+  async function answersIn(...args: string[]): Promise<Answers> {
+    rmSync(join(folder, "answers.json"), { force: true });
+    await pulumi(...args);
+    return readJson("answers.json") as Answers;
+  }
+
+  beforeAll(async () => {
+    folder = realpathSync(mkdtempSync(join(tmpdir(), "serf-contract-")));
+    // Copies, so that they import the SDK in this folder.
+    for (const path of ["lib", "components/stack/pulumiInternals.ts", program]) {
+      cpSync(path, join(folder, path), { recursive: true });
+    }
+    const runtime = { name: "nodejs", options: { typescript: false, nodeargs } };
+    writeFileSync(join(folder, "Pulumi.yaml"), JSON.stringify({ name: "contract", runtime }));
+    writeFileSync(join(folder, "package.json"), JSON.stringify({ type: "module", main: program }));
+    await installSdk(folder);
+    await once(engine.listen(join(folder, "engine.sock")), "listening");
+    mkdirSync(join(folder, "state"));
+    env = {
+      ...(await pulumiTools()).env,
+      PULUMI_BACKEND_URL: `file://${folder}/state`,
+      PULUMI_CONFIG_PASSPHRASE: "test",
+      PULUMI_CONFIG_PASSPHRASE_FILE: undefined,
+      // For saved plans.
+      PULUMI_EXPERIMENTAL: "true",
+    };
+    await pulumi("stack", "init", "test");
+    await pulumi("config", "set-all", "--plaintext=plain=1", "--secret=hidden=2");
+  });
+
+  afterAll(() => {
+    engine.close();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  test("the preview of a new stack has no state, and knows values only in part", async () => {
+    expect(await answersIn("preview", "--save-plan=plan.json")).toEqual({
+      ...inEveryRun,
+      command: {},
+      state: [],
+      isKnown: { constant: true, id: false, nested: false },
+      values: { id: "unknown", nested: { plain: 1, list: ["first", "unknown"] } },
+    });
+    expect(readJson("plan.json")).toMatchObject({
+      resourcePlans: { [dependentUrn]: { goal: { dependencies: [sourceUrn] } } },
+    });
+  });
+
+  test("the first up finds its saved plan, and records the sources of an input", async () => {
+    const { state, ...answers } = await answersIn(
+      "up",
+      "--yes",
+      "--skip-preview",
+      "--plan",
+      "plan.json",
+    );
+    expect(answers).toEqual({ ...withKnownId, command: { planFile: join(folder, "plan.json") } });
+    // Pulumi may have stored its own resources already.
+    expect(
+      state.filter(({ type }) => !/^pulumi:(pulumi:Stack|providers:pulumi)$/.test(type)),
+    ).toEqual([]);
+    const { deployment } = JSON.parse(await pulumi("stack", "export")) as {
+      readonly deployment: { readonly resources: readonly ExportedResource[] };
+    };
+    const dependent = deployment.resources.find((resource) => resource.urn === dependentUrn);
+    expect(dependent?.dependencies).toEqual([sourceUrn]);
+  });
+
+  test("the preview of a deployed stack has its state, and children inherit options", async () => {
+    expect(await answersIn("preview")).toEqual({
+      ...withKnownId,
+      command: {},
+      state: deployedState,
+      bareProvider: { logins: [], sshOptions: [] },
+      inherited: {
+        isProtected: { parent: true, grandchild: true, exempt: false, plain: false },
+        isRetained: { grandchild: true, plain: false },
+      },
+    });
+  });
+
+  test.each(["refresh", "destroy"])("%s --run-program is recognized", async (operation) => {
+    expect(await answersIn(operation, "--run-program", "--yes", "--skip-preview")).toEqual({
+      ...withKnownId,
+      command: { operation },
+      state: deployedState,
+    });
+  });
+}
