@@ -20,7 +20,7 @@ await main(async () => {
     return 0;
   }
   if (argument !== undefined) {
-    throw new UserError(`Unexpected argument "${argument}". Allowed is --help.`);
+    throw new UserError(`Unexpected argument "${argument}". The only option is --help.`);
   }
   const files = projectFiles();
   const existing = Object.keys(files).find((file) => existsSync(file));

@@ -31,7 +31,7 @@ await main(async () => {
   if (!commands.includes(name)) {
     const problem = name === "" ? "No command was named" : `${name} is not a command`;
     throw new UserError(
-      `${problem}. Allowed are ${commands.join(", ")}; \`npx serf-cluster members --help\` lists the options of one.`,
+      `${problem}. The commands are ${commands.join(", ")}; \`npx serf-cluster members --help\` lists the options of one.`,
     );
   }
   if (hasProxy(process.env) && process.env["NODE_USE_ENV_PROXY"] === undefined) {

@@ -40,7 +40,7 @@ await command(
     const { follow = false, since, apps = false, agents = false } = options;
     const tail = options.tail ?? (follow ? "10" : "100");
     if (!/^(\d+|all)$/.test(tail)) {
-      throw new UserError(`--tail is "${tail}", allowed is a whole number, or all.`);
+      throw new UserError(`--tail must be a whole number or all, but is "${tail}".`);
     }
     if (apps && agents)
       throw new UserError("--apps and --agents exclude each other; leave both out for all.");

@@ -26,7 +26,9 @@ await command(
   async ({ options: { tag, status, json }, ...target }) => {
     const invalidStatus = status.find((value) => !statuses.includes(value));
     if (invalidStatus !== undefined) {
-      throw new UserError(`--status is "${invalidStatus}", allowed are ${statuses.join(", ")}.`);
+      throw new UserError(
+        `--status must be one of ${statuses.join(", ")}, but is "${invalidStatus}".`,
+      );
     }
     const tags = tagFilters(tag);
     const allMembers = await throughAgent(target.engine, target.stack, async ({ rpc, all }) =>

@@ -80,7 +80,7 @@ async function findRecipients(
   const alive = (await rpc.members()).filter(isAlive).map(({ name }) => name);
   const unknown = nodes.find((node) => !alive.includes(node));
   if (unknown !== undefined) {
-    throw new UserError(`--node is "${unknown}", allowed is the name of a member that is alive.`);
+    throw new UserError(`--node must be the name of a member that is alive, but is "${unknown}".`);
   }
   const matching = await rpc.members(tags).catch((error: unknown) => {
     throw new UserError(explained((error as Error).message, givenTags));

@@ -115,7 +115,7 @@ function chooseImages(
   const all = Object.keys(current).sort();
   const unknown = named.find((group) => !all.includes(group));
   if (unknown !== undefined) {
-    throw new UserError(`APP is "${unknown}", allowed are the released apps: ${all.join(", ")}.`);
+    throw new UserError(`APP must be a released app (${all.join(", ")}), but is "${unknown}".`);
   }
   const aim = to === undefined ? undefined : keptVersion(versions, to);
   const imagesOf = (groups: readonly string[]) =>
@@ -140,7 +140,7 @@ function keptVersion(versions: readonly Version[], number: string): Version {
   if (version !== undefined) return version;
   const allowed = versions.slice(1).map((_, index) => index + 1);
   throw new UserError(
-    `--to is "${number}", allowed are the kept versions: ${allowed.join(", ") || "there is none"}.`,
+    `--to must be a kept version (${allowed.join(", ") || "there is none"}), but is "${number}".`,
   );
 }
 

@@ -15,7 +15,7 @@ const permission = "issues: write";
 
 await program(commandLine, async ({ values: { stack, file, "run-url": link } }) => {
   if (!isStackName(stack)) {
-    throw new UserError(`--stack is "${stack}", allowed are ${allowedStackNames}.`);
+    throw new UserError(`--stack must consist of ${allowedStackNames}, but is "${stack}".`);
   }
   const runUrl = checked("run-url", link);
   const rows = parseDrift(await readOptionFile("--file", file), file);

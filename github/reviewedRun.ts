@@ -19,7 +19,9 @@ interface ReviewedRun {
 await program(commandLine, async ({ values: { commit: commitOption, workflow } }) => {
   const commit = checked("commit", commitOption);
   if (!/^[\w.-]+\.ya?ml$/.test(workflow)) {
-    throw new UserError(`--workflow is "${workflow}", allowed is a file's name like preview.yml.`);
+    throw new UserError(
+      `--workflow must be a file name such as preview.yml, but is "${workflow}".`,
+    );
   }
   const result = await findRun(commit, workflow);
   if (typeof result === "string") {

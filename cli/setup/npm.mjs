@@ -16,5 +16,5 @@ export function mayInstall() {
   const { SERF_INSTALL: value = "" } = process.env;
   if (value === "no") return false;
   if (value === "yes" || value === "") return true;
-  throw new Error(`SERF_INSTALL is ${JSON.stringify(value)}, allowed is yes or no`);
+  throw new Error(`SERF_INSTALL must be yes or no, but is ${JSON.stringify(value)}`);
 }

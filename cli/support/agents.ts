@@ -104,10 +104,14 @@ export function tagFilters(tagOptions: readonly string[]): Record<string, string
   for (const filter of tagOptions) {
     const [, name, expression] = /^([^=]+)=(.*)$/s.exec(filter) ?? [];
     if (name === undefined || expression === undefined) {
-      throw new UserError(`--tag is "${filter}", allowed is NAME=REGEXP, for example role=joiner.`);
+      throw new UserError(
+        `--tag must be NAME=REGEXP, for example role=joiner, but is "${filter}".`,
+      );
     }
     if (filters.has(name)) {
-      throw new UserError(`--tag names "${name}" twice, allowed is once: ${name}=ONE|OTHER.`);
+      throw new UserError(
+        `--tag must name each tag once, but names "${name}" twice; write ${name}=ONE|OTHER.`,
+      );
     }
     // Serf anchors the expression when it lists members, but not when it filters a query. Anchor it
     // always; the group keeps an expression with "|" together.

@@ -50,7 +50,7 @@ export function outputFile(option: string, typed: string): string {
   const file = resolveUserPath(typed);
   const isInvalid = typed.trim() === "" || isFolder(file) || !isFolder(dirname(file));
   if (!isInvalid) return file;
-  throw new UserError(`--${option} is "${typed}", allowed is a file in a folder that exists.`);
+  throw new UserError(`--${option} must be a file in a folder that exists, but is "${typed}".`);
 }
 
 function isFolder(path: string): boolean {

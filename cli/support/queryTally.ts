@@ -71,11 +71,13 @@ function mayLackHandlers(member: string): boolean {
 export function expectationFrom(text: string): number | "all" {
   if (text === "all") return text;
   if (/^\d{1,6}$/.test(text)) return Number(text);
-  throw new UserError(`--expect is "${text}", allowed are a number from 0 and "all".`);
+  throw new UserError(`--expect must be a whole number or "all", but is "${text}".`);
 }
 
 export function timeoutFrom(text: string): number {
   const seconds = /^\d+(\.\d+)?$/.test(text) ? Number(text) : 0;
   if (seconds > 0 && seconds <= 3600) return seconds;
-  throw new UserError(`--timeout is "${text}", allowed are seconds above 0, up to 3600.`);
+  throw new UserError(
+    `--timeout must be a number of seconds above 0 and up to 3600, but is "${text}".`,
+  );
 }

@@ -166,7 +166,9 @@ export async function resolveArgs(args: Readonly<Record<string, unknown>>) {
       return await resolveValue(await partlyKnownValue(output), path);
     }
     if (pulumi.Resource.isInstance(value)) {
-      throw new pulumi.RunError(`${path.join(".")} is a resource, allowed is one of its outputs.`);
+      throw new pulumi.RunError(
+        `${path.join(".")} must be an output of a resource, but is the resource itself.`,
+      );
     }
     if (typeof value !== "object" || value === null) return value;
     if (path.length > maxDepth) throw new pulumi.RunError(`${nestingError(path[0]!)}.`);
@@ -191,7 +193,7 @@ async function validateOutput(
   const name = path.join(".");
   if (inputAt(path) === undefined) {
     throw new pulumi.RunError(
-      `${name} is an output of a resource, allowed is a plain value, since it decides which resources exist; outputs may ` +
+      `${name} must be a plain value, since it decides which resources exist, but is an output of a resource; outputs may ` +
         "be gossipKey, peers, registryPassword, secrets, tags, and the image, command and environment of an app or a workload.",
     );
   }

@@ -10,7 +10,7 @@ import { aliasesOf } from "../stack/pulumiInternals.ts";
 export function refuseOptions(options: pulumi.ComponentResourceOptions): void {
   if (options.retainOnDelete === true) {
     throw new pulumi.RunError(
-      "the option retainOnDelete is true, here or for a parent, allowed is false: members are replaced under their names, so one that was " +
+      "the option retainOnDelete must be false, but is true, here or for a parent: members are replaced under their names, so one that was " +
         "left behind would be in the way of its successor. To keep a cluster running without Pulumi, run `pulumi state " +
         "delete --target-dependents` for it.",
     );
@@ -18,7 +18,7 @@ export function refuseOptions(options: pulumi.ComponentResourceOptions): void {
   const { ignoreChanges = [] } = options;
   if (ignoreChanges.length > 0) {
     throw new pulumi.RunError(
-      `the option ignoreChanges names ${ignoreChanges.join(", ")}, allowed is nothing: it would change what the state ` +
+      `the option ignoreChanges must be empty, but names ${ignoreChanges.join(", ")}: it would change what the state ` +
         "says of the cluster, but not its members. Keep the arguments as they are instead.",
     );
   }

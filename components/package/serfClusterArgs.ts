@@ -216,8 +216,8 @@ export interface SerfGroupArgs {
 
 export interface SerfEngineArgs {
   /**
-   * The name of the Docker engine in this configuration: lower-case letters and digits in parts that begin with a
-   * letter, joined by dashes, at most 16 characters.
+   * The name of the Docker engine in this configuration: made of lower-case letters and digits in parts that begin
+   * with a letter, joined by dashes, at most 16 characters.
    */
   readonly name: string;
   /**
@@ -242,7 +242,7 @@ export interface SerfWorkloadArgs {
   readonly image?: pulumi.Input<string>;
   /**
    * The directory to build the image from, which contains a Dockerfile: the path of a folder, for example ./web,
-   * ../web, /srv/web or ~/web; or a map with context, dockerfile, target, args, secrets, ssh. Default: none; then
+   * ../web, /srv/web or ~/web, or a map with context, dockerfile, target, args, secrets, ssh. Default: none; then
    * image must be set.
    */
   readonly build?: string | SerfBuildArgs;
@@ -288,7 +288,7 @@ export interface SerfAppArgs {
   readonly image?: pulumi.Input<string>;
   /**
    * The directory to build the image from, which contains a Dockerfile: the path of a folder, for example ./web,
-   * ../web, /srv/web or ~/web; or a map with context, dockerfile, target, args, secrets, ssh. Default: none; then
+   * ../web, /srv/web or ~/web, or a map with context, dockerfile, target, args, secrets, ssh. Default: none; then
    * image or container must be set.
    */
   readonly build?: string | SerfBuildArgs;
@@ -314,7 +314,7 @@ export interface SerfAppArgs {
   readonly checkCommand?: readonly string[];
   /**
    * The host name that the balancer routes to the app: a host name, for example shop.example.com, or *.example.com
-   * for all below one; or a list of them. Default: any.
+   * for all below one, or a list of them. Default: any.
    */
   readonly host?: string | readonly string[];
   /** Whether to redirect requests for the app's other host names to the first one. Default: false. */
@@ -365,7 +365,7 @@ export interface SerfAppArgs {
   readonly environment?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
   /**
    * A local file with lines of NAME=value to add to environment, in plain text. Of several files the last one wins:
-   * the path of a file, for example .env.production; or a list of them. Default: none.
+   * the path of a file, for example .env.production, or a list of them. Default: none.
    */
   readonly envFile?: string | readonly string[];
   /**
@@ -438,7 +438,7 @@ export interface SerfAppArgs {
   readonly stopFirst?: boolean;
   /**
    * A cron schedule. The app runs once per cluster at each scheduled time, instead of continuously: the five fields
-   * of a crontab, minute, hour, day, month and weekday, for example 0 3 * * MON-FRI; or a shortcut such as @daily.
+   * of a crontab, minute, hour, day, month and weekday, for example 0 3 * * MON-FRI, or a shortcut such as @daily.
    * Default: none; then it runs all the time.
    */
   readonly schedule?: string;

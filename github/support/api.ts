@@ -32,10 +32,12 @@ export function connect(env: NodeJS.ProcessEnv, millisecondsPerSecond = 1000) {
   const api = requireVariable("GITHUB_API_URL");
   const { owner, repo } = /^(?<owner>[\w.-]+)\/(?<repo>[\w.-]+)$/.exec(name)?.groups ?? {};
   if (owner === undefined || repo === undefined) {
-    throw new UserError(`GITHUB_REPOSITORY is "${name}", allowed is OWNER/REPO.`);
+    throw new UserError(`GITHUB_REPOSITORY must be OWNER/REPO, but is "${name}".`);
   }
   if (!/^https?:\/\/[^\s?#]+$/.test(api)) {
-    throw new UserError(`GITHUB_API_URL is "${api}", allowed is one like https://api.github.com.`);
+    throw new UserError(
+      `GITHUB_API_URL must be a URL such as https://api.github.com, but is "${api}".`,
+    );
   }
   const octokit = new Client({
     auth: token,

@@ -61,10 +61,10 @@ const optionFormats = {
   // The URL is embedded in a Markdown comment.
   "run-url": [
     /^https?:\/\/[^\s()<>]+$/,
-    "is an address that begins with https:// and has no spaces or brackets",
+    "an address that begins with https:// and has no spaces or brackets",
   ],
-  commit: [/^[0-9a-f]{40}$/, "are the 40 digits of a commit's hash"],
-  "pull-request": [/^[1-9]\d{0,9}$/, "is the number of a pull request"],
+  commit: [/^[0-9a-f]{40}$/, "the 40 digits of a commit's hash"],
+  "pull-request": [/^[1-9]\d{0,9}$/, "the number of a pull request"],
 } as const;
 
 /** Checks an option that may be missing, but not empty. */
@@ -74,5 +74,5 @@ export function checked<T extends string | undefined>(
 ): T {
   const [pattern, allowed] = optionFormats[option];
   if (value === undefined || pattern.test(value)) return value;
-  throw new UserError(`--${option} is "${value}", allowed ${allowed}.`);
+  throw new UserError(`--${option} must be ${allowed}, but is "${value}".`);
 }

@@ -33,7 +33,7 @@ export function chosenEngine(env: NodeJS.ProcessEnv): ChosenEngine | undefined {
   const address = parseEngineHost(dockerHost);
   if (address === undefined) {
     throw new UserError(
-      `${source} is ${JSON.stringify(dockerHost)}, allowed is ${allowedEngineHosts}.`,
+      `${source} must be ${allowedEngineHosts}, but is ${JSON.stringify(dockerHost)}.`,
     );
   }
   const usesTls = tlsVariable !== undefined && address.kind === "tcp";
@@ -85,8 +85,8 @@ function contextEngine(name: string, folder: string): ChosenEngine {
   // The client does not complete a context's address: without a port it uses HTTP's port 80.
   if (fullHost === undefined || host.replace(/\/$/, "") !== fullHost) {
     throw new UserError(
-      `The Docker context ${name} names the host ${JSON.stringify(host)}; give it in full with \`docker ` +
-        `context update ${name} --docker host=${fullHost ?? "HOST"}\`, allowed is ${allowedEngineHosts}.`,
+      `The host of the Docker context ${name} must be ${allowedEngineHosts}, but is ${JSON.stringify(host)}; give it in full with \`docker ` +
+        `context update ${name} --docker host=${fullHost ?? "HOST"}\`.`,
     );
   }
   const certPath = join(folder, "contexts", "tls", id, "docker");

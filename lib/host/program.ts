@@ -33,8 +33,8 @@ function selectCommand(commands: Readonly<Record<string, Command>>): Command {
   const [, , command = "missing"] = process.argv;
   const names = Object.keys(commands);
   if (names.includes(command)) return commands[command]!;
-  const allowed = new Intl.ListFormat("en-GB").format(names);
-  throw new Error(`The command is ${command}; allowed are ${allowed}.`);
+  const allowed = new Intl.ListFormat("en-GB", { type: "disjunction" }).format(names);
+  throw new Error(`The command must be ${allowed}, but is ${command}.`);
 }
 
 /** The output of the command's previous run, which the provider passes in a variable; `initial` on the first run. */

@@ -102,7 +102,7 @@ function validate(
   const limit = Number(options[key] ?? defaultLimits[key]);
   const errors = [];
   if (name === "") {
-    errors.push(`The ${kind}'s name is empty, allowed is at least one character.`);
+    errors.push(`The ${kind}'s name must have at least one character, but is empty.`);
   }
   // The prefix of Serf's own queries. Events must not use it either, to avoid confusion.
   if (name.startsWith("_serf")) {

@@ -25,12 +25,11 @@ export function missingGossipKeyError(): string {
 
 /** The validation error of a configured gossip key, as a sentence that never contains the key. */
 export function gossipKeyError(key: string, isSecret: boolean): string | undefined {
-  const allowedKeys = `base64 of 16, 24 or 32 bytes${setKeyAdvice()}`;
+  const formatError = (found: string) =>
+    `gossipKey must be base64 of 16, 24 or 32 bytes, but ${found}${setKeyAdvice()}`;
   const bytes = Buffer.from(key, "base64");
-  if (bytes.toString("base64") !== key) return `gossipKey is not base64, allowed is ${allowedKeys}`;
-  if (!keyLengths.includes(bytes.length)) {
-    return `gossipKey has ${bytes.length} bytes, allowed is ${allowedKeys}`;
-  }
+  if (bytes.toString("base64") !== key) return formatError("is not base64");
+  if (!keyLengths.includes(bytes.length)) return formatError(`has ${bytes.length} bytes`);
   if (!isSecret) {
     return (
       "gossipKey is in plain text in the stack's configuration, where anybody who can read the file can see it; " +

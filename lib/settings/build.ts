@@ -47,7 +47,7 @@ export const buildSettings = {
       description: "Build arguments, in plain text",
       allowed: "a map from names to strings",
     },
-    { allowed: "letters, digits and _", parse: matching(/^[a-zA-Z_]\w*$/) },
+    { allowed: "made of letters, digits and _", parse: matching(/^[a-zA-Z_]\w*$/) },
   ),
   secrets: texts({
     description:
@@ -67,7 +67,7 @@ export const buildSetting: Setting<ImageSource | undefined> = {
   argument: "string | SerfBuildArgs",
   description: "The directory to build the image from, which contains a Dockerfile",
   meaning: "none; then image or container must be set",
-  allowed: `${context.allowed}; or a map with ${Object.keys(buildSettings).join(", ")}`,
+  allowed: `${context.allowed}, or a map with ${Object.keys(buildSettings).join(", ")}`,
   default: "",
   change: newInstances,
   read: (reader, key) => {

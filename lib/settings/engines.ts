@@ -33,7 +33,7 @@ export const engineSettings = {
     argument: "string",
     description: "The name of the Docker engine in this configuration",
     allowed:
-      "lower-case letters and digits in parts that begin with a letter, joined by dashes, at most 16 characters",
+      "made of lower-case letters and digits in parts that begin with a letter, joined by dashes, at most 16 characters",
     meaning: "",
     // Each part begins with a letter, so that no name ends like a joiner's.
     parse: matching(/^(?=.{1,16}$)[a-z][a-z0-9]*(-[a-z][a-z0-9]*)*$/),
@@ -107,7 +107,7 @@ export function readNodeLabels(reader: SettingsReader, key: string): Record<stri
     reader,
     key,
     {
-      allowed: `${characters}, beginning with a letter, for example disk`,
+      allowed: `made of ${characters}, beginning with a letter, for example disk`,
       parse: (name) => (isLabel(name) ? name : undefined),
     },
     { allowed: `a string of ${characters}, for example ssd`, parse: matching(/^[\w.-]+$/) },

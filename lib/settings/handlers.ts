@@ -118,7 +118,7 @@ export function eventHandlers(handlers: readonly Handler[]): string[] {
 function nameError(setting: string, name: string): string | undefined {
   if (/^\w[\w.-]*$/.test(name)) return undefined;
   return (
-    `${setting} has the name ${quote(name)}, allowed are letters, digits, dots, dashes and ` +
+    `${setting} has the name ${quote(name)}, but a name must be made of letters, digits, dots, dashes and ` +
     "underscores, not beginning with a dot or a dash"
   );
 }
@@ -159,10 +159,10 @@ function parseHandler(setting: string, name: string, value: unknown, report: Rep
     ? texts.flatMap((text) => text.split(",").map((event) => event.trim()))
     : [];
   if (on === undefined || texts.length === 0) {
-    report(`${key} has no events, allowed are ${allowedEvents}`);
+    report(`${key} must have at least one of the events ${allowedEvents}, but has none`);
   } else if (events.length === 0) {
     const allowed = 'an event, a list of events, {"on":…,"timeout":…}, or false for none';
-    report(`${key} is ${quote(value)}, allowed is ${allowed}`);
+    report(`${key} must be ${allowed}, but is ${quote(value)}`);
   }
   events.forEach((event, index) => {
     const error = eventError(event, index, events);
@@ -176,7 +176,7 @@ function eventError(event: string, index: number, events: readonly string[]): st
   // Serf splits an entry at its first equals sign, and the part before it at commas.
   const isNamed = /^(user|query):[^\s,=\u0000-\u001f\u007f]+$/.test(event);
   if (!isNamed && ![...memberEvents, "user", "query", "*"].includes(event)) {
-    return `, allowed are ${allowedEvents}`;
+    return `, but an event must be one of ${allowedEvents}`;
   }
   // See InternalQueryPrefix in Serf's serf/internal_query.go.
   if (event.startsWith("query:_serf_")) {

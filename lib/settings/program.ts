@@ -28,7 +28,7 @@ export const programSettings = {
       description: "Environment variables, in plain text",
       allowed: "a map from names to strings",
     },
-    { allowed: "names without = and spaces", parse: matching(/^[^=\s]+$/) },
+    { allowed: "a string without = and spaces", parse: matching(/^[^=\s]+$/) },
   ),
   secretEnvironment: stringMap(
     {
@@ -37,7 +37,7 @@ export const programSettings = {
       allowed: "a map from names to names",
     },
     {
-      allowed: "letters, digits and underscores, not beginning with a digit",
+      allowed: "made of letters, digits and underscores, not beginning with a digit",
       parse: matching(/^[a-zA-Z_]\w*$/),
     },
   ),

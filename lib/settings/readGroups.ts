@@ -31,7 +31,9 @@ const allowedNames =
 export function readGroups(reader: SettingsReader, key: string): AppGroup[] {
   return Object.entries(reader.readMap(key)).map(([name, group]) => {
     if (!/^[a-z][a-z0-9-]{0,15}$/.test(name) || ["seed", "host"].includes(name)) {
-      reader.report(`${key} has the name ${JSON.stringify(name)}, allowed are ${allowedNames}`);
+      reader.report(
+        `${key} has the name ${JSON.stringify(name)}, but a name must be made of ${allowedNames}`,
+      );
     }
     const values = isMap(group) ? group : { count: group };
     const groupReader = new SettingsReader(values, `${key}.${name}.`, reader.report);
@@ -65,7 +67,7 @@ export function tagErrors(
 ): string[] {
   const sizeError = (subject: string, tags: Readonly<Record<string, string>>) =>
     tagBytes(tags) > maxTagBytes &&
-    `${subject} ${tagBytes(tags)} bytes in Serf's encoding, with role=${tags["role"]!}, allowed are ${maxTagBytes}; ` +
+    `${subject} ${tagBytes(tags)} bytes in Serf's encoding, with role=${tags["role"]!}, but must take at most ${maxTagBytes}; ` +
       "shorten them";
   const commonError = sizeError("tags take", memberTags("seed", common));
   if (commonError) return [commonError];

@@ -57,7 +57,7 @@ export function contradictions(
       "tuneKernel is true, but the kernel can be tuned from here only if the engine is on this Linux host; " +
         setAdvice("tuneKernel", false),
     !isStackName(stack) &&
-      `${byUsage("the stack's name is", "the names of the stack and of the cluster together are")} ${quote(stack)}, allowed are ${allowedStackNames}`,
+      `${byUsage("the stack's name", "the combined name of the stack and the cluster")} must consist of ${allowedStackNames}, but is ${quote(stack)}`,
     ...Object.entries(reserved)
       .filter(([name]) => names.indexOf(name) !== names.lastIndexOf(name))
       .map(
@@ -65,7 +65,7 @@ export function contradictions(
           `groups has the name "${name}", which is reserved for the group of the setting ${setting}; rename it`,
       ),
     joiners > maxJoiners
-      ? `joiners and groups have ${joiners} joiners, allowed are ${maxJoiners} in total`
+      ? `joiners and groups must have at most ${maxJoiners} joiners in total, but have ${joiners}`
       : joiners + hosts > subnet.capacity &&
         `${groups.length > 1 ? "joiners and groups have" : "joiners is"} ${joiners}, but subnet ${subnet.cidr} ` +
           `has room for ${subnet.capacity - hosts}; choose a subnet of /${prefixFor(joiners + hosts)} or larger`,
@@ -141,7 +141,7 @@ function namingError(rule: NamingRule | undefined): string | undefined {
   const [key, suggestion] =
     mode === undefined ? ["pattern", `'${value}-\${hex(7)}'`] : ["mode", "default"];
   return (
-    `pulumi:autonaming${path}.${key} is ${value}, allowed are names with a random part, since Pulumi would otherwise ` +
+    `pulumi:autonaming${path}.${key} is ${value}, but names must have a random part, since Pulumi would otherwise ` +
     "remove what runs before its successor does; run " +
     `\`${configCommand("set", `--path 'pulumi:autonaming${path || dockerNamingPath}.${key}' ${suggestion}`)}\`, which renames nothing that exists`
   );

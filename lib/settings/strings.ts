@@ -48,7 +48,7 @@ export function readStringMap(
     const setting = `${key}.${name}`;
     if (names.parse(name) === undefined) {
       const problem = `${reader.prefix}${key} has the name ${quote(name)}`;
-      reader.report(`${problem}, allowed are ${names.allowed}`);
+      reader.report(`${problem}, but a name must be ${names.allowed}`);
       return [];
     }
     const text = readString(reader, setting, value, toText);
@@ -83,7 +83,7 @@ export function readSecrets(reader: SettingsReader, key: string): Readonly<Recor
     Object.entries(values).flatMap(([name, value]) => {
       if (!isSecretName(name)) {
         reader.report(
-          `${key} has the name ${JSON.stringify(name)}, allowed are letters, digits, dots, dashes and underscores`,
+          `${key} has the name ${JSON.stringify(name)}, but a name must be made of letters, digits, dots, dashes and underscores`,
         );
       } else if (plainText(value) === undefined) {
         reader.report(`${key}.${name} is not a string; set it with ${setSecret(name)}`);
@@ -117,8 +117,8 @@ function textError(key: string, value: unknown): string {
   if (value === null || value === undefined) {
     return `${key} has no value; set one, or "" for an empty string`;
   }
+  if (typeof value === "object") return `${key} must be a string, but is ${JSON.stringify(value)}`;
   const problem = `${key} is ${JSON.stringify(value)}`;
-  if (typeof value === "object") return `${problem}, allowed is a string`;
   const reason =
     typeof value === "string"
       ? "which Pulumi has made from an unquoted date"

@@ -198,8 +198,9 @@ export const table = {
     read: (reader, key) =>
       reader.readList(key).flatMap((name, index) => {
         if (isGuestName(name)) return [name];
-        const problem = `${key}[${index}] is ${JSON.stringify(name)}`;
-        reader.report(`${problem}, allowed is a name with a letter or a digit`);
+        reader.report(
+          `${key}[${index}] must be a name with a letter or a digit, but is ${JSON.stringify(name)}`,
+        );
         return [];
       }),
   }),

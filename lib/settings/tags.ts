@@ -7,7 +7,7 @@ import { exactString, isPlainKey, readStringMap } from "./strings.ts";
 export const maxTagBytes = 512;
 
 const names = {
-  allowed: `letters, digits, dots, dashes and underscores, but not a number; \`${roleTag}\` is set by the project`,
+  allowed: `made of letters, digits, dots, dashes and underscores, and be neither a number nor \`${roleTag}\`, which the project sets`,
   parse: (name: string) =>
     /^[\w.-]+$/.test(name) && isPlainKey(name) && name !== roleTag ? name : undefined,
 };

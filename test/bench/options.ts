@@ -57,11 +57,13 @@ function oneOf<T extends string>(option: string, text: string, values: readonly 
   const value = values.find((item) => item === text);
   if (value !== undefined) return value;
   const allowed = values.map((item) => JSON.stringify(item)).join(", ");
-  throw new UserError(`--${option} is ${JSON.stringify(text)}, allowed is ${allowed}.`);
+  throw new UserError(`--${option} must be one of ${allowed}, but is ${JSON.stringify(text)}.`);
 }
 
 function count(option: string, text: string, most: number): number {
   const value = /^\d+$/.test(text) ? Number(text) : 0;
   if (value >= 1 && value <= most) return value;
-  throw new UserError(`--${option} is ${JSON.stringify(text)}, allowed is 1 to ${most}.`);
+  throw new UserError(
+    `--${option} must be a whole number from 1 to ${most}, but is ${JSON.stringify(text)}.`,
+  );
 }

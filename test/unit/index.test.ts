@@ -60,7 +60,9 @@ describe.each([{ preview: false }, { preview: true }])("the program, $preview", 
     const declared: Declared[] = [];
     await expect(
       deploy({ preview, config: { joiners: "-1", convergenceTimeout: "0" } }, declared),
-    ).rejects.toThrow(/2 errors:\n  - joiners is "-1".*\n  - convergenceTimeout is "0"/);
+    ).rejects.toThrow(
+      /2 errors:\n  - joiners must be .*, but is "-1"\n  - convergenceTimeout must be .*, but is "0"/,
+    );
     expect(declared).toEqual([]);
   });
 

@@ -37,7 +37,7 @@ export const pulumiProvider: Provider = {
 function usesInstalledPulumi(): boolean {
   const { SERF_PULUMI: choice = "" } = process.env;
   if (choice === "pinned") return false;
-  if (choice !== "") throw new UserError(`SERF_PULUMI is "${choice}", allowed is pinned`);
+  if (choice !== "") throw new UserError(`SERF_PULUMI must be pinned or unset, but is "${choice}"`);
   return isOnPath("pulumi");
 }
 

@@ -178,7 +178,7 @@ function stackOf(stackOption: string | undefined): Pick<Arguments, "stack" | "is
   const stack = named ?? "dev";
   if (!isStackName(stack)) {
     const source = stackOption === undefined ? "PULUMI_STACK" : "The stack's name";
-    throw new UserError(`${source} is "${stack}", allowed are ${allowedStackNames}.`);
+    throw new UserError(`${source} must consist of ${allowedStackNames}, but is "${stack}".`);
   }
   return { stack, isNamed: named !== undefined };
 }
@@ -220,7 +220,7 @@ function parse(line: CommandLine, args: readonly string[]) {
 
 function usageError(line: CommandLine, message: string): UserError {
   const names = [...(line.positionals ?? []), ...optionsOf(line).map(formatFlag)];
-  return new UserError(`${message} Allowed are ${names.join(", ")}.`);
+  return new UserError(`${message} The command accepts ${names.join(", ")}.`);
 }
 
 export function help(line: CommandLine): string {

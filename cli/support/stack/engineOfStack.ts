@@ -96,7 +96,7 @@ function configuredEngine(settings: StackSettings): EngineHost | undefined {
   if (host === undefined) return undefined;
   const address = parseEngineHost(host);
   if (address === undefined) {
-    throw new UserError(`dockerHost is "${host}", allowed is ${allowedEngineHosts}.`);
+    throw new UserError(`dockerHost must be ${allowedEngineHosts}, but is "${host}".`);
   }
   return { host: formatEngineHost(address), certPath: settings.value("dockerCertPath") };
 }

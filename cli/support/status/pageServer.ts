@@ -91,8 +91,8 @@ export class PageServer {
     const file = url === "/" ? "index.html" : url.slice(1);
     // Any port is accepted, because a tunnel may use a different port.
     if (!/^(localhost|127\.0\.0\.1)(:\d+)?$/i.test(host)) {
-      refuse(403, `The host is "${host}", allowed are localhost and 127.0.0.1.`);
-    } else if (method !== "GET") refuse(405, `The method is ${method}, allowed is GET.`);
+      refuse(403, `The host must be localhost or 127.0.0.1, but is "${host}".`);
+    } else if (method !== "GET") refuse(405, `The method must be GET, but is ${method}.`);
     else if (Object.hasOwn(contentTypes, file)) {
       send(200, contentTypes[file]!, readFileSync(ownPath(`cli/page/${file}`)));
     } else if (url !== "/state") refuse(404, "There is only one page, at /.");

@@ -60,7 +60,7 @@ export function nameLengthErrors(
     const { kind, maxLength, name, setting } = longest!;
     const choices = setting === undefined ? stackNames : `${setting} or for ${stackNames}`;
     return (
-      `the name of the Swarm ${kind} ${name} would have ${name.length} characters, allowed are ${maxLength}; ` +
+      `the name of the Swarm ${kind} ${name} would have ${name.length} characters, but must have at most ${maxLength}; ` +
       `choose a shorter name for ${choices}`
     );
   });

@@ -45,7 +45,7 @@ const envFileSetting = json<readonly string[]>("array", {
   argument: "string | readonly string[]",
   description:
     "A local file with lines of NAME=value to add to environment, in plain text. Of several files the last one wins",
-  allowed: `${envFile.allowed}; or a list of them`,
+  allowed: `${envFile.allowed}, or a list of them`,
   change: newInstances,
   read: (reader, key) => {
     const text = reader.textOf(key);
@@ -92,7 +92,7 @@ export const appSettings = {
     type: "string",
     argument: "string | readonly string[]",
     description: "The host name that the balancer routes to the app",
-    allowed: `${hostName.allowed}; or a list of them`,
+    allowed: `${hostName.allowed}, or a list of them`,
     default: "",
     meaning: "any",
     change: reloadsBalancer,
@@ -170,7 +170,7 @@ export const appSettings = {
       description: `Local files or folders to copy into the container, at most ${filesLimit} MB in total`,
       allowed: "a map from absolute paths to paths such as ./site.conf",
     },
-    { ...absolutePath, allowed: "absolute paths below /" },
+    absolutePath,
     { allowed: "the path of a file or folder", parse: matching(/./s) },
   ),
   ...mountSettings,

@@ -12,7 +12,7 @@ const volumeName: Form<string> = {
 };
 
 const sharedVolumeName: Form<string> = {
-  allowed: `${volumeName.allowed}; or GROUP/NAME for another group's`,
+  allowed: `${volumeName.allowed}, or GROUP/NAME for another group's`,
   parse: matching(new RegExp(`^([a-z][a-z0-9-]*/)?${namePattern}$`)),
 };
 
@@ -40,7 +40,7 @@ export const mountSettings = {
     "Previous entries of volumes or sharedVolumes whose data the app may start without. The volumes remain on the Docker engine",
     "no effect by itself",
     // A volume that an image declares is named after its folder.
-    { allowed: "letters, digits, dashes, underscores and /", parse: matching(/^[\w/-]+$/) },
+    { allowed: "made of letters, digits, dashes, underscores and /", parse: matching(/^[\w/-]+$/) },
   ),
   hostFolders: stringMap(
     {
@@ -48,7 +48,7 @@ export const mountSettings = {
       allowed:
         "a map from absolute paths in the container to absolute paths on the host, with :ro at the end for read-only",
     },
-    { ...absolutePath, allowed: "absolute paths below /" },
+    absolutePath,
     {
       allowed: "an absolute path on the Docker host, with :ro at the end for read-only",
       parse: matching(/^\/[^:]*(:ro)?$/),

@@ -79,7 +79,7 @@ function afterErrors(groups: readonly AppGroup[]): string[] {
           const allowedNames = groups
             .filter((candidate) => candidate.app && candidate !== group)
             .map((candidate) => candidate.name);
-          return `${setting}, allowed are the other groups with an app: ${allowedNames.join(", ") || "there is none"}`;
+          return `${setting}, but must name other groups with an app: ${allowedNames.join(", ") || "there is none"}`;
         }
         if (!hasInstances(other.app)) {
           return `${setting}, whose container is your own, and may start at any time; remove it`;

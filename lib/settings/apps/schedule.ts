@@ -39,7 +39,7 @@ export const scheduleSettings = {
       "A cron schedule. The app runs once per cluster at each scheduled time, instead of continuously",
     meaning: "none; then it runs all the time",
     allowed:
-      "the five fields of a crontab, minute, hour, day, month and weekday, for example 0 3 * * MON-FRI; or a shortcut such as @daily",
+      "the five fields of a crontab, minute, hour, day, month and weekday, for example 0 3 * * MON-FRI, or a shortcut such as @daily",
     refusal: scheduleError,
     parse: parseSchedule,
     change: newRun,

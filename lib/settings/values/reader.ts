@@ -2,6 +2,7 @@ import { isMap, isNestedTooDeeply, nestingError, parseJson } from "../../host/js
 
 /** The allowed values of a string, and its parser. */
 export interface Form<T> {
+  /** Completes the sentence "The setting must be". */
   readonly allowed: string;
   /** Adds an explanation to the error for a specific value. Default: none. */
   readonly refusal?: (text: string) => string | undefined;
@@ -51,9 +52,7 @@ export class SettingsReader {
     const text = isEmpty ? "" : this.textOf(key);
     if (text === undefined) return fallback;
     const parsed = parse(text);
-    if (parsed === undefined) {
-      this.refuse(key, text, [allowed, refusal?.(text)].filter(Boolean).join("; "));
-    }
+    if (parsed === undefined) this.refuse(key, text, allowed, refusal?.(text));
     return parsed ?? fallback;
   }
 
@@ -61,12 +60,13 @@ export class SettingsReader {
   readRequired<T>(key: string, form: Form<T>): T | undefined {
     // YAML parses a key without a value as null.
     if ((this.values[key] ?? "") !== "") return this.read<T | undefined>(key, undefined, form);
-    this.report(`${this.prefix}${key} is not set, allowed is ${form.allowed}`);
+    this.report(`${this.prefix}${key} must be ${form.allowed}, but is not set`);
     return undefined;
   }
 
-  refuse(key: string, value: unknown, allowed: string): void {
-    this.report(`${this.prefix}${key} is ${quote(asText(value))}, allowed is ${allowed}`);
+  refuse(key: string, value: unknown, allowed: string, explanation?: string): void {
+    const error = `${this.prefix}${key} must be ${allowed}, but is ${quote(asText(value))}`;
+    this.report(explanation ? `${error}; ${explanation}` : error);
   }
 
   readMap(key: string): Readonly<Record<string, unknown>> {
@@ -83,7 +83,7 @@ export class SettingsReader {
     const nested = new SettingsReader(values, `${name}.`, this.report);
     if (isTooDeep) nested.report(nestingError(name));
     else if (!isMap(value))
-      nested.report(`${name} is ${quote(asText(given))}, allowed is ${allowed}`);
+      nested.report(`${name} must be ${allowed}, but is ${quote(asText(given))}`);
     return nested;
   }
 

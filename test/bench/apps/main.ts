@@ -97,7 +97,9 @@ function select<T extends { readonly name: string }>(
   const unknown = names?.find((name) => !all.some((item) => item.name === name));
   if (unknown !== undefined) {
     const allowed = all.map(({ name }) => JSON.stringify(name)).join(", ");
-    throw new UserError(`--${option} is ${JSON.stringify(unknown)}, allowed is ${allowed}.`);
+    throw new UserError(
+      `--${option} must be one of ${allowed}, but is ${JSON.stringify(unknown)}.`,
+    );
   }
   return all.filter(({ name }) => names?.includes(name) ?? true);
 }

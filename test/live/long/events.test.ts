@@ -201,7 +201,7 @@ test.each([
     "an unknown member",
     "query",
     ["load", "--node", "x"],
-    '--node is "x", allowed is the name of a',
+    '--node must be the name of a member that is alive, but is "x"',
   ],
 ])("%s is refused with a message", async (_, name, args, beginning) => {
   const output = await project.exit(1, name, "--stack", stack, ...args);

@@ -128,7 +128,7 @@ test("harmful options are refused, and a move to another stack changes nothing",
   const parent = 'new pulumi.ComponentResource("x:y:Site", "site", {}, { retainOnDelete: true })';
   declare(0, `{ parent: ${parent} }`);
   await expect(program.pulumi("preview")).rejects.toThrow(
-    "SerfCluster app: the option retainOnDelete is true",
+    "SerfCluster app: the option retainOnDelete must be false, but is true",
   );
   await program.pulumi("stack", "init", "other", "--no-select");
   const cluster = "urn:pulumi:test::options::serf:index:SerfCluster::app";

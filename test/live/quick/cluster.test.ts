@@ -199,8 +199,8 @@ test("an invalid configuration is refused with all errors, and nothing changes",
   const before = await containersOf(stack);
   project.configure(stack, { ...config, joiners: "many", convergenceTimeout: 0, colour: "red" });
   const output = await project.refuse("start", "--stack", stack);
-  expect(output).toContain('joiners is "many", allowed is a whole number from 0 to 1000');
-  expect(output).toContain('convergenceTimeout is "0", allowed is a whole number from 1 to 3600');
+  expect(output).toContain('joiners must be a whole number from 0 to 1000, but is "many"');
+  expect(output).toContain('convergenceTimeout must be a whole number from 1 to 3600, but is "0"');
   expect(output).toContain("colour is not a setting; the settings are joiners, ");
   expect(await containersOf(stack)).toEqual(before);
 });

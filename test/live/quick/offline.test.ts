@@ -126,8 +126,12 @@ describe("a review", () => {
 
   test("of a preview that fails says why", async () => {
     project.configure(stack, { ...config, joiners: "many" });
-    expect(await review(1)).toContain('joiners is "many"');
-    expect(project.read("review.md")).toMatch(/\*\*The preview failed[^]*joiners is "many"/);
+    expect(await review(1)).toContain(
+      'joiners must be a whole number from 0 to 1000, but is "many"',
+    );
+    expect(project.read("review.md")).toMatch(
+      /\*\*The preview failed[^]*joiners must be a whole number from 0 to 1000, but is "many"/,
+    );
     project.configure(stack, config);
   });
 });

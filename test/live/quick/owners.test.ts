@@ -37,7 +37,9 @@ async function identity(): Promise<string> {
 
 test("a clone whose start failed removes nothing from the clone that started meanwhile", async () => {
   second.configure(stack, { ...small, joiners: "two" });
-  expect(await second.refuse("start", "--stack", stack)).toContain('joiners is "two"');
+  expect(await second.refuse("start", "--stack", stack)).toContain(
+    'joiners must be a whole number from 0 to 1000, but is "two"',
+  );
   await first.succeed("start", "--stack", stack);
   const before = await remainsOf(stack);
 

@@ -133,7 +133,7 @@ test("an inline Automation API program creates a cluster, and gets validation er
     failed: string;
     names: string[];
   };
-  expect(failed).toContain('joiners is "-1", allowed is a whole number from 0 to 1000');
+  expect(failed).toContain('joiners must be a whole number from 0 to 1000, but is "-1"');
   expect(names).toEqual(["packaged-inline-test-app-seed"]);
   expect(await program.remains()).toEqual([]);
 });
@@ -187,7 +187,7 @@ test("duplicate Pulumi names are refused, with the command that fixes them", asy
   `);
   await program.pulumi("config", "set", "--path", "pulumi:autonaming.mode", "verbatim");
   const refusal = await program.pulumi("preview").catch(String);
-  expect(refusal).toContain("pulumi:autonaming.mode is verbatim, allowed are names with a random");
+  expect(refusal).toContain("pulumi:autonaming.mode is verbatim, but names must have a random");
   const [, advice] = /run `(pulumi config set [^`]+)`/.exec(refusal)!;
   await program.run("sh", "-c", advice!);
   expect(await program.pulumi("preview")).toContain("app-web-1-app create");

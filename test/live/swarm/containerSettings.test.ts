@@ -78,7 +78,7 @@ describeUnless(whyHostsUnavailable(), "container settings on two hosts", () => {
     await useSecret(`${longest}k`);
     expect(
       await project.refuse("pulumi", "up", "--yes", "--skip-preview", "--stack", stack),
-    ).toContain("would have 65 characters, allowed are 64");
+    ).toContain("would have 65 characters, but must have at most 64");
     expect(await secretsInSwarm()).toBe("");
 
     await useSecret(longest);

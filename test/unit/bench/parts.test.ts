@@ -39,7 +39,7 @@ describe("options", () => {
     [["--contender", "us"]],
     [["--profile", "slow"]],
   ])("%j is refused with what is allowed", (args) => {
-    expect(() => parseOptions(args)).toThrow(/allowed is|The options are/);
+    expect(() => parseOptions(args)).toThrow(/must be|The options are/);
   });
 });
 

@@ -124,7 +124,10 @@ describe("a review that a fork has written", () => {
 
 describe("one sentence says", () => {
   test.each([
-    [["--pull-request", "7; ls"], '--pull-request is "7; ls", allowed is'],
+    [
+      ["--pull-request", "7; ls"],
+      '--pull-request must be the number of a pull request, but is "7; ls"',
+    ],
     [["LICENSE"], "LICENSE is no review;"],
     [
       ["--pull-request", "8"],

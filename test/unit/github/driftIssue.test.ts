@@ -123,7 +123,9 @@ describe("fails and changes nothing when drift cannot be determined", () => {
 
   test("an invalid stack name, a missing file, and disabled issues", async () => {
     const github = await startGitHub();
-    expect(complaint(await run(github, [], "Dev!"))).toContain('--stack is "Dev!", allowed are');
+    expect(complaint(await run(github, [], "Dev!"))).toMatch(
+      /--stack must consist of .*, but is "Dev!"/,
+    );
     const gone = await runScript("driftIssue", ["--stack", "dev", "--file", "gone.json"], github);
     expect(complaint(gone)).toContain('--file is "gone.json", which cannot be read: ENOENT');
     github.refuse(`GET ${issues}`, { status: 410, message: "Issues are disabled" });

@@ -19,3 +19,8 @@ export function settingsErrorsOf(
   }
   return [];
 }
+
+/** A pattern for an error that contains the text, in which `…` stands for any part of the line. */
+export function errorLike(text: string): RegExp {
+  return new RegExp(text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&").replaceAll("…", ".*"));
+}

@@ -21,7 +21,7 @@ const site = new ScriptedStack(project, stack);
 
 test("invalid settings are refused before anything is created", async () => {
   site.writeImage("modern", "RUN --mount=type=cache,target=/cache true");
-  project.write("large.bin", "x".repeat(11 * 2 ** 20));
+  project.write("large.bin", "x".repeat(97 * 2 ** 20));
   const refusals: [app: object, message: string][] = [
     [
       { build: "./modern" },
@@ -31,10 +31,10 @@ test("invalid settings are refused before anything is created", async () => {
       { build: { context: "./plain", secrets: ["npm"] } },
       "build.secrets has npm, which is not in secrets",
     ],
-    [{ build: { context: "./plain", ssh: ["a b"] } }, "build.ssh[0] is"],
-    [{ files: { "/large": "./large.bin" } }, "app.files has 11 MB, allowed are 10 MB"],
+    [{ build: { context: "./plain", ssh: ["a b"] } }, "build.ssh[0] must be"],
+    [{ files: { "/large": "./large.bin" } }, "app.files has 97 MB, but must have at most 96.5 MB"],
     [{ files: { "/folder": "./missing" } }, "there is no such file or folder"],
-    [{ schedule: "@daily", timeZone: "JST" }, "app.timeZone is"],
+    [{ schedule: "@daily", timeZone: "JST" }, "app.timeZone must be"],
   ];
   project.variables = { DOCKER_BUILDKIT: "0" };
   for (const [app, message] of refusals) {

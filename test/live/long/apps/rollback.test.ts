@@ -54,9 +54,9 @@ test("the kept versions are listed, and unknown apps and versions are refused", 
     /^VERSION +APP +IMAGE\n(now +\w+ +serf-\S+\n){3}(1 +\w+ +serf-\S+\n){3}/m,
   );
   expect(await refuse("shop")).toContain(
-    'APP is "shop", allowed are the released apps: api, db, web.',
+    'APP must be a released app (api, db, web), but is "shop".',
   );
-  expect(await refuse("--to", "2")).toContain('--to is "2", allowed are the kept versions: 1.');
+  expect(await refuse("--to", "2")).toContain('--to must be a kept version (1), but is "2".');
 });
 
 test("a rollback of all apps takes the job along, and leaves the database alone", async () => {

@@ -60,7 +60,7 @@ outputs:
   expect(text).toContain("packages:");
   await program.pulumi("stack", "init", "test");
   await expect(program.pulumi("preview")).rejects.toThrow(
-    'joiners is "-1", allowed is a whole number from 0 to 1000',
+    'joiners must be a whole number from 0 to 1000, but is "-1"',
   );
 
   const options = ["--yes", "--force", "--generate-only", "--name=packaged-yaml"];

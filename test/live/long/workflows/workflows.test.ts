@@ -133,7 +133,9 @@ describe("a change from a branch of the same repository", () => {
       [`deployed (${stack})`]: "failure",
       comment: "success",
     });
-    expect(github.commentsOf(6)[0]?.body).toContain('joiners is "many"');
+    expect(github.commentsOf(6)[0]?.body).toContain(
+      'joiners must be a whole number from 0 to 1000, but is "many"',
+    );
   });
 
   test("has no secret in its plan", async () => {

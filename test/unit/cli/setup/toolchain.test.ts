@@ -49,8 +49,8 @@ test("with SERF_PULUMI=pinned an installed Pulumi is not used", () => {
 });
 
 test.each([
-  ["SERF_PULUMI", "3.1.0", 'SERF_PULUMI is "3.1.0", allowed is pinned'],
-  ["SERF_INSTALL", "never", 'SERF_INSTALL is "never", allowed is yes or no'],
+  ["SERF_PULUMI", "3.1.0", 'SERF_PULUMI must be pinned or unset, but is "3.1.0"'],
+  ["SERF_INSTALL", "never", 'SERF_INSTALL must be yes or no, but is "never"'],
 ])("%s=%s is refused", (name, value, sentence) => {
   expect(refusal("setup --no-engine", { [name]: value })).toBe(`error: ${sentence}\n`);
   expect(readdirSync(home)).toEqual([]);

@@ -22,7 +22,7 @@ test.each(["", " ", ".", "sub", "sub/", "missing/new.md", "there.md/new.md"])(
   "%j is refused",
   (typed) => {
     expect(() => outputFile("save-plan", typed)).toThrow(
-      `--save-plan is "${typed}", allowed is a file in a folder that exists.`,
+      `--save-plan must be a file in a folder that exists, but is "${typed}".`,
     );
   },
 );

@@ -21,7 +21,7 @@ describe("an error says what is allowed instead of", () => {
 
   test("an output that decides which resources exist", async () => {
     expect(await refusal({ groups: { web: { count: pulumi.output(3) } } })).toBe(
-      "groups.web.count is an output of a resource, allowed is a plain value, since it decides which resources exist; " +
+      "groups.web.count must be a plain value, since it decides which resources exist, but is an output of a resource; " +
         "outputs may be gossipKey, peers, registryPassword, secrets, tags, and the image, command and environment of an app or a workload.",
     );
   });
@@ -37,7 +37,7 @@ describe("an error says what is allowed instead of", () => {
   test("a resource", async () => {
     const image = { __pulumiResource: true };
     expect(await refusal({ groups: { web: { app: { image } } } })).toBe(
-      "groups.web.app.image is a resource, allowed is one of its outputs.",
+      "groups.web.app.image must be an output of a resource, but is the resource itself.",
     );
   });
 });

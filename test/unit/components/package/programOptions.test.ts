@@ -17,10 +17,10 @@ const declare = (own: string, aliases: readonly string[] = []) => {
 
 test("options that would not work as expected are rejected", () => {
   expect(() => refuseOptions({ retainOnDelete: true })).toThrow(
-    "the option retainOnDelete is true, here or for a parent, allowed is false",
+    "the option retainOnDelete must be false, but is true, here or for a parent",
   );
   expect(() => refuseOptions({ ignoreChanges: ["joiners"] })).toThrow(
-    "the option ignoreChanges names joiners, allowed is nothing",
+    "the option ignoreChanges must be empty, but names joiners",
   );
   refuseOptions({ protect: true, retainOnDelete: false, ignoreChanges: [] });
 });

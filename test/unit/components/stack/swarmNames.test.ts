@@ -41,7 +41,7 @@ test("a stack's name that is too long for Swarm is refused", async () => {
   const config = { ...configWith(), groups: "{}" };
   expect(await errorOf({ stack, config, autonaming: withStackName })).toBe(
     `The stack cannot be brought up here: the name of the Swarm secret serf-${stack}-swarm-secrets-rpc-config-xxxxxxx ` +
-      "would have 65 characters, allowed are 64; choose a shorter name for the stack",
+      "would have 65 characters, but must have at most 64; choose a shorter name for the stack",
   );
 });
 
@@ -50,10 +50,10 @@ test("the error names the group and the secret", async () => {
   const error = await errorOf({ stack: "s".repeat(30), config: configWith({ group, secret }) });
   expect(error).toContain("for 2 reasons");
   expect(error).toContain(
-    `allowed are 63; choose a shorter name for groups.${group} or for the stack`,
+    `but must have at most 63; choose a shorter name for groups.${group} or for the stack`,
   );
   expect(error).toContain(
-    `allowed are 64; choose a shorter name for secrets.${secret} or for the stack`,
+    `but must have at most 64; choose a shorter name for secrets.${secret} or for the stack`,
   );
 });
 
@@ -83,7 +83,9 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])(
         return errorOf({ stack, config, autonaming: { providers: { docker: { resources } } } });
       };
       expect(await withSuffix(room)).toBeUndefined();
-      expect(await withSuffix(room + 1)).toContain(`${limit + 1} characters, allowed are ${limit}`);
+      expect(await withSuffix(room + 1)).toContain(
+        `${limit + 1} characters, but must have at most ${limit}`,
+      );
     }
   },
 );

@@ -85,8 +85,12 @@ describe("the environment", () => {
 
   test.each([
     ...Object.keys(env).map((name) => [name, "", `${name} is not set; GitHub Actions sets`]),
-    ["GITHUB_REPOSITORY", "serf", 'GITHUB_REPOSITORY is "serf", allowed is OWNER/REPO.'],
-    ["GITHUB_API_URL", "x.y", 'GITHUB_API_URL is "x.y", allowed is one like https://api.'],
+    ["GITHUB_REPOSITORY", "serf", 'GITHUB_REPOSITORY must be OWNER/REPO, but is "serf".'],
+    [
+      "GITHUB_API_URL",
+      "x.y",
+      'GITHUB_API_URL must be a URL such as https://api.github.com, but is "x.y".',
+    ],
   ] as [string, string, string][])("is refused if %s is %j", (name, value, sentence) => {
     expect(() => connect({ ...env, [name]: value })).toThrow(sentence);
   });

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { checked, needed, parseProgramLine, text } from "../../../../github/support/program.ts";
+import { errorLike } from "../../support/settings.ts";
 
 const line = {
   usage: "node github/x.ts --stack NAME [--file FILE] [--all]",
@@ -21,6 +22,8 @@ test.each([
   ["commit", ["", "main", "abc1234", "A".repeat(40)]],
 ] as const)("--%s is none of %j", (option, values) => {
   for (const value of values) {
-    expect(() => checked(option, value)).toThrow(`--${option} is "${value}"`);
+    expect(() => checked(option, value)).toThrow(
+      errorLike(`--${option} must be …, but is "${value}"`),
+    );
   }
 });

@@ -38,7 +38,7 @@ test("DOCKER_HOST is completed as the client does, or refused", () => {
   expect(chosen({ DOCKER_HOST: " 127.0.0.1" })?.host).toBe("tcp://127.0.0.1:2375");
   expect(chosen({ DOCKER_HOST: " " })).toBeUndefined();
   expect(() => chosen({ DOCKER_HOST: "http://there" })).toThrow(
-    'DOCKER_HOST is "http://there", allowed is unix:///PATH, tcp://',
+    /DOCKER_HOST must be unix:\/\/\/PATH, tcp:.*, but is "http:\/\/there"/,
   );
 });
 
@@ -76,9 +76,7 @@ test("a context is read as the client wrote it, with its certificates", () => {
 test("a context's host must be complete, since the client does not complete it", () => {
   for (const host of ["tcp://127.0.0.1", "127.0.0.1:2375", "http://there"]) {
     context("lab", host);
-    expect(() => chosen({ DOCKER_CONTEXT: "lab" })).toThrow(
-      `names the host "${host}"; give it in full`,
-    );
+    expect(() => chosen({ DOCKER_CONTEXT: "lab" })).toThrow(`but is "${host}"; give it in full`);
   }
   context("lab", "tcp://there:2375/");
   expect(chosen({ DOCKER_CONTEXT: "lab" })?.host).toBe("tcp://there:2375");

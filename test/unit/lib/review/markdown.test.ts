@@ -64,10 +64,12 @@ describe("whatever the size", () => {
 describe("a preview that failed", () => {
   test("is a review that says why", () => {
     const preview = previewOf("fault");
-    expect(reasonOf(preview, "")).toContain('joiners is "many", allowed is a whole number');
+    expect(reasonOf(preview, "")).toContain(
+      'joiners must be a whole number from 0 to 1000, but is "many"',
+    );
     const review = failedReview(preview, "", "cap");
     expect(review).toContain("**The preview failed");
-    expect(review).toContain('joiners is "many"');
+    expect(review).toContain('joiners must be a whole number from 0 to 1000, but is "many"');
   });
 
   test("without a JSON diagnostic shows Pulumi's output, which cannot close the code block", () => {

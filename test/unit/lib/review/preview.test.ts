@@ -34,23 +34,23 @@ const advisory = (policy: string, message: string): PolicyViolation => ({
 
 test("violations are found among the events of a real preview", () => {
   expect(refused.violations).toEqual([
-    mandatory("member-limit", "The stack has 5 members, allowed are 4."),
+    mandatory("member-limit", "The stack must have at most 4 members, but has 5."),
     {
       ...mandatory(
         "no-open-ports",
-        'ports.ip of port 7946 is "0.0.0.0", allowed is one address, such as 127.0.0.1.',
+        'ports.ip of port 7946 must be one address, such as 127.0.0.1, but is "0.0.0.0".',
         "joiner-3",
       ),
       isMandatory: false,
     },
     mandatory(
       "no-secret-in-environment",
-      "RPC_TOKEN has a value and is named like a secret, allowed is stdin of a command, or a file that only the " +
+      "RPC_TOKEN has a value and is named like a secret, which must be passed as stdin of a command, or a file that only the " +
         "agent reads.",
       "joiner-2",
     ),
-    mandatory("not-privileged", "privileged is true, allowed is false.", "joiner-1"),
-    mandatory("not-privileged", "privileged is true, allowed is false.", "joiner-2"),
+    mandatory("not-privileged", "privileged must be false, but is true.", "joiner-1"),
+    mandatory("not-privileged", "privileged must be false, but is true.", "joiner-2"),
   ]);
   expect(violationsIn("")).toEqual([]);
 });
@@ -92,7 +92,7 @@ test("a violation shared by several resources is reported once", () => {
 
 describe("a review", () => {
   const violations = [
-    mandatory("not-privileged", "privileged is true, allowed is false.", "joiner-4"),
+    mandatory("not-privileged", "privileged must be false, but is true.", "joiner-4"),
     advisory("neighbour-table", "The table has 1024."),
   ];
   const of = { stack: "cap", maxUnavailable: undefined, violations };
@@ -101,13 +101,13 @@ describe("a review", () => {
     expect(textReview(grow, of)).toMatch(
       new RegExp(
         "^Refused by policy: not-privileged. 2 members join, no other member is touched.\n" +
-          "CAUTION: not-privileged \\(joiner-4\\): privileged is true, allowed is false.\n" +
+          "CAUTION: not-privileged \\(joiner-4\\): privileged must be false, but is true.\n" +
           "Advised by policy: neighbour-table: The table has 1024.\n",
       ),
     );
     const review = markdownReview(grow, of);
     expect(review).toContain("**Refused by policy: not-privileged. 2 members join,");
-    expect(review).toContain("> [!CAUTION]\n> not-privileged (joiner-4): privileged is true");
+    expect(review).toContain("> [!CAUTION]\n> not-privileged (joiner-4): privileged must be false");
     expect(review).toContain("\n\nAdvised by policy: neighbour-table: The table has 1024.\n\n");
   });
 

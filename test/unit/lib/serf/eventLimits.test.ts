@@ -28,7 +28,7 @@ describe("events", () => {
   test("names must not be empty or reserved by Serf", () => {
     const payload = new Uint8Array();
     expect(eventErrors({ name: "", payload })).toEqual([
-      "The event's name is empty, allowed is at least one character.",
+      "The event's name must have at least one character, but is empty.",
     ]);
     expect(eventErrors({ name: "_serf_ping", payload })).toEqual([
       `The event's name is "_serf_ping", but names that begin with _serf are Serf's own.`,
@@ -53,7 +53,7 @@ describe("queries", () => {
 
   test("are refused as queries", () => {
     expect(queryErrors({ name: "", from, payload: new Uint8Array() })).toEqual([
-      "The query's name is empty, allowed is at least one character.",
+      "The query's name must have at least one character, but is empty.",
     ]);
     expect(queryErrors({ name, from, payload: new Uint8Array(1000) })[0]).toMatch(
       /^The query takes \d+ bytes, Serf allows 1024: 2 for its name, 1000 for its payload and up to \d+ that Serf adds\. .*agent\.query_size_limit/,

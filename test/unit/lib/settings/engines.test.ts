@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import { settingsErrorsOf, place } from "../../support/settings.ts";
+import { errorLike, settingsErrorsOf, place } from "../../support/settings.ts";
 
 const two = [
   { name: "a", host: "tcp://10.0.0.1:2376", certPath: "/certs/a" },
@@ -20,18 +20,21 @@ test("engines have a name, a host, certificates and labels", () => {
 });
 
 test.each<[string, unknown]>([
-  [`engines is "{}", allowed is a list`, {}],
-  [`engines[0] is "a", allowed is a map with name, host, certPath and labels`, ["a"]],
-  [`engines[0].name is not set, allowed is lower-case`, [{ host: "tcp://a" }]],
-  [`engines[0].name is not set, allowed is lower-case`, [{ name: null, host: "tcp://a" }]],
-  [`engines[0].name is true, which is not a string`, [{ name: true, host: "tcp://a" }]],
-  [`engines[0].host is not set, allowed is unix:///PATH`, [{ name: "a", host: null }]],
-  [`engines[0].host is 2375, which is not a string`, [{ name: "a", host: 2375 }]],
-  [`engines[0].name is "a-1", allowed is lower-case`, [{ name: "a-1", host: "tcp://a" }]],
-  [`engines[0].host is not set, allowed is unix:///PATH`, [{ name: "a" }]],
-  [`engines[0].host is "ftp://a", allowed is unix:///PATH`, [{ name: "a", host: "ftp://a" }]],
+  [`engines must be a list, but is "{}"`, {}],
+  [`engines[0] must be a map with name, host, certPath and labels, but is "a"`, ["a"]],
+  [`engines[0].name must be made of lower-case…, but is not set`, [{ host: "tcp://a" }]],
   [
-    `engines[0].certPath is "/c", allowed is an absolute path, for a host that begins with tcp://`,
+    `engines[0].name must be made of lower-case…, but is not set`,
+    [{ name: null, host: "tcp://a" }],
+  ],
+  [`engines[0].name is true, which is not a string`, [{ name: true, host: "tcp://a" }]],
+  [`engines[0].host must be unix:///PATH…, but is not set`, [{ name: "a", host: null }]],
+  [`engines[0].host is 2375, which is not a string`, [{ name: "a", host: 2375 }]],
+  [`engines[0].name must be made of lower-case…, but is "a-1"`, [{ name: "a-1", host: "tcp://a" }]],
+  [`engines[0].host must be unix:///PATH…, but is not set`, [{ name: "a" }]],
+  [`engines[0].host must be unix:///PATH…, but is "ftp://a"`, [{ name: "a", host: "ftp://a" }]],
+  [
+    `engines[0].certPath must be an absolute path, for a host that begins with tcp://, but is "/c"`,
     [{ name: "a", host: "ssh://a", certPath: "/c" }],
   ],
   [`engines[0].port is not a setting`, [{ name: "a", host: "tcp://a", port: 1 }]],
@@ -42,7 +45,7 @@ test.each<[string, unknown]>([
   [`engines has the name "a" twice`, [two[0], { ...two[1], name: "a" }]],
   [`engines has the host "tcp://10.0.0.1:2376" twice`, [two[0], { ...two[0], name: "c" }]],
 ])("%s", (expected, engines) => {
-  expect(settingsErrorsOf(values(engines)).join("\n")).toContain(expected);
+  expect(settingsErrorsOf(values(engines)).join("\n")).toMatch(errorLike(expected));
 });
 
 describe("with engines", () => {
@@ -59,7 +62,7 @@ describe("with engines", () => {
     ],
     [`has room for 9; choose a subnet of /27 or larger`, { subnet: "10.9.0.0/28", joiners: "10" }],
   ])("%s is refused", (expected, more) => {
-    expect(settingsErrorsOf(values(two, more)).join("\n")).toContain(expected);
+    expect(settingsErrorsOf(values(two, more)).join("\n")).toMatch(errorLike(expected));
   });
 
   test("a group's labels and retained data are allowed", () => {

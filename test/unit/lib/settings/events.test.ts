@@ -14,14 +14,14 @@ describe("events", () => {
   });
 
   test.each<[unknown, RegExp]>([
-    [1, /^events\[0\] is "1", allowed is a map with name, payload and coalesce/],
+    [1, /^events\[0\] must be a map with name, payload and coalesce, but is "1"/],
     [{ payload: "x" }, /^events\[0\]\.name has no value; set one/],
     [
       { name: "a", payload: 1.1 },
       /^events\[0\]\.payload is 1\.1, which is not a string, .*; quote it/,
     ],
     [{ name: true }, /^events\[0\]\.name is true, which is not a string, .*; quote it/],
-    [{ name: "a", coalesce: "yes" }, /^events\[0\]\.coalesce is "yes", allowed is true or false/],
+    [{ name: "a", coalesce: "yes" }, /^events\[0\]\.coalesce must be true or false, but is "yes"/],
     [{ name: "a", to: "b" }, /^events\[0\]\.to is not a setting/],
     [
       { name: "a", payload: "x".repeat(600) },

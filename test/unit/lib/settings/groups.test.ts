@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import { settingsErrorsOf, place } from "../../support/settings.ts";
+import { errorLike, settingsErrorsOf, place } from "../../support/settings.ts";
 
 describe("groups", () => {
   const groupsOf = (groups: object, more: Record<string, string> = {}) =>
@@ -29,24 +29,30 @@ describe("groups", () => {
   });
 
   test.each<[string, object]>([
-    [`groups has the name "seed", allowed are lower-case letters`, { seed: 1 }],
-    [`groups has the name "Web", allowed are lower-case letters`, { Web: 1 }],
+    [`groups has the name "seed", but a name must be made of lower-case letters`, { seed: 1 }],
+    [`groups has the name "Web", but a name must be made of lower-case letters`, { Web: 1 }],
     [
       `groups has the name "joiner", which is reserved for the group of the setting joiners; rename it`,
       { joiner: 1 },
     ],
-    [`groups.web.count is "-1", allowed is a whole number from 0 to 1000`, { web: -1 }],
-    [`groups.web.count is "two", allowed is a whole number`, { web: { count: "two" } }],
-    [`groups.web.count is not set, allowed is a whole number`, { web: {} }],
+    [`groups.web.count must be a whole number from 0 to 1000, but is "-1"`, { web: -1 }],
+    [`groups.web.count must be a whole number…, but is "two"`, { web: { count: "two" } }],
+    [`groups.web.count must be a whole number…, but is not set`, { web: {} }],
     [
-      `groups.web.tags has the name "role", allowed are letters`,
+      `groups.web.tags has the name "role", but a name must be made of letters`,
       { web: { count: 1, tags: { role: "x" } } },
     ],
     [`groups.web.tags.rack is 7, which is not a string`, { web: { count: 1, tags: { rack: 7 } } }],
-    [`groups.web.tags is "a", allowed is a map`, { web: { count: 1, tags: "a" } }],
-    [`groups.web.on is "ssd", allowed is a map`, { web: { count: 1, on: "ssd" } }],
-    [`groups.web.on has the name "a=b", allowed`, { web: { count: 1, on: { "a=b": "c" } } }],
-    [`groups.web.on.disk is "a b", allowed is`, { web: { count: 1, on: { disk: "a b" } } }],
+    [`groups.web.tags must be a map, but is "a"`, { web: { count: 1, tags: "a" } }],
+    [`groups.web.on must be a map, but is "ssd"`, { web: { count: 1, on: "ssd" } }],
+    [
+      `groups.web.on has the name "a=b", but a name must be`,
+      { web: { count: 1, on: { "a=b": "c" } } },
+    ],
+    [
+      `groups.web.on.disk must be a string of letters…, but is "a b"`,
+      { web: { count: 1, on: { disk: "a b" } } },
+    ],
     [`groups.web.on.rack is 7, which is not a string`, { web: { count: 1, on: { rack: 7 } } }],
     [
       `groups.web.on is {"disk":"ssd"}, but no engine in engines has these labels; add`,
@@ -56,12 +62,17 @@ describe("groups", () => {
       "groups.web.size is not a setting; the settings are count, tags, handlers, agent, workload, app, on, serfVersion, builderImage, runtimeImage",
       { web: { count: 1, size: 2 } },
     ],
-    [`groups.web.count is "[2]", allowed is a whole number`, { web: { count: [2] } }],
-    [`groups.web.count is "2.5", allowed is a whole number`, { web: { count: "2.5" } }],
-    [`groups.web.serfVersion is "1", allowed is one of`, { web: { count: 1, serfVersion: "1" } }],
-    [`joiners and groups have 1200 joiners, allowed are 1000 in total`, { a: 600, b: 600 }],
+    [`groups.web.count must be a whole number…, but is "[2]"`, { web: { count: [2] } }],
+    [`groups.web.count must be a whole number…, but is "2.5"`, { web: { count: "2.5" } }],
+    [`groups.web.serfVersion must be one of…, but is "1"`, { web: { count: 1, serfVersion: "1" } }],
+    [
+      `joiners and groups must have at most 1000 joiners in total, but have 1200`,
+      { a: 600, b: 600 },
+    ],
     [`joiners and groups have 222, but subnet 172.30.0.0/24 has room for 221`, { a: 220, b: 2 }],
   ])("%s", (expected, groups) => {
-    expect(settingsErrorsOf({ groups: JSON.stringify(groups) }).join("\n")).toContain(expected);
+    expect(settingsErrorsOf({ groups: JSON.stringify(groups) }).join("\n")).toMatch(
+      errorLike(expected),
+    );
   });
 });

@@ -61,28 +61,43 @@ test.each([false, "false"])("%j turns a handler off", (off) => {
   expect(parse({ hosts: off, load: off }, [])).toEqual({ handlers: [], errors: [] });
 });
 
-const forms = 'allowed is an event, a list of events, {"on":…,"timeout":…}, or false for none';
-const limits = "allowed is a whole number of seconds from 1 to 300";
+const forms = 'must be an event, a list of events, {"on":…,"timeout":…}, or false for none';
+const limits = "must be a whole number of seconds from 1 to 300";
 const there = "there are deploy, hosts, load, notes";
 const names =
-  "allowed are letters, digits, dots, dashes and underscores, not beginning with a dot or a dash";
+  "but a name must be made of letters, digits, dots, dashes and underscores, not beginning with a dot or a dash";
 
 test.each<[Readonly<Record<string, unknown>>, string]>([
   [
     { deploy: "member-joined" },
-    `handlers.deploy has the event "member-joined", allowed are ${events}`,
+    `handlers.deploy has the event "member-joined", but an event must be one of ${events}`,
   ],
-  [{ deploy: "user:" }, `handlers.deploy has the event "user:", allowed are ${events}`],
-  [{ deploy: "user:a=b" }, `handlers.deploy has the event "user:a=b", allowed are ${events}`],
-  [{ deploy: "user:a b" }, `handlers.deploy has the event "user:a b", allowed are ${events}`],
-  [{ deploy: "user:a," }, `handlers.deploy has the event "", allowed are ${events}`],
-  [{ deploy: "" }, `handlers.deploy has the event "", allowed are ${events}`],
-  [{ deploy: [] }, `handlers.deploy has no events, allowed are ${events}`],
-  [{ deploy: { timeout: 9 } }, `handlers.deploy has no events, allowed are ${events}`],
-  [{ deploy: true }, `handlers.deploy is true, ${forms}`],
-  [{ deploy: null }, `handlers.deploy is null, ${forms}`],
-  [{ deploy: ["user", 1] }, `handlers.deploy is ["user",1], ${forms}`],
-  [{ deploy: { on: { a: 1 } } }, `handlers.deploy is {"on":{"a":1}}, ${forms}`],
+  [
+    { deploy: "user:" },
+    `handlers.deploy has the event "user:", but an event must be one of ${events}`,
+  ],
+  [
+    { deploy: "user:a=b" },
+    `handlers.deploy has the event "user:a=b", but an event must be one of ${events}`,
+  ],
+  [
+    { deploy: "user:a b" },
+    `handlers.deploy has the event "user:a b", but an event must be one of ${events}`,
+  ],
+  [
+    { deploy: "user:a," },
+    `handlers.deploy has the event "", but an event must be one of ${events}`,
+  ],
+  [{ deploy: "" }, `handlers.deploy has the event "", but an event must be one of ${events}`],
+  [{ deploy: [] }, `handlers.deploy must have at least one of the events ${events}, but has none`],
+  [
+    { deploy: { timeout: 9 } },
+    `handlers.deploy must have at least one of the events ${events}, but has none`,
+  ],
+  [{ deploy: true }, `handlers.deploy ${forms}, but is true`],
+  [{ deploy: null }, `handlers.deploy ${forms}, but is null`],
+  [{ deploy: ["user", 1] }, `handlers.deploy ${forms}, but is ["user",1]`],
+  [{ deploy: { on: { a: 1 } } }, `handlers.deploy ${forms}, but is {"on":{"a":1}}`],
   [
     { deploy: "query:_serf_ping" },
     'handlers.deploy has the event "query:_serf_ping", but Serf itself answers the queries that begin with _serf_',
@@ -96,11 +111,11 @@ test.each<[Readonly<Record<string, unknown>>, string]>([
     { deploy: "*,query" },
     'handlers.deploy has the event "query", which "*" includes; Serf would run it twice',
   ],
-  [{ load: { timeout: 0 } }, `handlers.load.timeout is "0", ${limits}`],
-  [{ load: { timeout: 301 } }, `handlers.load.timeout is "301", ${limits}`],
-  [{ load: { timeout: 1.5 } }, `handlers.load.timeout is "1.5", ${limits}`],
-  [{ load: { timeout: "soon" } }, `handlers.load.timeout is "soon", ${limits}`],
-  [{ load: { timeout: null } }, `handlers.load.timeout is "null", ${limits}`],
+  [{ load: { timeout: 0 } }, `handlers.load.timeout ${limits}, but is "0"`],
+  [{ load: { timeout: 301 } }, `handlers.load.timeout ${limits}, but is "301"`],
+  [{ load: { timeout: 1.5 } }, `handlers.load.timeout ${limits}, but is "1.5"`],
+  [{ load: { timeout: "soon" } }, `handlers.load.timeout ${limits}, but is "soon"`],
+  [{ load: { timeout: null } }, `handlers.load.timeout ${limits}, but is "null"`],
   [
     { load: { seconds: 9 } },
     "handlers.load.seconds is not a setting; the settings are on, timeout",
@@ -132,11 +147,12 @@ test("all errors are reported at once", () => {
   const { errors } = parse({ deploy: { on: "users", timeout: 0, of: 1 }, notes: "usr" });
   expect(errors.map((error) => error.replace(/[,;] .*/, ""))).toEqual([
     "handlers.deploy.of is not a setting",
-    'handlers.deploy.timeout is "0"',
+    "handlers.deploy.timeout must be a whole number of seconds from 1 to 300",
     'handlers.deploy has the event "users"',
     "handlers.notes is not executable",
     'handlers.notes has the event "usr"',
   ]);
+  expect(errors[1]).toContain('but is "0"');
 });
 
 test("Serf gets an entry for each handler", () => {

@@ -2,7 +2,9 @@ import { describe, expect, test } from "vitest";
 import { settingsErrorsOf } from "../../support/settings.ts";
 
 test("a stack's name that Serf or Docker would refuse is refused", () => {
-  expect(settingsErrorsOf({}, { stack: "Dev_1" })[0]).toContain(`the stack's name is "Dev_1"`);
+  expect(settingsErrorsOf({}, { stack: "Dev_1" })[0]).toMatch(
+    /the stack's name must .*, but is "Dev_1"/,
+  );
   expect(settingsErrorsOf({}, { stack: "a".repeat(41) })).toHaveLength(1);
 });
 
@@ -125,7 +127,7 @@ describe("pulumi:autonaming", () => {
 
   test("names without a random part are rejected, with the command that fixes it", () => {
     expect(named({ mode: "verbatim" })).toEqual([
-      "pulumi:autonaming.mode is verbatim, allowed are names with a random part, since Pulumi would otherwise remove what " +
+      "pulumi:autonaming.mode is verbatim, but names must have a random part, since Pulumi would otherwise remove what " +
         "runs before its successor does; run `pulumi config set --path 'pulumi:autonaming.providers.docker.mode' " +
         "default`, which renames nothing that exists",
     ]);

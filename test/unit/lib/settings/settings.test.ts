@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import { settingsErrorsOf, place } from "../../support/settings.ts";
+import { errorLike, settingsErrorsOf, place } from "../../support/settings.ts";
 
 test("an empty configuration has the documented defaults", () => {
   expect(parseSettings({}, { ...place, recorded: {} })).toMatchObject({
@@ -60,7 +60,9 @@ test.each<[key: string, allowed: string, ...values: string[]]>([
 ])("%s is refused with what is allowed: %s", (key, allowed, ...values) => {
   for (const value of values) {
     expect(settingsErrorsOf({ [key]: value })).toEqual([
-      expect.stringContaining(`${key} is ${JSON.stringify(value)}, allowed is ${allowed}`),
+      expect.stringMatching(
+        errorLike(`${key} must be ${allowed}…, but is ${JSON.stringify(value)}`),
+      ),
     ]);
   }
 });
@@ -75,8 +77,8 @@ test("limits have bounds and known names", () => {
   expect(parseSettings({ limits: JSON.stringify(limits) }, place).limits).toEqual(limits);
   expect(settingsErrorsOf({ limits: '{"memory":16,"cpus":"half","disk":1}' })).toEqual([
     "limits.disk is not a setting; the settings are memory, cpus",
-    'limits.memory is "16", allowed is a whole number from 32 to 65536',
-    'limits.cpus is "half", allowed is a number from 0.1 to 64',
+    'limits.memory must be a whole number from 32 to 65536, but is "16"',
+    'limits.cpus must be a number from 0.1 to 64, but is "half"',
   ]);
 });
 
@@ -86,8 +88,8 @@ test("an empty string for handlers means only the default handlers", () => {
 
 test("a guest's name is refused as it is written", () => {
   expect(settingsErrorsOf({ guests: '["-",5]' })).toEqual([
-    'guests[0] is "-", allowed is a name with a letter or a digit',
-    "guests[1] is 5, allowed is a name with a letter or a digit",
+    'guests[0] must be a name with a letter or a digit, but is "-"',
+    "guests[1] must be a name with a letter or a digit, but is 5",
   ]);
 });
 
@@ -99,8 +101,8 @@ describe("the gossip key", () => {
   });
 
   test.each([
-    [{ gossipKey: "no key" }, "gossipKey is not base64, allowed is base64 of 16, 24 or 32 bytes"],
-    [{ gossipKey: "c2hvcnQ=" }, "gossipKey has 5 bytes, allowed is base64 of 16, 24 or 32 bytes"],
+    [{ gossipKey: "no key" }, "gossipKey must be base64 of 16, 24 or 32 bytes, but is not base64"],
+    [{ gossipKey: "c2hvcnQ=" }, "gossipKey must be base64 of 16, 24 or 32 bytes, but has 5 bytes"],
     [{ gossipKey: key, keyRotation: "2" }, "keyRotation is 2, but gossipKey is set"],
     [
       { requireGossipKey: "true" },
@@ -191,7 +193,7 @@ test("an invalid value is not also reported as a conflict", () => {
 
 test("a Serf release with a known vulnerability is refused with the reason", () => {
   expect(settingsErrorsOf({ serfVersion: "0.10.2" })).toEqual([
-    'serfVersion is "0.10.2", allowed is one of 0.11.0, 0.10.4; 0.10.2 lacks the fix for security advisory ' +
+    'serfVersion must be one of 0.11.0, 0.10.4, but is "0.10.2"; 0.10.2 lacks the fix for security advisory ' +
       "HCSEC-2026-18, which 0.10.4 has",
   ]);
 });

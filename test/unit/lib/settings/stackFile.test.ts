@@ -54,5 +54,7 @@ test("a stack needs no file", () => {
 
 test("the program reports the file's errors together with all others", () => {
   const parse = () => parseSettings({ join: "x" }, { ...place, fileErrors: [error("protect")] });
-  expect(parse).toThrow(/has 2 errors:\n {2}- Pulumi\.dev\.yaml has protect .*\n {2}- join is "x"/);
+  expect(parse).toThrow(
+    /has 2 errors:\n {2}- Pulumi\.dev\.yaml has protect .*\n {2}- join must be .*, but is "x"/,
+  );
 });

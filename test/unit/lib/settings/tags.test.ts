@@ -23,9 +23,9 @@ describe("tags", () => {
     ],
     ["2026-11-26 00:00:00 +0000 UTC", "which Pulumi has made from an unquoted date; quote it"],
     [null, 'tags.a has no value; set one, or "" for an empty string'],
-    [{ b: "c" }, 'tags.a is {"b":"c"}, allowed is a string'],
-    [["b"], 'tags.a is ["b"], allowed is a string'],
-    ["b\nc", 'tags.a is "b\\nc", allowed is a string without control characters'],
+    [{ b: "c" }, 'tags.a must be a string, but is {"b":"c"}'],
+    [["b"], 'tags.a must be a string, but is ["b"]'],
+    ["b\nc", 'tags.a must be a string without control characters, but is "b\\nc"'],
   ])("with the value %j are refused", (value, expected) => {
     const [error, ...others] = tagErrors({ a: value });
     expect(error).toContain(expected);
@@ -36,8 +36,8 @@ describe("tags", () => {
     "named %j are refused",
     (name) => {
       expect(tagErrors({ [name]: "x" })).toEqual([
-        `tags has the name ${JSON.stringify(name)}, allowed are letters, digits, dots, dashes and underscores, ` +
-          "but not a number; `role` is set by the project",
+        `tags has the name ${JSON.stringify(name)}, but a name must be made of letters, digits, dots, dashes and underscores, ` +
+          "and be neither a number nor `role`, which the project sets",
       ]);
     },
   );
@@ -65,19 +65,19 @@ describe("tags", () => {
     const alone = { joiners: "0" };
     expect(tagErrors(tagsOf(longest), alone)).toEqual([]);
     expect(tagErrors(tagsOf(longest + 1), alone)).toEqual([
-      "tags take 513 bytes in Serf's encoding, with role=seed, allowed are 512; shorten them",
+      "tags take 513 bytes in Serf's encoding, with role=seed, but must take at most 512; shorten them",
     ]);
   });
 
   test("are counted with the role of each kind of member", () => {
     const tags = { a: "x".repeat(495) };
     expect(tagErrors(tags)).toEqual([
-      "tags take 514 bytes in Serf's encoding, with role=joiner, allowed are 512; shorten them",
+      "tags take 514 bytes in Serf's encoding, with role=joiner, but must take at most 512; shorten them",
     ]);
     const groups = JSON.stringify({ ab: 1, canary: { count: 1, tags: { b: "" } }, none: 0 });
     expect(tagErrors(tags, { groups })).toEqual([
       "groups.canary.tags and tags take together 517 bytes in Serf's encoding, with role=canary, " +
-        "allowed are 512; shorten them",
+        "but must take at most 512; shorten them",
     ]);
   });
 });

@@ -43,7 +43,7 @@ test.for(Object.keys(appSettings).filter((key) => !(key in workloadSettings)))(
 test.for([
   [{ workload: { image, handlers: {} } }, /workload.handlers is not a setting; move it up/],
   [{ workload: {} }, /workload has neither image nor build/],
-  [{ workload: "nginx" }, /workload is "nginx"/],
+  [{ workload: "nginx" }, /workload must be a map.*, but is "nginx"/],
   [{ workload: { image, build: "." } }, /workload.image is nginx:1.29, and build is \./],
   [{ workload: { image }, app: { image } }, /groups.web has both workload and app/],
   [{ workload: { image }, port: 80 }, /groups.web.port .* below `workload`/],

@@ -55,13 +55,13 @@ describe("options", () => {
     expect(["all", "3"].map(expectationFrom)).toEqual(["all", 3]);
     for (const text of ["", "-1", "1.5", "many"]) {
       expect(() => expectationFrom(text)).toThrow(
-        `--expect is "${text}", allowed are a number from 0 and "all".`,
+        `--expect must be a whole number or "all", but is "${text}".`,
       );
     }
     expect(timeoutFrom("0.5")).toBe(0.5);
     for (const text of ["0", "x", "-1", "3601", "1e3"]) {
       expect(() => timeoutFrom(text)).toThrow(
-        `--timeout is "${text}", allowed are seconds above 0, up to 3600.`,
+        `--timeout must be a number of seconds above 0 and up to 3600, but is "${text}".`,
       );
     }
   });
@@ -72,10 +72,12 @@ describe("options", () => {
       rack: "^(?:x=y)$",
       zone: "^(?:)$",
     });
-    expect(() => tagFilters(["role"])).toThrow('--tag is "role", allowed is NAME=REGEXP');
-    expect(() => tagFilters(["=x"])).toThrow('--tag is "=x"');
+    expect(() => tagFilters(["role"])).toThrow(
+      '--tag must be NAME=REGEXP, for example role=joiner, but is "role"',
+    );
+    expect(() => tagFilters(["=x"])).toThrow(/--tag must be .*, but is "=x"/);
     expect(() => tagFilters(["role=a", "role=b"])).toThrow(
-      '--tag names "role" twice, allowed is once: role=ONE|OTHER.',
+      '--tag must name each tag once, but names "role" twice; write role=ONE|OTHER.',
     );
   });
 

@@ -50,11 +50,11 @@ test("PULUMI_STACK names the stack, is overridden by --stack, and is ignored if 
 
 test("an invalid stack name is rejected with its source", () => {
   expect(() => parse("load", "--stack", "A_b")).toThrow(
-    /^The stack's name is "A_b", allowed are lower-case letters/,
+    /^The stack's name must consist of lower-case letters.*, but is "A_b"/,
   );
-  expect(() => parse("load", "--stack=")).toThrow(/^The stack's name is ""/);
+  expect(() => parse("load", "--stack=")).toThrow(/^The stack's name must .*, but is ""/);
   vi.stubEnv("PULUMI_STACK", "My Stack");
-  expect(() => parse("load")).toThrow(/^PULUMI_STACK is "My Stack", allowed are /);
+  expect(() => parse("load")).toThrow(/^PULUMI_STACK must consist of .*, but is "My Stack"/);
 });
 
 test.each([
@@ -67,14 +67,14 @@ test.each([
   [[], "NAME is missing."],
 ])("errors name the argument and what is allowed: %j", (args, error) => {
   expect(() => parse(...args)).toThrow(
-    `${error} Allowed are NAME, [PAYLOAD], --tag NAME=REGEXP, --expect N, --json, --stack NAME, --help.`,
+    `${error} The command accepts NAME, [PAYLOAD], --tag NAME=REGEXP, --expect N, --json, --stack NAME, --help.`,
   );
 });
 
 test("a command without arguments refuses any", () => {
   const stop = { command: "npm stop", purpose: "Stops." };
   expect(() => parseCommandLine(stop, ["now"])).toThrow(
-    'Unexpected argument "now". Allowed are --stack NAME, --help.',
+    'Unexpected argument "now". The command accepts --stack NAME, --help.',
   );
   expect(parseCommandLine(stop, [])).toMatchObject({ positionals: [], options: {} });
 });

@@ -36,7 +36,7 @@ test.each(["evil.example", "localhost.evil.example:7380", "127.0.0.1.evil.exampl
     for (const path of ["/", "/state"]) {
       expect(await ask(path, { host })).toMatchObject({
         status: 403,
-        body: `The host is "${host}", allowed are localhost and 127.0.0.1.\n`,
+        body: `The host must be localhost or 127.0.0.1, but is "${host}".\n`,
       });
     }
   },

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { appTags } from "../../../../../lib/settings/apps/groups.ts";
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
-import { settingsErrorsOf, place } from "../../../support/settings.ts";
+import { errorLike, settingsErrorsOf, place } from "../../../support/settings.ts";
 
 const web = { image: "nginx:1.29" };
 
@@ -37,14 +37,17 @@ describe("the app of a group", () => {
     [".build is ./web, and container is web, but", { build: "./web", container: "web", port: 80 }],
     [".container is web, but port is not set; set the", { container: "web" }],
     [".volumes has /data twice", { volumes: { a: "/data" }, sharedVolumes: { b: "/data" } }],
-    [`.files has the name "site.conf", allowed are`, { files: { "site.conf": "./site.conf" } }],
-    [`.assets is "assets", allowed is an absolute path`, { assets: "assets" }],
-    [`.container is "a:80", allowed is the name`, { container: "a:80", port: 80 }],
+    [
+      `.files has the name "site.conf", but a name must be an absolute path`,
+      { files: { "site.conf": "./site.conf" } },
+    ],
+    [`.assets must be an absolute path…, but is "assets"`, { assets: "assets" }],
+    [`.container must be the name…, but is "a:80"`, { container: "a:80", port: 80 }],
     [".volumes is set, but web is a", { container: "web", port: 80, volumes: { data: "/data" } }],
-    [`.host is "a b", allowed is a host name`, { port: 80, host: "a b" }],
-    [`.host[1] is "*", allowed is a host name, for`, { port: 80, host: ["a.example", "*"] }],
-    [`.host[0] is "[1]", allowed is a host`, { port: 80, host: [[1]] }],
-    [`.host is "[]", allowed is a host`, { port: 80, host: [] }],
+    [`.host must be a host name…, but is "a b"`, { port: 80, host: "a b" }],
+    [`.host[1] must be a host name, for…, but is "*"`, { port: 80, host: ["a.example", "*"] }],
+    [`.host[0] must be a host…, but is "[1]"`, { port: 80, host: [[1]] }],
+    [`.host must be a host…, but is "[]"`, { port: 80, host: [] }],
     [".redirect is true, but host is a.b; list", { port: 80, host: ["a.b"], redirect: true }],
     [
       ".redirect is true, but host is *.a,a; list",
@@ -53,27 +56,33 @@ describe("the app of a group", () => {
     [".stripPath is true, but path is not set; set the path", { port: 80, stripPath: true }],
     [".internal is true, but host is a.example,", { port: 80, internal: true, host: "a.example" }],
     [".haproxy is set, but port is not set; set", { haproxy: "balance source" }],
-    [`.build is "~ann/web", allowed is the path of a folder`, { build: "~ann/web" }],
-    [".build.context is not set, allowed is the path", { build: { target: "web" } }],
-    [`.build.dockerfile is "../a", allowed`, { build: { context: "web", dockerfile: "../a" } }],
+    [`.build must be the path of a folder…, but is "~ann/web"`, { build: "~ann/web" }],
+    [".build.context must be the path…, but is not set", { build: { target: "web" } }],
+    [`.build.dockerfile must be a path below…, but is "../a"`, { build: { context: "web", dockerfile: "../a" } }],
     [".build.file is not a setting; the settings are", { build: { context: "web", file: "x" } }],
-    [`.port is "http", allowed is a whole number`, { port: "http" }],
+    [`.port must be a whole number…, but is "http"`, { port: "http" }],
     [".check is /, but port is not set; set the app's port", { check: "/" }],
-    [`.check is "health", allowed is a path`, { port: 80, check: "health" }],
+    [`.check must be a path…, but is "health"`, { port: 80, check: "health" }],
     [".check is /, but tcp is 5432, and only HTTP has it", { port: 5432, tcp: 5432, check: "/" }],
-    [`.environment has the name "A=B", allowed are names`, { environment: { "A=B": "1" } }],
-    [`.volumes.data is "data", allowed is an absolute path`, { volumes: { data: "data" } }],
-    [`.limits.cpus is "many", allowed is a number`, { limits: { cpus: "many" } }],
     [
-      '.schedule is "0 25 * * *", allowed is the five fields of a crontab, minute, hour, day, month and ' +
-        "weekday, for example 0 3 * * MON-FRI; or a shortcut such as @daily; its hour is 25, and hours are 0 to 23",
+      `.environment has the name "A=B", but a name must be a string without =`,
+      { environment: { "A=B": "1" } },
+    ],
+    [`.volumes.data must be an absolute path…, but is "data"`, { volumes: { data: "data" } }],
+    [`.limits.cpus must be a number…, but is "many"`, { limits: { cpus: "many" } }],
+    [
+      ".schedule must be the five fields of a crontab, minute, hour, day, month and " +
+        'weekday, for example 0 3 * * MON-FRI, or a shortcut such as @daily, but is "0 25 * * *"; its hour is 25, and hours are 0 to 23',
       { schedule: "0 25 * * *" },
     ],
-    ["@daily; that day never comes", { schedule: "0 0 30 2 *" }],
-    ['.timeZone is "Mars", allowed is the name of a', { schedule: "0 3 * * *", timeZone: "Mars" }],
+    ['but is "0 0 30 2 *"; that day never comes', { schedule: "0 0 30 2 *" }],
+    [
+      '.timeZone must be the name of a…, but is "Mars"',
+      { schedule: "0 3 * * *", timeZone: "Mars" },
+    ],
     [".schedule is set, but a job gets no requests and", { schedule: "0 3 * * *", port: 80 }],
     [".timeZone is set, but schedule is not; set it, for example", { timeZone: "UTC" }],
-    [`.command[0] is [1], allowed is a string`, { command: [[1]] }],
+    [`.command[0] must be a string, but is [1]`, { command: [[1]] }],
     [".environment.VERSION is 1.1, which is not a string, and", { environment: { VERSION: 1.1 } }],
     [".prot is not a setting; the settings are image, build, container, port", { prot: 1 }],
     [".secrets has token, which is not in secrets; set it with `pulumi", { secrets: ["token"] }],
@@ -81,12 +90,15 @@ describe("the app of a group", () => {
       ".secretEnvironment.TOKEN is not the name of an entry of secrets",
       { secretEnvironment: { TOKEN: "token" } },
     ],
-    [`.secretEnvironment has the name "A-B", allowed`, { secretEnvironment: { "A-B": "token" } }],
+    [
+      `.secretEnvironment has the name "A-B", but a name must be`,
+      { secretEnvironment: { "A-B": "token" } },
+    ],
     [".secretEnvironment has A, and", { secretEnvironment: { A: "b" }, environment: { A: "1" } }],
   ])("%s", (expected, app) => {
     const isWhole = ["image", "build", "container"].some((key) => key in app);
     const errors = settingsErrorsOf(configured(isWhole ? app : { ...web, ...app }));
-    expect(errors.join("\n")).toContain(expected);
+    expect(errors.join("\n")).toMatch(errorLike(expected));
   });
 
   test("needs a Dockerfile in the folder from which it is built", () => {
@@ -149,7 +161,7 @@ describe("the app of a group", () => {
   test("is rejected as a string", () => {
     const groups = JSON.stringify({ web: { count: 1, app: "nginx" } });
     expect(settingsErrorsOf({ groups })).toEqual([
-      `groups.web.app is "nginx", allowed is a map with image or build, port and others`,
+      `groups.web.app must be a map with image or build, port and others, but is "nginx"`,
     ]);
   });
 
@@ -197,7 +209,7 @@ describe("secrets", () => {
 
   test.each([
     ["s3cret", "secrets is not a map; set each value with"],
-    [`{"a b":"s3cret"}`, `secrets has the name "a b", allowed are letters`],
+    [`{"a b":"s3cret"}`, `secrets has the name "a b", but a name must be made of letters`],
     [`{"token":["s3cret"]}`, "secrets.token is not a string; set it with"],
   ])("no message contains the value of %s", (value, expected) => {
     const errors = settingsErrorsOf({ secrets: value }, { isSecret }).join("\n");
@@ -218,11 +230,11 @@ describe("the order of apps", () => {
 
   test.each<[string, object]>([
     [
-      `groups.web.app.after has "bd", allowed are the other groups with an app: db, job`,
+      `groups.web.app.after has "bd", but must name other groups with an app: db, job`,
       { web: app("bd"), db: app(), job: app(), plain: 1 },
     ],
     [
-      `groups.web.app.after has "plain", allowed are the other groups with an app: there is none`,
+      `groups.web.app.after has "plain", but must name other groups with an app: there is none`,
       { web: app("plain"), plain: 1 },
     ],
     [

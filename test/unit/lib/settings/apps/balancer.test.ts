@@ -56,44 +56,44 @@ test.each<[Values, object?]>([
 });
 
 test.each<[string, Values]>([
-  [`balancer.port is "0", allowed is a whole number from 1 to 65535`, { port: 0 }],
+  [`balancer.port must be a whole number from 1 to 65535, but is "0"`, { port: 0 }],
   [
-    `balancer.address is "localhost", allowed is an address of the host, 0.0.0.0 for all IPv4 addresses, or :: for those of IPv6 as well`,
+    `balancer.address must be an address of the host, 0.0.0.0 for all IPv4 addresses, or :: for those of IPv6 as well, but is "localhost"`,
     { address: "localhost" },
   ],
   [
     `balancer.prot is not a setting; the settings are ${Object.keys(balancerSettings).join(", ")}, tls`,
     { prot: 80 },
   ],
-  [`balancer.tls is "true", allowed is a map`, { tls: true }],
+  [`balancer.tls must be a map, but is "true"`, { tls: true }],
   [
     `balancer.tls has neither email nor certificate; set email to your address, and certificates are ordered for all hosts`,
     { tls: { port: 443 } },
   ],
-  [`balancer.tls.email is "ops", allowed is an email address`, { tls: { email: "ops" } }],
+  [`balancer.tls.email must be an email address, but is "ops"`, { tls: { email: "ops" } }],
   [
-    `balancer.tls.directory is "http://ca.example", allowed is the URL of a directory, which begins with https://`,
+    `balancer.tls.directory must be the URL of a directory, which begins with https://, but is "http://ca.example"`,
     { tls: { email: "ops@shop.example", directory: "http://ca.example" } },
   ],
   [
-    `balancer.tls.directoryRoot is "ca.pem", allowed is a certificate in PEM`,
+    `balancer.tls.directoryRoot must be a certificate in PEM, but is "ca.pem"`,
     { tls: { email: "ops@shop.example", directoryRoot: "ca.pem" } },
   ],
   [
     `balancer.tls.cert is not a setting; the settings are ${Object.keys(tlsSettings).join(", ")}`,
     { tls: { certificate: "site", cert: "site" } },
   ],
-  [`balancer.trustedProxies is "10.0.0.1", allowed is a list`, { trustedProxies: "10.0.0.1" }],
+  [`balancer.trustedProxies must be a list, but is "10.0.0.1"`, { trustedProxies: "10.0.0.1" }],
   ...["10.0.0.0/33", "10.0.0.0/8/8", "cdn.example", "::1"].map((proxy): [string, Values] => [
-    `balancer.trustedProxies[1] is "${proxy}", allowed is an IPv4 address or a range, for example 10.0.0.0/8, or host for the Docker host`,
+    `balancer.trustedProxies[1] must be an IPv4 address or a range, for example 10.0.0.0/8, or host for the Docker host, but is "${proxy}"`,
     { trustedProxies: ["10.0.0.1", proxy] },
   ]),
-  ['balancer.count is "3", allowed is a whole number from 1 to 2', { count: 3 }],
+  ['balancer.count must be a whole number from 1 to 2, but is "3"', { count: 3 }],
   [
     "balancer.stats is 65535, but balancer.count is 2, and the second balancer has the next port; choose a lower one",
     { count: 2, stats: 65535 },
   ],
-  [`balancer.maintenance is "yes", allowed is true or false`, { maintenance: "yes" }],
+  [`balancer.maintenance must be true or false, but is "yes"`, { maintenance: "yes" }],
 ])("%s", (error, value) => {
   expect(parse(value).errors).toEqual([error]);
 });

@@ -42,7 +42,7 @@ describe("a command as one string", () => {
     (command) => {
       expect(errorsOf({ command })).toEqual([
         expect.stringMatching(
-          /^groups.web.app.command is ".*", allowed is .*\[sh, -c, "COMMAND"\]$/,
+          /^groups.web.app.command must be a list of strings.*, but is ".*"; .*\[sh, -c, "COMMAND"\]$/,
         ),
       ]);
     },
@@ -194,7 +194,7 @@ test("containerOptions have the provider's names and types", () => {
     expect.stringMatching(
       /^groups.web.app.containerOptions.restart is not a setting; the settings are capabilities, /,
     ),
-    'groups.web.app.containerOptions.shmSize is "1g", allowed is a whole number',
+    'groups.web.app.containerOptions.shmSize must be a whole number, but is "1g"',
     expect.stringContaining(
       "a map with name (a string), soft (a whole number), hard (a whole number)",
     ),
@@ -205,8 +205,11 @@ test.each([
   [{ depends_on: ["db"] }, "depends_on is not a setting; use `after`"],
   [{ aliases: ["Web"] }, "has Web, which is already a name of web"],
   [{ shm_size: "1g" }, "shm_size is not a setting; use `containerOptions.shmSize`"],
-  [{ containerOptions: { cpuSet: "all" } }, 'cpuSet is "all"'],
-  [{ hostFolders: { "/srv": "./srv" } }, "allowed is an absolute path on the Docker host"],
+  [
+    { containerOptions: { cpuSet: "all" } },
+    'cpuSet must be a string with numbers of CPUs, for example "0-2,4", but is "all"',
+  ],
+  [{ hostFolders: { "/srv": "./srv" } }, "must be an absolute path on the Docker host"],
   [{ hostFolders: { "/srv": "/srv" }, files: { "/srv/a": "a" } }, "would be written to the host"],
   [{ hostFolders: { "/srv": "/srv" }, volumes: { a: "/srv" } }, "/srv twice"],
   [

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { appSettings } from "../../../../../../lib/settings/apps/app.ts";
 import { SettingsReader } from "../../../../../../lib/settings/values/reader.ts";
 import { randomNumbers } from "../../../../../support/random.ts";
+import { errorLike } from "../../../../support/settings.ts";
 
 function read(host: unknown) {
   const reader = new SettingsReader({ host });
@@ -35,7 +36,8 @@ test("a name is accepted if each of its parts is, alone and in a list", () => {
     expect(alone.errors).toHaveLength(isName ? 0 : 1);
     const { value, errors } = read(["first.example", name]);
     expect(value).toEqual(isName ? ["first.example", name.toLowerCase()] : "first.example");
-    expect(errors.join()).toContain(isName ? "" : `host[1] is ${JSON.stringify(name)}, allowed is`);
+    const refusal = errorLike(`host[1] must be a host name…, but is ${JSON.stringify(name)}`);
+    if (!isName) expect(errors.join()).toMatch(refusal);
   }
   expect(accepted).toBeGreaterThan(500);
 });
