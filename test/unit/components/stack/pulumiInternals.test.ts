@@ -5,9 +5,8 @@ import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from "vit
 import * as internals from "../../../../components/stack/pulumiInternals.ts";
 
 /** Replacements for exports of the SDK, which are read-only. */
-const changed = vi.hoisted(() => ({
-  runtime: {} as Record<string, unknown>,
-  output: undefined as unknown,
+const changed = vi.hoisted((): { runtime: Record<string, unknown>; output?: unknown } => ({
+  runtime: {},
 }));
 
 vi.mock("@pulumi/pulumi", async (importOriginal) => {
