@@ -131,7 +131,7 @@ describe("an interrupted release", () => {
     const { code, output } = await ended;
     expect(code).not.toBe(0);
     expect(output).toMatch(
-      /The release was interrupted\.\s+The release was rolled back\. The previous version is still serving/,
+      /The release was interrupted\.\s+The release had stopped db,.*\s+The release was rolled back\. The previous version is still serving/,
     );
     expect(await site.running("web")).toHaveLength(2);
     await expectGoodVersions();
