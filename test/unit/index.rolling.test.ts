@@ -1,8 +1,15 @@
-import { describe, expect, test, vi } from "vitest";
+import { afterEach, describe, expect, test, vi } from "vitest";
+import { watch } from "../../lib/cluster/membership/watch.ts";
 import { labelsOf } from "../../lib/naming/labels.ts";
+import { FakeEngine } from "./support/fakeEngine.ts";
 import { type Declared, ofType, stateOf, told, types } from "./support/mocks.ts";
 
-import { deploy, engine, member, names, nothing, watch } from "./support/program.ts";
+import { addMember, deploy, names } from "./support/program.ts";
+
+// Pulumi's mocks replace no container, so these tests say what the cluster looks like meanwhile.
+vi.mock(import("../../lib/cluster/membership/watch.ts"));
+
+afterEach(() => void vi.mocked(watch).mockReset());
 
 describe("with maxUnavailable", () => {
   const config = { joiners: "2", maxUnavailable: "2", convergenceTimeout: "9" };
@@ -30,22 +37,17 @@ describe("with maxUnavailable", () => {
     expect(watch).not.toHaveBeenCalled();
   });
 
-  const members = [
-    member("seed", "seed", "172.30.0.2"),
-    member("joiner", "joiner-1", "172.30.0.3"),
-    member("joiner", "joiner-2", "172.30.0.4"),
-  ];
-  const look = {
-    inventory: { ...nothing.inventory, containers: members.map(({ found }) => found) },
-  };
-  const endpoint = { endpoint: "127.0.0.1:7946" };
-  const running = {
-    look,
-    state: stateOf([
-      ...members.map(({ recorded }) => recorded),
-      ["serf:cluster:Seed", "seed", endpoint],
-    ]),
-  };
+/** The state and the engine of a cluster that is up. */
+function running() {
+const engine = new FakeEngine();
+const state = stateOf([
+addMember(engine, "seed", "seed", "172.30.0.2"),
+addMember(engine, "joiner", "joiner-1", "172.30.0.3"),
+addMember(engine, "joiner", "joiner-2", "172.30.0.4"),
+["serf:cluster:Seed", "seed", { endpoint: "127.0.0.1:7946" }],
+]);
+return { state, engines: [engine] };
+}
 
   /** All members always see all others alive. */
   function letAllBeAlive(): void {
@@ -58,10 +60,8 @@ describe("with maxUnavailable", () => {
   }
 
   test("running members wait for their rollout slot, joiners before the seed, a few at a time", async () => {
-    engine.look = running.look;
     letAllBeAlive();
-    const { state } = running;
-    const { declared } = await deploy({ config, state });
+    const { declared } = await deploy({ config, ...running() });
     const containers = declared.filter(({ type }) => type === types.container);
     expect(containers.map(({ name }) => name)).toEqual(["joiner-1", "joiner-2", "seed"]);
     expect(containers.map(({ inputs }) => inputs["name"])).toEqual([
@@ -89,7 +89,6 @@ describe("with maxUnavailable", () => {
   });
 
   test("if too many members stay down, the program fails and the waiting ones are not touched", async () => {
-    engine.look = running.look;
     letAllBeAlive();
     const alive = vi.mocked(watch).getMockImplementation()!;
     vi.mocked(watch).mockImplementation(async (rolling, also, decide) =>
@@ -108,7 +107,7 @@ describe("with maxUnavailable", () => {
           }),
     );
     const declared: Declared[] = [];
-    await expect(deploy({ config, state: running.state }, declared)).rejects.toThrow(
+    await expect(deploy({ config, ...running() }, declared)).rejects.toThrow(
       /joiner-1.*were not replaced: .*maxUnavailable is 2/,
     );
     expect(names(declared, types.container)).toEqual([]);
@@ -118,9 +117,8 @@ describe("with maxUnavailable", () => {
     ["in a preview", { preview: true, config }],
     ["without maxUnavailable", { config: { joiners: "2" } }],
   ])("%s no member waits", async (_, mode) => {
-    engine.look = running.look;
     vi.mocked(watch).mockRejectedValue(new Error("nobody must look at the cluster"));
-    const { declared } = await deploy({ ...mode, state: running.state });
+    const { declared } = await deploy({ ...mode, ...running() });
     const containers = Object.values(ofType(declared, types.container));
     expect(containers.map(({ name }) => name).sort()).toEqual(["joiner-1", "joiner-2", "seed"]);
     for (const { name, inputs } of containers) expect(inputs["name"]).toBe(`serf-test-${name}`);

@@ -1,9 +1,8 @@
 import { describe, expect, test, vi } from "vitest";
 import { labelsOf } from "../../lib/naming/labels.ts";
-import { onlyEngine } from "./support/engines.ts";
-import { emptyInventory } from "./support/inventory.ts";
+import { FakeEngine } from "./support/fakeEngine.ts";
 import { labelsIn, ofType, revealSecret, stateOf, told, types } from "./support/mocks.ts";
-import { deploy, engine, names } from "./support/program.ts";
+import { deploy, names, ownLabels } from "./support/program.ts";
 
 const config = {
   gossipPort: "auto",
@@ -114,13 +113,6 @@ test("the stack's owner is recorded on a config that every manager has", async (
 });
 
 describe("a network that a refresh has dropped from the state", () => {
-  const network = {
-    id: "n1",
-    name: "serf-test",
-    labels: {},
-    subnets: ["172.30.0.0/24"],
-    engine: onlyEngine,
-  };
   const service = (id: string) => ({
     taskSpec: { networksAdvanceds: [{ id }], containerSpec: { args: ["web", "172.30.0.0/24"] } },
   });
@@ -134,8 +126,9 @@ describe("a network that a refresh has dropped from the state", () => {
     ["is somebody else's if they do not", stateOf([[types.service, "web", service("n2")]]), ""],
     ["is not taken over by a new stack", [], ""],
   ])("%s", async (_, state, imported) => {
-    engine.look = { inventory: { ...emptyInventory, networks: [network] } };
-    const { declared } = await deploy({ config, state });
+const engine = new FakeEngine();
+engine.addNetwork("serf-test", { id: "n1", labels: ownLabels, subnet: "172.30.0.0/24" });
+const { declared } = await deploy({ config, state, engines: [engine] });
     expect(ofType(declared, types.network)["network"]!.imported).toBe(imported);
   });
 });

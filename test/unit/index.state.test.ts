@@ -2,11 +2,14 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, test, vi } from "vitest";
+import { FakeEngine } from "./support/fakeEngine.ts";
 import { configurationsIn, labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
 
-import { deploy, engine, generationsIn, member, names } from "./support/program.ts";
+import { addMember, deploy, downEngine, generationsIn, names } from "./support/program.ts";
 
 describe("a stack that is up", () => {
+  // Its containers are gone from the engines of these tests.
+  const member = (role: string, name: string, address: string) => addMember(new FakeEngine(), role, name, address);
   const joiners = [
     // Joiners keep the addresses that they have.
     member("joiner", "joiner-1", "172.30.0.9"),
@@ -14,11 +17,11 @@ describe("a stack that is up", () => {
   ];
   const list = (generation: string) => [{ label: "serf.generation", value: generation }];
   const owner = { label: "serf.owner", value: "anna" };
-  const [type, name, seed] = member("seed", "seed", "172.30.0.2").recorded;
+  const [type, name, seed] = member("seed", "seed", "172.30.0.2");
   const state = stateOf([
     [types.provider, "default-engine", {}],
     [type, name, { ...seed, ports: [{ internal: 7946, external: 32768 }] }],
-    ...joiners.map(({ recorded }) => recorded),
+    ...joiners,
     [types.network, "network", { name: "serf-test", labels: list("2") }],
     [types.volume, "lease", { name: "serf-test-lease", labels: [...list("1"), owner] }],
     [types.volume, "storage-config", { name: "serf-test-config", labels: list("3") }],
@@ -45,12 +48,11 @@ describe("a stack that is up", () => {
 
   describe("in a preview without an engine", () => {
     beforeEach(() => {
-      engine.isReachable = false;
       vi.stubEnv("SERF_BUILDER_IMAGE", "another/go:1");
     });
 
     test("is declared exactly as recorded, whatever this machine has, by a provider that contacts no engine", async () => {
-      const { declared, outputs } = await deploy({ preview: true, config, state });
+      const { declared, outputs } = await deploy({ preview: true, config, state, engines: [downEngine()] });
       expect(generationsIn(declared)).toEqual(asRecorded);
       expect(outputs["joiners"]).toEqual([
         { name: "serf-test-joiner-1", ip: "172.30.0.9" },
@@ -67,7 +69,7 @@ describe("a stack that is up", () => {
 
     test("shows what the configuration changes", async () => {
       const other = { ...config, joiners: "3" };
-      const { declared } = await deploy({ preview: true, config: other, state });
+      const { declared } = await deploy({ preview: true, config: other, state, engines: [downEngine()] });
       expect(generationsIn(declared)).toEqual({ ...asRecorded, "joiner-3": "1" });
     });
   });
@@ -110,8 +112,7 @@ describe("a stack without a configuration", () => {
   const places = ({ outputs }: Awaited<ReturnType<typeof deploy>>) => outputs["seed"];
 
   test("chooses by its name in a preview without an engine", async () => {
-    engine.isReachable = false;
-    expect(places(await deploy({ preview: true, config: automatic }))).toEqual({
+    expect(places(await deploy({ preview: true, config: automatic, engines: [downEngine()] }))).toEqual({
       name: "serf-test-seed",
       ip: "10.83.129.2",
       endpoint: "127.0.0.1:23129",
@@ -120,9 +121,11 @@ describe("a stack without a configuration", () => {
 
   test("chooses what is free, in a preview as in an up", async () => {
     vi.stubEnv("XDG_CACHE_HOME", mkdtempSync(join(tmpdir(), "serf-cache-")));
-    engine.taken = { subnets: ["10.83.129.0/24"], ports: new Set([23129, 24129]) };
+    const engine = new FakeEngine();
+engine.addNetwork("other", { subnet: "10.83.129.0/24" });
+engine.addVolume("serf-other-lease", { "serf.ports": "23129,24129" });
     for (const preview of [true, false]) {
-      const deployment = await deploy({ preview, config: automatic });
+      const deployment = await deploy({ preview, config: automatic, engines: [engine] });
       expect(places(deployment)).toMatchObject({
         ip: "10.83.130.2",
         endpoint: "127.0.0.1:23130",

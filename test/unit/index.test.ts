@@ -1,5 +1,6 @@
 import { describe, expect, test, vi } from "vitest";
 import { labelsOf } from "../../lib/naming/labels.ts";
+import { FakeEngine } from "./support/fakeEngine.ts";
 import {
   configurationsIn,
   type Declared,
@@ -10,7 +11,7 @@ import {
   types,
 } from "./support/mocks.ts";
 
-import { deploy, engine, joinersIn, names } from "./support/program.ts";
+import { deploy, joinersIn, names } from "./support/program.ts";
 
 describe.each([{ preview: false }, { preview: true }])("the program, $preview", ({ preview }) => {
   test("declares one image, one network, a seed before three joiners, the host's agent and the convergence check", async () => {
@@ -204,8 +205,9 @@ test("on a chosen engine, the docker client builds the image before the provider
 });
 
 test("the host's agent is a container when the engine's socket leads to another host", async () => {
-  engine.elsewhere = "runs on another host";
-  const { declared } = await deploy({ config: { joiners: "0" } });
+  const engine = new FakeEngine();
+engine.hostname = "elsewhere";
+const { declared } = await deploy({ config: { joiners: "0" }, engines: [engine] });
   expect(names(declared, types.container)).toEqual(["host", "seed"]);
 });
 

@@ -1,7 +1,6 @@
 import { appendFileSync, existsSync, readdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import type { ConvergenceInput } from "../../../lib/cluster/membership/convergence.ts";
-import { clientEngine } from "../../../lib/docker/engine.ts";
+import type { StoredConvergenceInput } from "../../../lib/cluster/membership/convergence.ts";
 import { run } from "../../../lib/host/run.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
 import { docker } from "../../support/docker.ts";
@@ -94,10 +93,9 @@ test("in the state the joiners and the host's agent depend on the seed's contain
 test("the convergence check reports on timeout which members are missing from which view", async () => {
   const alive = (await membersIn(seed)).map(({ name, address, tags }) => ({ name, address, tags }));
   const ghost = { name: "serf-e2e-ghost", address: "172.31.250.99", tags: {} };
-  const input: ConvergenceInput = {
+  const input: StoredConvergenceInput = {
     expected: [...alive, ghost],
-    views: [{ kind: "container", name: seed, engine: clientEngine() }],
-    engines: [clientEngine()],
+    views: [{ kind: "container", name: seed, engine: undefined }],
     profile: "lan",
     timeout: 1,
     incarnations: [],

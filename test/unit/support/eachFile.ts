@@ -3,14 +3,19 @@
  * file still gets its own copy of the project's modules, its own mocks, and the initial environment variables.
  */
 import { afterAll, vi } from "vitest";
+import { replaceClients, restrictConnections } from "./isolation.ts";
 
 vi.resetModules();
 
 const environment = { ...process.env };
 
+replaceClients();
+const allowConnections = restrictConnections();
+
 afterAll(() => {
+  allowConnections();
   vi.unstubAllEnvs();
-  // The program also sets variables, for the stack's engine.
+  // Some tests set variables directly.
   for (const name of Object.keys(process.env)) Reflect.deleteProperty(process.env, name);
   Object.assign(process.env, environment);
 });

@@ -1,5 +1,6 @@
 import { Decoder, encode } from "@msgpack/msgpack";
-import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { type AddressInfo, createServer } from "node:net";
+import type { Duplex } from "node:stream";
 
 /** A request as received by an agent. */
 export interface Request {
@@ -8,29 +9,28 @@ export interface Request {
   readonly body: Record<string, unknown>;
   /** Sends a header, optionally followed by a value. */
   readonly answer: (error: string, value?: unknown) => void;
-  readonly socket: Socket;
+  readonly socket: Duplex;
 }
 
-/** A server for Serf's RPC on loopback, whose behaviour the test defines. */
+/** A server for Serf's RPC, whose behaviour the test defines. */
 export class FakeAgent {
   /** The response to a request. Default: success, and nothing else. */
   on: Record<string, (request: Request) => void> = {};
   readonly requests: Request[] = [];
-  readonly #sockets = new Set<Socket>();
-  readonly #server: Server;
+  readonly #sockets = new Set<Duplex>();
+  readonly #server = createServer((socket) => this.accept(socket));
 
-  private constructor() {
-    this.#server = createServer((socket) => {
-      this.#sockets.add(socket);
-      socket.on("error", () => undefined);
-      void this.#serve(socket);
-    });
-  }
-
+  /** Returns an agent that listens on loopback. */
   static async start(): Promise<FakeAgent> {
     const agent = new FakeAgent();
     await new Promise<void>((resolve) => agent.#server.listen(0, "127.0.0.1", resolve));
     return agent;
+  }
+
+  accept(socket: Duplex): void {
+    this.#sockets.add(socket);
+    socket.on("error", () => undefined);
+    void this.#serve(socket);
   }
 
   get port(): number {
@@ -57,7 +57,7 @@ export class FakeAgent {
     this.#server.close();
   }
 
-  async #serve(socket: Socket): Promise<void> {
+  async #serve(socket: Duplex): Promise<void> {
     const values = new Decoder().decodeStream(socket);
     try {
       for (;;) {

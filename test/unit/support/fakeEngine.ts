@@ -1,80 +1,143 @@
-import { createServer, type IncomingMessage } from "node:http";
-import { join } from "node:path";
+/**
+ * A Docker engine in memory. A test adds objects to it, passes it to the code under test, and looks at the objects
+ * again. `fakeEngine/api.ts` has the requests that it understands.
+ */
+import { hostname } from "node:os";
 import type { Duplex } from "node:stream";
-import { text } from "node:stream/consumers";
-import { onTestFinished } from "vitest";
-import { temporaryFolder } from "./temporaryFolder.ts";
+import { type EngineClient, EngineError, type EngineRequest } from "../../../lib/docker/api.ts";
+import type { Engine } from "../../../lib/docker/engine.ts";
+import type { FoundLabels } from "../../../lib/docker/found.ts";
+import type { EngineImage } from "../../../lib/docker/images/pull.ts";
+import { listedEngine } from "../../../lib/docker/storedEngines.ts";
+import { onlyEngine } from "./engines.ts";
+import { fakeClient } from "./fakeEngine/api.ts";
 
-interface FakeAnswer {
-  readonly status?: number;
-  /** Default: JSON. */
-  readonly type?: string;
-  readonly body: string | Buffer;
+export interface FakeFile {
+  readonly content: string;
+  readonly mode?: number | undefined;
+  readonly gid?: number | undefined;
 }
 
-/** A fake engine with the responses that the test defines. It does not respond to other requests. */
-export class FakeEngine {
-  readonly dir = temporaryFolder();
-  /** By request, for example `GET /v1.41/version`. */
-  answers: Readonly<Record<string, FakeAnswer>> = {};
-  /** The newest API version that it reports. */
-  apiVersion: string | undefined = "1.41";
-  pings = 0;
-  readonly #previousHost = process.env["DOCKER_HOST"];
-  readonly asked: { request: string; type: string | undefined; body: string }[] = [];
-  readonly #server = createServer((request, response) => {
-    void text(request).then((body) => {
-      const name = nameOf(request);
-      if (name === "GET /_ping") {
-        this.pings++;
-        const { apiVersion } = this;
-        response.writeHead(200, apiVersion ? { "api-version": apiVersion } : {}).end("OK");
-        return;
-      }
-      this.asked.push({ request: name, type: request.headers["content-type"], body });
-      const answer = this.answers[name];
-      if (answer === undefined) return;
-      response.writeHead(answer.status ?? 200, {
-        "content-type": answer.type ?? "application/json",
-      });
-      response.end(answer.body);
-    });
-  });
-
-  /** Starts a fake engine for the current test, and sets `DOCKER_HOST` to it. */
-  static async start(): Promise<FakeEngine> {
-    const fake = new FakeEngine();
-    onTestFinished(() => fake.stop());
-    const socket = join(fake.dir, "socket");
-    await new Promise<void>((resolve) => fake.#server.listen(socket, resolve));
-    process.env["DOCKER_HOST"] = `unix://${socket}`;
-    return fake;
-  }
-
-  /** Hands hijacked connections to a program. */
-  onUpgrade(program: (socket: Duplex) => void): void {
-    this.#server.on("upgrade", (request, socket) => {
-      this.asked.push({ request: nameOf(request), type: undefined, body: "" });
-      socket.write("HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
-      program(socket);
-    });
-  }
-
-  stop(): void {
-    process.env["DOCKER_HOST"] = this.#previousHost;
-    this.#server.closeAllConnections();
-    this.#server.close();
-  }
+export interface FakeContainer {
+  readonly id: string;
+  readonly name: string;
+  labels: FoundLabels;
+  /** The name or the ID of its image. */
+  image: string;
+  state: "created" | "running" | "paused" | "restarting" | "exited";
+  exitCode: number;
+  /** Why the engine could not start it. */
+  error: string;
+  restarts: number;
+  restartPolicy: string;
+  /** Its address on each network, by the network's name. */
+  addresses: Record<string, string>;
+  /** The names of its volumes, by mount point. */
+  volumes: Record<string, string>;
+  log: string;
+  /** What its program does when the container starts. Default: it keeps running. */
+  onStart?: () => void;
+  /** Runs a command in it, and returns the output. An error is a command that fails. */
+  run?: (command: readonly string[]) => string;
+  /** Runs a command that keeps reading its input. */
+  serve?: (command: readonly string[], stdio: Duplex) => void;
 }
 
-function nameOf({ method, url }: IncomingMessage): string {
-  return `${String(method)} ${String(url)}`;
+export interface FakeNetwork {
+  readonly id: string;
+  readonly name: string;
+  readonly labels: FoundLabels;
+  readonly subnet?: string;
 }
 
-/** A chunk of a program's output as the engine sends it: on stream 1, or on stream 2 for errors. */
-export function frame(stream: 1 | 2, content: Buffer): Buffer {
-  const head = Buffer.alloc(8);
-  head[0] = stream;
-  head.writeUInt32BE(content.length, 4);
-  return Buffer.concat([head, content]);
+export interface FakeVolume {
+  readonly name: string;
+  readonly labels: FoundLabels;
+  /** By path within the volume. */
+  readonly files: Map<string, FakeFile>;
+}
+
+export interface FakeImage {
+  readonly id: string;
+  names: readonly string[];
+  readonly config: EngineImage["Config"];
+}
+
+/** A response for {@link FakeEngine.answers} that refuses the request. */
+export function refusal(status: number, reason: string): (request: EngineRequest) => never {
+  return ({ method, path }) => {
+    throw new EngineError(`${method} ${path}`, reason, status);
+  };
+}
+
+export class FakeEngine implements Engine {
+  readonly name: Engine["name"];
+  readonly address: Engine["address"];
+  readonly source: Engine["source"];
+  readonly variables: Engine["variables"];
+  readonly client: EngineClient = fakeClient(this);
+
+  containers: FakeContainer[] = [];
+  networks: FakeNetwork[] = [];
+  volumes: FakeVolume[] = [];
+  images: FakeImage[] = [];
+  hostname = hostname();
+  version = "29.0.0";
+  /** The N of its API version 1.N. */
+  apiVersion = 52;
+  /** The nodes of its Swarm, of which it is the first and a manager. Default: it is in none. */
+  nodes: readonly { readonly name: string; readonly labels?: FoundLabels }[] = [];
+  isDown = false;
+
+  /** What it was asked, for example `POST /containers/web/stop?t=10`. */
+  readonly requests: string[] = [];
+  /** Responses that replace its own, by request without the query, for example `GET /nodes`. */
+  readonly answers: Record<string, (request: EngineRequest) => unknown> = {};
+
+  /** @param name its name in the setting `engines`. Default: it is the engine of a stack without that setting. */
+  constructor(name?: string) {
+    const like = name ? listedEngine({ name, host: `tcp://${name}.example:2375` }) : onlyEngine;
+    this.name = name;
+    this.address = like.address;
+    this.source = like.source;
+    this.variables = like.variables;
+  }
+
+  /** By default it runs, and its name is its ID too. */
+  addContainer(name: string, fields: Partial<FakeContainer> = {}): FakeContainer {
+    const container: FakeContainer = {
+      ...{ id: name, name, labels: {}, image: "image", addresses: {}, volumes: {}, log: "" },
+      ...{ state: "running", exitCode: 0, error: "", restarts: 0, restartPolicy: "no" },
+      ...fields,
+    };
+    for (const volume of Object.values(container.volumes)) this.addVolume(volume);
+    this.containers.push(container);
+    return container;
+  }
+
+  addNetwork(name: string, fields: Partial<FakeNetwork> = {}): void {
+    this.networks.push({ id: name, name, labels: {}, ...fields });
+  }
+
+  /** As in Docker, a volume that exists stays as it is. */
+  addVolume(name: string, labels: FoundLabels = {}): FakeVolume {
+    const existing = this.volumes.find((volume) => volume.name === name);
+    const volume = existing ?? { name, labels, files: new Map() };
+    if (existing === undefined) this.volumes.push(volume);
+    return volume;
+  }
+
+  addImage(id: string, fields: Partial<FakeImage> = {}): void {
+    this.images.push({ id, names: [], config: {}, ...fields });
+  }
+
+  /** Its changes, which are the requests that do not only read. */
+  get changes(): string[] {
+    return this.requests.filter((request) => !/^GET |\/exec\b/.test(request));
+  }
+
+  /** Like a real engine's, its JSON does not depend on its objects. */
+  toJSON(): object {
+    return { name: this.name, address: this.address };
+  }
 }

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
-import { afterAll, vi } from "vitest";
+import { afterAll } from "vitest";
 import { skipPromiseStacks } from "../../../lib/host/sdkPatches.mjs";
 import type { RecordedResource } from "../../../lib/naming/resourceTypes.ts";
 import type { ConfigurationsInput } from "../../../lib/cluster/membership/configurations.ts";
@@ -10,13 +10,6 @@ skipPromiseStacks();
 
 // The SDK keeps the configuration for the next file in this process.
 afterAll(() => pulumi.runtime.setAllConfig({}));
-
-// These mocks stand for a real deployment; test/unit/components/package/program.test.ts has those of a user.
-vi.mock("../../../components/stack/runMode.ts", () => ({
-  isUnitTest: () => false,
-  isRefreshOrDestroy: () => false,
-  isReadOnlyRun: () => pulumi.runtime.isDryRun(),
-}));
 
 // The SDK's mocks claim to support hooks, but lack the call that registers one.
 Object.assign(MockMonitor.prototype, {
@@ -49,9 +42,12 @@ const printed: Readonly<Record<string, string>> = {
   }),
 };
 
+/** The ID of every image. */
+export const imageId = "sha256:0123";
+
 /** What the providers add to a resource's inputs, by type. Other types are an error, but for components, which have none. */
 const results: Readonly<Record<string, (declared: Declared) => Record<string, unknown>>> = {
-  "docker:index/remoteImage:RemoteImage": () => ({ imageId: "sha256:0123", repoDigest: "" }),
+  "docker:index/remoteImage:RemoteImage": () => ({ imageId, repoDigest: "" }),
   "docker:index/network:Network": () => ({}),
   "docker:index/volume:Volume": () => ({}),
   "docker:index/container:Container": () => ({}),
@@ -131,6 +127,7 @@ export async function declare<T>(
     preview,
     "organization",
   );
+  hideMocks();
   pulumi.runtime.setAllConfig(
     {
       ...Object.fromEntries(Object.entries(config).map(([key, value]) => [`serf:${key}`, value])),
@@ -141,6 +138,20 @@ export async function declare<T>(
   const read = reader(await program());
   await pulumi.runtime.disconnect();
   return { declared, returned: read() };
+}
+
+/**
+ * The program recognizes the mocks of a user's unit test, and then uses neither an engine nor a state. These mocks stand
+ * for a real deployment; test/unit/components/package/program.test.ts has those of a user.
+ */
+function hideMocks(): void {
+  const monitor = pulumi.runtime.getMonitor() as unknown as Record<string, unknown>;
+  const hidden = new MockMonitor(monitor["mocks"] as pulumi.runtime.Mocks);
+  for (const name of Object.getOwnPropertyNames(MockMonitor.prototype)) {
+    const method = Reflect.get(hidden, name) as () => unknown;
+    monitor[name] = method.bind(hidden);
+  }
+  delete monitor["mocks"];
 }
 
 /** Returns a function that resolves the outputs in a value, after all resources are registered. */

@@ -1,155 +1,96 @@
-/** The whole program, deployed on mocks of Pulumi, the engine and the cluster. */
+/** The whole program, deployed on mocks of Pulumi and on fake engines. */
 import type * as pulumi from "@pulumi/pulumi";
-import { afterEach, beforeEach, expect, vi } from "vitest";
-import { watch } from "../../../lib/cluster/membership/watch.ts";
-import type { ObservedCluster } from "../../../lib/cluster/observe/observedCluster.ts";
-import { noUsedAddresses, type UsedAddresses } from "../../../lib/settings/allocate.ts";
-import { onlyEngine } from "./engines.ts";
-import { emptyInventory } from "./inventory.ts";
-import { declare, type Declared, labelsIn, type Mode, ofType, types } from "./mocks.ts";
+import { hostname } from "node:os";
+import { afterEach, expect, vi } from "vitest";
+import type { Cluster } from "../../../components/stack/cluster.ts";
+import type { Engine, Engines } from "../../../lib/docker/engine.ts";
+import type * as engineInfo from "../../../lib/docker/engineInfo.ts";
+import { labelList } from "../../../lib/naming/labels.ts";
+import { labels as stackLabels } from "./cluster.ts";
+import { type FakeContainer, FakeEngine } from "./fakeEngine.ts";
+import { memberIn, runAgent } from "./fakeMembers.ts";
+import { declare, type Declared, imageId, labelsIn, type Mode, ofType, types } from "./mocks.ts";
 
-/** The engine properties that tests can set. */
-interface SimulatedEngine {
-  isReachable: boolean;
-  look?: ObservedCluster;
-  imageNames?: readonly string[];
-  /** The subnets and ports of others. */
-  taken?: UsedAddresses;
-  /** The advice shown to the user if the engine is unreachable. */
-  advice?: string | undefined;
-  /** Why its socket leads to another host. Default: it does not. */
-  elsewhere?: string | undefined;
-}
-
-/** A simulated observation of the host and the engine; test/live uses a real one. */
-const engine = vi.hoisted((): SimulatedEngine => ({ isReachable: true }));
-
-vi.mock("../../../components/stack/observe.ts", () => {
-  const look = () =>
-    engine.isReachable
-      ? Promise.resolve(engine.look!)
-      : Promise.reject(new Error("looked at an engine that cannot be reached"));
+// No test may depend on this machine's sockets, ports and kernel, which the program inspects if the engine is here.
+vi.mock(import("../../../lib/docker/engineInfo.ts"), async (original) => {
+  const real: typeof engineInfo = await original();
   return {
-    isEngineReachable: (_: unknown, advice?: string) => {
-      engine.advice = advice;
-      return Promise.resolve(engine.isReachable);
-    },
-    observeContainers: look,
+    ...real,
+    isEngineOnThisHost: () => Promise.resolve(false),
+    whyEngineIsRemote: async (engine) =>
+      (await real.engineInfo(engine)).name === hostname() ? undefined : "runs on another host",
   };
 });
-vi.mock("../../../components/stack/preflight.ts", () => ({
-  checkEngines: () => Promise.resolve(),
-  checkSharedCluster: () => undefined,
-}));
-vi.mock("../../../components/stack/plan.ts", async (original) => {
-  const { planStack } = await original<typeof import("../../../components/stack/plan.ts")>();
-  const simulated = {
-    readObjects: (engines: unknown) =>
-      Promise.resolve({ engines, services: [], inventory: engine.look!.inventory }),
-    preflight: () => Promise.resolve({}),
-    observe: () => Promise.resolve(engine.look!),
-  };
-  return {
-    planStack: (...[cluster, layer, choose]: Parameters<typeof planStack>) =>
-      planStack(cluster, layer, (settings) => ({ ...choose(settings), ...simulated }) as never),
-  };
-});
-vi.mock("../../../lib/cluster/observe/unrecorded.ts", () => ({
-  findUnrecorded: () => ({ containers: [], networks: [], volumes: [], images: [], swarm: [] }),
-}));
-vi.mock("../../../lib/docker/images/fallbackImages.ts", async (original) => ({
-  ...(await original<object>()),
-  imageNames: () => Promise.resolve(engine.imageNames),
-}));
-vi.mock("../../../lib/docker/inventory.ts", async (original) => ({
-  ...(await original<object>()),
-  listVolumes: () => Promise.resolve([]),
-}));
-vi.mock("../../../lib/docker/api.ts", async (original) => {
-  const api = await original<typeof import("../../../lib/docker/api.ts")>();
-  const request = () => Promise.reject(new api.EngineError("GET", "no such object", 404));
-  return { ...api, httpClient: () => ({ request }) };
-});
-vi.mock("../../../lib/cluster/membership/watch.ts", () => ({ watch: vi.fn() }));
-vi.mock("../../../lib/docker/socket.ts", () => ({
-  engineSocket: () => Promise.resolve("/var/run/docker.sock"),
-}));
-vi.mock("../../../lib/apps/dataFolders.ts", () => ({
-  dataFolders: () => Promise.resolve({ mounts: [], losses: [], warnings: [] }),
-  imageVolumePaths: () => Promise.resolve([]),
-}));
-vi.mock("../../../lib/apps/siteHealth.ts", () => ({ findUnhealthy: () => Promise.resolve([]) }));
-vi.mock("../../../lib/apps/serviceTraffic.ts", () => ({
-  findServiceFailure: () => Promise.resolve(undefined),
-}));
-vi.mock("../../../lib/apps/entrypoint.ts", async (original) => ({
-  ...(await original<object>()),
-  programBehind: (
-    _engine: unknown,
-    _: string,
-    command: readonly string[],
-    __: unknown,
-    previous?: readonly string[],
-  ) => {
-    const known = engine.isReachable ? command : previous;
-    return known ? Promise.resolve(known) : Promise.reject(new Error("no engine can be asked"));
-  },
-}));
-vi.mock("../../../lib/cluster/observe/taken.ts", async (original) => ({
-  ...(await original<object>()),
-  readUsedAddresses: () => Promise.resolve(engine.taken),
-}));
 
-export const nothing: ObservedCluster = { inventory: emptyInventory };
+// The health check at the end of an `up` waits for containers and tasks, which Pulumi's mocks do not create.
+vi.mock(import("../../../lib/apps/siteHealth.ts"), () => ({ findUnhealthy: () => Promise.resolve([]) }));
+vi.mock(import("../../../lib/apps/serviceTraffic.ts"), () => ({ findServiceFailure: () => Promise.resolve(undefined) }));
 
-beforeEach(() => {
-  vi.stubEnv("DOCKER_HOST", "");
-  Object.assign(engine, {
-    isReachable: true,
-    look: nothing,
-    imageNames: [],
-    taken: noUsedAddresses,
-    elsewhere: undefined,
-  });
-});
-
-vi.mock("../../../lib/docker/engineInfo.ts", () => ({
-  whyEngineIsRemote: () => Promise.resolve(engine.elsewhere),
-}));
-
-afterEach(() => {
-  vi.unstubAllEnvs();
-  vi.mocked(watch).mockReset();
-});
+afterEach(() => vi.unstubAllEnvs());
 
 /** The settings of Pulumi.dev.yaml that would otherwise be chosen automatically. */
 const addresses = { subnet: "172.30.0.0/24", gossipPort: "7946", rpcPort: "7373" };
 
+export interface Deployment extends Mode {
+  /** What answers for the stack's engines, in their order. Default: empty engines, in a Swarm if the stack needs one. */
+  readonly engines?: readonly FakeEngine[];
+}
+
 /** @param declared is filled with the resources, even if the program throws. */
-export async function deploy(mode: Mode = {}, declared: Declared[] = []) {
-  // Import the stack's components only after the mocks are set.
-  const { returned } = await declare(
-    async () => {
-      const { default: program, ...others } = await import("../../../index.ts");
-      // Pulumi refuses a program that exports both.
-      expect(others).toEqual({});
-      return await program();
-    },
-    { ...mode, config: { ...addresses, ...mode.config } },
-    declared,
-  );
+export async function deploy(deployment: Deployment = {}, declared: Declared[] = []) {
+  const { returned } = await run(deployment, {}, declared);
   return { declared, outputs: returned as Record<string, unknown> };
 }
 
 /** Deploys the cluster and lets a spy see what each resource is declared with. */
-export async function deployWatched(spy: pulumi.ResourceTransformation, mode: Mode): Promise<void> {
+export async function deployWatched(spy: pulumi.ResourceTransformation, deployment: Deployment): Promise<void> {
+  await run(deployment, { transformations: [spy] } as object, []);
+}
+
+function run(deployment: Deployment, options: Cluster["options"], declared: Declared[]) {
   const program = async () => {
-    const { default: cluster } = await import("../../../index.ts");
+    // Import the stack's components only after Pulumi's mocks are set.
+    const { default: program, ...others } = await import("../../../index.ts");
     const { stackCluster } = await import("../../../components/stack/cluster.ts");
-    const options = { transformations: [spy] } as object;
-    await cluster.declare({ ...stackCluster(), options });
+    // Pulumi refuses a program that exports both.
+    expect(others).toEqual({});
+    const cluster = stackCluster();
+    const engines = withFakes(cluster.engines, deployment);
+    const { outputs, isDone } = await program.declare({ ...cluster, engines, options });
+    await isDone;
+    return outputs;
   };
-  await declare(program, { ...mode, config: { ...addresses, ...mode.config } });
+  return declare(program, { ...deployment, config: { ...addresses, ...deployment.config } }, declared);
+}
+
+function withFakes([first, ...others]: Engines, { engines: fakes = [], config }: Deployment): Engines {
+  const withFake = (engine: Engine, index: number): Engine => {
+    const fake = fakes[index] ?? new FakeEngine();
+    const isInSwarm = engine.name !== undefined || config?.["swarm"] === "services";
+    if (isInSwarm && fake.nodes.length === 0) {
+      const names = new Set([engine, first, ...others].map(({ name = "manager" }) => name));
+      fake.nodes = [...[...names].map((name) => ({ name })), ...nodesForGroups(config)];
+    }
+    // Pulumi's mocks claim to have pulled or built it.
+    fake.addImage(imageId);
+    // The address that keeps the tests from this machine's engine stands for the default one.
+    const isDefault = engine.address.host === noEngine;
+    return { ...engine, ...(isDefault && { source: undefined }), client: fake.client };
+  };
+  return [withFake(first, 0), ...others.map((engine, index) => withFake(engine, index + 1))];
+}
+
+/** A node for each group, with the labels that the group asks for. */
+function nodesForGroups({ groups = "{}" }: Mode["config"] = {}): FakeEngine["nodes"] {
+  const placed = JSON.parse(groups) as Record<string, { readonly on?: Record<string, string> }>;
+  return Object.entries(placed).map(([name, { on = {} }]) => ({ name, labels: on }));
+}
+
+const noEngine = process.env["DOCKER_HOST"];
+
+/** An engine that does not answer. */
+export function downEngine(): FakeEngine {
+  return Object.assign(new FakeEngine(), { isDown: true });
 }
 
 export function names(declared: readonly Declared[], type: string): string[] {
@@ -171,26 +112,20 @@ export function generationsIn(declared: readonly Declared[]): Record<string, str
   );
 }
 
-/** A member's container in the state and on the engine. */
-export function member(role: string, name: string, address: string, changes: object = {}) {
-  const labels = { "serf.role": role, "serf.spec": "former", "serf.generation": "4" };
-  const list = Object.entries(labels).map(([label, value]) => ({ label, value }));
-  return {
-    recorded: [
-      types.container,
-      name,
-      { name: `serf-test-${name}`, labels: list, networksAdvanced: [{ ipv4Address: address }] },
-    ] as const,
-    found: {
-      id: `${name}-id`,
-      name: `serf-test-${name}`,
-      isRunning: true,
-      published: [],
-      engine: onlyEngine,
-      labels,
-      ...changes,
-    },
-  };
-}
+/** The labels of the objects that the deployed stack has on an engine. */
+export const ownLabels = { ...stackLabels, "serf.state": "default-engine-id" };
 
-export { engine, watch };
+/**
+ * Adds a running member to an engine. Its agent sees the engine's other members.
+ *
+ * @returns its container's resource in the state.
+ */
+export function addMember(engine: FakeEngine, role: string, name: string, address: string) {
+  const labels = { ...ownLabels, "serf.role": role, "serf.spec": "former", "serf.generation": "4" };
+  const id = `${name}-id`;
+  const container = engine.addContainer(`serf-test-${name}`, { id, labels, addresses: { "serf-test": address } });
+  const isMember = ({ serve }: FakeContainer) => serve !== undefined;
+  runAgent(container, () => engine.containers.filter(isMember).map(memberIn));
+  const outputs = { id, name: container.name, labels: labelList(labels), networksAdvanced: [{ ipv4Address: address }] };
+  return [types.container, name, outputs] as const;
+}

@@ -3,7 +3,7 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
-import { FakeEngine } from "../../support/fakeEngine.ts";
+import { EngineServer } from "../../support/engineServer.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
 let home: string;
@@ -57,7 +57,7 @@ test.each([
 });
 
 test("a missing client is not mistaken for a missing engine", async () => {
-  const engine = await FakeEngine.start();
+  const engine = await EngineServer.start();
   engine.answers = {
     "GET /v1.41/version": { body: '{"Version":"29.0.0"}' },
     "GET /v1.41/images/json": { body: "[]" },

@@ -3,8 +3,6 @@ import { StackSettings } from "../../../../cli/support/stack/settings.ts";
 import { noState } from "../../../../cli/support/stack/state.ts";
 import { refuseOtherEngine } from "../../../../cli/support/destroyChecks.ts";
 import { networkType, type Outputs } from "../../../../lib/naming/resourceTypes.ts";
-import { query } from "../../../../lib/docker/api.ts";
-import { onClientEngine } from "../../support/engines.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 
 const urn = (type: string, name: string) => `urn:pulumi:dev::serf::${type}::${name}`;
@@ -17,35 +15,26 @@ const network = {
 
 let engine: FakeEngine;
 
-beforeEach(async () => {
-  engine = await FakeEngine.start();
+beforeEach(() => {
+  engine = new FakeEngine();
 });
 
 /** Checks a stack that was brought up through an address, while this engine has a network. */
 function check(outputs: Outputs, present: string, backend = "file:///states", isSure = false) {
-  const found = { Id: present, Name: "serf-dev", Labels: {}, Created: "2026-12-17T20:00:00Z" };
-  const body = JSON.stringify([{ ...found, IPAM: { Config: [] } }]);
-  const none = { body: "[]" };
-  const filters = query({ filters: { label: [] } });
-  engine.answers = {
-    "GET /v1.41/networks": { body },
-    [`GET /v1.41/containers/json?all=1&${filters}`]: none,
-    [`GET /v1.41/images/json?${filters}`]: none,
-    "GET /v1.41/volumes": { body: '{"Volumes":[]}' },
-  };
+  engine.networks = [{ id: present, name: "serf-dev", labels: {} }];
   const provider = { urn: urn(providerType, "default-engine"), type: providerType, outputs };
   const env = { PULUMI_BACKEND_URL: backend };
   const [resources, settings] = [[provider, network], new StackSettings({})];
   return refuseOtherEngine(
-    { ...noState, ...onClientEngine(), stack: "dev", env, settings, resources },
+    { ...noState, engine, engines: [engine], stack: "dev", env, settings, resources },
     isSure,
   );
 }
 
 test("a stack is destroyed only on its own engine, whatever that engine's address or certificates", async () => {
-  const host = process.env["DOCKER_HOST"]!;
+  const { host } = engine.address;
   expect(await check({ host }, "another")).toBe(false);
-  expect(engine.asked).toEqual([]);
+  expect(engine.requests).toEqual([]);
   expect(await check({ host, certPath: "/certs" }, "own")).toBe(true);
   const other = { host: "tcp://10.0.0.5:2375" };
   expect(await check(other, "own")).toBe(true);
@@ -55,7 +44,7 @@ test("a stack is destroyed only on its own engine, whatever that engine's addres
 });
 
 test("a shared state is not emptied on a machine that has none of its objects, unless the user confirms", async () => {
-  const here = { host: process.env["DOCKER_HOST"]! };
+  const here = { host: engine.address.host };
   expect(await check(here, "own", "s3://states")).toBe(false);
   await expect(check(here, "another", "s3://states")).rejects.toThrow(
     "This machine's engine has nothing of what the state of stack dev lists, and nothing was removed.",

@@ -3,9 +3,7 @@ import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
 import { bringUp, recordCurrentEngine, refreshOptions } from "../../../../cli/support/up.ts";
 import type { Stack } from "../../../../cli/support/stack/state.ts";
-import { clientEngine } from "../../../../lib/docker/engine.ts";
 import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
-import { onClientEngine } from "../../support/engines.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 
 /** The state in the backend. */
@@ -22,15 +20,14 @@ vi.mock("../../../../cli/support/stack/stack.ts", async (original) => ({
 
 vi.mock("../../../../cli/support/stack/recovery.ts", () => ({ begin: () => Promise.resolve() }));
 
-let fake: FakeEngine;
+let engine: FakeEngine;
 
-beforeEach(async () => {
-  fake = await FakeEngine.start();
-  fake.answers = { "GET /v1.41/nodes": { body: "[]" } };
+beforeEach(() => {
+  engine = Object.assign(new FakeEngine(), { address: { host: "tcp://10.0.0.6:2375" } });
 });
 
 const stackWith = (resources: readonly RecordedResource[]) =>
-  ({ stack: "dev", env: {}, resources, ...onClientEngine() }) as unknown as Stack;
+  ({ stack: "dev", env: {}, resources, engine, engines: [engine] }) as unknown as Stack;
 
 /** The state of a released stack, whose engine has the given address. */
 function released(stack: string, host?: string): RecordedResource[] {
@@ -46,20 +43,20 @@ function released(stack: string, host?: string): RecordedResource[] {
 test.each(["ip", "engines"])(
   "Pulumi does not read container contents, and no Swarm is queried (%s)",
   async (stack) => {
-    expect(await refreshOptions(clientEngine(), released(stack))).toEqual([]);
-    expect(fake.asked).toEqual([]);
+    expect(await refreshOptions(engine, released(stack))).toEqual([]);
+    expect(engine.requests).toEqual([]);
   },
 );
 
 test("services are read through the manager that this process uses", async () => {
-  const here = process.env["DOCKER_HOST"]!;
-  expect(await refreshOptions(clientEngine(), released("services", here))).toEqual(["--refresh"]);
+  const here = engine.address.host;
+  expect(await refreshOptions(engine, released("services", here))).toEqual(["--refresh"]);
   const lost = released("services", "tcp://10.214.77.11:2375");
-  expect(await refreshOptions(clientEngine(), lost)).toEqual(["--refresh", "--run-program"]);
+  expect(await refreshOptions(engine, lost)).toEqual(["--refresh", "--run-program"]);
 });
 
 test("the state gets the engine's current address, which Pulumi and the commands use for deletion", async () => {
-  const here = process.env["DOCKER_HOST"]!;
+  const here = engine.address.host;
   const previous = { DOCKER_HOST: "tcp://10.0.0.5:2376", DOCKER_TLS_VERIFY: "1", SERF_OWN: "kept" };
   const noTls = { DOCKER_TLS_VERIFY: "", DOCKER_TLS: "", DOCKER_CERT_PATH: "" };
   const resource = (type: string, inputs: Record<string, unknown>) => ({
@@ -89,9 +86,8 @@ test.each([
   ["own", "the engine has moved"],
   ["another", "it is another one"],
 ])("before an `up` the state gets it if it is the stack's engine (network: %s, %s)", async (id) => {
-  const here = process.env["DOCKER_HOST"]!;
-  const found = { Id: id, Name: "serf-dev", Labels: {}, Created: "", IPAM: { Config: [] } };
-  fake.answers = { "GET /v1.41/networks": { body: JSON.stringify([found]) } };
+  const here = engine.address.host;
+  engine.addNetwork("serf-dev", { id });
   const resource = (type: string, name: string, outputs: Record<string, unknown>) => ({
     urn: `urn:pulumi:dev::serf::${type}::${name}`,
     type,

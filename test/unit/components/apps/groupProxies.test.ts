@@ -4,7 +4,7 @@ import { assignAddressesFromEnd } from "../../../../lib/cluster/plan/members.ts"
 import { planSubnet } from "../../../../lib/docker/subnet.ts";
 import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
 import { type Declared, labelsIn, ofType, stateOf, told, types } from "../../support/mocks.ts";
-import { deploy, deployWatched, engine } from "../../support/program.ts";
+import { deploy, deployWatched, downEngine } from "../../support/program.ts";
 
 const configOf = (app: object = {}) => ({
   subnet: "172.30.0.0/24",
@@ -32,10 +32,9 @@ test("instances that have the name themselves keep it until they are replaced an
   ]!;
   const networksAdvanced = [{ name: "serf-test", aliases: ["serf-test-api-1.internal", "api"] }];
   const state = stateOf([[types.container, "api-1-app", { ...inputs, id: "1", networksAdvanced }]]);
-  engine.isReachable = false;
   const containersFor = async (app: object) =>
     ofType(
-      (await deploy({ config: configOf(app), state, preview: true })).declared,
+      (await deploy({ config: configOf(app), state, preview: true, engines: [downEngine()] })).declared,
       types.container,
     );
   expect(await containersFor({})).not.toHaveProperty("api-proxy");
@@ -51,12 +50,11 @@ test.each([
 ])("instances behind a proxy keep their spec from %j to %j", async (before, after) => {
   const instanceOf = async (app: object, state: RecordedResource[] = []) =>
     ofType(
-      (await deploy({ config: configOf(app), state, preview: state.length > 0 })).declared,
+      (await deploy({ config: configOf(app), ...(state.length > 0 && { state, preview: true, engines: [downEngine()] }) })).declared,
       types.container,
     )["api-1-app"]!;
   const first = await instanceOf(before);
   const state = stateOf([[types.container, "api-1-app", { ...first.inputs, id: "1" }]]);
-  engine.isReachable = false;
   const specOf = (instance: Declared) => labelsIn(instance)["serf.spec"];
   expect(specOf(await instanceOf(after, state))).toBe(specOf(first));
   expect(specOf(await instanceOf({ ...after, user: "1" }, state))).not.toBe(specOf(first));
@@ -99,8 +97,7 @@ test.each([
   const state = stateOf([[types.container, "api-proxy", { ...inputs, id: "1" }]]);
   const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
   onTestFinished(() => warn.mockRestore());
-  engine.isReachable = false;
-  await deploy({ config: configOf({ aliases }), state, preview: true });
+  await deploy({ config: configOf({ aliases }), state, preview: true, engines: [downEngine()] });
   expect(warn.mock.calls.map(([text]) => text).filter((text) => text.includes("alias"))).toEqual(
     expected,
   );

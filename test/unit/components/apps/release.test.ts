@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { describe, expect, test, vi } from "vitest";
-import { onlyEngine } from "../../support/engines.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 import { labelsIn, ofType, stateOf, told, types } from "../../support/mocks.ts";
-import { deploy, engine, nothing } from "../../support/program.ts";
+import { deploy, downEngine, ownLabels } from "../../support/program.ts";
 
 const appsIn = (declared: Parameters<typeof ofType>[0]) =>
   Object.fromEntries(
@@ -97,17 +97,10 @@ describe("the app of a group", () => {
       [types.container, "web-release", inState("2", { ...ofGroup, "serf.role": "release" })],
     ]);
     const generations = async (isRunning: boolean) => {
-      const found = {
-        id: "1",
-        name: "1",
-        published: [],
-        engine: onlyEngine,
-        labels: ofMember,
-        isRunning,
-      };
-      engine.look = { inventory: { ...nothing.inventory, containers: [found] } };
+const engine = new FakeEngine();
+engine.addContainer("1", { labels: { ...ownLabels, ...ofMember }, state: isRunning ? "running" : "exited" });
       const config = { groups: groups(1, { release: ["migrate"] }) };
-      const containers = ofType((await deploy({ config, state })).declared, types.container);
+      const containers = ofType((await deploy({ config, state, engines: [engine] })).declared, types.container);
       const both = ["web-1-app", "web-release"].map((name) => labelsIn(containers[name]!));
       return both.map((labels) => labels["serf.generation"]);
     };
@@ -163,9 +156,8 @@ describe("the app of a group", () => {
     expect(JSON.stringify(inputs["uploads"])).toContain("/run/secrets/database");
     expect(JSON.stringify({ ...inputs, uploads: undefined })).not.toContain("s3cret");
     // The image is known, but no engine reports its command.
-    engine.isReachable = false;
     const state = stateOf([[types.image, "web-app", { imageId: "sha256:0123" }]]);
-    const preview = await deploy({ config, state, preview: true });
+    const preview = await deploy({ config, state, preview: true, engines: [downEngine()] });
     expect(appsIn(preview.declared)["web-1-app"]!.inputs["command"]).toEqual(["serve"]);
   });
 

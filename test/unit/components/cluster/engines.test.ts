@@ -1,18 +1,16 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { expect, test, vi } from "vitest";
 import { labels } from "../../support/cluster.ts";
-import { onlyEngine } from "../../support/engines.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 import { labelsIn, ofType, stateOf, types } from "../../support/mocks.ts";
-import { deploy, deployWatched, engine } from "../../support/program.ts";
-import { emptyInventory } from "../../support/inventory.ts";
+import { deploy, deployWatched, ownLabels } from "../../support/program.ts";
 
 /** @param generation the generation of the ownership record on the engine, which is missing from the state. */
 async function ownershipRecordOf(config: Record<string, string>, generation?: string) {
   vi.stubEnv("PULUMI_BACKEND_URL", "s3://states");
-  const found = { ...(generation && { "serf.generation": generation }) };
-  const volumes = [{ name: "serf-test-lease", labels: found, engine: onlyEngine }];
-  engine.look = { inventory: { ...emptyInventory, volumes } };
-  const { declared } = await deploy({ config: { owner: "anna", ...config } });
+  const engine = new FakeEngine();
+  if (generation) engine.addVolume("serf-test-lease", { ...ownLabels, "serf.generation": generation });
+  const { declared } = await deploy({ config: { owner: "anna", ...config }, engines: [engine] });
   const volume = ofType(declared, types.volume)["lease"]!;
   return { ...labelsIn(volume), name: volume.inputs["name"] };
 }

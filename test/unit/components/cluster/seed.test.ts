@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { describe, expect, test } from "vitest";
 import { begun } from "../../support/cluster.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 import {
   configurationsIn,
   type Declared,
@@ -10,7 +11,7 @@ import {
   stateOf,
   types,
 } from "../../support/mocks.ts";
-import { deploy, deployWatched, engine, member } from "../../support/program.ts";
+import { addMember, deploy, deployWatched } from "../../support/program.ts";
 
 const config = { joiners: "1", groups: '{"web":{"count":1}}' };
 
@@ -93,11 +94,11 @@ describe("the join address depends on the seed's container", () => {
   test.each([true, false])(
     "except when a rolling change replaces it last, also in a preview that reaches the engine: %s",
     async (isReachable) => {
-      const seed = member("seed", "seed", "172.30.0.2");
-      engine.isReachable = isReachable;
-      engine.look = { inventory: { ...engine.look!.inventory, containers: [seed.found] } };
-      const state = [...begun, ...stateOf([seed.recorded])];
-      const mode = { preview: true, config: { maxUnavailable: "1" }, state };
+const engine = new FakeEngine();
+const seed = addMember(engine, "seed", "seed", "172.30.0.2");
+engine.isDown = !isReachable;
+      const state = [...begun, ...stateOf([seed])];
+      const mode = { preview: true, config: { maxUnavailable: "1" }, state, engines: [engine] };
       expect(await sourcesOfJoinAddress(mode)).toEqual([]);
       expect(await sourcesOfJoinAddress({ ...mode, config: {} })).toEqual(["seed"]);
     },

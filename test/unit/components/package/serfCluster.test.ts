@@ -1,6 +1,6 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { afterEach, describe, expect, test, vi } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { unknownString } from "../../../../lib/naming/resourceTypes.ts";
 import schema from "../../../../plugin/schema.json" with { type: "json" };
 import {
@@ -13,8 +13,8 @@ import {
   told,
   types,
 } from "../../support/mocks.ts";
-import { engine, joinersIn } from "../../support/program.ts";
-import { one, run } from "./support/clusters.ts";
+import { downEngine, joinersIn } from "../../support/program.ts";
+import { answerWith, one, run } from "./support/clusters.ts";
 
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -203,7 +203,7 @@ test("the docker client gets the provider's logins, and the user is warned about
   const app = (image: string) => ({ count: 1, app: { image, port: 80 } });
   const { declared } = await one(
     { groups: { web: app("two.example/team/web:1"), db: app("postgres:18") } },
-    () => ({ provider: new docker.Provider("far", { registryAuth, sshOpts: ["-i", "key"] }) }),
+    () => ({ provider: new docker.Provider("far", { registryAuth }) }),
   );
   const environment = (group: string) =>
     ofType(declared, types.command)[`app-${group}-app-pull`]!.inputs["environment"];
@@ -214,7 +214,19 @@ test("the docker client gets the provider's logins, and the user is warned about
     password: "sesame",
   });
   expect(environment("db")).toBeUndefined();
-  expect(engine.advice).toContain('sshOpts are ["-i","key"]');
+});
+
+test("the message about an engine that does not answer names the provider's SSH options", async () => {
+  answerWith(downEngine());
+  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+  onTestFinished(() => warn.mockRestore());
+  const program = async () => {
+    const { SerfCluster } = await import("../../../../components/package/serfCluster.ts");
+    const provider = new docker.Provider("far", { host: "ssh://down.example", sshOpts: ["-i", "key"] });
+    new SerfCluster("app", {}, { provider });
+  };
+  await declare(program, { preview: true });
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('sshOpts are ["-i","key"]'));
 });
 
 test.each([

@@ -1,7 +1,8 @@
 import { expect, test, vi } from "vitest";
 import { fallbackImages } from "../../../../lib/docker/images/fallbackImages.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 import { ofType, stateOf, types } from "../../support/mocks.ts";
-import { deploy, engine } from "../../support/program.ts";
+import { deploy } from "../../support/program.ts";
 
 const { runtimeImage: fallback } = fallbackImages;
 const builtFrom = (standInRuntime?: string) =>
@@ -22,8 +23,9 @@ test.each([
   ],
 ])("%s", async (_, variables, state, imageNames, expected) => {
   for (const [name, value] of Object.entries<string>(variables)) vi.stubEnv(name, value);
-  engine.imageNames = imageNames;
-  const { declared } = await deploy({ state });
+  const engine = new FakeEngine();
+engine.addImage("base", { names: imageNames });
+  const { declared } = await deploy({ state, engines: [engine] });
   const { build } = ofType(declared, types.image)["image"]!.inputs;
   expect((build as { buildArgs: Record<string, string> }).buildArgs["RUNTIME_IMAGE"]).toBe(
     expected,

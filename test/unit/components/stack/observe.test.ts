@@ -3,7 +3,6 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { stackCluster } from "../../../../components/stack/cluster.ts";
 import { canNameEngineOffline, linkEngine } from "../../../../components/stack/engineLink.ts";
 import { isEngineReachable } from "../../../../components/stack/observe.ts";
-import { query } from "../../../../lib/docker/api.ts";
 import { selectEngines } from "../../../../lib/settings/settings.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { declare, ofType, types } from "../../support/mocks.ts";
@@ -60,16 +59,9 @@ test("an offline preview does not contact the engine, and does not warn", async 
 });
 
 test("a responding engine counts as reachable", async () => {
-  const fake = await FakeEngine.start();
-  try {
-    fake.answers = {
-      "GET /v1.41/info": { body: JSON.stringify({ Name: "x", SecurityOptions: null }) },
-      [`GET /v1.41/networks?${query({ filters: { driver: ["bridge"] } })}`]: { body: "[]" },
-    };
-    expect(await isReachable(true)).toBe(true);
-    expect(await isReachable(false)).toBe(true);
-  } finally {
-    fake.stop();
+  for (const preview of [true, false]) {
+    const { returned } = await declare(() => isEngineReachable(new FakeEngine()), { preview });
+    expect(returned).toBe(true);
   }
 });
 

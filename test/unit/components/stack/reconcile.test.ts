@@ -2,35 +2,18 @@ import * as pulumi from "@pulumi/pulumi";
 import { afterEach, expect, test, vi } from "vitest";
 import { reconcile, restartAfterPowerLoss } from "../../../../components/stack/reconcile.ts";
 import * as runMode from "../../../../components/stack/runMode.ts";
-import * as lifecycle from "../../../../lib/cluster/containers/lifecycle.ts";
-import * as leftovers from "../../../../lib/cluster/observe/leftovers.ts";
-import { listedEngine } from "../../../../lib/docker/storedEngines.ts";
+import { readInventories } from "../../../../lib/docker/inventory.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../lib/naming/names.ts";
 import * as stackAgent from "../../../../lib/serf/stackAgent.ts";
-import { onlyEngine } from "../../support/engines.ts";
-import { emptyInventory } from "../../support/inventory.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 
 vi.mock(import("../../../../components/stack/runMode.ts"));
-vi.mock(import("../../../../lib/cluster/containers/lifecycle.ts"));
 vi.mock(import("../../../../lib/serf/stackAgent.ts"));
-vi.mock(import("../../../../lib/cluster/observe/leftovers.ts"), async (original) => ({
-  ...(await original()),
-  removeObjects: vi.fn(),
-}));
 
 afterEach(() => vi.restoreAllMocks());
 
 const labels = labelsOf("serf", "test", "own");
-const container = (name: string) => ({
-  id: name,
-  name,
-  isRunning: false,
-  labels,
-  published: [],
-  engine: onlyEngine,
-});
-const [unrecorded, unstarted] = [container("unrecorded"), container("stranded")];
 
 test.each([
   {
@@ -48,12 +31,14 @@ test.each([
   async ({ isReadOnly, changes, notes }) => {
     vi.clearAllMocks();
     vi.mocked(runMode.isReadOnlyRun).mockReturnValue(isReadOnly);
-    vi.mocked(lifecycle.findUnstarted).mockResolvedValue([unstarted]);
-    vi.mocked(lifecycle.retryUnstarted).mockResolvedValue([unstarted]);
     const info = vi.spyOn(pulumi.log, "info").mockResolvedValue(undefined);
     const layer = { reconcile: vi.fn() };
     const listed = { name: "a", host: "tcp://a.example:2375" };
-    const engines = [listedEngine(listed)] as const;
+    const engine = new FakeEngine(listed.name);
+const engines = [engine] as const;
+const stopped = { labels: { ...labels, "serf.role": "joiner" }, state: "exited" } as const;
+engine.addContainer("unrecorded", stopped);
+engine.addContainer("stranded", { ...stopped, error: "network not found" });
     const wanted = {
       owner: { labels, recorded: new Set(["stranded"]) },
       settings: { hostAgent: false, engines: [listed] },
@@ -63,7 +48,7 @@ test.each([
     };
     const found = {
       engines,
-      inventory: { ...emptyInventory, containers: [unrecorded, unstarted] },
+      inventory: await readInventories(engines, wanted.owner),
       services: [],
     };
 
@@ -79,13 +64,11 @@ test.each([
     expect(info.mock.calls.map(([note]) => note)).toEqual(
       notes.map((note) => expect.stringContaining(note) as string),
     );
-    for (const change of [
-      leftovers.removeObjects,
-      lifecycle.retryUnstarted,
-      stackAgent.stopStackAgent,
-    ]) {
-      expect(change).toHaveBeenCalledTimes(changes);
-    }
+for (const change of ["DELETE /containers/unrecorded?", "POST /containers/stranded/start"]) {
+expect(engine.changes.filter((request) => request.startsWith(change))).toHaveLength(changes);
+}
+expect(engine.changes.length > 0).toBe(!isReadOnly);
+expect(stackAgent.stopStackAgent).toHaveBeenCalledTimes(changes);
     expect(layer.reconcile).toHaveBeenCalledExactlyOnceWith(undefined, !isReadOnly);
   },
 );

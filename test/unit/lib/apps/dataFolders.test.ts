@@ -2,18 +2,17 @@ import { beforeEach, expect, test } from "vitest";
 import { dataFolders, migrateAnonymousVolumes } from "../../../../lib/apps/dataFolders.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { recordedInstance } from "../../../../lib/apps/recorded.ts";
-import { engineWith } from "../../support/engines.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 
-/** The engine's responses, by path. */
-const answers: Record<string, unknown> = {};
-
-const engine = engineWith(answers);
+let engine: FakeEngine;
 
 const data = "/var/lib/postgresql/data";
 const anonymous = "4269972659c3bcdb1c8771e995d32375e807fbafac3eec54911eb567fca133da";
-const image = (...folders: string[]) => ({
-  Config: { Volumes: Object.fromEntries(folders.map((folder) => [folder, {}])) },
-});
+/** Makes these the folders in which the image `new` keeps data. */
+function setImage(...folders: string[]): void {
+  const Volumes = Object.fromEntries(folders.map((folder) => [folder, {}]));
+  engine.images = [{ id: "new", names: [], config: { Volumes } }];
+}
 const prefix = "serf-dev-db-1";
 const ofImage = `${prefix}-var-lib-postgresql-data`;
 
@@ -43,8 +42,8 @@ function folders(
 }
 
 beforeEach(() => {
-  for (const path of Object.keys(answers)) Reflect.deleteProperty(answers, path);
-  answers["/images/new/json"] = image(data, "/tmp", "/var/cache/apt");
+  engine = new FakeEngine();
+  setImage(data, "/tmp", "/var/cache/apt");
 });
 
 test("a folder with data has a volume that outlives its containers; temporary ones have none", async () => {
@@ -57,7 +56,7 @@ test("a folder with data has a volume that outlives its containers; temporary on
 });
 
 test("data in a container's anonymous volume is carried over", async () => {
-  answers["/containers/old/json"] = { Mounts: [{ Destination: data, Name: anonymous }] };
+  engine.addContainer("old", { volumes: { [data]: anonymous } });
   expect(await folders("new", { files: "/var/lib/postgresql" }, {})).toEqual({
     mounts: [{ path: data, name: anonymous }],
     losses: [],
@@ -66,14 +65,14 @@ test("data in a container's anonymous volume is carried over", async () => {
 });
 
 test("a new volume must not hide it, since the engine would delete the old one", async () => {
-  answers["/containers/old/json"] = { Mounts: [{ Destination: data, Name: anonymous }] };
+  engine.addContainer("old", { volumes: { [data]: anonymous } });
   expect((await folders("new", { data }, {})).losses.join()).toContain(
     `groups.db.app would start without its data in ${data}, which is in the unnamed volume 4269972659c3`,
   );
 });
 
 test("an image that keeps its data elsewhere also gets the previous image's data folder", async () => {
-  answers["/images/new/json"] = image("/var/lib/postgresql");
+  setImage("/var/lib/postgresql");
   const before = { [data]: ofImage, "/set": `${prefix}-files` };
   expect((await folders("new", {}, before)).mounts).toEqual([
     { path: "/var/lib/postgresql", name: `${prefix}-var-lib-postgresql` },
@@ -86,7 +85,7 @@ test("an image that keeps its data elsewhere also gets the previous image's data
 });
 
 test("a volume with the name of its folder leaves that folder when it moves or is detached", async () => {
-  answers["/images/new/json"] = image();
+  setImage();
   const before = { "/x": `${prefix}-x` };
   expect((await folders("new", { x: "/y" }, before)).mounts).toEqual([]);
   expect((await folders("new", {}, before, { x: "/x" })).mounts).toEqual([]);
@@ -116,9 +115,7 @@ test("a volume that was removed from the settings stays in use, but a later stat
 test("data that can no longer be copied is not removed, and the message says how to save it", async () => {
   const own = labelsOf("serf", "dev", "abc");
   const labels = { ...own, "serf.role": "app", "serf.member": "serf-dev-db-1" };
-  const db = { Id: "old", Names: ["/serf-dev-db-1-app"], State: "running", Labels: labels };
-  answers["/containers/json"] = [{ ...db, Ports: [], NetworkSettings: { Networks: {} } }];
-  answers["/containers/old/json"] = { Mounts: [{ Destination: data, Name: anonymous }] };
+  engine.addContainer("serf-dev-db-1-app", { labels, volumes: { [data]: anonymous } });
   await expect(migrateAnonymousVolumes(engine, own)).rejects.toThrow(
     `docker cp serf-dev-db-1-app:${data} FOLDER`,
   );

@@ -16,11 +16,10 @@ import {
 } from "../../../../lib/apps/entrypoint.ts";
 import { run as runScript } from "../../../../lib/host/run.ts";
 import { randomNumbers } from "../../../support/random.ts";
-import { engineWith } from "../../support/engines.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 
-const engine = engineWith({
-  "/images/known/json": { Config: { Entrypoint: ["/entry"], Cmd: ["serve"] } },
-});
+const engine = new FakeEngine();
+engine.addImage("known", { config: { Entrypoint: ["/entry"], Cmd: ["serve"] } });
 
 const folder = mkdtempSync(join(tmpdir(), "serf-secrets-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -113,7 +112,7 @@ test("the image's own program is behind it", async () => {
     "/entry",
     "serve",
   ]);
-  await expect(programBehind(engine, "gone", [], [])).rejects.toThrow("no such object");
+  await expect(programBehind(engine, "gone", [], [])).rejects.toThrow("no such image");
 });
 
 test("variables whose names a shell drops reach the program", async () => {

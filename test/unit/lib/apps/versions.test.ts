@@ -4,7 +4,7 @@ import { previousImages } from "../../../../lib/apps/rollback.ts";
 import type { NamedEngine } from "../../../../lib/docker/host.ts";
 import { enginesFrom, storedEngines } from "../../../../lib/docker/storedEngines.ts";
 import { onlyEngine } from "../../support/engines.ts";
-import { FakeEngine } from "../../support/fakeEngine.ts";
+import { EngineServer } from "../../support/engineServer.ts";
 import { enginesToClear, lastVersions, reconfiguredGroups } from "../../../../lib/apps/versions.ts";
 
 const image = (reference: string, isPulled = false) => ({
@@ -83,7 +83,7 @@ test("a version keeps the settings it was released with, so that a rollback dete
 });
 
 test("a release also includes removed engines that are still reachable", async () => {
-  const fake = await FakeEngine.start();
+  const fake = await EngineServer.start();
   const host = process.env["DOCKER_HOST"]!;
   fake.answers = { "GET /v1.41/version": { body: '{"Version":"20.10.24"}' } };
   const [a, b, lost] = [

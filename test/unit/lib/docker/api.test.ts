@@ -10,12 +10,13 @@ import { demultiplex } from "../../../../lib/docker/frames.ts";
 import { memberProgram } from "../../../../lib/naming/names.ts";
 import { openInContainer, openWithFiles } from "../../../../lib/serf/open.ts";
 import { FakeAgent } from "../../support/fakeAgent.ts";
-import { FakeEngine, frame } from "../../support/fakeEngine.ts";
+import { EngineServer } from "../../support/engineServer.ts";
+import { frame } from "../../support/fakeEngine/execs.ts";
 
-let fake: FakeEngine;
+let fake: EngineServer;
 
 beforeEach(async () => {
-  fake = await FakeEngine.start();
+  fake = await EngineServer.start();
 });
 
 test("sends values as JSON and archives unchanged, and parses JSON", async () => {

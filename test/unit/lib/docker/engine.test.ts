@@ -12,7 +12,7 @@ import {
 import { pause } from "../../../../lib/host/run.ts";
 import { onlyEngine } from "../../support/engines.ts";
 import { fakeClients } from "../../support/fakeClient.ts";
-import { FakeEngine } from "../../support/fakeEngine.ts";
+import { EngineServer } from "../../support/engineServer.ts";
 
 const a = engineAt({ host: "tcp://a.example:2376", certPath: "/certs/a" }, "The engine a", "a");
 const b = engineAt({ host: "unix:///nonexistent/b.sock" }, "The engine b", "b");
@@ -21,7 +21,7 @@ afterEach(() => vi.unstubAllEnvs());
 
 test("a request goes to the engine that was passed, whichever the environment selects", async () => {
   const start = async (Version: string) => {
-    const server = await FakeEngine.start();
+    const server = await EngineServer.start();
     server.answers = { "GET /v1.41/version": { body: JSON.stringify({ Version }) } };
     return engineAt({ host: `unix://${server.dir}/socket` }, "dockerHost");
   };

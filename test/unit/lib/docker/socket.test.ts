@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import { expect, test, vi } from "vitest";
-import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { engineAt } from "../../../../lib/docker/engine.ts";
 import { engineSocket } from "../../../../lib/docker/socket.ts";
 
 const engine = vi.hoisted(() => ({ isRootless: false, isHere: false }));
@@ -13,7 +13,7 @@ vi.mock("../../../../lib/docker/engineInfo.ts", () => ({
 const [usual, ofUser] = ["/var/run/docker.sock", "/run/user/1000/docker.sock"];
 
 test.each([
-  ["", { isHere: true }, usual],
+  [`unix://${usual}`, { isHere: true }, usual],
   ["unix:///run/docker.sock", { isHere: true }, usual],
   ["unix:///run/second.sock", { isHere: true }, "/run/second.sock"],
   ["unix:///home/me/.docker/desktop/docker.sock", {}, usual],
@@ -24,6 +24,5 @@ test.each([
   ["tcp://there:2375", { isRootless: true }, undefined],
 ])("the engine at %j, %j, has its socket at %s", async (host, facts, socket) => {
   Object.assign(engine, { isRootless: false, isHere: false }, facts);
-  process.env["DOCKER_HOST"] = host;
-  expect(await engineSocket(clientEngine())).toBe(socket);
+  expect(await engineSocket(engineAt({ host }, "dockerHost"))).toBe(socket);
 });

@@ -1,37 +1,29 @@
 import { beforeEach, expect, test } from "vitest";
-import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { query } from "../../../../lib/docker/api.ts";
 import { readSwarm, requireLeader } from "../../../../lib/docker/swarm.ts";
-import { FakeEngine } from "../../support/fakeEngine.ts";
+import { FakeEngine, refusal } from "../../support/fakeEngine.ts";
 
-let fake: FakeEngine;
+let engine: FakeEngine;
 
-beforeEach(async () => {
-  fake = await FakeEngine.start();
-});
-
-const answer = (body: unknown, status = 200) => ({ status, body: JSON.stringify(body) });
-const noLeader = answer({ message: "The swarm does not have a leader." }, 500);
-const nodes = "GET /v1.41/nodes";
-
-/** Whether the engine is a manager, which it reports even without a leader. */
-const isManager = (ControlAvailable: boolean) => ({
-  "GET /v1.41/info": answer({ Swarm: { LocalNodeState: "active", ControlAvailable } }),
+beforeEach(() => {
+  engine = new FakeEngine();
 });
 
 test("the next leader is waited for", async () => {
-  fake.answers = { ...isManager(true), [nodes]: noLeader };
-  const answered = requireLeader(clientEngine());
-  setTimeout(() => (fake.answers = { [nodes]: answer([]) }), 300);
-  await answered;
-  expect(fake.asked.map(({ request }) => request)).toEqual([nodes, "GET /v1.41/info", nodes]);
+  engine.nodes = [{ name: "manager" }];
+  engine.answers["GET /nodes"] = (request) => {
+    delete engine.answers["GET /nodes"];
+    refusal(500, "The swarm does not have a leader.")(request);
+  };
+  await requireLeader(engine);
+  expect(engine.requests).toEqual(["GET /nodes", "GET /info", "GET /nodes"]);
 });
 
 test("an engine that is not a manager is not waited for", async () => {
   const message = "This node is not a swarm manager.";
-  fake.answers = { ...isManager(false), [nodes]: answer({ message }, 503) };
-  await expect(requireLeader(clientEngine())).rejects.toThrow(
+  engine.answers["GET /nodes"] = refusal(503, message);
+  await expect(requireLeader(engine)).rejects.toThrow(
     "The engine cannot say what its Swarm has, so nothing was changed: GET /nodes: This node is not a swarm manager.",
   );
 });
@@ -43,20 +35,18 @@ test("a task is represented like its container on its node", async () => {
   const task = {
     ID: "t1",
     ServiceID: "s1",
-    NodeID: "n2",
+    NodeID: "rack-b2",
     Slot: 3,
     DesiredState: "running",
     Status: { State: "running" },
     Spec: { ContainerSpec: { Labels: own } },
     NetworksAttachments: [{ Network: { Spec: { Name: "serf-demo" } }, Addresses: ["10.5.0.7/24"] }],
   };
-  const node = { Spec: { Availability: "active" }, Status: { State: "ready" } };
-  fake.answers = {
-    [`GET /v1.41/services?${filter}`]: answer([{ ID: "s1", Spec: { Name: "serf-demo-web" } }]),
-    [`GET /v1.41/tasks?${filter}`]: answer([task]),
-    [nodes]: answer([{ ...node, ID: "n2", Description: { Hostname: "rack-b2" } }]),
-  };
-  const { tasks } = await readSwarm(clientEngine(), { network: "serf-demo", labels });
+  engine.nodes = [{ name: "rack-b2" }];
+  engine.answers["GET /services"] = () => [{ ID: "s1", Spec: { Name: "serf-demo-web" } }];
+  engine.answers["GET /tasks"] = () => [task];
+  const { tasks } = await readSwarm(engine, { network: "serf-demo", labels });
+  expect(engine.requests).toEqual([`GET /services?${filter}`, `GET /tasks?${filter}`, "GET /nodes"]);
   expect(tasks).toMatchObject([
     {
       id: "t1",

@@ -1,14 +1,31 @@
-/** Programs with clusters, on mocks of Pulumi, the engine and the cluster. */
+/** Programs with clusters, on mocks of Pulumi and a fake engine. */
 import * as pulumi from "@pulumi/pulumi";
+import { onTestFinished, vi } from "vitest";
 import type {
   SerfCluster,
   SerfClusterArgs,
 } from "../../../../../components/package/serfCluster.ts";
-import { declare, type Declared } from "../../../support/mocks.ts";
+import type { EngineClient } from "../../../../../lib/docker/api.ts";
+import { clientEngine } from "../../../../../lib/docker/engine.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
+import { declare, type Declared, imageId } from "../../../support/mocks.ts";
 import "../../../support/program.ts";
+
+/** A cluster in a user's program selects its engines itself, so the fake answers in place of every HTTP client. */
+export function answerWith(fake: FakeEngine): void {
+  vi.stubEnv("DOCKER_HOST", "");
+  fake.addImage(imageId);
+  const httpClients = Object.getPrototypeOf(clientEngine().client) as EngineClient;
+  const spies = [
+    vi.spyOn(httpClients, "request").mockImplementation((request) => fake.client.request(request)),
+    vi.spyOn(httpClients, "apiVersion").mockImplementation(() => fake.client.apiVersion()),
+  ];
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
+}
 
 /** Resolves to the resources that a program declared and the outputs of its clusters. */
 export async function run(program: (Cluster: typeof SerfCluster) => SerfCluster[]) {
+answerWith(new FakeEngine());
   const declared: Declared[] = [];
   const { returned } = await declare(
     async () => {

@@ -4,24 +4,23 @@ import {
   balancerStatus,
   whyNotReady,
 } from "../../../../../lib/apps/balancer/control.ts";
-import { EngineError } from "../../../../../lib/docker/api.ts";
-import { clientEngine } from "../../../../../lib/docker/engine.ts";
-import { execute } from "../../../../../lib/docker/exec.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
 
-vi.mock("../../../../../lib/docker/exec.ts", () => ({ execute: vi.fn() }));
+const engine = new FakeEngine();
+const run = vi.fn<(command: readonly string[]) => string>();
+engine.addContainer("one", { run });
 
-const responds = (result: unknown) =>
-  vi.mocked(execute).mockResolvedValueOnce(JSON.stringify(result));
+const responds = (result: unknown) => run.mockReturnValueOnce(JSON.stringify(result));
 const fails = (reason: string) =>
-  vi.mocked(execute).mockRejectedValueOnce(new EngineError("exec", reason));
+  run.mockImplementationOnce(() => {
+    throw new Error(reason);
+  });
 
 test("a long request is split into arguments that the kernel accepts, between whole characters", async () => {
   const request = { command: "check", config: "a😀".repeat(100_000) } as const;
   responds(null);
-  await queryBalancer(clientEngine(), "one", request);
-  const pieces = vi
-    .mocked(execute)
-    .mock.lastCall![2].slice(1)
+  await queryBalancer(engine, "one", request);
+  const pieces = run.mock.lastCall![0].slice(1)
     .map((piece) => Buffer.from(piece));
   expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(128 * 1024);
   expect(JSON.parse(Buffer.concat(pieces).toString())).toEqual(request);
@@ -29,16 +28,16 @@ test("a long request is split into arguments that the kernel accepts, between wh
 
 test("an app's own reason phrase is not passed on", async () => {
   responds({ servers: [{ check: "answered 500 postgres://ada:secret@db" }] });
-  expect((await balancerStatus(clientEngine(), "one")).servers).toEqual([
+  expect((await balancerStatus(engine, "one")).servers).toEqual([
     { check: "answered 500" },
   ]);
 });
 
 test("a balancer that is not ready says why", async () => {
   responds({ isReady: false, failure: "HAProxy is not started: wrong" });
-  expect(await whyNotReady(clientEngine(), "one")).toContain("wrong");
+  expect(await whyNotReady(engine, "one")).toContain("wrong");
   fails("timeout");
-  expect(await whyNotReady(clientEngine(), "one")).toBeDefined();
+  expect(await whyNotReady(engine, "one")).toBeDefined();
 });
 
 test.each([
@@ -46,9 +45,9 @@ test.each([
   "executable file `balancerctl` not found in $PATH: No such file or directory",
 ])("an outdated balancer is ready if it has its marker: %s", async (reason) => {
   fails(reason);
-  vi.mocked(execute).mockResolvedValueOnce("configured\nready\n");
-  expect(await whyNotReady(clientEngine(), "one")).toBeUndefined();
+  run.mockReturnValueOnce("configured\nready\n");
+  expect(await whyNotReady(engine, "one")).toBeUndefined();
   fails(reason);
-  vi.mocked(execute).mockResolvedValueOnce("configured\nsilent\n");
-  expect(await whyNotReady(clientEngine(), "one")).toContain("HAProxy");
+  run.mockReturnValueOnce("configured\nsilent\n");
+  expect(await whyNotReady(engine, "one")).toContain("HAProxy");
 });

@@ -6,9 +6,9 @@ import {
   retryUnstarted,
   findUnstarted,
 } from "../../../../../lib/cluster/containers/lifecycle.ts";
-import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
-import { FakeEngine, frame } from "../../../support/fakeEngine.ts";
+import { listContainers } from "../../../../../lib/docker/inventory.ts";
+import { FakeEngine, refusal } from "../../../support/fakeEngine.ts";
 
 vi.mock("../../../../../lib/host/run.ts", async (original) => ({
   ...(await original<object>()),
@@ -16,47 +16,24 @@ vi.mock("../../../../../lib/host/run.ts", async (original) => ({
   pause: () => Promise.resolve(),
 }));
 
-let fake: FakeEngine;
+let engine: FakeEngine;
 
-beforeEach(async () => {
-  fake = await FakeEngine.start();
+beforeEach(() => {
+  engine = new FakeEngine();
 });
 
-const container = (id: string, state = "running"): FoundContainer => ({
-  id,
-  name: id,
-  state,
-  isRunning: state === "running",
-  labels: {},
-  networks: ["net"],
-  published: [],
-  engine: clientEngine(),
-});
-
-const running = (count: number) => Array.from({ length: count }, (_, at) => container(`c${at}`));
-
-function engineOf(version: string, containers: readonly FoundContainer[]): void {
-  const done = { status: 204, body: "" };
-  fake.answers = {
-    "GET /v1.41/version": { body: JSON.stringify({ Version: version }) },
-    "POST /v1.41/networks/net/disconnect": done,
-    ...Object.fromEntries(
-      containers.flatMap(({ id }) => [
-        [`POST /v1.41/containers/${id}/kill?signal=SIGUSR1`, done],
-        [`POST /v1.41/containers/${id}/stop?t=10`, done],
-        [`DELETE /v1.41/containers/${id}?force=1&v=1`, done],
-      ]),
-    ),
-  };
+/** Adds running containers, and returns them as they are found. */
+function running(count: number, labels = {}): Promise<FoundContainer[]> {
+  engine.addNetwork("net");
+  for (let at = 0; at < count; at++) engine.addContainer(`c${at}`, { labels, addresses: { net: `10.9.0.${at}` } });
+  return listContainers(engine, {});
 }
 
-const received = (what: string) =>
-  fake.asked.filter(({ request }) => request.includes(what)).length;
+const received = (what: string) => engine.requests.filter((request) => request.includes(what)).length;
 
 test("a member with a workload is not sent SIGUSR1 or SIGUSR2, which belong to the workload", async () => {
-  const member = { id: "web", labels: { "serf.workload": "nginx" }, engine: clientEngine() };
-  fake.answers = { "POST /v1.41/containers/web/kill?signal=62": { status: 204, body: "" } };
-  await reloadAgent(member);
+  const [member] = await running(1, { "serf.workload": "nginx" });
+  await reloadAgent(member!);
   expect([received("signal=62"), received("SIGUSR")]).toEqual([1, 0]);
 });
 
@@ -69,9 +46,9 @@ test.each([
 ])(
   "many containers all leave; with engine %s, %d are disconnected from their network",
   async (version, out) => {
-    const many = running(9);
-    engineOf(version, many);
-    await removeContainers(clientEngine(), many);
+    const many = await running(9);
+ engine.version = version;
+    await removeContainers(engine, many);
     expect(received("signal=SIGUSR1")).toBe(9);
     expect(received("/disconnect")).toBe(out);
     expect(received("/stop")).toBe(9);
@@ -80,36 +57,20 @@ test.each([
 );
 
 test("a few are simply stopped and removed", async () => {
-  const few = running(8);
-  engineOf("20.10.24", few);
-  await removeContainers(clientEngine(), few);
-  expect(fake.asked).toHaveLength(16);
+  const few = await running(8);
+ engine.version = "20.10.24";
+  await removeContainers(engine, few);
+  expect([received("/stop?t=10"), received("DELETE"), engine.changes.length]).toEqual([8, 8, 16]);
 });
 
 test("an error includes the logs of up to three containers that exited or restarted", async () => {
-  const absent = { status: 404, body: "{}" };
-  const queryContainers = (name: string, Running: boolean, RestartCount: number, log = "") => {
-    const state = { Name: `/${name}`, State: { Running }, RestartCount };
-    return {
-      [`GET /v1.41/containers/${name}/json`]: { body: JSON.stringify(state) },
-      [`GET /v1.41/containers/${name}/archive?path=%2Frun%2Fsecrets`]: absent,
-      [`GET /v1.41/containers/${name}/archive?path=%2Fetc%2Fserf%2Fconfig`]: absent,
-      [`GET /v1.41/containers/${name}/logs?stdout=1&stderr=1&tail=200`]: {
-        type: "application/octet-stream",
-        body: frame(2, Buffer.from(log)),
-      },
-    };
-  };
-  fake.answers = {
-    "GET /v1.41/containers/gone/json": { status: 404, body: '{"message":"No such container"}' },
-    ...queryContainers("well", true, 0),
-    ...queryContainers("a", true, 3, "no such tag\n"),
-    ...queryContainers("b", false, 0, "one\ntwo\nserf |     [INFO] agent: shutdown complete\n"),
-    ...queryContainers("c", false, 0),
-    ...queryContainers("d", false, 0, "one more"),
-  };
-  expect(await logsOfExited(clientEngine(), ["gone", "well"])).toBe("");
-  expect(await logsOfExited(clientEngine(), ["gone", "well", "a", "b", "c", "d"])).toBe(
+  engine.addContainer("well");
+  engine.addContainer("a", { restarts: 3, log: "no such tag\n" });
+  engine.addContainer("b", { state: "exited", log: "one\ntwo\nserf |     [INFO] agent: shutdown complete\n" });
+  engine.addContainer("c", { state: "exited" });
+  engine.addContainer("d", { state: "exited", log: "one more" });
+  expect(await logsOfExited(engine, ["gone", "well"])).toBe("");
+  expect(await logsOfExited(engine, ["gone", "well", "a", "b", "c", "d"])).toBe(
     "\nThe container a exited and was restarted 3 times, and its log ends:\n  no such tag" +
       "\nThe container b is not running, and its log ends:\n  one\n  two" +
       "\nThe container c is not running, and its log is empty.",
@@ -117,17 +78,12 @@ test("an error includes the logs of up to three containers that exited or restar
 });
 
 test("only containers that failed to start because of a missing network are started again", async () => {
-  const [lost, stuck] = [container("lost", "exited"), container("stuck", "exited")];
-  const inspected = (text: string) => ({ body: JSON.stringify({ State: { Error: text } }) });
-  fake.answers = {
-    "GET /v1.41/containers/stopped/json": inspected(""),
-    "GET /v1.41/containers/lost/json": inspected("network 0gl4iheg3v2t not found"),
-    "GET /v1.41/containers/stuck/json": inspected("attaching to network failed"),
-    "POST /v1.41/containers/lost/start": { status: 204, body: "" },
-    "POST /v1.41/containers/stuck/start": { status: 500, body: '{"message":"no"}' },
-  };
-  const others = [container("runs"), container("stopped", "exited")];
-  const unstarted = await findUnstarted([...others, lost, stuck]);
-  expect(unstarted).toEqual([lost, stuck]);
-  expect(await retryUnstarted(unstarted)).toEqual([lost]);
+  engine.addContainer("runs");
+  engine.addContainer("stopped", { state: "exited" });
+  engine.addContainer("lost", { state: "exited", error: "network 0gl4iheg3v2t not found" });
+  engine.addContainer("stuck", { state: "exited", error: "attaching to network failed" });
+  engine.answers["POST /containers/stuck/start"] = refusal(500, "no");
+  const unstarted = await findUnstarted(await listContainers(engine, {}));
+  expect(unstarted).toMatchObject([{ name: "lost" }, { name: "stuck" }]);
+  expect(await retryUnstarted(unstarted)).toMatchObject([{ name: "lost" }]);
 });

@@ -1,31 +1,7 @@
-import { beforeEach, expect, test, vi } from "vitest";
-import { clientEngine } from "../../../../../lib/docker/engine.ts";
+import { beforeEach, expect, test } from "vitest";
 import { sealedGeneration } from "../../../../../lib/serf/keyring.ts";
 import { updateConfigurations } from "../../../../../lib/cluster/membership/configurations.ts";
-
-const volume = vi.hoisted(() => ({
-  files: new Map<string, string>(),
-  writes: [] as string[][],
-  running: [] as object[],
-  reloaded: [] as string[],
-}));
-
-vi.mock("../../../../../lib/cluster/containers/configVolume.ts", () => ({
-  withWriter: (_engine: unknown, _: unknown, work: (writer: string) => unknown) => work("writer"),
-  readConfigVolume: () => Promise.resolve(new Map(volume.files)),
-  writeConfigVolume: (_engine: unknown, _: string, files: Iterable<readonly [string, string]>) => {
-    const all = [...files];
-    volume.writes.push(all.map(([name]) => name));
-    for (const [name, content] of all) volume.files.set(name, content);
-    return Promise.resolve();
-  },
-}));
-vi.mock("../../../../../lib/docker/inventory.ts", () => ({
-  listContainers: () => Promise.resolve(volume.running),
-}));
-vi.mock("../../../../../lib/cluster/containers/lifecycle.ts", () => ({
-  reloadAgent: ({ name }: { name: string }) => Promise.resolve(volume.reloaded.push(name)),
-}));
+import { FakeEngine } from "../../../support/fakeEngine.ts";
 
 const place = {
   image: "serf-test:1",
@@ -37,27 +13,31 @@ const secrets = { gossipKey: "key", rpcToken: "token" };
 const fleet = (group: string, join = "10.9.0.2") => ({ group, tags: {}, join: [join] });
 const update = (part: "members" | "joiners", join?: string) => {
   const fleets = [fleet(part === "members" ? "seed" : "joiner", join)];
-  return updateConfigurations(clientEngine(), { ...place, part, fleets }, secrets);
+  return updateConfigurations(engine, { ...place, part, fleets }, secrets);
 };
 
+let engine: FakeEngine;
+
 beforeEach(() => {
-  Object.assign(volume, { files: new Map(), writes: [], running: [], reloaded: [] });
+  engine = new FakeEngine();
 });
 
 function runs(group: string): void {
-  const labels = { "serf.role": group, "serf.group": group };
-  volume.running.push({ name: group, isRunning: true, labels });
+  engine.addContainer(group, { labels: { ...place.labels, "serf.role": group, "serf.group": group } });
 }
+
+const files = () => new Map([...engine.addVolume("config").files].map(([name, { content }]) => [name, content]));
+const writeCount = () => engine.requests.filter((request) => request.startsWith("PUT ")).length;
+const reloaded = () => engine.requests.flatMap((request) => /\/(\w+)\/kill\?signal=SIGUSR2$/.exec(request)?.[1] ?? []);
 
 test("the files of a new stack are written by one request for each part", async () => {
   expect(await update("members")).toBe(1);
+  const ofMembers = ["seed.json", "rpc-token", "keyring", "seal-members"];
+  expect([writeCount(), [...files().keys()]]).toEqual([1, ofMembers]);
   runs("seed");
   expect(await update("joiners")).toBe(1);
-  expect(volume.writes).toEqual([
-    ["seed.json", "rpc-token", "keyring", "seal-members"],
-    ["joiner.json", "seal-joiners"],
-  ]);
-  expect(sealedGeneration(volume.files)).toBe("1");
+  expect([writeCount(), [...files().keys()]]).toEqual([2, [...ofMembers, "joiner.json", "seal-joiners"]]);
+  expect(sealedGeneration(files())).toBe("1");
 });
 
 test("later, only agents whose configuration has changed reload it", async () => {
@@ -65,14 +45,14 @@ test("later, only agents whose configuration has changed reload it", async () =>
   await update("joiners");
   runs("joiner");
   expect(await update("joiners")).toBe(0);
-  expect(volume.reloaded).toEqual([]);
+  expect(reloaded()).toEqual([]);
   expect(await update("joiners", "10.9.0.3")).toBe(1);
-  expect(volume.reloaded).toEqual(["joiner"]);
-  expect(sealedGeneration(volume.files)).toBe("1");
+  expect(reloaded()).toEqual(["joiner"]);
+  expect(sealedGeneration(files())).toBe("1");
 });
 
 test("agents that run without their files get them and are reloaded", async () => {
   runs("joiner");
   expect(await update("joiners")).toBe(1);
-  expect(volume.reloaded).toEqual(["joiner"]);
+  expect(reloaded()).toEqual(["joiner"]);
 });

@@ -1,14 +1,8 @@
 import { expect, test } from "vitest";
-import { enginesFrom, listedEngine } from "../../../../../lib/docker/storedEngines.ts";
+import { listedEngine } from "../../../../../lib/docker/storedEngines.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import type { FoundVolume } from "../../../../../lib/docker/found.ts";
-import {
-  inheritedVolumes,
-  isAppVolume,
-  keptVolumeNotes,
-  removeObjects,
-  type DockerObjects,
-} from "../../../../../lib/cluster/observe/leftovers.ts";
+import { type DockerObjects, inheritedVolumes, isAppVolume, keptVolumeNotes, readObjects, removeObjects } from "../../../../../lib/cluster/observe/leftovers.ts";
 import { onlyEngine } from "../../../support/engines.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 
@@ -68,24 +62,14 @@ test("the command that removes kept data reaches its engine", () => {
   ]);
 });
 
-test("a volume is removed only on the engine on which it was found", async () => {
-  const fakes = [await FakeEngine.start(), await FakeEngine.start()];
-  const request = "DELETE /v1.41/volumes/serf-dev-db-1-data";
-  const engines = enginesFrom(
-    fakes.map((fake, index) => {
-      fake.answers = { [request]: { status: 204, body: "" } };
-      return { name: `engine-${index}`, host: `unix://${fake.dir}/socket` };
-    }),
-    onlyEngine,
-  );
-  const volumes = [{ ...volume("serf-dev-db-1-data", "own"), engine: engines[1]! }];
-  await removeObjects(labels, {
-    containers: [],
-    networks: [],
-    volumes,
-    images: [],
-    swarm: [],
-    engines,
-  });
-  expect(fakes.map(({ asked }) => asked.map(({ request }) => request))).toEqual([[], [request]]);
+test("an object is removed only on the engine on which it was found", async () => {
+  const engines = [new FakeEngine("a"), new FakeEngine("b")] as const;
+  for (const engine of engines) {
+    const found = engine.name === "b" ? labels : labelsOf("serf", "dev", "another");
+    engine.addVolume("serf-dev-db-1-data", found);
+    engine.addContainer("serf-dev-db-1", { labels: { ...found, "serf.role": "joiner" } });
+  }
+  await removeObjects(labels, await readObjects(labels, engines));
+  expect(engines[0].changes).toEqual([]);
+  expect([engines[1].containers, engines[1].volumes]).toEqual([[], []]);
 });

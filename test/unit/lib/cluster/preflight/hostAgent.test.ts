@@ -4,7 +4,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, describe, expect, test, vi } from "vitest";
+import { afterEach, describe, expect, test } from "vitest";
+import type { Member } from "../../../../../lib/serf/members.ts";
 import { stopAgent } from "../../../../../lib/serf/process.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
@@ -13,23 +14,10 @@ import { hostAgentErrors } from "../../../../../lib/cluster/preflight/hostAgent.
 import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { startProcess } from "../../../support/agentProcess.ts";
 import { onlyEngine } from "../../../support/engines.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
+import { runAgent } from "../../../support/fakeMembers.ts";
 import { facts } from "../../../support/inventory.ts";
 import { place } from "../../../support/settings.ts";
-
-/** What the members on another machine find there. */
-const there = vi.hoisted(() => ({ status: "alive", error: undefined as string | undefined }));
-
-vi.mock("../../../../../lib/cluster/membership/views.ts", async (original) => ({
-  ...(await original<object>()),
-  membersSeenBy: () => Promise.resolve([{ name: "serf-unit-errors-host", status: there.status }]),
-}));
-vi.mock("../../../../../lib/docker/tunnel.ts", async (original) => ({
-  ...(await original<object>()),
-  connectFrom: () =>
-    there.error === undefined
-      ? Promise.resolve({ destroy: vi.fn() })
-      : Promise.reject(new Error(there.error)),
-}));
 
 async function errors(
   config: Record<string, string | number>,
@@ -50,7 +38,7 @@ async function errors(
   );
   const info = { ...facts, ...told };
   const names = namesOf("serf", "unit-errors");
-  return (await hostAgentErrors(onlyEngine, settings, names, own, { isHere, info })).join("\n");
+  return (await hostAgentErrors(own[0]?.engine ?? onlyEngine, settings, names, own, { isHere, info })).join("\n");
 }
 
 describe("the port of the host's agent", () => {
@@ -142,13 +130,21 @@ test("with remapped users, the host's agent cannot be a container", async () => 
 });
 
 test("a process on the engine's host must be stopped there before a container replaces it", async () => {
+  // What the members on the other machine find there.
+  const there = { status: "alive" as Member["status"], isListening: true };
+  const engine = new FakeEngine();
+  const seed = engine.addContainer("serf-unit-errors-seed", { id: "seed" });
+  runAgent(seed, () => [{ name: "serf-unit-errors-host", address: "10.254.253.1", status: there.status, tags: {} }]);
+  const serveAgent = seed.serve!;
+  seed.serve = (command, stdio) =>
+    command[1] === "connect" && there.isListening ? stdio.write("tunnel: connected\n") : serveAgent(command, stdio);
   const container = (role: string) => ({
     id: role,
     name: `serf-unit-errors-${role}`,
     isRunning: true,
     labels: { "serf.role": role },
     published: [],
-    engine: onlyEngine,
+    engine,
   });
   const own = [container("seed")];
   expect(await errors({}, { isHere: false, own })).toBe(
@@ -157,8 +153,8 @@ test("a process on the engine's host must be stopped there before a container re
   );
   expect(await errors({}, { isHere: false, own: [...own, container("host")] })).toBe("");
   // One that was removed a moment ago still counts as alive.
-  there.error = "does not answer: connection refused";
+  there.isListening = false;
   expect(await errors({}, { isHere: false, own })).toBe("");
-  Object.assign(there, { status: "failed", error: undefined });
+  Object.assign(there, { status: "failed", isListening: true });
   expect(await errors({}, { isHere: false, own })).toBe("");
 });

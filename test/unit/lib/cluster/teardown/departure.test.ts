@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { prepareDestroy } from "../../../../../lib/apps/teardown.ts";
 import * as lifecycle from "../../../../../lib/cluster/containers/lifecycle.ts";
 import { leaveInOrder } from "../../../../../lib/cluster/membership/convergence.ts";
@@ -6,47 +6,31 @@ import {
   removeAllAgents,
   removeAgentsUsingVolume,
 } from "../../../../../lib/cluster/teardown/teardown.ts";
-import {
-  findContainers,
-  listNetworks,
-  listOwnContainers,
-  listVolumes,
-} from "../../../../../lib/docker/inventory.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
-import { onlyEngine } from "../../../support/engines.ts";
-
-vi.mock(import("../../../../../lib/cluster/containers/lifecycle.ts"));
-vi.mock(import("../../../../../lib/docker/inventory.ts"));
+import { FakeEngine } from "../../../support/fakeEngine.ts";
 
 const labels = labelsOf("serf", "test");
-const [one, two] = ["joiner-1", "joiner-2"].map((name) => ({
-  id: name,
-  name,
-  isRunning: true,
-  labels: {},
-  published: [],
-  engine: onlyEngine,
-}));
+let engine: FakeEngine;
+
+beforeEach(() => {
+  engine = new FakeEngine();
+  for (const [name, volume] of [["joiner-1", "serf-test-config-b"], ["joiner-2", "serf-test-config"]] as const) {
+    engine.addContainer(name, { labels: { ...labels, "serf.role": "joiner" }, volumes: { "/config": volume } });
+  }
+});
+
+const remaining = () => engine.containers.map(({ name }) => name);
 
 test("a member leaves alone in its rollout slot, and with all others when the cluster is destroyed", async () => {
-  vi.mocked(lifecycle.agentContainers).mockResolvedValue([one!, two!]);
-  for (const list of [listNetworks, listVolumes, listOwnContainers])
-    vi.mocked(list).mockResolvedValue([]);
-  await leaveInOrder(onlyEngine, { name: "joiner-2", turn: 0, labels });
-  await removeAllAgents({ labels, engines: [onlyEngine] }, prepareDestroy);
-  expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([
-    [onlyEngine, [two]],
-    [onlyEngine, [one, two]],
-  ]);
+  engine.addContainer("joiner-3", { labels: { ...labels, "serf.role": "joiner" } });
+  await leaveInOrder(engine, { name: "joiner-2", turn: 0, labels });
+  expect(remaining()).toEqual(["joiner-1", "joiner-3"]);
+  await removeAllAgents({ labels, engines: [engine] }, prepareDestroy);
+  expect(remaining()).toEqual([]);
 });
 
 test("given a volume, only the members that read it leave", async () => {
-  vi.mocked(lifecycle.removeContainers).mockClear();
-  vi.mocked(lifecycle.agentContainers).mockResolvedValue([one!, two!]);
-  vi.mocked(findContainers).mockResolvedValue([one!, { ...two!, id: "a guest" }]);
-  await removeAgentsUsingVolume(onlyEngine, labels, "serf-test-config-b", prepareDestroy);
-  expect(vi.mocked(findContainers).mock.calls).toEqual([
-    [onlyEngine, { volume: ["serf-test-config-b"] }],
-  ]);
-  expect(vi.mocked(lifecycle.removeContainers).mock.calls).toEqual([[onlyEngine, [one]]]);
+  engine.addContainer("a guest", { volumes: { "/config": "serf-test-config-b" } });
+  await removeAgentsUsingVolume(engine, labels, "serf-test-config-b", prepareDestroy);
+  expect(remaining()).toEqual(["joiner-2", "a guest"]);
 });

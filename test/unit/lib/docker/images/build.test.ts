@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { buildImage } from "../../../../../lib/docker/images/build.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 import { fakeClients } from "../../../support/fakeClient.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
@@ -21,13 +21,13 @@ test("the error of a failed build names the setting and ends with the build outp
   buildWith("echo 'libfoo is missing'; echo 'exit code 4' >&2; exit 1");
   const setting = "groups.web.app.build";
   const build = { image: "serf-test:1", context: "docker", buildArgs: {}, labels: {}, setting };
-  await expect(buildImage(clientEngine(), build)).rejects.toThrow(
+  await expect(buildImage(onlyEngine, build)).rejects.toThrow(
     /^groups\.web\.app\.build cannot be built\. The output ends:\n  libfoo is missing\s+exit code 4$/,
   );
 });
 
 test("the image is built on the engine, whatever builder the user has chosen", async () => {
-  await buildImage(clientEngine(), {
+  await buildImage(onlyEngine, {
     image: "serf-test:1",
     context: "docker",
     buildArgs: { SERF_VERSION: "0.11.0" },
@@ -44,7 +44,7 @@ test("the user's own handlers join those of the context", async () => {
   writeFileSync(join(own, "deploy"), "", { mode: 0o755 });
   buildWith(`for context; do :; done; ls -l "$context" "$context/handlers" > '${folder}/called'`);
   const handlerFolder = relative(".", own);
-  await buildImage(clientEngine(), {
+  await buildImage(onlyEngine, {
     image: "a:1",
     context: "docker",
     buildArgs: {},
@@ -66,7 +66,7 @@ test("Docker Compose's keys become client options, and `~` is this user's home f
   for (const file of ["web/Dockerfile.prod", "key"]) writeFileSync(join(folder, file), "");
   const source = { context: "~/web", dockerfile: "Dockerfile.prod", target: "site" };
   const mounts = { secrets: ["npm"], ssh: ["git=~/key"] };
-  await buildImage(clientEngine(), {
+  await buildImage(onlyEngine, {
     image: "serf-test:1",
     ...source,
     ...mounts,

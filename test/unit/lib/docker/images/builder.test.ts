@@ -2,29 +2,23 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { clientError } from "../../../../../lib/docker/client.ts";
-import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { chooseBuilder } from "../../../../../lib/docker/images/builder.ts";
 import { fakeClients } from "../../../support/fakeClient.ts";
-import { FakeEngine } from "../../../support/fakeEngine.ts";
+import { FakeEngine, refusal } from "../../../support/fakeEngine.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 let engine: FakeEngine;
 
-function setEngine(apiVersion: string, reachesRegistry: boolean): void {
-  const missing = { status: 404, body: '{"message":"not found"}' };
+function setEngine(apiVersion: number, reachesRegistry: boolean): void {
   engine.apiVersion = apiVersion;
-  engine.answers = {
-    [`GET /v${apiVersion}/version`]: { body: "{}" },
-    [`GET /v${apiVersion}/images/docker/dockerfile:1/json`]: missing,
-    [`GET /v${apiVersion}/distribution/docker/dockerfile:1/json`]: reachesRegistry
-      ? { body: '{"Descriptor":{"digest":"sha256:1"}}' }
-      : { status: 500, body: '{"message":"no such host"}' },
-  };
+  engine.answers["GET /distribution/docker/dockerfile:1/json"] = reachesRegistry
+    ? () => ({ Descriptor: { digest: "sha256:1" } })
+    : refusal(500, "no such host");
 }
 
-beforeEach(async () => {
-  engine = await FakeEngine.start();
-  setEngine("1.41", false);
+beforeEach(() => {
+  engine = new FakeEngine();
+  setEngine(41, false);
   process.env["DOCKER_BUILDKIT"] = "";
   process.env["SSH_AUTH_SOCK"] = "";
   fakeClients({ version: "20.10.24+dfsg1" });
@@ -33,7 +27,7 @@ beforeEach(async () => {
 function choose(dockerfile: string, more = {}) {
   const context = temporaryFolder();
   writeFileSync(join(context, "Dockerfile"), dockerfile);
-  return chooseBuilder(clientEngine(), { context, ...more }, "build");
+  return chooseBuilder(engine, { context, ...more }, "build");
 }
 
 const withBuildKit = { client: "docker", usesBuildKit: true };
@@ -79,16 +73,16 @@ test("Docker 20.10 gets a parser for heredocs from the registry", async () => {
   await expect(choose("RUN <<EOF")).rejects.toThrow(
     "build uses a heredoc, for which this engine needs the image docker/dockerfile:1, but it cannot pull that; install Docker Engine 23 or newer",
   );
-  setEngine("1.41", true);
+  setEngine(41, true);
   expect(await choose("RUN <<EOF")).toEqual({ ...withBuildKit, frontend: "docker/dockerfile:1" });
 });
 
 test("a newer engine needs no registry, even if the Dockerfile names Docker's parser", async () => {
   const dockerfile = "# syntax=docker/dockerfile:1\nRUN <<EOF";
-  setEngine("1.43", false);
+  setEngine(43, false);
   expect(await choose(dockerfile)).toEqual({ ...withBuildKit, dockerfile: "\nRUN <<EOF" });
   expect(await choose("# syntax=team/parser\nFROM a")).toEqual(withBuildKit);
-  setEngine("1.43", true);
+  setEngine(43, true);
   expect(await choose(dockerfile)).toEqual(withBuildKit);
 });
 
@@ -100,9 +94,9 @@ test.each([
 });
 
 test("a client that the engine refuses is named", async () => {
-  expect(await clientError(clientEngine())).toBeUndefined();
+  expect(await clientError(engine)).toBeUndefined();
   fakeClients({ version: "29.2.1", isTooNew: true });
-  expect(await clientError(clientEngine())).toBe(
+  expect(await clientError(engine)).toBe(
     "the docker client is 29.2.1, which cannot use this engine's API 1.41; install the client 29.3 or newer, or Docker Engine 25 or newer",
   );
 });

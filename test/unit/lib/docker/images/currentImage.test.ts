@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
-import { clientEngine } from "../../../../../lib/docker/engine.ts";
 import { currentImage } from "../../../../../lib/docker/images/currentImage.ts";
-import { FakeEngine } from "../../../support/fakeEngine.ts";
+import { FakeEngine, refusal } from "../../../support/fakeEngine.ts";
 
 const [first, second] = ["sha256:1", "sha256:2"];
 
@@ -12,20 +11,14 @@ async function preview(
   registry: Record<string, string>,
   message = "manifest unknown",
 ) {
-  const engine = await FakeEngine.start();
-  engine.apiVersion = apiVersion;
-  const ofRegistry = ["shop:1", `shop@${first}`].map((name) => {
-    const body = JSON.stringify({ Descriptor: { digest: registry[name] }, message });
-    return [
-      `GET /v${apiVersion}/distribution/${name}/json`,
-      { status: registry[name] ? 200 : 404, body },
-    ] as const;
-  });
-  engine.answers = {
-    [`GET /v${apiVersion}/images/shop:1/json`]: { body: JSON.stringify({ Id: "id", ...image }) },
-    ...Object.fromEntries(ofRegistry),
-  };
-  return await currentImage(clientEngine(), "shop:1", false);
+  const engine = new FakeEngine();
+  engine.apiVersion = Number(apiVersion.split(".")[1]);
+  engine.answers["GET /images/shop:1/json"] = () => ({ Id: "id", ...image });
+  for (const name of ["shop:1", `shop@${first}`]) {
+    const digest = registry[name];
+    engine.answers[`GET /distribution/${name}/json`] = digest ? () => ({ Descriptor: { digest } }) : refusal(404, message);
+  }
+  return await currentImage(engine, "shop:1", false);
 }
 
 const inContainerd = { Descriptor: {}, RepoDigests: [`shop@${first}`] };

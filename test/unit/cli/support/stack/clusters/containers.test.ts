@@ -1,35 +1,33 @@
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { stackContainers } from "../../../../../../cli/support/stack/clusters.ts";
 import { StackSettings } from "../../../../../../cli/support/stack/settings.ts";
 import { noState } from "../../../../../../cli/support/stack/state.ts";
-import { onClientEngine } from "../../../../support/engines.ts";
+import { labelsOf } from "../../../../../../lib/naming/labels.ts";
+import { FakeEngine } from "../../../../support/fakeEngine.ts";
 
-vi.mock("../../../../../../lib/docker/inventory.ts", async (original) => ({
-  ...(await original<object>()),
-  listContainers: () => {
-    const container = (name: string, role: string, group?: string, member?: string) => ({
-      name: `serf-dev-${name}`,
-      labels: {
-        "serf.role": role,
-        ...(group !== undefined && { "serf.group": group }),
-        ...(member !== undefined && { "serf.member": `serf-dev-${member}` }),
-      },
-    });
-    return Promise.resolve([
-      container("web-10", "joiner", "web"),
-      container("web-2", "joiner", "web"),
-      container("web-2-app", "app", "web", "web-2"),
-      container("web-release", "release", "web"),
-      container("nightly-1-app", "job", "nightly", "nightly-1"),
-      container("seed", "seed", "seed"),
-      container("writer", "writer"),
-    ]);
-  },
-}));
+const engine = new FakeEngine();
+
+function add(name: string, role: string, group?: string, member?: string): void {
+  const labels = {
+    ...labelsOf("serf", "dev"),
+    "serf.role": role,
+    ...(group !== undefined && { "serf.group": group }),
+    ...(member !== undefined && { "serf.member": `serf-dev-${member}` }),
+  };
+  engine.addContainer(`serf-dev-${name}`, { labels });
+}
+
+add("web-10", "joiner", "web");
+add("web-2", "joiner", "web");
+add("web-2-app", "app", "web", "web-2");
+add("web-release", "release", "web");
+add("nightly-1-app", "job", "nightly", "nightly-1");
+add("seed", "seed", "seed");
+add("writer", "writer");
 
 const place = {
   ...noState,
-  ...onClientEngine(),
+  engine, engines: [engine] as const,
   stack: "dev",
   env: {},
   settings: new StackSettings({}),

@@ -1,8 +1,9 @@
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { measureReachability } from "../../../../../../cli/support/status/members.ts";
+import { containerView } from "../../../../../../lib/cluster/membership/views.ts";
 import type { Member } from "../../../../../../lib/serf/members.ts";
-import type { View } from "../../../../../../lib/cluster/membership/views.ts";
-import { onlyEngine } from "../../../../support/engines.ts";
+import { FakeEngine } from "../../../../support/fakeEngine.ts";
+import { runAgent } from "../../../../support/fakeMembers.ts";
 
 const member = (name: string, status: Member["status"] = "alive"): Member => ({
   name,
@@ -11,27 +12,16 @@ const member = (name: string, status: Member["status"] = "alive"): Member => ({
   tags: {},
 });
 
-vi.mock("../../../../../../lib/cluster/membership/views.ts", async (original) => ({
-  ...(await original<object>()),
-  membersSeenBy: ({ name }: View) =>
-    name === "silent"
-      ? Promise.reject(new Error("no answer"))
-      : Promise.resolve([member("a"), member("b", name === "a" ? "failed" : "alive")]),
-  withAgent: (_: View, question: (agent: object) => unknown) =>
-    question({
-      coordinate: (name: string) =>
-        name === "c"
-          ? Promise.reject(new Error("none"))
-          : Promise.resolve({ place: [0, 0], height: 0.0005, adjustment: 0 }),
-    }),
-}));
-
 test("each member is seen by all responding members, with a round-trip time or the status they report", async () => {
-  const views = ["a", "b", "silent"].map((name): View => ({
-    kind: "container",
-    name,
-    engine: onlyEngine,
-  }));
+  const engine = new FakeEngine();
+  const Coord = { Vec: [0, 0], Height: 0.0005, Adjustment: 0 };
+  for (const name of ["a", "b"]) {
+    const seen = [member("a"), member("b", name === "a" ? "failed" : "alive")];
+    runAgent(engine.addContainer(name), () => seen).on["get-coordinate"] = ({ answer, body }) =>
+      body["Node"] === "c" ? answer("none") : answer("", { Ok: true, Coord });
+  }
+  engine.addContainer("silent");
+  const views = engine.containers.map(({ name }) => containerView({ name, engine }));
   const sights = await measureReachability([member("a"), member("b"), member("c")], views);
   expect(Object.fromEntries(sights)).toEqual({
     a: { b: 1 },

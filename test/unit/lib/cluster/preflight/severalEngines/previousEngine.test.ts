@@ -7,7 +7,7 @@ import {
 import { clientEngine } from "../../../../../../lib/docker/engine.ts";
 import { listedEngine } from "../../../../../../lib/docker/storedEngines.ts";
 import { onlyEngine } from "../../../../support/engines.ts";
-import { FakeEngine } from "../../../../support/fakeEngine.ts";
+import { EngineServer } from "../../../../support/engineServer.ts";
 
 const json = (value: unknown) => ({ body: JSON.stringify(value) });
 const network = (id: string) => ({
@@ -27,11 +27,11 @@ const found = (id: string) => ({
 const ids = new Set(["own"]);
 const nothingThere = { containers: [], networks: [], volumes: [] };
 
-let previous: FakeEngine;
+let previous: EngineServer;
 let host: string;
 
 beforeEach(async () => {
-  previous = await FakeEngine.start();
+  previous = await EngineServer.start();
   host = process.env["DOCKER_HOST"]!;
   process.env["DOCKER_HOST"] = "unix:///present.sock";
 });

@@ -1,12 +1,7 @@
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { clientEngine } from "../../../../../../lib/docker/engine.ts";
+import { beforeEach, describe, expect, test } from "vitest";
 import { labelsOf } from "../../../../../../lib/naming/labels.ts";
-import { query } from "../../../../../../lib/docker/api.ts";
-import { listContainers, listImages } from "../../../../../../lib/docker/inventory.ts";
 import { unusedNames, removeImage } from "../../../../../../lib/docker/images/build.ts";
-import { FakeEngine } from "../../../../support/fakeEngine.ts";
-
-vi.mock(import("../../../../../../lib/docker/inventory.ts"));
+import { FakeEngine, refusal } from "../../../../support/fakeEngine.ts";
 
 const names = ["serf-test:1", "serf-test:2", "own/name:1"];
 
@@ -20,39 +15,31 @@ test("images of earlier changes are removed with the last member, but never a na
 
 describe("an image", () => {
   const labels = labelsOf("serf", "test");
-  const label = ["serf.project=serf", "serf.stack=test", "serf.role"];
-  const members = query({ all: "1", filters: { ancestor: ["serf-test:1"], label } });
-  const users = `GET /v1.41/containers/json?${members}`;
-  const removal = "DELETE /v1.41/images/serf-test:1";
-  const found = { id: "sha256:1", names: ["serf-test:1"], labels };
+  const removal = { image: "serf-test:1", labels };
   let engine: FakeEngine;
 
-  beforeEach(async () => {
-    engine = await FakeEngine.start();
-    vi.mocked(listContainers).mockResolvedValue([]);
+  beforeEach(() => {
+    engine = new FakeEngine();
+    engine.addImage("sha256:1", { names: [removal.image], config: { Labels: labels } });
   });
 
-  afterEach(() => engine.stop());
-
   test("stays as long as a member uses it", async () => {
-    engine.answers = { [users]: { body: "[{}]" } };
-    await removeImage(clientEngine(), { image: "serf-test:1", labels });
-    expect(engine.asked.map(({ request }) => request)).toEqual([users]);
+    engine.addContainer("seed", { image: removal.image, labels: { ...labels, "serf.role": "seed" } });
+    await removeImage(engine, removal);
+    expect(engine.changes).toEqual([]);
+    engine.containers = [];
+    await removeImage(engine, removal);
+    expect(engine.images).toEqual([]);
   });
 
   test("that is removed concurrently is not an error, but one that remains is", async () => {
-    const body = JSON.stringify({ message: "unrecognized image ID sha256:1" });
-    const none = { body: "[]" };
-    engine.answers = {
-      [users]: none,
-      "GET /v1.41/images/json": none,
-      [removal]: { status: 500, body },
+    const refuse = refusal(500, "unrecognized image ID sha256:1");
+    engine.answers["DELETE /images/serf-test:1"] = refuse;
+    await expect(removeImage(engine, removal)).rejects.toThrow("unrecognized");
+    engine.answers["DELETE /images/serf-test:1"] = (request) => {
+      engine.images = [];
+      refuse(request);
     };
-    vi.mocked(listImages).mockResolvedValueOnce([found]).mockResolvedValue([]);
-    await removeImage(clientEngine(), { image: "serf-test:1", labels });
-    vi.mocked(listImages).mockResolvedValue([found]);
-    await expect(removeImage(clientEngine(), { image: "serf-test:1", labels })).rejects.toThrow(
-      "unrecognized",
-    );
+    await removeImage(engine, removal);
   });
 });

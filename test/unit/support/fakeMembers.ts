@@ -1,0 +1,35 @@
+/** Members of a cluster on fake engines. */
+import { ownKeyringPath } from "../../../lib/serf/config.ts";
+import type { Member } from "../../../lib/serf/members.ts";
+import { FakeAgent } from "./fakeAgent.ts";
+import type { FakeContainer } from "./fakeEngine.ts";
+
+/**
+ * Runs an agent in a container. It reaches every member that it is asked to join, and no other port.
+ *
+ * @param view returns the members that the agent sees.
+ */
+export function runAgent(container: FakeContainer, view: () => readonly Member[]): FakeAgent {
+  const agent = new FakeAgent();
+  agent.on = {
+    "members-filtered": ({ answer }) => answer("", { Members: view().map(wireForm) }),
+    join: ({ answer, body }) => answer("", { Num: (body["Existing"] as unknown[]).length }),
+  };
+  container.serve = ([, command], stdio) => {
+    if (command !== "rpc") return void stdio.end("tunnel: failed: connection refused\n");
+    const keyring = Buffer.from('["key"]').toString("base64");
+    stdio.write(`token token\nfile ${keyring} ${ownKeyringPath}\ntunnel: connected\n`);
+    agent.accept(stdio);
+  };
+  return agent;
+}
+
+/** A container's member, as the others see it. */
+export function memberIn({ name, state, addresses }: FakeContainer): Member {
+  const [address = ""] = Object.values(addresses);
+  return { name, address, status: state === "running" ? "alive" : "failed", tags: {} };
+}
+
+function wireForm({ name, address, status, tags }: Member) {
+  return { Name: name, Addr: Uint8Array.from(address.split("."), Number), Status: status, Tags: tags };
+}
