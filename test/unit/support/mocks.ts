@@ -152,6 +152,8 @@ function hideMocks(): void {
     monitor[name] = method.bind(hidden);
   }
   delete monitor["mocks"];
+  // What a real monitor has as a gRPC client.
+  monitor["getChannel"] = undefined;
 }
 
 /** Returns a function that resolves the outputs in a value, after all resources are registered. */

@@ -2,6 +2,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { hostname } from "node:os";
 import { afterEach, expect, vi } from "vitest";
+import type { Program } from "../../../components/program.ts";
 import type { Cluster } from "../../../components/stack/cluster.ts";
 import type { Engine, Engines } from "../../../lib/docker/engine.ts";
 import type * as engineInfo from "../../../lib/docker/engineInfo.ts";
@@ -47,16 +48,22 @@ export async function deployWatched(spy: pulumi.ResourceTransformation, deployme
   await run(deployment, { transformations: [spy] } as object, []);
 }
 
-function run(deployment: Deployment, options: Cluster["options"], declared: Declared[]) {
+/** Deploys another program than index.ts. */
+export async function deployProgram(program: Program<unknown>, deployment: Deployment = {}) {
+  const { declared, returned } = await run(deployment, {}, [], program);
+  return { declared, outputs: returned as Record<string, unknown> };
+}
+
+function run(deployment: Deployment, options: Cluster["options"], declared: Declared[], other?: Program<unknown>) {
   const program = async () => {
     // Import the stack's components only after Pulumi's mocks are set.
-    const { default: program, ...others } = await import("../../../index.ts");
+    const { default: stack, ...others } = await import("../../../index.ts");
     const { stackCluster } = await import("../../../components/stack/cluster.ts");
     // Pulumi refuses a program that exports both.
     expect(others).toEqual({});
     const cluster = stackCluster();
     const engines = withFakes(cluster.engines, deployment);
-    const { outputs, isDone } = await program.declare({ ...cluster, engines, options });
+    const { outputs, isDone } = await (other ?? stack).declare({ ...cluster, engines, options });
     await isDone;
     return outputs;
   };

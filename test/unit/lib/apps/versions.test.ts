@@ -3,9 +3,11 @@ import { newerRecord, readRecord } from "../../../../lib/apps/releaseRecord.ts";
 import { previousImages } from "../../../../lib/apps/rollback.ts";
 import type { NamedEngine } from "../../../../lib/docker/host.ts";
 import { enginesFrom, storedEngines } from "../../../../lib/docker/storedEngines.ts";
+import { labels } from "../../support/cluster.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 import { onlyEngine } from "../../support/engines.ts";
 import { EngineServer } from "../../support/engineServer.ts";
-import { enginesToClear, lastVersions, reconfiguredGroups } from "../../../../lib/apps/versions.ts";
+import { enginesToClear, lastVersions, reconfiguredGroups, removeOldImages } from "../../../../lib/apps/versions.ts";
 
 const image = (reference: string, isPulled = false) => ({
   name: "web:latest",
@@ -98,4 +100,14 @@ test("a release also includes removed engines that are still reachable", async (
   expect(await toClear([a])).toEqual([]);
   expect(await toClear([], [a, b])).toEqual([]);
   fake.stop();
+});
+
+test("an old pulled image is removed on each engine, unless a kept version or a container needs it", async () => {
+  const engines = [new FakeEngine("a"), new FakeEngine("b")] as const;
+  const ids = ["old", "kept", "used"];
+  for (const engine of engines) for (const id of ids) engine.addImage(id);
+  engines[1].addContainer("job", { image: "used" });
+  const versionOf = (id: string) => ({ web: image(id, true) });
+  await removeOldImages(labels, engines, [versionOf("kept")], ids.map(versionOf));
+  expect(engines.map(({ images }) => images.map(({ id }) => id))).toEqual([["kept"], ["kept", "used"]]);
 });

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from "vitest";
-import { balancerConfigFile } from "../../../../../lib/apps/balancer/config.ts";
+import { balancerConfigFile, certificateFile } from "../../../../../lib/apps/balancer/config.ts";
 import { deliverConfig } from "../../../../../lib/apps/balancer/deliver.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { FakeEngine, type FakeVolume } from "../../../support/fakeEngine.ts";
@@ -66,4 +66,13 @@ test.each([
   decision.resolve(isNeeded);
   await undone;
   expect([writerCount(), reloads.at(-1)]).toEqual([0, ["two", applied]]);
+});
+
+test("the agents cannot read the private key, which is erased when it is no longer used", async () => {
+  await deliver("the key");
+  const key = files.get(certificateFile)!;
+  expect(key).toMatchObject({ content: "the key", mode: 0o440 });
+  expect(key.gid).not.toBe(files.get(balancerConfigFile)!.gid);
+  await deliver();
+  expect(files.get(certificateFile)!.content).toBe("");
 });

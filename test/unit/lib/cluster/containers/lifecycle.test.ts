@@ -1,5 +1,6 @@
 import { beforeEach, expect, test, vi } from "vitest";
 import {
+  agentContainers,
   logsOfExited,
   reloadAgent,
   removeContainers,
@@ -8,6 +9,7 @@ import {
 } from "../../../../../lib/cluster/containers/lifecycle.ts";
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
 import { listContainers } from "../../../../../lib/docker/inventory.ts";
+import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { FakeEngine, refusal } from "../../../support/fakeEngine.ts";
 
 vi.mock("../../../../../lib/host/run.ts", async (original) => ({
@@ -86,4 +88,16 @@ test("only containers that failed to start because of a missing network are star
   const unstarted = await findUnstarted(await listContainers(engine, {}));
   expect(unstarted).toMatchObject([{ name: "lost" }, { name: "stuck" }]);
   expect(await retryUnstarted(unstarted)).toMatchObject([{ name: "lost" }]);
+});
+
+test("a member with a workload gets more time to stop", async () => {
+  await removeContainers(engine, await running(1, { "serf.workload": "nginx" }));
+  expect(received("/stop?t=20")).toBe(1);
+});
+
+test("the members of a state without an identity do not include those of another state", async () => {
+  const labels = labelsOf("serf", "test");
+  engine.addContainer("own", { labels: { ...labels, "serf.role": "seed" } });
+  engine.addContainer("other", { labels: { ...labelsOf("serf", "test", "other"), "serf.role": "seed" } });
+  expect(await agentContainers(engine, labels)).toMatchObject([{ name: "own" }]);
 });

@@ -1,0 +1,48 @@
+// What the whole program does with what it finds on its engine.
+import { expect, test } from "vitest";
+import { FakeEngine } from "./support/fakeEngine.ts";
+import { type Declared, ofType, stateOf, types } from "./support/mocks.ts";
+import { addMember, deploy, generationsIn, ownLabels } from "./support/program.ts";
+
+const provider = [types.provider, "default-engine", {}] as const;
+
+test("a conflict on the engine is refused before anything is created", async () => {
+  const engine = new FakeEngine();
+  engine.addNetwork("office", { subnet: "172.30.0.0/16" });
+  engine.addContainer("serf-test-seed");
+  const declared: Declared[] = [];
+  const failure = deploy({ engines: [engine] }, declared);
+  await expect(failure).rejects.toThrow(/subnet is 172\.30\.0\.0\/24.* office/);
+  await expect(failure).rejects.toThrow("serf-test-seed");
+  expect(declared.map(({ type }) => type)).toEqual([types.provider]);
+  expect(engine.changes).toEqual([]);
+});
+
+test("an `up` removes what an interrupted one has not recorded, except an app that has started", async () => {
+  const engine = new FakeEngine();
+  const add = (name: string, role: string, state: "created" | "running") =>
+    engine.addContainer(name, { labels: { ...ownLabels, "serf.role": role }, state });
+  add("unrecorded-joiner", "joiner", "running");
+  add("unstarted-app", "app", "created");
+  add("serving-app", "app", "running");
+  const deployment = { config: { joiners: "0" }, state: stateOf([provider]), engines: [engine] };
+  await deploy({ ...deployment, preview: true });
+  expect(engine.changes).toEqual([]);
+  await deploy(deployment);
+  expect(engine.containers.map(({ name }) => name)).toEqual(["serving-app"]);
+});
+
+test("only the members that have stopped, or whose agent does not answer, are recreated", async () => {
+  const engine = new FakeEngine();
+  const state = stateOf([
+    provider,
+    addMember(engine, "seed", "seed", "172.30.0.2"),
+    ...[1, 2, 3].map((index) => addMember(engine, "joiner", `joiner-${index}`, `172.30.0.${index + 2}`)),
+  ]);
+  const [, , stopped, silent] = engine.containers;
+  stopped!.state = "exited";
+  delete silent!.serve;
+  const { declared } = await deploy({ config: { joiners: "3" }, state, engines: [engine] });
+  expect(Object.keys(ofType(declared, types.container))).toHaveLength(4);
+  expect(generationsIn(declared)).toMatchObject({ seed: "4", "joiner-1": "4", "joiner-2": "5", "joiner-3": "5" });
+});

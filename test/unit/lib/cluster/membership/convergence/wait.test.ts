@@ -1,0 +1,66 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { waitForCluster } from "../../../../../../lib/cluster/membership/convergence.ts";
+import { closeViews, containerView } from "../../../../../../lib/cluster/membership/views.ts";
+import type { Member } from "../../../../../../lib/serf/members.ts";
+import { labels } from "../../../../support/cluster.ts";
+import { skipWaits } from "../../../../support/clock.ts";
+import { type FakeContainer, FakeEngine } from "../../../../support/fakeEngine.ts";
+import { memberIn, runAgent } from "../../../../support/fakeMembers.ts";
+
+const network = "serf-test";
+let [a, b] = [new FakeEngine("a"), new FakeEngine("b")];
+let seed: FakeContainer;
+let joiner: FakeContainer;
+
+/** All agents that are on the network see each other. */
+const connected = (): Member[] =>
+  [...a.containers, ...b.containers].filter(({ addresses }) => network in addresses).map(memberIn);
+
+function addMember(engine: FakeEngine, role: string, address: string): FakeContainer {
+  engine.addNetwork(network);
+  const container = engine.addContainer(role, { labels: { ...labels, "serf.role": role }, addresses: { [network]: address } });
+  runAgent(container, connected);
+  return container;
+}
+
+beforeEach(() => {
+  [a, b] = [new FakeEngine("a"), new FakeEngine("b")];
+  seed = addMember(a, "seed", "10.9.0.2");
+  joiner = addMember(b, "joiner", "10.9.0.3");
+  skipWaits();
+});
+
+afterEach(async () => {
+  await closeViews();
+  vi.restoreAllMocks();
+});
+
+const wait = () =>
+  waitForCluster({
+    expected: [seed, joiner].map(memberIn),
+    views: [containerView({ name: "seed", engine: a })],
+    engines: [a, b],
+    ...{ network, labels, profile: "lan", timeout: 20, incarnations: [] },
+  });
+
+test("a cluster has formed when all members see each other", async () => {
+  expect(await wait()).toMatchObject([{ name: "joiner" }, { name: "seed" }]);
+});
+
+test("a cluster has not formed while a member on another engine does not see the seed", async () => {
+  const agent = runAgent(joiner, () => [memberIn(joiner)]);
+  await expect(wait()).rejects.toThrow(/within 20 s .*\njoiner +seed +10\.9\.0\.2 +missing/s);
+  expect(agent.commands).toContain("join");
+});
+
+test("the error has the log of a member that has exited, from its engine", async () => {
+  Object.assign(joiner, { state: "exited", log: "no such tag\n" });
+  await expect(wait()).rejects.toThrow(/seed +joiner +10\.9\.0\.3 +failed.*no such tag/s);
+});
+
+test("another container that has joined is disconnected on its engine, and keeps running", async () => {
+  vi.spyOn(console, "error").mockReturnValue();
+  const stranger = b.addContainer("stranger", { addresses: { [network]: "10.9.0.200" } });
+  expect(await wait()).toHaveLength(2);
+  expect([stranger.addresses, stranger.state]).toEqual([{}, "running"]);
+});
