@@ -37,12 +37,19 @@ test("only the members that have stopped, or whose agent does not answer, are re
   const state = stateOf([
     provider,
     addMember(engine, "seed", "seed", "172.30.0.2"),
-    ...[1, 2, 3].map((index) => addMember(engine, "joiner", `joiner-${index}`, `172.30.0.${index + 2}`)),
+    ...[1, 2, 3].map((index) =>
+      addMember(engine, "joiner", `joiner-${index}`, `172.30.0.${index + 2}`),
+    ),
   ]);
   const [, , stopped, silent] = engine.containers;
   stopped!.state = "exited";
   delete silent!.serve;
   const { declared } = await deploy({ config: { joiners: "3" }, state, engines: [engine] });
   expect(Object.keys(ofType(declared, types.container))).toHaveLength(4);
-  expect(generationsIn(declared)).toMatchObject({ seed: "4", "joiner-1": "4", "joiner-2": "5", "joiner-3": "5" });
+  expect(generationsIn(declared)).toMatchObject({
+    seed: "4",
+    "joiner-1": "4",
+    "joiner-2": "5",
+    "joiner-3": "5",
+  });
 });

@@ -37,17 +37,17 @@ describe("with maxUnavailable", () => {
     expect(watch).not.toHaveBeenCalled();
   });
 
-/** The state and the engine of a cluster that is up. */
-function running() {
-const engine = new FakeEngine();
-const state = stateOf([
-addMember(engine, "seed", "seed", "172.30.0.2"),
-addMember(engine, "joiner", "joiner-1", "172.30.0.3"),
-addMember(engine, "joiner", "joiner-2", "172.30.0.4"),
-["serf:cluster:Seed", "seed", { endpoint: "127.0.0.1:7946" }],
-]);
-return { state, engines: [engine] };
-}
+  /** The state and the engine of a cluster that is up. */
+  function running() {
+    const engine = new FakeEngine();
+    const state = stateOf([
+      addMember(engine, "seed", "seed", "172.30.0.2"),
+      addMember(engine, "joiner", "joiner-1", "172.30.0.3"),
+      addMember(engine, "joiner", "joiner-2", "172.30.0.4"),
+      ["serf:cluster:Seed", "seed", { endpoint: "127.0.0.1:7946" }],
+    ]);
+    return { state, engines: [engine] };
+  }
 
   /** All members always see all others alive. */
   function letAllBeAlive(): void {

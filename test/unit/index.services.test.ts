@@ -126,9 +126,9 @@ describe("a network that a refresh has dropped from the state", () => {
     ["is somebody else's if they do not", stateOf([[types.service, "web", service("n2")]]), ""],
     ["is not taken over by a new stack", [], ""],
   ])("%s", async (_, state, imported) => {
-const engine = new FakeEngine();
-engine.addNetwork("serf-test", { id: "n1", labels: ownLabels, subnet: "172.30.0.0/24" });
-const { declared } = await deploy({ config, state, engines: [engine] });
+    const engine = new FakeEngine();
+    engine.addNetwork("serf-test", { id: "n1", labels: ownLabels, subnet: "172.30.0.0/24" });
+    const { declared } = await deploy({ config, state, engines: [engine] });
     expect(ofType(declared, types.network)["network"]!.imported).toBe(imported);
   });
 });

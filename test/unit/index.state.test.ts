@@ -9,7 +9,8 @@ import { addMember, deploy, downEngine, generationsIn, names } from "./support/p
 
 describe("a stack that is up", () => {
   // Its containers are gone from the engines of these tests.
-  const member = (role: string, name: string, address: string) => addMember(new FakeEngine(), role, name, address);
+  const member = (role: string, name: string, address: string) =>
+    addMember(new FakeEngine(), role, name, address);
   const joiners = [
     // Joiners keep the addresses that they have.
     member("joiner", "joiner-1", "172.30.0.9"),
@@ -52,7 +53,12 @@ describe("a stack that is up", () => {
     });
 
     test("is declared exactly as recorded, whatever this machine has, by a provider that contacts no engine", async () => {
-      const { declared, outputs } = await deploy({ preview: true, config, state, engines: [downEngine()] });
+      const { declared, outputs } = await deploy({
+        preview: true,
+        config,
+        state,
+        engines: [downEngine()],
+      });
       expect(generationsIn(declared)).toEqual(asRecorded);
       expect(outputs["joiners"]).toEqual([
         { name: "serf-test-joiner-1", ip: "172.30.0.9" },
@@ -69,12 +75,18 @@ describe("a stack that is up", () => {
 
     test("shows what the configuration changes", async () => {
       const other = { ...config, joiners: "3" };
-      const { declared } = await deploy({ preview: true, config: other, state, engines: [downEngine()] });
+      const { declared } = await deploy({
+        preview: true,
+        config: other,
+        state,
+        engines: [downEngine()],
+      });
       expect(generationsIn(declared)).toEqual({ ...asRecorded, "joiner-3": "1" });
     });
   });
 
   test("is created again completely when the engine has nothing of it, and built by the docker client as before", async () => {
+    vi.stubEnv("DOCKER_HOST", undefined);
     const { declared } = await deploy({ config, state });
     expect(generationsIn(declared)).toEqual({
       network: "3",
@@ -112,7 +124,9 @@ describe("a stack without a configuration", () => {
   const places = ({ outputs }: Awaited<ReturnType<typeof deploy>>) => outputs["seed"];
 
   test("chooses by its name in a preview without an engine", async () => {
-    expect(places(await deploy({ preview: true, config: automatic, engines: [downEngine()] }))).toEqual({
+    expect(
+      places(await deploy({ preview: true, config: automatic, engines: [downEngine()] })),
+    ).toEqual({
       name: "serf-test-seed",
       ip: "10.83.129.2",
       endpoint: "127.0.0.1:23129",
@@ -122,8 +136,8 @@ describe("a stack without a configuration", () => {
   test("chooses what is free, in a preview as in an up", async () => {
     vi.stubEnv("XDG_CACHE_HOME", mkdtempSync(join(tmpdir(), "serf-cache-")));
     const engine = new FakeEngine();
-engine.addNetwork("other", { subnet: "10.83.129.0/24" });
-engine.addVolume("serf-other-lease", { "serf.ports": "23129,24129" });
+    engine.addNetwork("other", { subnet: "10.83.129.0/24" });
+    engine.addVolume("serf-other-lease", { "serf.ports": "23129,24129" });
     for (const preview of [true, false]) {
       const deployment = await deploy({ preview, config: automatic, engines: [engine] });
       expect(places(deployment)).toMatchObject({

@@ -206,8 +206,8 @@ test("on a chosen engine, the docker client builds the image before the provider
 
 test("the host's agent is a container when the engine's socket leads to another host", async () => {
   const engine = new FakeEngine();
-engine.hostname = "elsewhere";
-const { declared } = await deploy({ config: { joiners: "0" }, engines: [engine] });
+  engine.hostname = "elsewhere";
+  const { declared } = await deploy({ config: { joiners: "0" }, engines: [engine] });
   expect(names(declared, types.container)).toEqual(["host", "seed"]);
 });
 

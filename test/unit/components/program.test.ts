@@ -15,14 +15,22 @@ const fiveJoiners = stackProgram(appsLayer, (plan) => {
   const image = images.memberImage;
   const base = declareBase(plan, images);
   const seed = new Seed("seed", { image, base }, base.seedOptions);
-  const joiners = new Joiners("joiners", { image, count: 5, joinAddress: seed.ip, base }, base.joinersOptions);
+  const joiners = new Joiners(
+    "joiners",
+    { image, count: 5, joinAddress: seed.ip, base },
+    base.joinersOptions,
+  );
   return { images, base, seed, joiners, host: base.joinHost(seed.endpoint, joiners) };
 });
 
 test("the count in a program decides how many joiners are declared, waited for and returned", async () => {
   const { declared, outputs } = await deployProgram(fiveJoiners, { config: { joiners: "3" } });
   const names = [1, 2, 3, 4, 5].map((index) => `serf-test-joiner-${index}`);
-  expect(joinersIn(declared).map(({ inputs }) => inputs["name"]).sort()).toEqual(names);
+  expect(
+    joinersIn(declared)
+      .map(({ inputs }) => inputs["name"])
+      .sort(),
+  ).toEqual(names);
   const expected = told(declared, "convergence")["expected"] as { readonly name: string }[];
   expect(expected.map(({ name }) => name).filter((name) => name.includes("joiner"))).toEqual(names);
   expect(outputs["joiners"]).toMatchObject(names.map((name) => ({ name })));

@@ -31,5 +31,10 @@ export function memberIn({ name, state, addresses }: FakeContainer): Member {
 }
 
 function wireForm({ name, address, status, tags }: Member) {
-  return { Name: name, Addr: Uint8Array.from(address.split("."), Number), Status: status, Tags: tags };
+  return {
+    Name: name,
+    Addr: Uint8Array.from(address.split("."), Number),
+    Status: status,
+    Tags: tags,
+  };
 }

@@ -24,8 +24,12 @@ vi.mock(import("../../../lib/docker/engineInfo.ts"), async (original) => {
 });
 
 // The health check at the end of an `up` waits for containers and tasks, which Pulumi's mocks do not create.
-vi.mock(import("../../../lib/apps/siteHealth.ts"), () => ({ findUnhealthy: () => Promise.resolve([]) }));
-vi.mock(import("../../../lib/apps/serviceTraffic.ts"), () => ({ findServiceFailure: () => Promise.resolve(undefined) }));
+vi.mock(import("../../../lib/apps/siteHealth.ts"), () => ({
+  findUnhealthy: () => Promise.resolve([]),
+}));
+vi.mock(import("../../../lib/apps/serviceTraffic.ts"), () => ({
+  findServiceFailure: () => Promise.resolve(undefined),
+}));
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -44,7 +48,10 @@ export async function deploy(deployment: Deployment = {}, declared: Declared[] =
 }
 
 /** Deploys the cluster and lets a spy see what each resource is declared with. */
-export async function deployWatched(spy: pulumi.ResourceTransformation, deployment: Deployment): Promise<void> {
+export async function deployWatched(
+  spy: pulumi.ResourceTransformation,
+  deployment: Deployment,
+): Promise<void> {
   await run(deployment, { transformations: [spy] } as object, []);
 }
 
@@ -54,7 +61,12 @@ export async function deployProgram(program: Program<unknown>, deployment: Deplo
   return { declared, outputs: returned as Record<string, unknown> };
 }
 
-function run(deployment: Deployment, options: Cluster["options"], declared: Declared[], other?: Program<unknown>) {
+function run(
+  deployment: Deployment,
+  options: Cluster["options"],
+  declared: Declared[],
+  other?: Program<unknown>,
+) {
   const program = async () => {
     // Import the stack's components only after Pulumi's mocks are set.
     const { default: stack, ...others } = await import("../../../index.ts");
@@ -67,10 +79,17 @@ function run(deployment: Deployment, options: Cluster["options"], declared: Decl
     await isDone;
     return outputs;
   };
-  return declare(program, { ...deployment, config: { ...addresses, ...deployment.config } }, declared);
+  return declare(
+    program,
+    { ...deployment, config: { ...addresses, ...deployment.config } },
+    declared,
+  );
 }
 
-function withFakes([first, ...others]: Engines, { engines: fakes = [], config }: Deployment): Engines {
+function withFakes(
+  [first, ...others]: Engines,
+  { engines: fakes = [], config }: Deployment,
+): Engines {
   const withFake = (engine: Engine, index: number): Engine => {
     const fake = fakes[index] ?? new FakeEngine();
     const isInSwarm = engine.name !== undefined || config?.["swarm"] === "services";
@@ -129,10 +148,20 @@ export const ownLabels = { ...stackLabels, "serf.state": "default-engine-id" };
  */
 export function addMember(engine: FakeEngine, role: string, name: string, address: string) {
   const labels = { ...ownLabels, "serf.role": role, "serf.spec": "former", "serf.generation": "4" };
-  const id = `${name}-id`;
-  const container = engine.addContainer(`serf-test-${name}`, { id, labels, addresses: { "serf-test": address } });
+  // Pulumi's mocks give the container another ID, as if they had replaced it.
+  const id = `${name}-former-id`;
+  const container = engine.addContainer(`serf-test-${name}`, {
+    id,
+    labels,
+    addresses: { "serf-test": address },
+  });
   const isMember = ({ serve }: FakeContainer) => serve !== undefined;
   runAgent(container, () => engine.containers.filter(isMember).map(memberIn));
-  const outputs = { id, name: container.name, labels: labelList(labels), networksAdvanced: [{ ipv4Address: address }] };
+  const outputs = {
+    id,
+    name: container.name,
+    labels: labelList(labels),
+    networksAdvanced: [{ ipv4Address: address }],
+  };
   return [types.container, name, outputs] as const;
 }

@@ -1,5 +1,6 @@
 import { beforeEach, expect, test, vi } from "vitest";
 import { appServiceType } from "../../../../lib/naming/resourceTypes.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 import { labelsIn, ofType, revealSecret, told, types } from "../../support/mocks.ts";
 import { deploy } from "../../support/program.ts";
 
@@ -146,7 +147,9 @@ test("an app starts after its dependencies, and reads its secrets into variables
     },
     db: { count: 1, app },
   });
-  const { declared } = await deploy({ config: { ...config, groups } });
+  const engine = new FakeEngine();
+  engine.addImage("nginx", { names: [app.image] });
+  const { declared } = await deploy({ config: { ...config, groups }, engines: [engine] });
   const services = Object.keys(ofType(declared, types.service));
   expect(services.indexOf("serf-test-web-app")).toBeGreaterThan(
     services.indexOf("serf-test-db-app"),

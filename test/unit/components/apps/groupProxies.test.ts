@@ -34,7 +34,8 @@ test("instances that have the name themselves keep it until they are replaced an
   const state = stateOf([[types.container, "api-1-app", { ...inputs, id: "1", networksAdvanced }]]);
   const containersFor = async (app: object) =>
     ofType(
-      (await deploy({ config: configOf(app), state, preview: true, engines: [downEngine()] })).declared,
+      (await deploy({ config: configOf(app), state, preview: true, engines: [downEngine()] }))
+        .declared,
       types.container,
     );
   expect(await containersFor({})).not.toHaveProperty("api-proxy");
@@ -50,7 +51,12 @@ test.each([
 ])("instances behind a proxy keep their spec from %j to %j", async (before, after) => {
   const instanceOf = async (app: object, state: RecordedResource[] = []) =>
     ofType(
-      (await deploy({ config: configOf(app), ...(state.length > 0 && { state, preview: true, engines: [downEngine()] }) })).declared,
+      (
+        await deploy({
+          config: configOf(app),
+          ...(state.length > 0 && { state, preview: true, engines: [downEngine()] }),
+        })
+      ).declared,
       types.container,
     )["api-1-app"]!;
   const first = await instanceOf(before);

@@ -97,10 +97,16 @@ describe("the app of a group", () => {
       [types.container, "web-release", inState("2", { ...ofGroup, "serf.role": "release" })],
     ]);
     const generations = async (isRunning: boolean) => {
-const engine = new FakeEngine();
-engine.addContainer("1", { labels: { ...ownLabels, ...ofMember }, state: isRunning ? "running" : "exited" });
+      const engine = new FakeEngine();
+      engine.addContainer("1", {
+        labels: { ...ownLabels, ...ofMember },
+        state: isRunning ? "running" : "exited",
+      });
       const config = { groups: groups(1, { release: ["migrate"] }) };
-      const containers = ofType((await deploy({ config, state, engines: [engine] })).declared, types.container);
+      const containers = ofType(
+        (await deploy({ config, state, engines: [engine] })).declared,
+        types.container,
+      );
       const both = ["web-1-app", "web-release"].map((name) => labelsIn(containers[name]!));
       return both.map((labels) => labels["serf.generation"]);
     };

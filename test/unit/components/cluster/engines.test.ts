@@ -9,7 +9,8 @@ import { deploy, deployWatched, ownLabels } from "../../support/program.ts";
 async function ownershipRecordOf(config: Record<string, string>, generation?: string) {
   vi.stubEnv("PULUMI_BACKEND_URL", "s3://states");
   const engine = new FakeEngine();
-  if (generation) engine.addVolume("serf-test-lease", { ...ownLabels, "serf.generation": generation });
+  const found = { ...ownLabels, ...(generation && { "serf.generation": generation }) };
+  engine.addVolume("serf-test-lease", found);
   const { declared } = await deploy({ config: { owner: "anna", ...config }, engines: [engine] });
   const volume = ofType(declared, types.volume)["lease"]!;
   return { ...labelsIn(volume), name: volume.inputs["name"] };

@@ -69,7 +69,8 @@ function outputsIn(value: unknown, path = ""): string[] {
 test("a member's container is deleted before its replacement is created, which needs its name and address", async () => {
   const options: Record<string, boolean | undefined> = {};
   const spy: pulumi.ResourceTransformation = ({ type, name, opts }) => {
-    if (type === types.container) options[name] = (opts as pulumi.CustomResourceOptions).deleteBeforeReplace;
+    if (type === types.container)
+      options[name] = (opts as pulumi.CustomResourceOptions).deleteBeforeReplace;
     return undefined;
   };
   await deployWatched(spy, { config: { ...config, hostAgentIn: "container" } });

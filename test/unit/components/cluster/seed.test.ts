@@ -94,9 +94,9 @@ describe("the join address depends on the seed's container", () => {
   test.each([true, false])(
     "except when a rolling change replaces it last, also in a preview that reaches the engine: %s",
     async (isReachable) => {
-const engine = new FakeEngine();
-const seed = addMember(engine, "seed", "seed", "172.30.0.2");
-engine.isDown = !isReachable;
+      const engine = new FakeEngine();
+      const seed = addMember(engine, "seed", "seed", "172.30.0.2");
+      engine.isDown = !isReachable;
       const state = [...begun, ...stateOf([seed])];
       const mode = { preview: true, config: { maxUnavailable: "1" }, state, engines: [engine] };
       expect(await sourcesOfJoinAddress(mode)).toEqual([]);

@@ -14,6 +14,7 @@ import {
   types,
 } from "../../support/mocks.ts";
 import { downEngine, joinersIn } from "../../support/program.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 import { answerWith, one, run } from "./support/clusters.ts";
 
 afterEach(() => {
@@ -110,6 +111,7 @@ test("the gossip key may be an output of another resource, and is a secret", asy
 test.each([false, true])(
   "outputs of other resources are allowed where they do not determine which resources exist; unknown: %s",
   async (preview) => {
+    answerWith(new FakeEngine());
     const declared: Declared[] = [];
     const program = async () => {
       const { SerfCluster } = await import("../../../../components/package/serfCluster.ts");
@@ -222,7 +224,10 @@ test("the message about an engine that does not answer names the provider's SSH 
   onTestFinished(() => warn.mockRestore());
   const program = async () => {
     const { SerfCluster } = await import("../../../../components/package/serfCluster.ts");
-    const provider = new docker.Provider("far", { host: "ssh://down.example", sshOpts: ["-i", "key"] });
+    const provider = new docker.Provider("far", {
+      host: "ssh://down.example",
+      sshOpts: ["-i", "key"],
+    });
     new SerfCluster("app", {}, { provider });
   };
   await declare(program, { preview: true });

@@ -24,7 +24,7 @@ test.each([
 ])("%s", async (_, variables, state, imageNames, expected) => {
   for (const [name, value] of Object.entries<string>(variables)) vi.stubEnv(name, value);
   const engine = new FakeEngine();
-engine.addImage("base", { names: imageNames });
+  engine.addImage("base", { names: imageNames });
   const { declared } = await deploy({ state, engines: [engine] });
   const { build } = ofType(declared, types.image)["image"]!.inputs;
   expect((build as { buildArgs: Record<string, string> }).buildArgs["RUNTIME_IMAGE"]).toBe(

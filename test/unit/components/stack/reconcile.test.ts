@@ -35,10 +35,10 @@ test.each([
     const layer = { reconcile: vi.fn() };
     const listed = { name: "a", host: "tcp://a.example:2375" };
     const engine = new FakeEngine(listed.name);
-const engines = [engine] as const;
-const stopped = { labels: { ...labels, "serf.role": "joiner" }, state: "exited" } as const;
-engine.addContainer("unrecorded", stopped);
-engine.addContainer("stranded", { ...stopped, error: "network not found" });
+    const engines = [engine] as const;
+    const stopped = { labels: { ...labels, "serf.role": "joiner" }, state: "exited" } as const;
+    engine.addContainer("unrecorded", stopped);
+    engine.addContainer("stranded", { ...stopped, error: "network not found" });
     const wanted = {
       owner: { labels, recorded: new Set(["stranded"]) },
       settings: { hostAgent: false, engines: [listed] },
@@ -64,11 +64,11 @@ engine.addContainer("stranded", { ...stopped, error: "network not found" });
     expect(info.mock.calls.map(([note]) => note)).toEqual(
       notes.map((note) => expect.stringContaining(note) as string),
     );
-for (const change of ["DELETE /containers/unrecorded?", "POST /containers/stranded/start"]) {
-expect(engine.changes.filter((request) => request.startsWith(change))).toHaveLength(changes);
-}
-expect(engine.changes.length > 0).toBe(!isReadOnly);
-expect(stackAgent.stopStackAgent).toHaveBeenCalledTimes(changes);
+    for (const change of ["DELETE /containers/unrecorded?", "POST /containers/stranded/start"]) {
+      expect(engine.changes.filter((request) => request.startsWith(change))).toHaveLength(changes);
+    }
+    expect(engine.changes.length > 0).toBe(!isReadOnly);
+    expect(stackAgent.stopStackAgent).toHaveBeenCalledTimes(changes);
     expect(layer.reconcile).toHaveBeenCalledExactlyOnceWith(undefined, !isReadOnly);
   },
 );

@@ -8,14 +8,19 @@ let proxy: FakeContainer;
 let senders: Senders;
 
 function hasConnections(ofBalancer: () => number, ofProxy = 0): void {
-  balancer.run = () => JSON.stringify({ peers: { [address]: ofBalancer(), "10.9.0.8": 9 }, hasOldWorker: false });
+  balancer.run = () =>
+    JSON.stringify({ peers: { [address]: ofBalancer(), "10.9.0.8": 9 }, hasOldWorker: false });
   proxy.run = () => JSON.stringify({ [address]: ofProxy });
 }
 
 beforeEach(() => {
   const [a, b] = [new FakeEngine("a"), new FakeEngine("b")];
   [balancer, proxy] = [a.addContainer("balancer"), b.addContainer("proxy")];
-  senders = { balancers: [{ container: "balancer", engine: a }], proxies: [{ container: "proxy", engine: b }], switchedAt: 0 };
+  senders = {
+    balancers: [{ container: "balancer", engine: a }],
+    proxies: [{ container: "proxy", engine: b }],
+    switchedAt: 0,
+  };
 });
 
 test("a drain ends when the instance's last connection has closed", async () => {

@@ -15,7 +15,11 @@ let next: FakeContainer;
 
 function add(name: string, role: string, fields: Partial<FakeContainer>): FakeContainer {
   const own = { "serf.role": role, "serf.group": "web", "serf.member": "web-1" };
-  return engine.addContainer(name, { labels: { ...labels, ...own }, addresses: { net: "10.9.0.7" }, ...fields });
+  return engine.addContainer(name, {
+    labels: { ...labels, ...own },
+    addresses: { net: "10.9.0.7" },
+    ...fields,
+  });
 }
 
 beforeEach(() => {
@@ -32,7 +36,13 @@ afterEach(() => vi.restoreAllMocks());
 
 function release(settings: Partial<AppRelease> = {}) {
   const instances = [{ id: "web-1", member: "web-1", container: "next", engine }];
-  const app = { group: "web", instances, assets: [], minUptime: 0, startTimeout: 9, stopTimeout: 9 };
+  const app = {
+    group: "web",
+    instances,
+    minUptime: 0,
+    startTimeout: 9,
+    stopTimeout: 9,
+  };
   const input = { labels, engines: [first, engine] as const, apps: [{ ...app, ...settings }] };
   return runRelease(input, { checks: undefined, versions: [] }, new AbortController().signal);
 }
@@ -63,10 +73,18 @@ test("a new container that exits is not restarted by Docker, and the previous on
 test.each([
   [0, "running"],
   [2, "created"],
-])("after a release command that exits with %i, the new container is %s", async (exitCode, state) => {
-  const command = add("migrate", "release", { state: "created" });
-  command.onStart = () => void Object.assign(command, { state: "exited", exitCode });
-  const outcome = await release({ release: { container: "migrate", engine, timeout: 9 } }).then(() => "", String);
-  expect(outcome.includes("groups.web.app.release: the command exited with code 2")).toBe(exitCode !== 0);
-  expect(next.state).toBe(state);
-});
+])(
+  "after a release command that exits with %i, the new container is %s",
+  async (exitCode, state) => {
+    const command = add("migrate", "release", { state: "created" });
+    command.onStart = () => void Object.assign(command, { state: "exited", exitCode });
+    const outcome = await release({ release: { container: "migrate", engine, timeout: 9 } }).then(
+      () => "",
+      String,
+    );
+    expect(outcome.includes("groups.web.app.release: the command exited with code 2")).toBe(
+      exitCode !== 0,
+    );
+    expect(next.state).toBe(state);
+  },
+);

@@ -10,6 +10,8 @@ test.each([
   const engine = new FakeEngine();
   engine.addContainer("app", { state, exitCode: 3 });
   const instance = { group: "web", id: "web-1", container: "app", engine, askedBy: "member" };
-  const failures = await findUnhealthy([{ ...instance, check: undefined, minUptime: 0, startTimeout: 9 }]);
+  const failures = await findUnhealthy([
+    { ...instance, check: undefined, minUptime: 0, startTimeout: 9 },
+  ]);
   expect(failures).toEqual(expected.map((text) => expect.stringContaining(text) as string));
 });

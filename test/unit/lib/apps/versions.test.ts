@@ -7,7 +7,12 @@ import { labels } from "../../support/cluster.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { onlyEngine } from "../../support/engines.ts";
 import { EngineServer } from "../../support/engineServer.ts";
-import { enginesToClear, lastVersions, reconfiguredGroups, removeOldImages } from "../../../../lib/apps/versions.ts";
+import {
+  enginesToClear,
+  lastVersions,
+  reconfiguredGroups,
+  removeOldImages,
+} from "../../../../lib/apps/versions.ts";
 
 const image = (reference: string, isPulled = false) => ({
   name: "web:latest",
@@ -109,5 +114,8 @@ test("an old pulled image is removed on each engine, unless a kept version or a 
   engines[1].addContainer("job", { image: "used" });
   const versionOf = (id: string) => ({ web: image(id, true) });
   await removeOldImages(labels, engines, [versionOf("kept")], ids.map(versionOf));
-  expect(engines.map(({ images }) => images.map(({ id }) => id))).toEqual([["kept"], ["kept", "used"]]);
+  expect(engines.map(({ images }) => images.map(({ id }) => id))).toEqual([
+    ["kept"],
+    ["kept", "used"],
+  ]);
 });

@@ -17,12 +17,18 @@ function logOf(...entries: readonly [stream: 1 | 2, text: string][]): () => Buff
 /** Adds the container `c`, with these files in a folder. */
 function addContainerWith(folder: string, files: Readonly<Record<string, string>>): void {
   engine.addContainer("c", { volumes: { [folder]: "files" } });
-  for (const [name, content] of Object.entries(files)) engine.addVolume("files").files.set(name, { content });
+  for (const [name, content] of Object.entries(files))
+    engine.addVolume("files").files.set(name, { content });
 }
 
 test("a tail has no secret of its container, even one that begins before it or spans entries", async () => {
   addContainerWith("/run/secrets", { password: "open sesame" });
-  engine.answers["GET /containers/c/logs"] = logOf([1, "sesame\n"], [1, "tried open "], [2, "failed\n"], [1, "sesame"]);
+  engine.answers["GET /containers/c/logs"] = logOf(
+    [1, "sesame\n"],
+    [1, "tried open "],
+    [2, "failed\n"],
+    [1, "sesame"],
+  );
   expect(await describeLogTail(engine, "c")).toBe(
     "Its log ends:\n  [secret]\n  tried [secret]\n  failed",
   );
@@ -30,8 +36,15 @@ test("a tail has no secret of its container, even one that begins before it or s
 });
 
 test("a member's tail has neither its gossip keys nor its token", async () => {
-  addContainerWith("/etc/serf/config", { keyring: '["a2V5+b25l/A==","a2V5LXR3bw=="]\n', "rpc-token": "0123abcd", "web.json": '{"tags":{"role":"web"}}' });
-  engine.answers["GET /containers/c/logs"] = logOf([1, "role web, AUTH=0123abcd, a2V5+b25l/A== and a2V5LXR3bw==\n"]);
+  addContainerWith("/etc/serf/config", {
+    keyring: '["a2V5+b25l/A==","a2V5LXR3bw=="]\n',
+    "rpc-token": "0123abcd",
+    "web.json": '{"tags":{"role":"web"}}',
+  });
+  engine.answers["GET /containers/c/logs"] = logOf([
+    1,
+    "role web, AUTH=0123abcd, a2V5+b25l/A== and a2V5LXR3bw==\n",
+  ]);
   expect(await describeLogTail(engine, "c")).toContain(
     "role web, AUTH=[secret], [secret] and [secret]",
   );

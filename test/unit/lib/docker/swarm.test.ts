@@ -46,7 +46,11 @@ test("a task is represented like its container on its node", async () => {
   engine.answers["GET /services"] = () => [{ ID: "s1", Spec: { Name: "serf-demo-web" } }];
   engine.answers["GET /tasks"] = () => [task];
   const { tasks } = await readSwarm(engine, { network: "serf-demo", labels });
-  expect(engine.requests).toEqual([`GET /services?${filter}`, `GET /tasks?${filter}`, "GET /nodes"]);
+  expect(engine.requests).toEqual([
+    `GET /services?${filter}`,
+    `GET /tasks?${filter}`,
+    "GET /nodes",
+  ]);
   expect(tasks).toMatchObject([
     {
       id: "t1",

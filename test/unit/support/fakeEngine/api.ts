@@ -58,7 +58,11 @@ interface Body {
   readonly Cmd: readonly string[];
 }
 
-function routesOf(engine: FakeEngine, execs: Execs, request: Request): Record<string, (id: string) => unknown> {
+function routesOf(
+  engine: FakeEngine,
+  execs: Execs,
+  request: Request,
+): Record<string, (id: string) => unknown> {
   const { parameters } = request;
   const body = request.body as Body;
   const filters = JSON.parse(parameters.get("filters") ?? "{}") as Filters;
@@ -68,14 +72,21 @@ function routesOf(engine: FakeEngine, execs: Execs, request: Request): Record<st
   const find = <T extends { readonly id?: string; readonly name: string }>(all: T[], id: string) =>
     all.find((object) => object.id === id || object.name === id) ?? refuse(404, "no such object");
   const container = (id: string) => find(engine.containers, id);
-  const running = (id: string) => container(id).state === "running" ? container(id) : refuse(409, "the container is not running");
+  const running = (id: string) =>
+    container(id).state === "running" ? container(id) : refuse(409, "the container is not running");
   const image = (name: string) =>
-    engine.images.find(({ id, names }) => [id, ...names].includes(name)) ?? refuse(404, "no such image");
+    engine.images.find(({ id, names }) => [id, ...names].includes(name)) ??
+    refuse(404, "no such image");
   const hasLabels = (labels: FoundLabels | null | undefined) =>
     (filters.label ?? []).every((wanted) =>
-      Object.entries(labels ?? {}).some(([key, value]) => [key, `${key}=${value}`].includes(wanted)),
+      Object.entries(labels ?? {}).some(([key, value]) =>
+        [key, `${key}=${value}`].includes(wanted),
+      ),
     );
-  const mounts = (volume: string) => ({ volumes }: FakeContainer) => Object.values(volumes).includes(volume);
+  const mounts =
+    (volume: string) =>
+    ({ volumes }: FakeContainer) =>
+      Object.values(volumes).includes(volume);
   const isListed = (found: FakeContainer) =>
     (parameters.has("all") || forms.isRunning(found)) &&
     hasLabels(found.labels) &&
@@ -89,7 +100,8 @@ function routesOf(engine: FakeEngine, execs: Execs, request: Request): Record<st
     "GET /nodes": () => engine.nodes.map(forms.node),
     "GET /(?:services|tasks|secrets|configs)": () => [],
 
-    "GET /containers/json": () => engine.containers.filter(isListed).map((found) => forms.listedContainer(engine, found)),
+    "GET /containers/json": () =>
+      engine.containers.filter(isListed).map((found) => forms.listedContainer(engine, found)),
     "GET /containers/ID/json": (id) => forms.inspectedContainer(engine, container(id)),
     "GET /containers/ID/logs": (id) => frame(1, Buffer.from(container(id).log)),
     "GET /containers/ID/archive": (id) =>
@@ -98,8 +110,12 @@ function routesOf(engine: FakeEngine, execs: Execs, request: Request): Record<st
       writeArchive(engine, container(id), parameters.get("path")!, request.body as Buffer),
     "POST /containers/create": () => {
       const { Image: image, Labels: labels = {}, HostConfig } = body;
-      const volumes = Object.fromEntries((HostConfig?.Mounts ?? []).map(({ Source, Target }) => [Target, Source]));
-      return { Id: engine.addContainer(randomUUID(), { image, labels, volumes, state: "created" }).id };
+      const volumes = Object.fromEntries(
+        (HostConfig?.Mounts ?? []).map(({ Source, Target }) => [Target, Source]),
+      );
+      return {
+        Id: engine.addContainer(randomUUID(), { image, labels, volumes, state: "created" }).id,
+      };
     },
     "POST /containers/ID/start": (id) => {
       const found = container(id);
@@ -131,7 +147,9 @@ function routesOf(engine: FakeEngine, execs: Execs, request: Request): Record<st
     },
     "DELETE /networks/ID": (id) => {
       const network = find(engine.networks, id);
-      if (engine.containers.some((found) => forms.isRunning(found) && network.name in found.addresses))
+      if (
+        engine.containers.some((found) => forms.isRunning(found) && network.name in found.addresses)
+      )
         refuse(403, "the network has active endpoints");
       remove(engine.networks, network);
     },
@@ -147,7 +165,8 @@ function routesOf(engine: FakeEngine, execs: Execs, request: Request): Record<st
       remove(engine.volumes, find(engine.volumes, name));
     },
 
-    "GET /images/json": () => engine.images.filter(({ config }) => hasLabels(config.Labels)).map(forms.image),
+    "GET /images/json": () =>
+      engine.images.filter(({ config }) => hasLabels(config.Labels)).map(forms.image),
     "GET /images/ID/json": (name) => forms.image(image(name)),
     "POST /images/ID/tag": (name) => {
       const found = image(name);

@@ -5,7 +5,11 @@ import { extract, pack } from "tar-stream";
 import type { FakeContainer, FakeEngine } from "../fakeEngine.ts";
 
 /** @returns undefined unless the path is a volume's mount point. */
-export function readArchive(engine: FakeEngine, { volumes }: FakeContainer, path: string): Promise<Buffer> | undefined {
+export function readArchive(
+  engine: FakeEngine,
+  { volumes }: FakeContainer,
+  path: string,
+): Promise<Buffer> | undefined {
   const volume = volumes[path];
   if (volume === undefined) return undefined;
   const archive = pack();
@@ -16,7 +20,12 @@ export function readArchive(engine: FakeEngine, { volumes }: FakeContainer, path
   return buffer(archive);
 }
 
-export async function writeArchive(engine: FakeEngine, { volumes }: FakeContainer, folder: string, archive: Buffer): Promise<void> {
+export async function writeArchive(
+  engine: FakeEngine,
+  { volumes }: FakeContainer,
+  folder: string,
+  archive: Buffer,
+): Promise<void> {
   const entries = extract();
   entries.end(archive);
   for await (const entry of entries) {

@@ -38,9 +38,12 @@ export class Execs {
   attach(id: string): EngineStream {
     const { container, command } = this.#all[Number(id)]!;
     const input = new PassThrough();
-    const output = new Transform({ transform: (chunk: Buffer, _, done) => done(null, frame(1, chunk)) });
+    const output = new Transform({
+      transform: (chunk: Buffer, _, done) => done(null, frame(1, chunk)),
+    });
     // Either side may close the connection at any time.
-    const sideOf = (readable: Duplex, writable: Duplex) => Duplex.from({ readable, writable }).on("error", () => undefined);
+    const sideOf = (readable: Duplex, writable: Duplex) =>
+      Duplex.from({ readable, writable }).on("error", () => undefined);
     const stdio = sideOf(input, output);
     if (container.serve === undefined) stdio.end();
     else container.serve(command, stdio);

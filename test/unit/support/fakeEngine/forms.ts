@@ -36,7 +36,17 @@ export function listedContainer(engine: FakeEngine, container: FakeContainer) {
   const { Id, Name, Image, Mounts, NetworkSettings } = inspectedContainer(engine, container);
   const { state: State, labels: Labels } = container;
   const Created = Date.parse(longAgo) / 1000;
-  return { Id, Names: [Name], ImageID: Image, State, Labels, Created, Ports: [], Mounts, NetworkSettings };
+  return {
+    Id,
+    Names: [Name],
+    ImageID: Image,
+    State,
+    Labels,
+    Created,
+    Ports: [],
+    Mounts,
+    NetworkSettings,
+  };
 }
 
 export function inspectedContainer({ networks, images }: FakeEngine, container: FakeContainer) {
@@ -60,9 +70,22 @@ export function inspectedContainer({ networks, images }: FakeEngine, container: 
       FinishedAt: state === "exited" ? longAgo : never,
     },
     RestartCount: container.restarts,
-    Config: { Image: image, Labels: container.labels, Env: [], Cmd: null, Entrypoint: null, User: "" },
+    Config: {
+      Image: image,
+      Labels: container.labels,
+      Env: [],
+      Cmd: null,
+      Entrypoint: null,
+      User: "",
+    },
     HostConfig: { RestartPolicy: { Name: container.restartPolicy } },
-    Mounts: Object.entries(container.volumes).map(([Destination, Name]) => ({ Type: "volume", Name, Source: "", Destination, RW: true })),
+    Mounts: Object.entries(container.volumes).map(([Destination, Name]) => ({
+      Type: "volume",
+      Name,
+      Source: "",
+      Destination,
+      RW: true,
+    })),
     NetworkSettings: { Networks: Object.fromEntries(endpoints) },
   };
 }

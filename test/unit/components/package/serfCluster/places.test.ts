@@ -1,7 +1,7 @@
 import * as docker from "@pulumi/docker";
 import { describe, expect, test } from "vitest";
 import { ofType, revealSecret, types } from "../../../support/mocks.ts";
-import { one, run } from "../support/clusters.ts";
+import { one, run, swarmManager } from "../support/clusters.ts";
 
 // Clusters of a program on several engines, and as services of a Swarm.
 
@@ -46,7 +46,7 @@ describe("several engines", () => {
       const cluster = new Cluster("app", { engines, ...registry }, { provider });
       own = cluster.provider;
       return [cluster];
-    });
+    }, swarmManager());
     const used = new Set(
       Object.values(ofType(declared, types.container)).map((item) => item.provider),
     );

@@ -24,8 +24,11 @@ export function answerWith(fake: FakeEngine): void {
 }
 
 /** Resolves to the resources that a program declared and the outputs of its clusters. */
-export async function run(program: (Cluster: typeof SerfCluster) => SerfCluster[]) {
-answerWith(new FakeEngine());
+export async function run(
+  program: (Cluster: typeof SerfCluster) => SerfCluster[],
+  fake = new FakeEngine(),
+) {
+  answerWith(fake);
   const declared: Declared[] = [];
   const { returned } = await declare(
     async () => {
@@ -50,5 +53,12 @@ answerWith(new FakeEngine());
 
 /** The same, for a program with one cluster. */
 export function one(args?: SerfClusterArgs, options?: () => pulumi.ComponentResourceOptions) {
-  return run((Cluster) => [new Cluster("app", args, options?.())]);
+  return run(
+    (Cluster) => [new Cluster("app", args, options?.())],
+    args?.engines || args?.swarm ? swarmManager() : new FakeEngine(),
+  );
+}
+
+export function swarmManager(): FakeEngine {
+  return Object.assign(new FakeEngine(), { nodes: [{ name: "manager" }] });
 }

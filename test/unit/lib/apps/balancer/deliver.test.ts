@@ -11,7 +11,8 @@ let reloads: [container: string, config: string | undefined][];
 let refused: string | undefined;
 
 const config = () => files.get(balancerConfigFile)?.content;
-const writerCount = () => engine.containers.filter(({ labels }) => labels["serf.role"] === "writer").length;
+const writerCount = () =>
+  engine.containers.filter(({ labels }) => labels["serf.role"] === "writer").length;
 
 beforeEach(() => {
   engine = new FakeEngine();

@@ -13,7 +13,11 @@ let engine: FakeEngine;
 beforeEach(() => {
   engine = new FakeEngine();
   const [addresses, volumes] = [{ "serf-test": "10.9.0.200" }, { "/data": "serf-test-data" }];
-  engine.addContainer("serf-test-seed", { labels: { ...labels, "serf.role": "seed" }, addresses, volumes });
+  engine.addContainer("serf-test-seed", {
+    labels: { ...labels, "serf.role": "seed" },
+    addresses,
+    volumes,
+  });
   engine.addContainer("guest", { id: "guest-id", addresses });
   // Created from the stack's image, which has the stack's labels.
   engine.addContainer("copy", { labels, addresses, volumes, state: "exited" });
@@ -37,12 +41,7 @@ test("a blocked removal names what blocks it, and what to do", async () => {
 
 test("an empty removal is never blocked, and does not query the engine", async () => {
   expect(
-    await blockingContainerErrors(
-      engine,
-      { networks: [], volumes: [] },
-      labels,
-      "is removed",
-    ),
+    await blockingContainerErrors(engine, { networks: [], volumes: [] }, labels, "is removed"),
   ).toEqual([]);
   expect(engine.requests).toEqual([]);
 });

@@ -27,11 +27,13 @@ beforeEach(() => {
 /** Adds running containers, and returns them as they are found. */
 function running(count: number, labels = {}): Promise<FoundContainer[]> {
   engine.addNetwork("net");
-  for (let at = 0; at < count; at++) engine.addContainer(`c${at}`, { labels, addresses: { net: `10.9.0.${at}` } });
+  for (let at = 0; at < count; at++)
+    engine.addContainer(`c${at}`, { labels, addresses: { net: `10.9.0.${at}` } });
   return listContainers(engine, {});
 }
 
-const received = (what: string) => engine.requests.filter((request) => request.includes(what)).length;
+const received = (what: string) =>
+  engine.requests.filter((request) => request.includes(what)).length;
 
 test("a member with a workload is not sent SIGUSR1 or SIGUSR2, which belong to the workload", async () => {
   const [member] = await running(1, { "serf.workload": "nginx" });
@@ -49,7 +51,7 @@ test.each([
   "many containers all leave; with engine %s, %d are disconnected from their network",
   async (version, out) => {
     const many = await running(9);
- engine.version = version;
+    engine.version = version;
     await removeContainers(engine, many);
     expect(received("signal=SIGUSR1")).toBe(9);
     expect(received("/disconnect")).toBe(out);
@@ -60,7 +62,7 @@ test.each([
 
 test("a few are simply stopped and removed", async () => {
   const few = await running(8);
- engine.version = "20.10.24";
+  engine.version = "20.10.24";
   await removeContainers(engine, few);
   expect([received("/stop?t=10"), received("DELETE"), engine.changes.length]).toEqual([8, 8, 16]);
 });
@@ -68,7 +70,10 @@ test("a few are simply stopped and removed", async () => {
 test("an error includes the logs of up to three containers that exited or restarted", async () => {
   engine.addContainer("well");
   engine.addContainer("a", { restarts: 3, log: "no such tag\n" });
-  engine.addContainer("b", { state: "exited", log: "one\ntwo\nserf |     [INFO] agent: shutdown complete\n" });
+  engine.addContainer("b", {
+    state: "exited",
+    log: "one\ntwo\nserf |     [INFO] agent: shutdown complete\n",
+  });
   engine.addContainer("c", { state: "exited" });
   engine.addContainer("d", { state: "exited", log: "one more" });
   expect(await logsOfExited(engine, ["gone", "well"])).toBe("");
@@ -98,6 +103,8 @@ test("a member with a workload gets more time to stop", async () => {
 test("the members of a state without an identity do not include those of another state", async () => {
   const labels = labelsOf("serf", "test");
   engine.addContainer("own", { labels: { ...labels, "serf.role": "seed" } });
-  engine.addContainer("other", { labels: { ...labelsOf("serf", "test", "other"), "serf.role": "seed" } });
+  engine.addContainer("other", {
+    labels: { ...labelsOf("serf", "test", "other"), "serf.role": "seed" },
+  });
   expect(await agentContainers(engine, labels)).toMatchObject([{ name: "own" }]);
 });

@@ -23,12 +23,16 @@ beforeEach(() => {
 });
 
 function runs(group: string): void {
-  engine.addContainer(group, { labels: { ...place.labels, "serf.role": group, "serf.group": group } });
+  engine.addContainer(group, {
+    labels: { ...place.labels, "serf.role": group, "serf.group": group },
+  });
 }
 
-const files = () => new Map([...engine.addVolume("config").files].map(([name, { content }]) => [name, content]));
+const files = () =>
+  new Map([...engine.addVolume("config").files].map(([name, { content }]) => [name, content]));
 const writeCount = () => engine.requests.filter((request) => request.startsWith("PUT ")).length;
-const reloaded = () => engine.requests.flatMap((request) => /\/(\w+)\/kill\?signal=SIGUSR2$/.exec(request)?.[1] ?? []);
+const reloaded = () =>
+  engine.requests.flatMap((request) => /\/(\w+)\/kill\?signal=SIGUSR2$/.exec(request)?.[1] ?? []);
 
 test("the files of a new stack are written by one request for each part", async () => {
   expect(await update("members")).toBe(1);
@@ -36,7 +40,10 @@ test("the files of a new stack are written by one request for each part", async 
   expect([writeCount(), [...files().keys()]]).toEqual([1, ofMembers]);
   runs("seed");
   expect(await update("joiners")).toBe(1);
-  expect([writeCount(), [...files().keys()]]).toEqual([2, [...ofMembers, "joiner.json", "seal-joiners"]]);
+  expect([writeCount(), [...files().keys()]]).toEqual([
+    2,
+    [...ofMembers, "joiner.json", "seal-joiners"],
+  ]);
   expect(sealedGeneration(files())).toBe("1");
 });
 

@@ -2,7 +2,14 @@ import { expect, test } from "vitest";
 import { listedEngine } from "../../../../../lib/docker/storedEngines.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import type { FoundVolume } from "../../../../../lib/docker/found.ts";
-import { type DockerObjects, inheritedVolumes, isAppVolume, keptVolumeNotes, readObjects, removeObjects } from "../../../../../lib/cluster/observe/leftovers.ts";
+import {
+  type DockerObjects,
+  inheritedVolumes,
+  isAppVolume,
+  keptVolumeNotes,
+  readObjects,
+  removeObjects,
+} from "../../../../../lib/cluster/observe/leftovers.ts";
 import { onlyEngine } from "../../../support/engines.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
 

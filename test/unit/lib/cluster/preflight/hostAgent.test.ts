@@ -38,7 +38,9 @@ async function errors(
   );
   const info = { ...facts, ...told };
   const names = namesOf("serf", "unit-errors");
-  return (await hostAgentErrors(own[0]?.engine ?? onlyEngine, settings, names, own, { isHere, info })).join("\n");
+  return (
+    await hostAgentErrors(own[0]?.engine ?? onlyEngine, settings, names, own, { isHere, info })
+  ).join("\n");
 }
 
 describe("the port of the host's agent", () => {
@@ -134,10 +136,14 @@ test("a process on the engine's host must be stopped there before a container re
   const there = { status: "alive" as Member["status"], isListening: true };
   const engine = new FakeEngine();
   const seed = engine.addContainer("serf-unit-errors-seed", { id: "seed" });
-  runAgent(seed, () => [{ name: "serf-unit-errors-host", address: "10.254.253.1", status: there.status, tags: {} }]);
+  runAgent(seed, () => [
+    { name: "serf-unit-errors-host", address: "10.254.253.1", status: there.status, tags: {} },
+  ]);
   const serveAgent = seed.serve!;
   seed.serve = (command, stdio) =>
-    command[1] === "connect" && there.isListening ? stdio.write("tunnel: connected\n") : serveAgent(command, stdio);
+    command[1] === "connect" && there.isListening
+      ? stdio.write("tunnel: connected\n")
+      : serveAgent(command, stdio);
   const container = (role: string) => ({
     id: role,
     name: `serf-unit-errors-${role}`,

@@ -1,6 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
 import { prepareDestroy } from "../../../../../lib/apps/teardown.ts";
-import * as lifecycle from "../../../../../lib/cluster/containers/lifecycle.ts";
 import { leaveInOrder } from "../../../../../lib/cluster/membership/convergence.ts";
 import {
   removeAllAgents,
@@ -14,8 +13,14 @@ let engine: FakeEngine;
 
 beforeEach(() => {
   engine = new FakeEngine();
-  for (const [name, volume] of [["joiner-1", "serf-test-config-b"], ["joiner-2", "serf-test-config"]] as const) {
-    engine.addContainer(name, { labels: { ...labels, "serf.role": "joiner" }, volumes: { "/config": volume } });
+  for (const [name, volume] of [
+    ["joiner-1", "serf-test-config-b"],
+    ["joiner-2", "serf-test-config"],
+  ] as const) {
+    engine.addContainer(name, {
+      labels: { ...labels, "serf.role": "joiner" },
+      volumes: { "/config": volume },
+    });
   }
 });
 

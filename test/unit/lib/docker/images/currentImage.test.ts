@@ -16,7 +16,9 @@ async function preview(
   engine.answers["GET /images/shop:1/json"] = () => ({ Id: "id", ...image });
   for (const name of ["shop:1", `shop@${first}`]) {
     const digest = registry[name];
-    engine.answers[`GET /distribution/${name}/json`] = digest ? () => ({ Descriptor: { digest } }) : refusal(404, message);
+    engine.answers[`GET /distribution/${name}/json`] = digest
+      ? () => ({ Descriptor: { digest } })
+      : refusal(404, message);
   }
   return await currentImage(engine, "shop:1", false);
 }

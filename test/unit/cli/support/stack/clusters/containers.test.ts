@@ -27,7 +27,8 @@ add("writer", "writer");
 
 const place = {
   ...noState,
-  engine, engines: [engine] as const,
+  engine,
+  engines: [engine] as const,
   stack: "dev",
   env: {},
   settings: new StackSettings({}),

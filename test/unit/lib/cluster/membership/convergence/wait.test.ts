@@ -18,7 +18,10 @@ const connected = (): Member[] =>
 
 function addMember(engine: FakeEngine, role: string, address: string): FakeContainer {
   engine.addNetwork(network);
-  const container = engine.addContainer(role, { labels: { ...labels, "serf.role": role }, addresses: { [network]: address } });
+  const container = engine.addContainer(role, {
+    labels: { ...labels, "serf.role": role },
+    addresses: { [network]: address },
+  });
   runAgent(container, connected);
   return container;
 }

@@ -24,7 +24,10 @@ describe("an image", () => {
   });
 
   test("stays as long as a member uses it", async () => {
-    engine.addContainer("seed", { image: removal.image, labels: { ...labels, "serf.role": "seed" } });
+    engine.addContainer("seed", {
+      image: removal.image,
+      labels: { ...labels, "serf.role": "seed" },
+    });
     await removeImage(engine, removal);
     expect(engine.changes).toEqual([]);
     engine.containers = [];
