@@ -12,12 +12,14 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"os"
 	"os/signal"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -101,9 +103,17 @@ func call(address string, targets []string) {
 	})))
 }
 
-// get returns "version VERSION", or what went wrong.
+// get returns "version VERSION", or what went wrong and when: a busy Docker engine is slow to resolve any name.
 func get(target string) string {
-	response, err := client.Get(target)
+	var phase atomic.Value
+	phase.Store("starting")
+	trace := &httptrace.ClientTrace{
+		DNSStart:     func(httptrace.DNSStartInfo) { phase.Store("resolving") },
+		ConnectStart: func(string, string) { phase.Store("connecting") },
+		GotConn:      func(httptrace.GotConnInfo) { phase.Store("connected") },
+	}
+	request, _ := http.NewRequestWithContext(httptrace.WithClientTrace(context.Background(), trace), http.MethodGet, target, nil)
+	response, err := client.Do(request)
 	if err == nil {
 		defer response.Body.Close()
 		var body []byte
@@ -115,7 +125,7 @@ func get(target string) string {
 	}
 	// Without the addresses, which differ each time.
 	parts := strings.Split(err.Error(), ": ")
-	return parts[len(parts)-1]
+	return fmt.Sprint(phase.Load(), ": ", parts[len(parts)-1])
 }
 
 // holdConnection keeps an idle connection open, as a pool does, so that every drain has to wait.
