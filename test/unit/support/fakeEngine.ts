@@ -106,8 +106,18 @@ export class FakeEngine implements Engine {
   /** By default it runs, and its name is its ID too. */
   addContainer(name: string, fields: Partial<FakeContainer> = {}): FakeContainer {
     const container: FakeContainer = {
-      ...{ id: name, name, labels: {}, image: "image", addresses: {}, volumes: {}, log: "" },
-      ...{ state: "running", exitCode: 0, error: "", restarts: 0, restartPolicy: "no" },
+      id: name,
+      name,
+      labels: {},
+      image: "image",
+      addresses: {},
+      volumes: {},
+      log: "",
+      state: "running",
+      exitCode: 0,
+      error: "",
+      restarts: 0,
+      restartPolicy: "no",
       ...fields,
     };
     for (const volume of Object.values(container.volumes)) this.addVolume(volume);

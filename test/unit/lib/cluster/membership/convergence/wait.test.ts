@@ -43,7 +43,11 @@ const wait = () =>
     expected: [seed, joiner].map(memberIn),
     views: [containerView({ name: "seed", engine: a })],
     engines: [a, b],
-    ...{ network, labels, profile: "lan", timeout: 20, incarnations: [] },
+    network,
+    labels,
+    profile: "lan",
+    timeout: 20,
+    incarnations: [],
   });
 
 test("a cluster has formed when all members see each other", async () => {
