@@ -7,21 +7,18 @@ import type { ChangedMembers } from "../../../../lib/cluster/changes/rolling.ts"
 import { Generations } from "../../../../lib/cluster/observe/generations.ts";
 import { planAgents } from "../../../../lib/cluster/plan/agents.ts";
 import { readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
-import { stateOf } from "../../../../lib/docker/requests.ts";
 import { storedEngines } from "../../../../lib/docker/storedEngines.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../lib/naming/names.ts";
 import { parseSettings } from "../../../../lib/settings/settings.ts";
-import { onlyEngine } from "../../support/engines.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 import { emptyInventory } from "../../support/inventory.ts";
 import { planInput } from "../../support/planInput.ts";
 import { place } from "../../support/settings.ts";
 
 vi.mock("../../../../lib/cluster/membership/watch.ts", () => ({ watch: vi.fn() }));
-vi.mock("../../../../lib/docker/requests.ts", () => ({ stateOf: vi.fn() }));
-vi.mock("../../../../lib/docker/logs.ts", () => ({
-  containerLog: (_: unknown, name: string) => Promise.resolve(`log of ${name}`),
-}));
+
+const engine = new FakeEngine();
 
 const moment = () => new Promise((resolve) => setTimeout(resolve, 1));
 
@@ -64,13 +61,11 @@ class FakeCluster {
       }
       return undefined;
     });
-    vi.mocked(stateOf).mockImplementation((_, name) =>
-      Promise.resolve({
-        name,
-        isRunning: true,
-        restarts: this.#fates[name] === "ends again and again" ? 3 : 0,
-      }),
-    );
+    engine.containers = [];
+    for (const name of names) {
+      const restarts = fates[name] === "ends again and again" ? 3 : 0;
+      engine.addContainer(name, { restarts, log: `log of ${name}` });
+    }
   }
 
   #scene(): RolloutView {
@@ -123,7 +118,7 @@ const rolling = (maxUnavailable: number) => ({
   maxUnavailable,
   timeout: 9,
   seed: { name: "seed", address: "10.9.0.2" },
-  engines: [onlyEngine] as const,
+  engines: [engine] as const,
   serial: [],
 });
 
