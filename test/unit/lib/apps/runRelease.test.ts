@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { AppRelease } from "../../../../lib/apps/releaseInput.ts";
 import { readMarks } from "../../../../lib/apps/releaseMarks.ts";
 import { runRelease } from "../../../../lib/apps/runRelease.ts";
+import { DockerSite } from "../../../../lib/apps/site.ts";
 import { listContainers } from "../../../../lib/docker/inventory.ts";
 import { configFolder, dataFolder } from "../../../../lib/serf/config.ts";
 import { labels } from "../../support/cluster.ts";
@@ -38,6 +39,7 @@ function release(settings: Partial<AppRelease> = {}) {
   const instances = [{ id: "web-1", member: "web-1", container: "next", engine }];
   const app = {
     group: "web",
+    assets: undefined,
     instances,
     minUptime: 0,
     startTimeout: 9,
@@ -88,3 +90,14 @@ test.each([
     expect(next.state).toBe(state);
   },
 );
+
+test("traffic is switched back if the new container cannot be watched", async () => {
+  const switchedBack: boolean[] = [];
+  vi.spyOn(DockerSite.prototype, "watch").mockRejectedValue(new Error("no answer"));
+  vi.spyOn(DockerSite.prototype, "switchBack").mockImplementation(async (isNeeded) => {
+    switchedBack.push(await isNeeded);
+  });
+  await expect(release()).rejects.toThrow("no answer");
+  expect(switchedBack.filter(Boolean)).toHaveLength(1);
+  expect([previous.state, next.state]).toEqual(["running", "exited"]);
+});
