@@ -1,6 +1,6 @@
 /**
  * Finds the files that Compose reads while it loads a project. Its output has their content, but not their names, so this
- * follows the same references. Where it cannot be sure to, it says so.
+ * follows the same references. One that it cannot follow is reported as unknown.
  */
 import { delimiter, dirname, isAbsolute, resolve } from "node:path";
 import { parseAllDocuments } from "yaml";
@@ -117,6 +117,8 @@ function existing(paths: readonly unknown[], folder: string): string[] {
   const candidates = paths
     .filter((path) => typeof path === "string")
     .filter((path) => !/\$|:\/\/|^git@|^github\.com\//.test(path))
+    // Compose leaves such a path to the system, for which `link/..` is not the folder of the link.
+    .filter((path) => !(isAbsolute(path) && path.includes("/../")))
     .flatMap((path) => [path, expandHome(path)])
     .map((path) => resolve(folder, path));
   return [...new Set(candidates)].filter((path) => realPath(path) !== undefined);

@@ -114,6 +114,12 @@ test.each(["${A}.yaml", "https://host.example/a.git", "oci://host.example/a"])(
   },
 );
 
+test("so does an absolute path that goes up from a link", () => {
+  for (const file of ["a.yaml", "../a.yaml"]) write(file);
+  symlinkSync("../.ssh", "link");
+  expect(() => load(`include: ["${resolve("link")}/../a.yaml"]`)).toThrow("--allow-home");
+});
+
 test("references within the project are not worth a note, even in a circle", () => {
   write(".env", "A=1");
   write("sub/a.yaml", "services: { a: { extends: { file: ../compose.yaml, service: b } } }");
