@@ -91,7 +91,7 @@ describeUnless(await findCompose().then(() => undefined, String), "an import", (
   test("writes a file from which Pulumi reads every short string unchanged", async () => {
     const project = new Project();
     onTestFinished(() => project.remove());
-    const characters = [..."!\"#%&'()*+,-./:;<=>?@[\\]^_`{|}~ a0"];
+    const characters = "!\"#%&'()*+,-./:;<=>?@[\\]^_`{|}~ a0".split("");
     const texts = characters.flatMap((first) => [
       first,
       ...characters.flatMap((second) => [
