@@ -12,7 +12,7 @@ import { listedEngine } from "../../../lib/docker/storedEngines.ts";
 import { onlyEngine } from "./engines.ts";
 import { fakeClient } from "./fakeEngine/api.ts";
 
-export interface FakeFile {
+interface FakeFile {
   readonly content: string;
   readonly mode?: number | undefined;
   readonly gid?: number | undefined;

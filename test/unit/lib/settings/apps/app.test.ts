@@ -58,7 +58,10 @@ describe("the app of a group", () => {
     [".haproxy is set, but port is not set; set", { haproxy: "balance source" }],
     [`.build must be the path of a folder…, but is "~ann/web"`, { build: "~ann/web" }],
     [".build.context must be the path…, but is not set", { build: { target: "web" } }],
-    [`.build.dockerfile must be a path below…, but is "../a"`, { build: { context: "web", dockerfile: "../a" } }],
+    [
+      `.build.dockerfile must be a path below…, but is "../a"`,
+      { build: { context: "web", dockerfile: "../a" } },
+    ],
     [".build.file is not a setting; the settings are", { build: { context: "web", file: "x" } }],
     [`.port must be a whole number…, but is "http"`, { port: "http" }],
     [".check is /, but port is not set; set the app's port", { check: "/" }],
