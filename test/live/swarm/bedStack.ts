@@ -1,11 +1,16 @@
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, vi } from "vitest";
+import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { stableTaskName } from "../../../lib/naming/names.ts";
+import { docker } from "../../support/docker.ts";
+import { busyboxImage } from "../support/baseImages.ts";
 import type { Project } from "../support/project.ts";
 import { record } from "../support/recording/record.ts";
-import { projectWith } from "../support/stack.ts";
+import { projectWith, temporaryFolder } from "../support/stack.ts";
+import { provideWarmBuilder, warmBuilder } from "../support/warmBuilder.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
-import type { BedSize } from "./bed/plan.ts";
+import { bedFolder, type BedSize } from "./bed/plan.ts";
 import { SwarmBed } from "./bed/swarmBed.ts";
 import { type HostFaultName, hostFaults } from "./faults.ts";
 
@@ -20,6 +25,15 @@ export function bedOf(size: BedSize): SwarmBed {
 /** A bed, and a stack on it, that exist during the tests of one block. */
 export function stackOnBed(name: string, size: BedSize) {
   const bed = bedOf(size);
+  const folder = temporaryFolder();
+  // Otherwise the manager would make its own base images, and compile Serf from scratch.
+  beforeAll(async () => {
+    const images = [await provideWarmBuilder(folder), await busyboxImage()];
+    const archive = join(bedFolder, "base-images.tar");
+    await docker(["save", "--output", archive, ...images], 300_000);
+    await bed.manager.docker(["load", "--input", archive], 300_000);
+    await bed.manager.docker(["tag", warmBuilder, fallbackImages.builderImage]);
+  });
   const project = projectWith({}, { timeout: 900_000 });
   return { bed, project, onBed: new BedStack(project, name) };
 }

@@ -2,11 +2,7 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
-import { toolchain } from "../../../../cli/setup/toolchain.ts";
-import { clientEngine } from "../../../../lib/docker/engine.ts";
-import { buildImage } from "../../../../lib/docker/images/build.ts";
 import { fallbackImages } from "../../../../lib/docker/images/fallbackImages.ts";
-import { buildArgsOf, defaultSerfVersion } from "../../../../lib/serf/image.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage, haproxyImage } from "../../support/baseImages.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";
@@ -18,26 +14,7 @@ import { Site, siteFolder } from "../../support/hosts/site.ts";
 import { type Config, configText, Project } from "../../support/project.ts";
 import { parseMembers } from "../../support/serfMembers.ts";
 import { temporaryFolder } from "../../support/stack.ts";
-
-const warmBuilder = "serf-e2e-warm-builder:1";
-
-/** The builder image with Serf in Go's caches, so that each engine does not compile it again. */
-async function provideWarmBuilder(context: string): Promise<string> {
-  const { env } = await toolchain(clientEngine());
-  const builderImage = env["SERF_BUILDER_IMAGE"];
-  const buildArgs = buildArgsOf({
-    serfVersion: defaultSerfVersion,
-    builderImage,
-    runtimeImage: undefined,
-  });
-  const dockerfile = readFileSync("docker/Dockerfile", "utf8");
-  writeFileSync(
-    join(context, "Dockerfile"),
-    dockerfile.slice(0, dockerfile.indexOf("COPY member")),
-  );
-  await buildImage(clientEngine(), { image: warmBuilder, context, buildArgs, labels: {} });
-  return warmBuilder;
-}
+import { provideWarmBuilder, warmBuilder } from "../../support/warmBuilder.ts";
 
 /** Both machines have a stack of this name. */
 export const stack = "dev";
