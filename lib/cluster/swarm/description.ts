@@ -104,7 +104,7 @@ function healthcheckOf({ role }: PlannedService, maxUnavailable: number | undefi
     return { tests: ["NONE"], interval: "0s", timeout: "0s", retries: 0, startPeriod: "0s" };
   }
   return {
-    tests: ["CMD", memberProgram, ...(role === "seed" ? ["serf", "info"] : ["joined"])],
+    tests: ["CMD", memberProgram, role === "seed" ? "responsive" : "joined"],
     interval: "3s",
     timeout: "10s",
     retries: 10,

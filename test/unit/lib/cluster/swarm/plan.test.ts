@@ -82,5 +82,5 @@ test("with a rolling update a task must see another member before the next one i
   expect(healthcheck.tests.slice(2)).toEqual(["joined"]);
   expect(update).toMatchObject({ parallelism: 2, failureAction: "rollback" });
   // The seed's name does not resolve while it is unhealthy, so it must not wait for other members.
-  expect(describeTask(seed!, rolling).healthcheck.tests.slice(2)).toEqual(["serf", "info"]);
+  expect(describeTask(seed!, rolling).healthcheck.tests.slice(2)).toEqual(["responsive"]);
 });
