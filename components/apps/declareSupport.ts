@@ -16,9 +16,8 @@ import { optionsAfter } from "../stack/stackPlan.ts";
 import { GroupProxies, type GroupProxiesArgs } from "./groupProxies.ts";
 import type { AppsPlan } from "./layer.ts";
 import { PortProxies } from "./portProxies.ts";
-import { warnOfRemovedAliases } from "./releaseNotes.ts";
 import { Scheduler, type SchedulerArgs } from "./scheduler.ts";
-import { planSupportContainer, type SupportContainer } from "./supportContainer.ts";
+import { planSupportContainer } from "./supportContainer.ts";
 
 export function networkOf({ app }: GroupApp, [{ network }]: StackEngines): pulumi.Input<string> {
   return app.network === undefined
@@ -35,10 +34,12 @@ export function declareGroupProxies(
   const wanted = apps
     .filter((groupApp) => !hasGroupAlias(plan, groupApp))
     .flatMap((groupApp) =>
-      enginesWith([groupApp], engines).map((engine) => {
-        const id = perEngineName(engine, proxyId(groupApp.group, groupApp.app.network));
-        return { groupApp, container: planSupportContainer(plan, id, engine) };
-      }),
+      enginesWith([groupApp], engines).flatMap((engine) =>
+        namesOfGroup(groupApp).map(({ id, ...served }) => {
+          const container = planSupportContainer(plan, perEngineName(engine, id), engine);
+          return { groupApp, container, ...served };
+        }),
+      ),
     );
   if (wanted.length === 0) return undefined;
   // Docker allows no fixed addresses on the networks of apps, whose subnets it has chosen itself.
@@ -51,21 +52,16 @@ export function declareGroupProxies(
     settings.subnet,
     new Map([...memberAddresses, ...recorded.addresses]),
   );
-  const outputsOf = ({ name }: SupportContainer) =>
-    recorded.resources.find(
-      ({ type, outputs }) => type === containerType && outputs["name"] === name,
-    )?.outputs ?? {};
-  const proxies = wanted.map(({ groupApp, container }) => ({
+  const proxies = wanted.map(({ groupApp, container, ...served }) => ({
     ...container,
+    ...served,
     group: groupApp.group,
     network: networkOf(groupApp, engines),
     address: addresses.get(container.name),
-    aliases: groupApp.app.aliases,
-    ports: groupApp.app.ports,
-    recordedPorts: outputsOf(container)["ports"],
+    recordedPorts: recorded.resources.find(
+      ({ type, outputs }) => type === containerType && outputs["name"] === container.name,
+    )?.outputs["ports"],
   }));
-  for (const { groupApp, container } of wanted)
-    warnOfRemovedAliases(groupApp, outputsOf(container));
   const args = {
     proxies,
     image: planSupportImage(plan, proxyImage, "proxy"),
@@ -75,6 +71,20 @@ export function declareGroupProxies(
     maxUnavailable: settings.maxUnavailable,
   };
   return new GroupProxies(nameOf("proxies"), args, optionsAfter(plan));
+}
+
+/**
+ * Each name has a proxy of its own, since Docker cannot change the names of a running container. So a new alias interrupts
+ * nothing, and one that is removed works until Pulumi deletes its proxy, which is after a successful release. A proxy is
+ * called after the name, which thus keeps its address when it becomes the alias of a renamed group.
+ */
+function namesOfGroup({ group, app: { aliases, network, ports } }: GroupApp) {
+  // Otherwise the alias `a.b` would have the ID of the name `a` on the network `b`.
+  const idOf = (name: string) => proxyId(name.includes(".") ? `${name}_` : name, network);
+  return [
+    { id: idOf(group), alias: undefined, ports },
+    ...aliases.map((alias) => ({ id: idOf(alias), alias, ports: [] })),
+  ];
 }
 
 /** @param formed completes when the balancers exist. Until then a single balancer may still publish the ports. */

@@ -17,10 +17,11 @@ interface GroupProxy {
   /** The container's ID. */
   readonly container: pulumi.Output<string>;
   readonly engine: NamedEngine | undefined;
+  readonly alias: PlannedProxy["alias"];
 }
 
 export interface GroupProxiesArgs {
-  /** One proxy for each group on each engine that has instances of the group. */
+  /** One proxy for each name of a group, on each engine that has instances of the group. */
   readonly proxies: readonly PlannedProxy[];
   /** The image of the Go program in `images/proxy`. */
   readonly image: BuiltImagePlan;
@@ -43,8 +44,8 @@ interface PlannedProxy extends SupportContainer {
   readonly network: pulumi.Input<string>;
   /** Undefined if Docker chooses it. */
   readonly address: string | undefined;
-  /** The group's other names. */
-  readonly aliases: readonly string[];
+  /** Undefined for the proxy that has the group's own name. */
+  readonly alias: string | undefined;
   /** The host ports that lead to the group. */
   readonly ports: readonly AppPort[];
   /** The output `ports` of the container in the state; undefined if there is none. */
@@ -84,7 +85,7 @@ export class GroupProxies extends pulumi.ComponentResource {
         },
       );
       containers.push(container);
-      return { container: container.id, engine: storedEngine(engine) };
+      return { container: container.id, engine: storedEngine(engine), alias: proxy.alias };
     };
     const groups = Map.groupBy(args.proxies, ({ group }) => group);
     this.byGroup = new Map([...groups].map(([group, proxies]) => [group, proxies.map(declare)]));
@@ -92,18 +93,14 @@ export class GroupProxies extends pulumi.ComponentResource {
   }
 }
 
-/** By `proxies.GROUP`, a proxy tells the group's other proxies from its instances. */
-export function proxyNames(group: string, aliases: readonly string[]): string[] {
-  return [group, ...aliases, `proxies.${group}`];
-}
-
 function containerArgs(proxy: PlannedProxy, image: pulumi.Input<string>): docker.ContainerArgs {
-  const { group, network, address: ipv4Address, ports } = proxy;
-  const aliases = proxyNames(group, proxy.aliases);
+  const { group, alias, network, address: ipv4Address, ports } = proxy;
+  // By `proxies.GROUP`, a proxy tells the group's other proxies from its instances.
+  const aliases = [alias ?? group, `proxies.${group}`];
   return {
     ...supportArgs(proxy, proxyRole, group, { memory: 64, cpus: 1 }),
     image,
-    command: ["serve", group],
+    command: ["serve", group, ...(alias === undefined ? [] : [alias])],
     capabilities: { drops: ["ALL"], adds: [proxyCapability] },
     sysctls: { "net.ipv4.ip_forward": "1" },
     // For resetting its connections. By default the provider kills a container.

@@ -7,7 +7,6 @@ import type { AppImagePlan } from "../../lib/apps/plan/images.ts";
 import { hasGroupAlias, unchangedContainer } from "../../lib/apps/plan/instanceSpec.ts";
 import { irreversibleNote } from "../../lib/apps/releaseOutcome.ts";
 import { recordFact } from "../../lib/review/facts.ts";
-import { proxyNames } from "./groupProxies.ts";
 
 /** The length of Docker's short container IDs. */
 const shortIdLength = 12;
@@ -58,21 +57,4 @@ function warnOfNewAddresses(context: AppContext, groupApp: GroupApp, image: AppI
       `The tag of ${group}'s image has moved, so its address changes. ${advice} Any change of its settings gives it a stable address.`,
     );
   }
-}
-
-/** @param proxy the outputs of the group's proxy in the state. */
-export function warnOfRemovedAliases(
-  { group, app }: GroupApp,
-  proxy: Readonly<Record<string, unknown>>,
-): void {
-  const [network] = (proxy["networksAdvanced"] ?? []) as readonly {
-    readonly aliases?: readonly string[];
-  }[];
-  const kept = proxyNames(group, app.aliases);
-  const removed = (network?.aliases ?? []).filter((name) => !kept.includes(name));
-  if (removed.length === 0) return;
-  void pulumi.log.warn(
-    `${group} loses the ${removed.length === 1 ? "alias" : "aliases"} ${removed.join(", ")} before the release, also if the release fails. ` +
-      `Keep a name in groups.${group}.app.aliases until no running version uses it.`,
-  );
 }

@@ -1,14 +1,17 @@
 /** Controls the proxy that has a group's stable address. Its source is in `components/apps/images/proxy`. */
+import { isDeepStrictEqual } from "node:util";
 import type { Engine } from "../docker/engine.ts";
 import { anyHost } from "./balancer/backends.ts";
 import { logsOfExited } from "../cluster/containers/lifecycle.ts";
 import { execute } from "../docker/exec.ts";
+import type { FoundContainer } from "../docker/found.ts";
 import { containerLog } from "../docker/logs.ts";
 import { withContainer } from "../docker/requests.ts";
 import { onOneLine } from "../host/printable.ts";
-import { type Labels, roleLabel } from "../naming/labels.ts";
+import { groupLabel, type Labels, proxyRole, roleLabel } from "../naming/labels.ts";
 import type { CheckedInstance } from "./health.ts";
 import { dnsName } from "./instances.ts";
+import type { ProxyContainer } from "./releaseInput.ts";
 
 export interface RoutedInstance extends Pick<CheckedInstance, "container" | "check"> {
   /** Whether it gets connections only while none of the others is healthy. */
@@ -43,6 +46,22 @@ export async function routeTo(
       cause: error,
     });
   }
+}
+
+/** The proxies of a group's removed aliases. The previous version of another app may still use them, also after a rollback. */
+export function retiredProxies(
+  declared: readonly ProxyContainer[],
+  containers: readonly FoundContainer[],
+): ProxyContainer[] {
+  const current = containers.filter(({ id }) => declared.some(({ container }) => container === id));
+  const isBeside = (found: FoundContainer, proxy: FoundContainer) =>
+    found.labels[groupLabel] === proxy.labels[groupLabel] &&
+    found.engine.name === proxy.engine.name &&
+    isDeepStrictEqual(found.networks?.toSorted(), proxy.networks?.toSorted());
+  return containers
+    .filter((found) => found.isRunning && found.labels[roleLabel] === proxyRole)
+    .filter((found) => !current.includes(found) && current.some((proxy) => isBeside(found, proxy)))
+    .map(({ id, engine }) => ({ container: id, engine }));
 }
 
 /** The number of open connections through a proxy, by the address of each instance that has any. */

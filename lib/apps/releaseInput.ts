@@ -38,8 +38,8 @@ export interface AppRelease
   readonly askedBy?: string | undefined;
   /** The group's other names. Default: none. */
   readonly aliases?: readonly string[] | undefined;
-  /** The containers that hold the group's name, one on each engine. Default: the instances hold it themselves. */
-  readonly proxies?: readonly Pick<InstanceContainer, "container" | "engine">[] | undefined;
+  /** The containers that hold the group's names, one for each on each engine. Default: the instances hold it themselves. */
+  readonly proxies?: readonly ProxyContainer[] | undefined;
   /** Whether the cluster has pulled its image. Default: the engine had it before, or it was built. */
   readonly isPulled?: boolean | undefined;
   /** The names of the volumes that several containers may use at the same time. Default: none. */
@@ -63,6 +63,11 @@ export interface Balancing {
   /** The certificates and the private key in PEM, a secret. Default: there is no HTTPS. */
   readonly certificate?: string | undefined;
   readonly balancers: readonly BalancerTarget[];
+}
+
+export interface ProxyContainer extends Pick<InstanceContainer, "container" | "engine"> {
+  /** Default: it holds the group's own name. */
+  readonly alias?: string | undefined;
 }
 
 /** @param only as for {@link enginesFrom}. */

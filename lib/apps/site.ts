@@ -10,12 +10,12 @@ import { groupLabel, memberLabel, stopFirstLabel } from "../naming/labels.ts";
 import { switchTraffic } from "./balancing.ts";
 import { CandidateChecks } from "./candidateChecks.ts";
 import { drain } from "./drain.ts";
-import { routeTo } from "./groupProxy.ts";
+import { retiredProxies, routeTo } from "./groupProxy.ts";
 import { type CheckedInstance, checkedInstances } from "./health.ts";
 import { type InstanceState, instanceState, startContainer } from "./instances.ts";
 import { runMigration } from "./migration.ts";
 import { linkOwnNames } from "./ownNames.ts";
-import type { AppRelease, ReleaseInput } from "./releaseInput.ts";
+import type { AppRelease, ProxyContainer, ReleaseInput } from "./releaseInput.ts";
 import { readMarks, type ReleaseMarks, writeMarks } from "./releaseMarks.ts";
 import type { Checks } from "./releaseRecord.ts";
 import type { AppContainer, Refusal, Site } from "./releaseSite.ts";
@@ -235,18 +235,34 @@ export class DockerSite implements Site {
   }
 
   route(group: string, ids: readonly string[], standby: readonly string[]): Promise<void> {
-    const instances = [...ids, ...standby].map((id) => {
+    const routed = (id: string) => {
       const { check } = this.#asReleased(id);
       return { container: id, check, isStandby: standby.includes(id) };
-    });
+    };
+    const instances = [...ids, ...standby].map(routed);
     return this.#serializeByKey(group, async () => {
       if (isDeepStrictEqual(instances, this.#routes.get(group))) return;
       this.#routes.delete(group);
-      for (const { container, engine } of this.#apps.get(group)!.proxies ?? []) {
-        await routeTo(engine, container, group, instances);
+      for (const { container, engine, alias } of this.#proxiesOf(group)) {
+        const route = instances.length > 0 ? instances : this.#releasedUnder(alias).map(routed);
+        await routeTo(engine, container, group, route);
       }
       this.#routes.set(group, instances);
     });
+  }
+
+  /** A renamed group may keep its previous name as an alias. Until it has an instance, that leads to the previous ones. */
+  #releasedUnder(alias: string | undefined): string[] {
+    const released = [...this.#found.values()].filter(({ isReleased }) => isReleased);
+    return released.filter(({ group }) => group === alias).map(({ id }) => id);
+  }
+
+  /** The proxies that may forward to a group's instances. */
+  #proxiesOf(group: string): ProxyContainer[] {
+    const declared = this.#apps.get(group)?.proxies ?? [];
+    const all = [...this.#apps.values()].flatMap(({ proxies = [] }) => proxies);
+    const inherited = all.filter(({ alias }) => alias === group);
+    return [...declared, ...inherited, ...retiredProxies(declared, this.#args.containers)];
   }
 
   async switchOver(): Promise<void> {
@@ -266,7 +282,7 @@ export class DockerSite implements Site {
     if (address === "") return;
     const open = await drain(address, stopTimeout, {
       balancers: this.#args.input.balancing?.balancers ?? [],
-      proxies: this.#apps.get(group)?.proxies ?? [],
+      proxies: this.#proxiesOf(group),
       switchedAt: this.#switchedAt,
     });
     if (open === undefined) return;

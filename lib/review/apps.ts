@@ -40,6 +40,8 @@ interface InstanceChange {
   readonly version: string;
   /** Whether a container with volumes is replaced. Default: no. */
   readonly hasData?: boolean;
+  /** Whether the container is the proxy of one of its group's aliases. */
+  readonly isAlias: boolean;
 }
 
 /** The singular and plural wording for each action on an instance's container. */
@@ -127,6 +129,8 @@ function supportNotes(changes: readonly InstanceChange[]): string[] {
   const groupsWith = (role: string, action: Action) =>
     new Set(
       changes
+        // An alias comes and goes without an interruption.
+        .filter(({ isAlias }) => !isAlias || action === "replace")
         .filter((change) => change.role === role && change.action === action && change.count > 0)
         .map(({ group }) => group),
     );
@@ -260,7 +264,11 @@ function instancesIn(step: PreviewStep): InstanceChange[] {
     number,
   ];
   const action = actionOf(step);
-  const change = { role: labels.get(roleLabel), group: groupOf(step, labels), version };
+  const role = labels.get(roleLabel);
+  // A proxy's command is `serve GROUP [ALIAS]`.
+  const command = (states[1] ?? states[0])?.["command"];
+  const isAlias = role === proxyRole && Array.isArray(command) && command.length > 2;
+  const change = { role, group: groupOf(step, labels), version, isAlias };
   if (action !== "replace")
     return [{ ...change, action, count: action === "delete" ? countBefore : countAfter }];
   // A shared volume lets the old and the new container run side by side.

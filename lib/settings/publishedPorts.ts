@@ -14,7 +14,7 @@ export interface AppPort {
 
 const form = "[ADDRESS:]HOST_PORT:APP_PORT[/udp], for example 2222:22 or 0.0.0.0:53:53/udp";
 
-export const replacesProxy =
+const replacesProxy =
   "the group's proxy is replaced, and the app is unreachable by its name for some seconds";
 
 export const portsSetting = json<readonly AppPort[]>("array", {

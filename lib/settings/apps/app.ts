@@ -16,7 +16,6 @@ import { scheduleSettings } from "./schedule.ts";
 import { argumentList, shellCommand } from "../commands.ts";
 import { containerOptionsSetting } from "./containerOptions.ts";
 import { absolutePath, mountSettings } from "./mounts.ts";
-import { replacesProxy } from "../publishedPorts.ts";
 import { newInstances, successors, texts, stringMap } from "../strings.ts";
 
 const hostPattern =
@@ -138,7 +137,7 @@ export const appSettings = {
     description:
       "Further names, in addition to the group's, by which other containers reach the app",
     allowed: `a list of ${alias.allowed}`,
-    change: replacesProxy,
+    change: "a proxy for the name is added or removed, without downtime",
     read: (reader, key) => reader.readEach(key, alias.allowed, alias.parse),
   }),
   after: texts({

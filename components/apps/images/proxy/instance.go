@@ -137,11 +137,15 @@ func (c healthCheck) request(target string) error {
 
 // runningInstances returns the group's instances for a proxy that has no route yet; false if the DNS is down.
 // components/apps/instanceArgs.ts and groupProxies.ts give the containers these aliases.
-func runningInstances(group string, lookUp lookup) ([]netip.Addr, bool) {
+func runningInstances(group, alias string, lookUp lookup) ([]netip.Addr, bool) {
 	// Instances that predate the proxies have the group's own name, and so do the proxies on other engines.
 	addresses := slices.Concat(lookUp("instances."+group), lookUp(group))
 	proxies := lookUp("proxies." + group)
 	addresses = slices.DeleteFunc(addresses, func(address netip.Addr) bool { return slices.Contains(proxies, address) })
+	// The alias may be the previous name of a group that has been renamed.
+	if len(addresses) == 0 && alias != "" {
+		addresses = lookUp("instances." + alias)
+	}
 	slices.SortFunc(addresses, netip.Addr.Compare)
 	return addresses, len(proxies) > 0
 }

@@ -10,16 +10,18 @@ import (
 )
 
 const usage = `Usage:
-  proxy serve GROUP      runs the container
-  proxy route JSON       replaces the instances, and returns when new connections go to them
-  proxy connections      prints the number of open TCP connections by the instance's address, as JSON
-  proxy check            fails if the kernel lacks something that the proxy needs`
+  proxy serve GROUP [ALIAS]  runs the container
+  proxy route JSON           replaces the instances, and returns when new connections go to them
+  proxy connections          prints the number of open TCP connections by the instance's address, as JSON
+  proxy check                fails if the kernel lacks something that the proxy needs`
 
 func main() {
 	var err error
 	switch arguments := os.Args[1:]; {
 	case len(arguments) == 2 && arguments[0] == "serve":
-		err = serve(arguments[1])
+		err = serve(arguments[1], "")
+	case len(arguments) == 3 && arguments[0] == "serve":
+		err = serve(arguments[1], arguments[2])
 	case len(arguments) == 2 && arguments[0] == "route":
 		err = requestRoute(arguments[1])
 	case len(arguments) == 1 && arguments[0] == "connections":

@@ -22,7 +22,9 @@ const (
 )
 
 type server struct {
-	group  string
+	group string
+	// Empty if the container has the group's own name.
+	alias  string
 	lookUp lookup
 	// Guards the instances, and is held while they are checked.
 	mutex sync.Mutex
@@ -31,7 +33,7 @@ type server struct {
 	kernel    forwarder
 }
 
-func serve(group string) error {
+func serve(group, alias string) error {
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM)
 	networks, err := ownNetworks()
@@ -41,7 +43,7 @@ func serve(group string) error {
 	if err := (rules{}).install(); err != nil {
 		return fmt.Errorf("the host's kernel refuses NAT rules, which need nftables: %w", err)
 	}
-	running := &server{group: group, lookUp: lookupAt(dockerDNS, networks)}
+	running := &server{group: group, alias: alias, lookUp: lookupAt(dockerDNS, networks)}
 	route, err := os.ReadFile(routeFile)
 	if err == nil {
 		err = running.setRoute(route)
@@ -103,7 +105,7 @@ func (s *server) setRoute(route []byte) error {
 func (s *server) update() error {
 	// A proxy that replaces another one must work even if the `up` fails before its release. No candidate runs by then.
 	if s.instances == nil {
-		targets, isKnown := runningInstances(s.group, s.lookUp)
+		targets, isKnown := runningInstances(s.group, s.alias, s.lookUp)
 		if !isKnown {
 			return nil
 		}

@@ -1,8 +1,9 @@
+import { appendFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
-import { addressesOf, fieldOf } from "../../support/project.ts";
+import { addressesOf, containersWith, fieldOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
-import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
+import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 
 // What a group's names lead to, inside its instances and after a failed `up`. The tests run in order.
 
@@ -89,16 +90,47 @@ test("a group's first aliases and ports replace no instance, and the ports are s
 });
 
 test("a proxy that is replaced for another reason keeps its ports, also after a refresh while it was stopped", async () => {
-  declare({ db: { ...named, aliases: ["our_db"] } });
+  const before = await fieldOf(proxy, "Id");
+  appendFileSync(project.path("components/apps/images/proxy/Dockerfile"), "ENV UPGRADED=1\n");
   await site.start();
+  expect(await fieldOf(proxy, "Id")).not.toBe(before);
+  expect(await site.get("my_db:8000")).toBe("1");
   expect(await answersAtPorts()).toEqual(["1", "1"]);
   await docker(["stop", proxy], 30_000);
   await site.pulumi.succeed("up", "--yes", "--skip-preview", "--refresh");
   expect(await answersAtPorts()).toEqual(["1", "1"]);
 });
 
+test("a renamed alias works until a release succeeds, also if its database is replaced", async () => {
+  const before = await fieldOf(proxy, "Id");
+  const db = { ...named, aliases: ["our_db"], environment: { VERSION: "2" } };
+  declare({ db, api: { command: ["sh", "-c", "exit 1"], after: ["db"], startTimeout: 3 } });
+  expect(await site.refuse()).toContain("db stays at its new version");
+  expect([await site.get("my_db:8000"), await site.get("our_db:8000")]).toEqual(["2", "2"]);
+  declare({ db });
+  await site.start();
+  expect([await site.get("our_db:8000"), await fieldOf(proxy, "Id")]).toEqual(["2", before]);
+  expect(await containersWith(stack, { role: "proxy", group: "db" }, "--all")).toHaveLength(2);
+  await project.expectNoChange(stack);
+});
+
 test("a port that another group still publishes is refused before anything changes", async () => {
   declare({ db: { aliases: named.aliases }, api: { ports: [`${firstPort}:8000`] } });
   expect(await site.refuse()).toMatch(/groups\.api\.app\.ports\[0\] .*18811.* for db; .*two steps/);
-  expect([await site.get("db:8000"), await site.get("api:8000")]).toEqual(["1", "1"]);
+  expect([await site.get("db:8000"), await site.get("api:8000")]).toEqual(["2", "1"]);
+});
+
+test("a renamed group keeps its previous name as an alias, with its address, also if the release fails", async () => {
+  const aliasProxy = `serf-${stack}-api-proxy`;
+  const before = await addressesOf(aliasProxy);
+  const rename = (script: string) => {
+    const app = { port: 8000, internal: true, aliases: ["api"], environment: { VERSION: "2" } };
+    site.declare({ backend: scriptedGroup(script, app) });
+  };
+  rename(idle);
+  expect(await site.refuse()).toContain("groups.backend.app");
+  expect(await site.get("api:8000")).toBe("1");
+  rename(serve(8000));
+  await site.start();
+  expect([await site.get("api:8000"), await addressesOf(aliasProxy)]).toEqual(["2", before]);
 });

@@ -48,7 +48,7 @@ type Apps = Readonly<Record<Group, AppState>>;
 let deployed: Apps = {
   web: { version: "0", count: 2 },
   api: { version: "0", count: 2 },
-  db: { version: "0", count: 1 },
+  db: { version: "0", count: 1, aliases: ["db_0"] },
 };
 
 function declare(apps: Apps): void {
@@ -104,6 +104,9 @@ async function expectDeployedVersions(): Promise<void> {
   const report = await takeReport();
   for (const group of groups) {
     expect(Object.keys(report[group]), group).toEqual([`version ${deployed[group].version}`]);
+  }
+  for (const alias of deployed.db.aliases ?? []) {
+    expect(await site.get(`${alias}:8000`), alias).toBe(deployed.db.version);
   }
 }
 
@@ -174,20 +177,17 @@ const changes: Readonly<Record<string, (version: string) => Promise<void>>> = {
     ),
   "api exits within its minUptime": (version) =>
     change({ api: { version, fault: "exits later", minUptime: 5 } }, { error: /api-\d exited/ }),
-  "an alias": (version) => change({ db: { aliases: [`db_${version}`] } }, { interrupts: ["db"] }),
+  "an alias": (version) => change({ db: { aliases: [`db_${version}`] } }),
   "an alias while a build fails": (version) =>
     change(
       { db: { aliases: [`db_${version}`] }, web: { build: "./broken" } },
       { error: /is broken/ },
     ),
-  "an alias while another app fails": (version) => {
-    // The proxy is not rolled back.
-    deployed = { ...deployed, db: { ...deployed.db, aliases: [`db_${version}`] } };
-    return change(
-      { web: { version, fault: "hangs" } },
-      { error: /web-\d does not answer/, interrupts: ["db"] },
-    );
-  },
+  "an alias while another app fails": (version) =>
+    change(
+      { db: { aliases: [`db_${version}`] }, web: { version, fault: "hangs" } },
+      { error: /web-\d does not answer/ },
+    ),
   "api fails a check of its own name": (version) =>
     change(
       { api: { version, fault: "fails", checkCommand: "wget -qO- http://api:8000" } },

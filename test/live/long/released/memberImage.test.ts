@@ -29,7 +29,13 @@ const seed = `serf-${stack}-seed`;
 
 const web = {
   count: 1,
-  app: { build: "examples/web", port: 8000, check: "/", volumes: { data: "/data" } },
+  app: {
+    build: "examples/web",
+    port: 8000,
+    check: "/",
+    aliases: ["my_web"],
+    volumes: { data: "/data" },
+  },
 };
 const config = { joiners: 1, maxUnavailable: 1, groups: { web }, balancer: { port, count: 2 } };
 
@@ -102,7 +108,11 @@ describe("a site of 0.2.0", () => {
     const after = await containersOf(stack);
     for (const name of [seed, `serf-${stack}-web-proxy`])
       expect(after[name]).not.toBe(containers[name]);
-    expect(await docker(["exec", seed, "wget", "-qO-", "http://web:8000"])).toContain("web-1");
+    for (const name of ["web", "my_web"]) {
+      expect(await docker(["exec", seed, "wget", "-qO-", `http://${name}:8000`])).toContain(
+        "web-1",
+      );
+    }
     expect(await command("preview", "--summary")).not.toContain("once");
     await project.expectNoChange(stack);
   });

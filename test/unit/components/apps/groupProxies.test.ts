@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { assignAddressesFromEnd } from "../../../../lib/cluster/plan/members.ts";
 import { planSubnet } from "../../../../lib/docker/subnet.ts";
 import type { RecordedResource } from "../../../../lib/naming/resourceTypes.ts";
@@ -23,6 +23,26 @@ test("a group's name belongs to a proxy with a fixed address", async () => {
   expect(told(declared, "proxy-check")).toMatchObject({ image: "sha256:0123" });
   expect(told(declared, "release")["apps"]).toMatchObject([
     { proxies: [{ container: "api-proxy-id" }] },
+  ]);
+});
+
+test("an alias has a proxy of its own, and changes no other", async () => {
+  const proxiesOf = async (aliases: readonly string[]) => {
+    const { declared } = await deploy({ config: configOf({ aliases, ports: ["2222:22"] }) });
+    return { containers: ofType(declared, types.container), release: told(declared, "release") };
+  };
+  const [before, after] = [await proxiesOf([]), await proxiesOf(["my_api"])];
+  expect(after.containers["api-proxy"]!.inputs["networksAdvanced"]).toEqual(
+    before.containers["api-proxy"]!.inputs["networksAdvanced"],
+  );
+  const { inputs } = after.containers["my_api-proxy"]!;
+  expect(inputs).toMatchObject({
+    command: ["serve", "api", "my_api"],
+    networksAdvanced: [{ aliases: ["my_api", "proxies.api"], ipv4Address: "172.30.0.222" }],
+  });
+  expect(inputs).not.toHaveProperty("ports");
+  expect(after.release["apps"]).toMatchObject([
+    { proxies: [{ container: "api-proxy-id" }, { container: "my_api-proxy-id", alias: "my_api" }] },
   ]);
 });
 
@@ -93,21 +113,6 @@ test.each([
     expect(new Set(previous.flat()).size).toBe(5 - most);
   },
 );
-
-test.each([
-  [["new_api"], [expect.stringMatching(/alias old_api .*groups\.api\.app\.aliases/)]],
-  [["old_api", "new_api"], []],
-])("a change of the aliases to %j warns of those that it removes", async (aliases, expected) => {
-  const { declared } = await deploy({ config: configOf({ aliases: ["old_api"] }) });
-  const { inputs } = ofType(declared, types.container)["api-proxy"]!;
-  const state = stateOf([[types.container, "api-proxy", { ...inputs, id: "1" }]]);
-  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
-  onTestFinished(() => warn.mockRestore());
-  await deploy({ config: configOf({ aliases }), state, preview: true, engines: [downEngine()] });
-  expect(warn.mock.calls.map(([text]) => text).filter((text) => text.includes("alias"))).toEqual(
-    expected,
-  );
-});
 
 test("proxies keep their addresses, and take none of a member", () => {
   const subnet = planSubnet("172.30.0.0/28")!;

@@ -74,6 +74,20 @@ test.each([
   expect(appReviewNotes(steps)).toEqual([expect.stringMatching(expected)]);
 });
 
+test("a renamed alias interrupts nothing", () => {
+  const { type, inputs } = state({ "serf.role": "proxy", "serf.group": "db" });
+  const proxy = (alias: string) => ({
+    type,
+    inputs: { ...inputs, command: ["serve", "db", alias] },
+  });
+  const urn = `urn:pulumi:dev::serf::${container}::`;
+  const steps = [
+    { op: "create", urn: `${urn}new-proxy`, newState: proxy("new") },
+    { op: "delete", urn: `${urn}old-proxy`, oldState: proxy("old") },
+  ];
+  expect(appReviewNotes(steps)).toEqual([]);
+});
+
 test("a new balancer interrupts all requests", () => {
   expect(appReviewNotes([step("replace", "balancer-1", "balancer", "", "")])).toEqual([
     "The balancer is replaced: for a few seconds it takes no requests.",

@@ -134,12 +134,22 @@ func TestAnInstanceLosesItsAddressOnlyIfTheDNSWorks(t *testing.T) {
 
 func TestAProxyWithoutARouteFindsInstancesButNoProxies(t *testing.T) {
 	dns := map[string][]int{"instances.db": {2, 1}, "db": {8, 3, 9}, "proxies.db": {9, 8}}
-	found, isKnown := runningInstances("db", dnsWith(dns))
+	found, isKnown := runningInstances("db", "", dnsWith(dns))
 	if fmt.Sprint(found) != "[10.0.0.1 10.0.0.2 10.0.0.3]" || !isKnown {
 		t.Fatalf("got %v, %v", found, isKnown)
 	}
 	delete(dns, "proxies.db")
-	if _, isKnown := runningInstances("db", dnsWith(dns)); isKnown {
+	if _, isKnown := runningInstances("db", "", dnsWith(dns)); isKnown {
 		t.Fatal("a failed query counts as an answer")
+	}
+}
+
+func TestAnAliasLeadsToTheGroupThatHadTheNameUntilItsOwnGroupRuns(t *testing.T) {
+	dns := map[string][]int{"instances.web": {1}, "site": {8}, "proxies.site": {8, 9}}
+	for _, expected := range []string{"[10.0.0.1]", "[10.0.0.2]"} {
+		if found, _ := runningInstances("site", "web", dnsWith(dns)); fmt.Sprint(found) != expected {
+			t.Errorf("got %v, want %s", found, expected)
+		}
+		dns["instances.site"] = []int{2}
 	}
 }
