@@ -45,7 +45,7 @@ function declare(inputs: Readonly<Record<string, string>>): void {
       const change = changes[name] ?? changes[type.split(":").at(-1) + " " + name];
       return { props: isOwn ? { ...props, ...change?.() } : props, opts };
     });`;
-  const start = "  const images = declareImages(plan);";
+  const start = "export default";
   expect(program).toContain(start);
   const imports = 'import * as pulumi from "@pulumi/pulumi";\n';
   project.write("index.ts", imports + program.replace(start, `${transformation}\n${start}`));
