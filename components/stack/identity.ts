@@ -12,6 +12,7 @@ import {
 import type { Cluster } from "./cluster.ts";
 import { readStackResources } from "./pulumiInternals.ts";
 import { isUnitTest } from "./runMode.ts";
+import { rememberRuns } from "./scriptNotes.ts";
 
 /** Like {@link recordedOwner}, but also works for a stack that has no resources yet. */
 export async function resolveOwner(
@@ -47,6 +48,7 @@ export function backendToRecord(
 /** @throws pulumi.RunError if the stack or its project has been renamed, which changes nothing on the engine. */
 export async function readClusterState(cluster: Cluster): Promise<RecordedState> {
   const recorded = readRecordedState(cluster.ownResources(await readResources()));
+  rememberRuns(recorded.resources, cluster.resourcePrefix);
   const { project = cluster.project, stack = cluster.stack } = recorded;
   if (project === cluster.project && stack === cluster.stack) return recorded;
   if (cluster.resourcePrefix !== "") {

@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { scriptCommand } from "../../lib/host/packageFolder.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
 import { knownValue } from "./outputValues.ts";
+import { showNotes } from "./scriptNotes.ts";
 
 export interface ProgramArgs {
   /** The helper script to run on create and update: a file in `programs` without its extension, then any arguments. */
@@ -17,8 +18,8 @@ export interface ProgramArgs {
   readonly triggers?: unknown[];
   /** Whether the script gets its previous run's output in `PULUMI_COMMAND_STDOUT`. Default: false. */
   readonly remembers?: boolean;
-  /** Which of the script's output Pulumi shows. Default: standard error. */
-  readonly logging?: local.Logging;
+  /** Whether Pulumi shows none of the script's output. Default: it shows standard error. */
+  readonly logging?: "none";
 }
 
 /** The input of a helper script. Its properties may be outputs of other resources. */
@@ -31,7 +32,7 @@ export function runScript(
   opts: pulumi.CustomResourceOptions,
 ): local.Command {
   const { create, delete: remove, input, environment, remembers = false, ...more } = args;
-  return new local.Command(
+  const command = new local.Command(
     name,
     {
       logging: "stderr",
@@ -44,6 +45,8 @@ export function runScript(
     },
     opts,
   );
+  if (create !== undefined && args.logging === undefined) showNotes(name, command);
+  return command;
 }
 
 /** The provider skips a command that resolves to undefined, although its types do not allow that value. */

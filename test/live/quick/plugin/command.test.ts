@@ -83,6 +83,16 @@ test("a failed update keeps the recorded state, so that the next one runs it aga
   expect((await created.recorded())["one"]!.outputs).toMatchObject({ stdout: "good" });
 });
 
+test("output is only a status, and an error has both streams in their order", async () => {
+  const created = await make(
+    `{ create: "echo first >&2; sleep 0.2; echo second; exit " + (v - 1) }`,
+  );
+  const { shown, summarized } = await created.deploy("up");
+  expect([shown["one"], summarized["one"]]).toEqual(["first\nsecond\n", undefined]);
+  await created.pulumi("config", "set", "v", "2");
+  expect((await created.deploy("up")).summarized["one"]).toMatch(/\n\s*first\n\s*second\n/);
+});
+
 test("a preview runs nothing", async () => {
   const created = await make(`{ create: "touch ran" }`);
   await created.pulumi("preview");

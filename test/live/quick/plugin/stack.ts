@@ -23,6 +23,8 @@ export interface Deployment {
   readonly steps: Readonly<Record<string, readonly Step[]>>;
   /** All messages, by the resource that they belong to. */
   readonly shown: Readonly<Record<string, string>>;
+  /** Those of them that are no status, and so appear in Pulumi's summary. */
+  readonly summarized: Readonly<Record<string, string>>;
 }
 
 /** A separate stack for a program that uses the command plugin. */
@@ -87,6 +89,7 @@ interface EngineEvent {
     readonly urn?: string;
     readonly message: string;
     readonly severity: string;
+    readonly ephemeral?: boolean;
   };
   readonly resourcePreEvent?: { readonly metadata: Metadata };
 }
@@ -100,17 +103,20 @@ interface Metadata {
 function readEvents(events: readonly EngineEvent[]) {
   const steps: Record<string, Step[]> = {};
   const shown: Record<string, string> = {};
+  const summarized: Record<string, string> = {};
   for (const { diagnosticEvent, resourcePreEvent } of events) {
     if (diagnosticEvent?.urn !== undefined && diagnosticEvent.severity !== "debug") {
       const name = nameOf(diagnosticEvent.urn);
       shown[name] = (shown[name] ?? "") + diagnosticEvent.message;
+      if (!diagnosticEvent.ephemeral)
+        summarized[name] = (summarized[name] ?? "") + diagnosticEvent.message;
     }
     if (resourcePreEvent !== undefined) {
       const { op, urn, detailedDiff } = resourcePreEvent.metadata;
       (steps[nameOf(urn)] ??= []).push({ op, detailedDiff: diffOf(detailedDiff) });
     }
   }
-  return { steps, shown };
+  return { steps, shown, summarized };
 }
 
 function diffOf(diff: Metadata["detailedDiff"]): Step["detailedDiff"] {

@@ -55,17 +55,18 @@ func run(ctx context.Context, command string, in Inputs, previous *Results) (Res
 	defer stop()
 
 	var stdout, stderr bytes.Buffer
+	var both sharedBuffer
 	var readers sync.WaitGroup
 	logOut, logErr := loggers(ctx, in.Logging)
-	readers.Go(func() { copyLines(outRead, &stdout, logOut) })
-	readers.Go(func() { copyLines(errRead, &stderr, logErr) })
+	readers.Go(func() { copyLines(outRead, io.MultiWriter(&stdout, &both), logOut) })
+	readers.Go(func() { copyLines(errRead, io.MultiWriter(&stderr, &both), logErr) })
 	readers.Wait()
 	err = cmd.Wait()
 	if cancelled := ctx.Err(); cancelled != nil {
 		err = cancelled
 	}
 	if err != nil {
-		return Results{}, failure(err, command, stdout.String()+stderr.String())
+		return Results{}, failure(err, command, both.content.String())
 	}
 	return Results{Stdout: trim(stdout.String()), Stderr: trim(stderr.String())}, nil
 }
@@ -91,8 +92,9 @@ func environment(in Inputs, previous *Results) []string {
 }
 
 // loggers returns the functions that show a line of stdout and stderr to the user; nil shows nothing.
+// As with the official plugin the lines are status messages, which Pulumi leaves out of its summary.
 func loggers(ctx context.Context, logging *Logging) (func(string), func(string)) {
-	show := p.GetLogger(ctx).Info
+	show := p.GetLogger(ctx).InfoStatus
 	if logging == nil {
 		return show, show
 	}
@@ -108,12 +110,24 @@ func loggers(ctx context.Context, logging *Logging) (func(string), func(string))
 	}
 }
 
-func copyLines(from io.Reader, own *bytes.Buffer, show func(string)) {
+// sharedBuffer collects the lines of both streams in the order of their arrival.
+type sharedBuffer struct {
+	mutex   sync.Mutex
+	content bytes.Buffer
+}
+
+func (b *sharedBuffer) Write(data []byte) (int, error) {
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	return b.content.Write(data)
+}
+
+func copyLines(from io.Reader, to io.Writer, show func(string)) {
 	lines := bufio.NewReader(from)
 	for {
 		line, err := lines.ReadString('\n')
 		if line != "" {
-			own.WriteString(line)
+			_, _ = io.WriteString(to, line)
 			if show != nil {
 				show(trim(line))
 			}

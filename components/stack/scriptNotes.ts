@@ -1,0 +1,35 @@
+/**
+ * Shows what helper scripts have written to standard error. The command plugin logs those lines as a status, which Pulumi
+ * overwrites in a terminal and leaves out of its summary.
+ */
+import type { local } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+import { isDeepStrictEqual } from "node:util";
+import {
+  commandType,
+  nameFromUrn,
+  type Outputs,
+  type RecordedResource,
+} from "../../lib/naming/resourceTypes.ts";
+
+/** The outputs of the commands before this `up`, by the names of their resources. */
+const previousRuns = new Map<string, Outputs>();
+
+/** @param resourcePrefix has been stripped from the names of the resources. */
+export function rememberRuns(resources: readonly RecordedResource[], resourcePrefix: string): void {
+  for (const { type, urn, outputs = {} } of resources) {
+    if (type === commandType) previousRuns.set(`${resourcePrefix}${nameFromUrn(urn)}`, outputs);
+  }
+}
+
+/** Logs a command's notes, unless it is unchanged: it then still has those of an earlier `up`. */
+export function showNotes(name: string, command: local.Command): void {
+  if (pulumi.runtime.isDryRun()) return;
+  const previous = previousRuns.get(name);
+  const { stderr, create, stdin, environment, triggers } = command;
+  pulumi.output({ stderr, create, stdin, environment, triggers }).apply((run) => {
+    const keys = ["stderr", "create", "stdin", "environment", "triggers"] as const;
+    const hasRun = keys.some((key) => !isDeepStrictEqual(run[key], previous?.[key]));
+    if (run.stderr && hasRun) void pulumi.log.info(run.stderr, command);
+  });
+}
