@@ -53,6 +53,8 @@ export async function runMigration(
   );
 
   const [{ container: instance, member }] = instances as [InstanceContainer];
+  // After a failed release the container runs again, and its log still has the earlier runs.
+  const since = Date.parse((await inspect(engine, container)).State.FinishedAt) + 1;
   const run = async () => {
     await startContainer(engine, container, `groups.${group}.app`);
     return await waitForExit(engine, container, timeout, stopTimeout);
@@ -61,7 +63,7 @@ export async function runMigration(
     ? withStagedFiles(engine, container, member, labels, run)
     : run());
   if (state.isRunning || state.exitCode !== 0) {
-    const log = await describeLogTail(engine, container, shownLines);
+    const log = await describeLogTail(engine, container, shownLines, since);
     throw new Error(`${setting}: the command ${describeEnding(state, timeout)}. ${log}`);
   }
   const lost = await findLostWrite(engine, container, instance, labels);
@@ -71,7 +73,7 @@ export async function runMigration(
         "which the command does not get. Move that folder to sharedVolumes, or run the command when an instance starts.",
     );
   }
-  const log = await containerLog(engine, container, shownLines);
+  const log = await containerLog(engine, container, shownLines, since);
   printNote(`${setting}: the command has succeeded.${log && ` Its log ends:\n${quoted(log)}`}`);
 }
 

@@ -12,13 +12,18 @@ import { containerMask } from "./secrets.ts";
 /** How many entries of a log are read, so that some are left without the stack frames. */
 const searchedLines = 200;
 
-/** A sentence with the last lines of a container's log: masked, shortened and safe to print. */
+/**
+ * A sentence with the last lines of a container's log: masked, shortened and safe to print.
+ *
+ * @param since as for {@link containerLog}.
+ */
 export async function describeLogTail(
   engine: Engine,
   container: string,
   lines = 12,
+  since = 0,
 ): Promise<string> {
-  const log = withoutStackFrames(await containerLog(engine, container, searchedLines));
+  const log = withoutStackFrames(await containerLog(engine, container, searchedLines, since));
   const ending = log.split("\n").slice(-lines).join("\n");
   return ending === "" ? "Its log is empty." : `Its log ends:\n${quoted(ending)}`;
 }
@@ -33,11 +38,20 @@ export function withoutStackFrames(log: string): string {
   return lines.filter((line, index) => !isFrame(line) || !isFrame(lines[index - 1])).join("\n");
 }
 
-/** The last lines of a container's output, masked; empty if there are none or the container does not exist. */
-export async function containerLog(engine: Engine, container: string, lines = 8): Promise<string> {
+/**
+ * The last lines of a container's output, masked; empty if there are none or the container does not exist.
+ *
+ * @param since the time of the earliest line, in milliseconds by the engine's clock. Default: any time.
+ */
+export async function containerLog(
+  engine: Engine,
+  container: string,
+  lines = 8,
+  since = 0,
+): Promise<string> {
   // First, because a container that is removed in between would seem to have no secrets.
   const mask = await containerMask(engine, container);
-  return await readLog(engine, `/containers/${container}`, lines, mask);
+  return await readLog(engine, `/containers/${container}`, mask, { lines, since });
 }
 
 /**
@@ -51,17 +65,21 @@ export function taskLog(
   lines: number,
   secrets: readonly string[],
 ): Promise<string> {
-  return readLog(engine, `/tasks/${task}`, lines, maskOf(secrets), 5000);
+  return readLog(engine, `/tasks/${task}`, maskOf(secrets), { lines, timeout: 5000 });
 }
 
 async function readLog(
   engine: Engine,
   source: string,
-  lines: number,
   mask: Mask,
-  timeout = 30_000,
+  {
+    lines,
+    since = 0,
+    timeout = 30_000,
+  }: Readonly<{ lines: number; since?: number; timeout?: number }>,
 ): Promise<string> {
-  const path = `${source}/logs?${query({ stdout: "1", stderr: "1", tail: String(lines) })}`;
+  const range = { tail: String(lines), ...(since > 0 && { since: (since / 1000).toFixed(3) }) };
+  const path = `${source}/logs?${query({ stdout: "1", stderr: "1", ...range })}`;
   const log = await engine.client
     .request({ method: "GET", path, timeout })
     .catch((error: unknown) => {
