@@ -19,6 +19,7 @@ import {
 } from "../../lib/cluster/observe/leftovers.ts";
 import { destroyVariable } from "../../lib/cluster/preflight/offline.ts";
 import type { Engines } from "../../lib/docker/engine.ts";
+import type { FoundContainer } from "../../lib/docker/found.ts";
 import { removeKeptTags } from "../../lib/docker/images/keptTags.ts";
 import { readInventories } from "../../lib/docker/inventory.ts";
 import { ownCommand, scriptLine } from "../../lib/host/advice.ts";
@@ -38,7 +39,7 @@ import {
 import { namesOf, project } from "../../lib/naming/names.ts";
 import { type RecordedResource, volumeType } from "../../lib/naming/resourceTypes.ts";
 import { terminateAgent, readRunningAgent, type ProcessIdentity } from "../../lib/serf/process.ts";
-import { abandonedAgents } from "../../lib/serf/stackAgent.ts";
+import { abandonedAgents, findAgents, readRpcToken } from "../../lib/serf/stackAgent.ts";
 import { unlabelledData } from "./data.ts";
 import { refuseGuests } from "./destroyChecks.ts";
 import { confirmAtTerminal } from "./stack/question.ts";
@@ -217,7 +218,7 @@ export async function removeLost(
   const isKept = keptVolumes(target, removesAppData);
   const objects = withoutVolumes(all, isKept);
   const states = statesOfObjects(objects);
-  const agents = ownAgents(stack);
+  const agents = await hostAgentsOf(stack, objects.containers);
   const unlabelled = await unlabelledData(target);
   if (states.length + agents.length === 0 && stateError === undefined) {
     print(`Stack ${stack} does not exist here; there is nothing to remove.`);
@@ -265,9 +266,18 @@ export async function removeLost(
   return removed;
 }
 
-/** The host's agents that this clone has started. */
-function ownAgents(stack: string): ProcessIdentity[] {
+/** The host's agents that this clone has started, and the one that has the RPC token of the containers, whichever folder it ran in. */
+async function hostAgentsOf(
+  stack: string,
+  containers: readonly FoundContainer[],
+): Promise<ProcessIdentity[]> {
   const names = namesOf(project, stack);
-  const abandoned = abandonedAgents(names).filter(({ isOfThisClone }) => isOfThisClone);
-  return [readRunningAgent(names.hostAgentDir) ?? [], abandoned].flat();
+  const { host: name, hostAgentDir: dir } = names;
+  const found = await findAgents({ name, dir, token: () => readRpcToken(containers) });
+  const agents = [
+    readRunningAgent(dir) ?? [],
+    abandonedAgents(names).filter(({ isOfThisClone }) => isOfThisClone),
+    found.filter(({ belonging }) => belonging === "own"),
+  ].flat();
+  return [...new Map(agents.map((agent) => [agent.pid, agent])).values()];
 }

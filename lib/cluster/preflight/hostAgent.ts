@@ -37,7 +37,10 @@ export async function hostAgentErrors(
   const { hostAgentIn, hostAgentPort, rpcPort } = settings;
   // An advertised agent's port is checked with those of the other members.
   const isTaken = isHere
-    ? settings.advertise === undefined && (await isPortTaken(settings, ownContainers, isUp))
+    ? settings.advertise === undefined &&
+      // An agent keeps its port after its network is gone, and the address cannot be tested then.
+      ((!isUp && agentAtPort(settings, agents) !== undefined) ||
+        (await isPortTaken(settings, ownContainers, isUp)))
     : !isUp;
   const portUser =
     swarmPortUse(hostAgentPort, info) ?? (isHere ? describePortUser(settings, agents) : undefined);
@@ -99,13 +102,21 @@ async function isPortTaken(
   return codes.includes("EADDRINUSE");
 }
 
-/** Describes the process that uses the host agent's port, as the end of a sentence. */
-function describePortUser(
-  { hostAgentPort: port, subnet: { gateway } }: ClusterSettings,
+function agentAtPort(
+  { hostAgentPort: port, subnet }: ClusterSettings,
   agents: readonly RunningAgent[],
-): string {
-  const endpoint = gossipEndpoint({ address: gateway, port });
-  const found = agents.find(({ args }) => args.includes(`-bind=${endpoint}`));
+): RunningAgent | undefined {
+  const endpoint = gossipEndpoint({ address: subnet.gateway, port });
+  return agents.find(({ args }) => args.includes(`-bind=${endpoint}`));
+}
+
+/** Describes the process that uses the host agent's port, as the end of a sentence. */
+function describePortUser(settings: ClusterSettings, agents: readonly RunningAgent[]): string {
+  const {
+    hostAgentPort: port,
+    subnet: { gateway },
+  } = settings;
+  const found = agentAtPort(settings, agents);
   if (found === undefined) {
     return (
       `another process listens on that port, on all addresses or on ${gateway}; find it with ` +

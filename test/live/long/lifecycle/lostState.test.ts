@@ -1,11 +1,11 @@
 import { spawn as startProcess } from "node:child_process";
 import { existsSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { startTimeOf } from "../../../../lib/host/startTime.mjs";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
-import { containersOf, fieldOf, remainsOf } from "../../support/project.ts";
+import { containersOf, fieldOf, Project, remainsOf } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // The tests run in order: the state is damaged, cannot be decrypted, and is lost.
@@ -153,4 +153,18 @@ test("a stack with a damaged state is removed by its labels, and the state is mo
   const [, folder] = /The unreadable state was moved to (\S+)\./.exec(output)!;
   expect(readFileSync(project.path(folder!, `${stack}.json`), "utf8")).toBe(damaged);
   expect(await project.succeed("stop", "--stack", stack)).toContain("there is nothing to remove");
+});
+
+test("after the project's folder is deleted, a stop from another one ends the host's agent too", async () => {
+  const deleted = new Project();
+  onTestFinished(() => rmSync(deleted.dir, { recursive: true, force: true }));
+  deleted.configure(stack, config);
+  await deleted.succeed("start", "--stack", stack);
+  const agent = deleted.hostAgentPid(stack)!;
+  const state = await fieldOf(seed, "Config.Labels | json");
+  const identity = (JSON.parse(state) as Record<string, string>)["serf.state"]!;
+  rmSync(deleted.dir, { recursive: true });
+  await project.succeed("stop", "--yes", "--state", identity, "--stack", stack);
+  expect([await remainsOf(stack), startTimeOf(agent)]).toEqual([[], undefined]);
+  await repair();
 });

@@ -70,24 +70,27 @@ describe("the port of the host's agent", () => {
     expect(await errors({ hostAgentPort }, { isHere: false })).toBe("");
   });
 
-  test.runIf(process.platform === "linux")("is taken by an agent of the same name", async () => {
-    const hostAgentPort = await listener("0.0.0.0");
-    const dir = mkdtempSync(join(tmpdir(), "serf-obstacle-"));
-    const start = {
-      name: "serf-unit-errors-host",
-      address: "10.254.253.1",
-      port: hostAgentPort,
-    };
-    await startProcess(dir, start, "its token");
-    try {
-      expect(await errors({ hostAgentPort })).toMatch(
-        /but serf-unit-errors-host, process \d+, uses that port; .* end it with `kill \d+`/,
-      );
-    } finally {
-      await stopAgent(dir);
-      rmSync(dir, { recursive: true });
-    }
-  });
+  test.runIf(process.platform === "linux")(
+    "is taken by an agent of the same name, even if its network is gone",
+    async () => {
+      const hostAgentPort = await listener("127.0.0.1");
+      const dir = mkdtempSync(join(tmpdir(), "serf-obstacle-"));
+      const start = {
+        name: "serf-unit-errors-host",
+        address: "10.254.253.1",
+        port: hostAgentPort,
+      };
+      await startProcess(dir, start, "its token");
+      try {
+        expect(await errors({ hostAgentPort })).toMatch(
+          /but serf-unit-errors-host, process \d+, uses that port; .* end it with `kill \d+`/,
+        );
+      } finally {
+        await stopAgent(dir);
+        rmSync(dir, { recursive: true });
+      }
+    },
+  );
 
   test("is not taken if something listens on another address", async () => {
     expect(await errors({ hostAgentPort: await listener("127.0.0.1") })).toBe("");
