@@ -8,6 +8,7 @@ import { recreationReasons } from "../../lib/cluster/observe/generations.ts";
 import { observeCluster } from "../../lib/cluster/observe/observe.ts";
 import { describeEdits, type ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
+import { plainContainer } from "../../lib/cluster/plan/plainContainer.ts";
 import { offlineEngine, offlineVariable } from "../../lib/cluster/preflight/offline.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import { EngineError } from "../../lib/docker/api.ts";
@@ -17,6 +18,7 @@ import type { FoundContainer, Inventory } from "../../lib/docker/found.ts";
 import { onOneLine } from "../../lib/host/printable.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 import { recordFact } from "../../lib/review/facts.ts";
+import { defaultGroup } from "../../lib/settings/groups.ts";
 
 /** @param advice a sentence appended to the error if the Docker engine is unreachable, which fails an `up`. */
 export async function isEngineReachable(engine: Engine, advice?: string): Promise<boolean> {
@@ -48,15 +50,21 @@ export async function observeContainers(
   inventory: Inventory,
 ): Promise<ObservedCluster> {
   const wanted = containersOf(agents);
+  // `index.ts` may declare more joiners than the settings do.
+  const unplanned = ({ name, address = "", engine }: FoundContainer) => {
+    const place = { id: name, name, address, group: defaultGroup, engine: engine.name };
+    return plainContainer({ ...settings, names }, place, agents.seed.container.image);
+  };
   const observed = await observeCluster(inventory, {
     host: hostView(names, settings.rpcPort),
     guests: settings.guests,
     declared: agents.expected,
     gossipKey: settings.gossipKey,
     // A container with another spec is replaced anyway.
-    expectedFor: ({ name, labels }: FoundContainer) => {
-      const container = wanted.get(name);
-      const isAsWanted = container && specOf(container) === labels[specLabel];
+    expectedFor: (found) => {
+      const { name, labels } = found;
+      const container = wanted.get(name) ?? unplanned(found);
+      const isAsWanted = specOf(container) === labels[specLabel];
       return isAsWanted ? containerArgs(name, describeContainer(container), {}) : undefined;
     },
   });
