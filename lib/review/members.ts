@@ -38,10 +38,11 @@ export function memberChanges(
   const reloaded = reloadedGroups(steps);
   const startStep = steps.find(({ urn }) => urn.endsWith(`${hostAgentType}$${commandType}::host`));
   const isProcessChanged = startStep === undefined || actionOf(startStep) !== "same";
-  const changes = steps.flatMap((step) => {
+  const found = steps.flatMap((step) => {
     const change = hostProcessChange(step, isProcessChanged) ?? memberChange(step, reloaded);
     return change === undefined ? [] : [withDrift(change, step, drift)];
   });
+  const changes = withHostMoves(found);
   const ranks = ["seed", "joiner", "host"];
   changes.sort(
     (a, b) => ranks.indexOf(a.role) - ranks.indexOf(b.role) || compareNames(a.name, b.name),
@@ -51,6 +52,17 @@ export function memberChanges(
     ({ name, outcome }) => outcome === "restarts" && balancers.has(name),
   );
   return changes.map((change) => ({ ...change, isNext: replaced.indexOf(change) > 0 }));
+}
+
+/** A host agent that moves between a process and a container is two resources, but one member. */
+function withHostMoves(changes: readonly MemberChange[]): MemberChange[] {
+  return [...Map.groupBy(changes, ({ name }) => name).values()].flatMap((same) => {
+    const outcomes = same.map(({ outcome }) => outcome);
+    const isMoved =
+      same[0]!.role === "host" && outcomes.includes("joins") && outcomes.includes("leaves");
+    const reasons = ["moves between a process and a container"];
+    return isMoved ? { ...same[0]!, outcome: "restarts", reasons } : same;
+  });
 }
 
 function balancerIn(step: PreviewStep): string[] {

@@ -92,3 +92,15 @@ test("only the program's facts indicate drift, whatever the log says", () => {
     drift,
   );
 });
+
+test("a host agent that moves from a container to a process is one member that is replaced", () => {
+  const { urn: container, oldState } = replaced("host", { "serf.role": "host" });
+  const { urn: process, newState } = host("update")[0]!;
+  const steps = [
+    { op: "create", urn: process, newState: newState! },
+    { op: "delete", urn: container, oldState: oldState! },
+  ];
+  expect(textReview({ steps }, { stack: "test", maxUnavailable: undefined })).toMatch(
+    /^1 member is replaced;[^]*\nhost +is replaced +at once +moves between a process and a container\n/,
+  );
+});
