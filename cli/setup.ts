@@ -1,6 +1,7 @@
 /** `npm run setup`: installs what is missing, and prints each tool's version and source, or the variables that select them. */
 import { parseArgs } from "node:util";
 import { clientEngine } from "../lib/docker/engine.ts";
+import { scriptLine } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { formatTable } from "../lib/host/table.ts";
 import { main } from "./setup/main.ts";
@@ -9,9 +10,21 @@ import { shellExports } from "./setup/shellExports.ts";
 import { pulumiTools, toolchain } from "./setup/toolchain.ts";
 import { print } from "../lib/host/printable.ts";
 
+const usage = `Usage: ${scriptLine("setup", "[OPTIONS]")}
+
+Installs the tools that are missing, and lists them.
+
+  --no-engine  skips the Docker engine and the base images, for a stack whose engine is elsewhere
+  --env        prints the variables for plain \`pulumi\` instead of the list
+  --help       prints this help`;
+
 await main(async () => {
   await rejectOptionsConsumedByNpm("npm run setup", { engine: false, env: false });
   const options = readOptions();
+  if (options.help) {
+    print(usage);
+    return 0;
+  }
   // The base images are stored on the Docker engine, so --no-engine skips them too.
   const { tools, env } = await (options["no-engine"] ? pulumiTools() : toolchain(clientEngine()));
   if (options.env) {
@@ -32,11 +45,10 @@ await main(async () => {
 function readOptions() {
   try {
     const flag = { type: "boolean" } as const;
-    return parseArgs({ options: { "no-engine": flag, env: flag } }).values;
+    return parseArgs({ options: { "no-engine": flag, env: flag, help: flag } }).values;
   } catch (error) {
     throw new UserError(
-      `${(error as Error).message.split(".")[0]!}. The options are --no-engine, which skips the Docker engine and the base ` +
-        "images, and --env, which prints the variables for plain `pulumi`.",
+      `${(error as Error).message.split(".")[0]!}. The command accepts --no-engine, --env, --help.`,
     );
   }
 }

@@ -1,6 +1,6 @@
 /** Finds an agent of a stack that answers the commands. */
 import { type NamedAgent, namedAgent, suffixesOf } from "../../lib/cluster/membership/own.ts";
-import type { Engine } from "../../lib/docker/engine.ts";
+import { type Engine, noAnswerMessage } from "../../lib/docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../lib/docker/found.ts";
 import { listContainers } from "../../lib/docker/inventory.ts";
 import { upCommand } from "../../lib/host/advice.ts";
@@ -90,7 +90,7 @@ export async function membersWithoutHandlers(engine: Engine, stack: string): Pro
 async function runningAgents(engine: Engine, stack: string): Promise<Map<string, FoundContainer>> {
   const found = await listContainers(engine, labelsOf(currentProject(), stack)).catch(
     (error: unknown) => {
-      throw new UserError(`The Docker engine does not answer: ${(error as Error).message}`);
+      throw new UserError(noAnswerMessage(engine, error));
     },
   );
   return new Map(runningAgentContainers(found).map((container) => [container.name, container]));

@@ -180,7 +180,10 @@ export async function negotiateVersion(
   connection: EngineConnection,
   signal: AbortSignal,
 ): Promise<string> {
-  const { headers } = await exchange(connection, { method: "GET", path: "/_ping", signal });
+  const { status, headers } = await exchange(connection, { method: "GET", path: "/_ping", signal });
+  if (status === 200 && headers["content-type"]?.startsWith("text/html")) {
+    throw new Error("a web server answers there, with a page in HTML");
+  }
   const minor = Number(/^1\.(\d+)$/.exec(String(headers["api-version"]))?.[1] ?? oldestApi);
   return `1.${Math.min(Math.max(minor, oldestApi), newestApi)}`;
 }

@@ -47,7 +47,8 @@ export const allowedEngineHosts =
  */
 export function parseEngineHost(text: string): EngineAddress | undefined {
   const [, scheme = "tcp", rest = ""] = /^(?:([^:/]*):\/\/)?(.*)$/s.exec(text.trim()) ?? [];
-  if (/[\n\r\0]/.test(rest)) return undefined;
+  // The client would read `unix:/path` as a TCP host with the name unix.
+  if (/[\n\r\0]/.test(rest) || /^(unix|tcp|ssh):\//.test(rest)) return undefined;
   if (scheme === "unix") {
     const isPath = rest === "" || (rest.startsWith("/") && !rest.includes("://"));
     return isPath ? { kind: "unix", path: rest || defaultSocket } : undefined;

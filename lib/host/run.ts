@@ -7,12 +7,15 @@ export class CommandError extends Error {
   readonly stderr: string;
   /** The standard output up to the failure. */
   readonly stdout: string;
+  /** Whether the command was killed after its timeout. */
+  readonly hasTimedOut: boolean;
 
   constructor(command: string, stdout: string, stderr: string, cause: ExecFileException) {
     const reason = cause.killed ? "did not answer in time" : stderr.trim() || cause.message;
     super(`${command}: ${reason}`, { cause });
     this.stderr = stderr;
     this.stdout = stdout;
+    this.hasTimedOut = cause.killed === true;
   }
 }
 

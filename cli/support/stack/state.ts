@@ -6,6 +6,7 @@ import type { Engine, Engines } from "../../../lib/docker/engine.ts";
 import { ownCommand, scriptLine, stackTitle, upCommand } from "../../../lib/host/advice.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { projectName } from "../../../lib/host/projectFiles.ts";
+import { CommandError } from "../../../lib/host/run.ts";
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
 import { type Owner, projectLabel, stackLabel } from "../../../lib/naming/labels.ts";
 import { namePart, namesOf, project, volumesOn } from "../../../lib/naming/names.ts";
@@ -54,6 +55,12 @@ export async function readState(stack: string, env: NodeJS.ProcessEnv): Promise<
     return await exportState(env, "--stack", stack);
   } catch (error) {
     if (isNoStack(error)) return noState;
+    // That says nothing about the state, so no command may offer to start over.
+    if (error instanceof CommandError && error.hasTimedOut) {
+      throw new UserError(
+        `Pulumi did not read the state of stack ${stack} in time. Nothing was changed; run the command again.`,
+      );
+    }
     return { ...noState, stateError: await explainStateError(stack, reasonIn(error), env) };
   }
 }

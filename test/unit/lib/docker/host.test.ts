@@ -44,6 +44,7 @@ test.each([
   "fd://",
   "TCP://there:2375",
   "unix://docker.sock",
+  "unix:/var/run/docker.sock",
   "/var/run/docker.sock",
   "tcp:///var/run/docker.sock",
   "tcp://there:0",
