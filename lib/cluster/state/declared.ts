@@ -53,6 +53,8 @@ export function declaredIn(resources: readonly RecordedResource[]): DeclaredStat
   const resourcesOfType = (type: string) =>
     resources
       .filter((resource) => resource.type === type && resource.inputs !== undefined)
+      // What a failed `up` has replaced is no longer declared, and the next one deletes it.
+      .filter((resource) => !resource.delete)
       .map(({ id = "", inputs = {} }) => ({ id, inputs, name: String(inputs["name"]) }));
   const componentInputs = (wanted: string) => resources.find(({ type }) => type === wanted)?.inputs;
   const commandInputs = (name: string) =>
