@@ -3,30 +3,28 @@
  *
  *     SERF_CONFIGURATIONS='{…}' node programs/configurations.ts < secrets.json
  *
- * With the argument `dissolve` all agents that read them leave at once, and their containers are removed.
+ * With the argument `dissolve` it removes all agents that read them, and the host's agent.
  */
 import { text } from "node:stream/consumers";
-import { prepareDestroy } from "../lib/apps/teardown.ts";
-import {
-  type ConfigurationsInput,
-  type Secrets,
-  updateConfigurations,
-} from "../lib/cluster/membership/configurations.ts";
-import { removeAgentsUsingVolume } from "../lib/cluster/teardown/teardown.ts";
+import type { ConfigurationsInput, Secrets } from "../lib/cluster/membership/configurations.ts";
+import type { DissolveInput } from "../lib/cluster/teardown/teardown.ts";
 import { clientEngine } from "../lib/docker/engine.ts";
 import { inputFrom, printResult } from "../lib/host/program.ts";
 
+// Each branch loads only its own modules, because every joiner waits for this script.
 await printResult(async () => {
   const input = inputFrom("SERF_CONFIGURATIONS") as ConfigurationsInput;
+  const stdin = await text(process.stdin);
   if (process.argv[2] === "dissolve") {
-    await removeAgentsUsingVolume(
-      clientEngine(),
-      input.labels,
-      input.volumes.config,
-      prepareDestroy,
-    );
+    const { prepareDestroy } = await import("../lib/apps/teardown.ts");
+    const { removeAgentsUsingVolume } = await import("../lib/cluster/teardown/teardown.ts");
+    // Older states give this command no standard input.
+    const more = JSON.parse(stdin || "{}") as Pick<DissolveInput, "host" | "retainData">;
+    const members = { ...more, labels: input.labels, volume: input.volumes.config };
+    await removeAgentsUsingVolume(clientEngine(), members, prepareDestroy);
     return;
   }
-  const secrets = JSON.parse(await text(process.stdin)) as Secrets;
+  const { updateConfigurations } = await import("../lib/cluster/membership/configurations.ts");
+  const secrets = JSON.parse(stdin) as Secrets;
   return { written: await updateConfigurations(clientEngine(), input, secrets) };
 });

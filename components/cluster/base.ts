@@ -30,13 +30,13 @@ export interface ClusterBase extends MemberBase {
 export function declareBase(plan: StackPlan, images: Images): ClusterBase {
   const { agents, cluster, nameOf, settings } = plan;
   const secrets = declareSecrets(plan);
-  // Both come before the network, so that a destroy deletes them last.
   const ownership = declareOwnership(plan);
+  // Before the network, so that a destroy deletes it last. The volumes do not wait: the provider pauses after each deletion.
   const cleanup = declareCleanup(plan);
   const network = new ClusterNetwork(
     nameOf("network"),
     networkArgs(plan),
-    optionsAfter(plan, ownership, cleanup),
+    optionsAfter(plan, cleanup),
   );
   const engines = declareEngines(plan, images, secrets, network);
   const base = memberBaseOf(plan, engines);

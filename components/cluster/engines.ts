@@ -2,12 +2,14 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { requiredEntries } from "../../lib/cluster/neighbourTable/demand.ts";
 import { engineProvider } from "../../lib/cluster/state/recorded.ts";
+import type { DissolveInput } from "../../lib/cluster/teardown/teardown.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { registryOf } from "../../lib/docker/images/registry.ts";
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
 import { perEngineName, volumesOn } from "../../lib/naming/names.ts";
 import { type GroupSettings, withJoinAddress } from "../../lib/serf/config.ts";
 import type { SealedPart } from "../../lib/serf/keyring.ts";
+import { hasEngineList } from "../../lib/settings/engines.ts";
 import { agentsOnHost } from "../../lib/settings/groups.ts";
 import { type EngineLink, linkEngine } from "../stack/engineLink.ts";
 import { runScript, toJson } from "../stack/runScript.ts";
@@ -22,7 +24,7 @@ export interface StackEngine extends Engine {
   readonly link: EngineLink;
   readonly network: ClusterNetwork;
   readonly storage: Storage;
-  /** The `deletedWith` target of the members' containers: when a destroy reaches it, all members leave at once. */
+  /** The `deletedWith` target of the members: when a destroy reaches it, it removes them all at once. */
   readonly gracefulLeave: pulumi.Resource;
 }
 
@@ -49,7 +51,7 @@ export function writeJoinConfig(
   return engine.storage.write(perEngineName(engine, name), files, parent);
 }
 
-/** Declares each engine's volumes, and the command that makes its members leave on destroy. */
+/** Declares each engine's volumes, and the command that removes its members in a destroy. */
 export function declareEngines(
   plan: StackPlan,
   images: Images,
@@ -84,14 +86,19 @@ export function declareEngines(
       },
       link,
     );
-    const input = toJson({ labels: plan.labels, volumes: storage.files.volumes });
+    const members = toJson({ labels: plan.labels, volumes: storage.files.volumes });
+    const run = {
+      delete: "configurations dissolve",
+      environment: { SERF_CONFIGURATIONS: members },
+      input: dissolveInput(plan, secrets),
+    };
     const transforms = link.transforms && { transforms: link.transforms };
     // Not part of `Storage`, whose files are written while Docker creates the network.
-    const gracefulLeave = runScript(
-      perEngineName(engine, plan.nameOf("departure")),
-      { delete: "configurations dissolve", environment: { SERF_CONFIGURATIONS: input } },
-      { ...cluster.options, ...transforms, dependsOn: [storage, network, ...table] },
-    );
+    const gracefulLeave = runScript(perEngineName(engine, plan.nameOf("departure")), run, {
+      ...cluster.options,
+      ...transforms,
+      dependsOn: [storage, network, ...table],
+    });
     return { ...engine, link, network, storage, gracefulLeave };
   };
   const table = declareNeighbourTable(plan, plan.link);
@@ -111,6 +118,18 @@ export function declareEngines(
     return declare(engine, link, [...pullImages(plan, engine, images, link), first.storage]);
   });
   return [first, ...rest];
+}
+
+/** It has the host's agent even if the settings have none: after a failed `up` the previous one may still run. */
+function dissolveInput(
+  { agents, cluster, names, settings }: StackPlan,
+  { rpcToken }: ClusterSecrets,
+): pulumi.Input<Pick<DissolveInput, "host" | "retainData">> {
+  const { retainData, hostAgentPort: port, subnet } = settings;
+  if (hasEngineList(settings) || !cluster.mayHaveProcess) return { retainData };
+  const address = agents.hosts[0]?.container.address ?? subnet.gateway;
+  const host = { dir: names.hostAgentDir, name: names.host, address, port, rpcToken };
+  return pulumi.output({ retainData, host });
 }
 
 function pullImages(

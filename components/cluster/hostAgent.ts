@@ -14,6 +14,8 @@ export interface HostAgentArgs {
   readonly gossipKey: pulumi.Input<string>;
   /** The token for the agent's RPC, a secret. */
   readonly rpcToken: pulumi.Input<string>;
+  /** The command that stops the agent in a destroy, together with the other members. Default: it is stopped by itself. */
+  readonly stoppedWith?: pulumi.Resource;
   /** The agent's slot in a rolling change. Default: it is started or restarted at once. */
   readonly slot?: RolloutSlot | undefined;
 }
@@ -24,7 +26,7 @@ export class HostAgent extends pulumi.ComponentResource implements Members {
   readonly containers = [];
 
   constructor(name: string, args: HostAgentArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { joinAddress: join, gossipKey, rpcToken, slot } = args;
+    const { joinAddress: join, gossipKey, rpcToken, stoppedWith, slot } = args;
     const { isFirst, rpcPort, labels, timeout, generation, ...agent } = args.agent;
     // The JSON of existing stacks has the keys in this order; another order would run the command again.
     const settings = { ...agent, join, isFirst, rpcPort, labels, timeout, generation };
@@ -41,7 +43,7 @@ export class HostAgent extends pulumi.ComponentResource implements Members {
     const cleanup = runScript(
       `${name}-cleanup`,
       { delete: "hostAgent stop", input: pulumi.secret({ ...identity, rpcToken }) },
-      { parent: this },
+      { parent: this, ...(stoppedWith && { deletedWith: stoppedWith }) },
     );
     const input = pulumi.secret({ ...settings, gossipKey, rpcToken });
     const start = (slot?.ready ?? Promise.resolve()).then(() => "hostAgent start");

@@ -35,7 +35,7 @@ export function declareHostAgent(
     const args = { joinAddress, members, group, after };
     return new EngineHosts(plan.nameOf("hosts"), args, cluster.options);
   }
-  const { link, network, storage } = member.engine;
+  const { link, network, storage, gracefulLeave } = member.engine;
   const options = { ...link, dependsOn: [storage, network] };
   if (!agents.isHostProcess) {
     const processDir = cluster.mayHaveProcess ? names.hostAgentDir : undefined;
@@ -61,6 +61,13 @@ export function declareHostAgent(
     ...(advertised && { advertised }),
   };
   const { gossipKey, rpcToken } = secrets;
-  const args = { joinAddress, agent, gossipKey, rpcToken, slot: member.slot };
+  const args = {
+    joinAddress,
+    agent,
+    gossipKey,
+    rpcToken,
+    stoppedWith: gracefulLeave,
+    slot: member.slot,
+  };
   return new HostAgent(member.id, args, options);
 }

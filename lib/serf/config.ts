@@ -28,6 +28,9 @@ export const runFolder = "/run/serf";
 /** The agent's own copy of the gossip keys, which it updates when the key rotates. */
 export const ownKeyringPath = `${runFolder}/keyring`;
 
+/** Whether an agent leaves the cluster before it stops. */
+export type StopMode = "leave" | "kill";
+
 export interface AgentIdentity {
   readonly name: string;
   /** The address on which it listens. */

@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { poll } from "../host/poll.ts";
 import { startTimeOf } from "../host/startTime.mjs";
-import { type AgentOptions, stopGrace } from "./config.ts";
+import { type AgentOptions, stopGrace, type StopMode } from "./config.ts";
 
 export interface AgentFiles {
   readonly dir: string;
@@ -167,15 +167,21 @@ async function advanceClock(snapshot: string): Promise<void> {
   if (now > lastClock) await writeFile(snapshot, `clock: ${now}\n`, { flag: "a", mode: 0o600 });
 }
 
-export async function stopAgent(dir: string): Promise<void> {
+export async function stopAgent(dir: string, mode?: StopMode): Promise<void> {
   const agent = readRunningAgent(dir);
-  if (agent !== undefined) await terminateAgent(agent);
+  if (agent !== undefined) await terminateAgent(agent, mode);
   await rm(agentFiles(dir).process, { force: true });
 }
 
-/** Sends SIGTERM, which makes the agent leave the cluster, then SIGKILL. Fails if the agent belongs to another user. */
-export async function terminateAgent(agent: ProcessIdentity): Promise<void> {
-  for (const name of ["SIGTERM", "SIGKILL"] as const) {
+/** SIGTERM makes an agent leave the cluster. */
+const stopSignals = { leave: ["SIGTERM", "SIGKILL"], kill: ["SIGKILL"] } as const;
+
+/** Fails if the agent belongs to another user. */
+export async function terminateAgent(
+  agent: ProcessIdentity,
+  mode: StopMode = "leave",
+): Promise<void> {
+  for (const name of stopSignals[mode]) {
     if (isRunning(agent)) signal(agent.pid, name);
     await poll(() => !isRunning(agent), {
       until: Boolean,

@@ -15,7 +15,7 @@ import { firstAnswer } from "../host/run.ts";
 import { startTimeOf } from "../host/startTime.mjs";
 import { connectToHostAgent, readAgentFile } from "./open.ts";
 import { SerfRpc } from "./rpc.ts";
-import { nodeNameIn, tokenPath } from "./config.ts";
+import { nodeNameIn, type StopMode, tokenPath } from "./config.ts";
 import {
   agentFiles,
   terminateAgent,
@@ -54,12 +54,12 @@ export async function findAgents({ name, dir, token }: StackAgent): Promise<Foun
 }
 
 /** @returns all agents with this name that were running. Agents of other stacks keep running. */
-export async function stopStackAgent(agent: StackAgent): Promise<FoundAgent[]> {
+export async function stopStackAgent(agent: StackAgent, mode?: StopMode): Promise<FoundAgent[]> {
   const agents = await findAgents(agent);
-  if (!agents.some(isForeignAgentInClone)) await stopAgent(agent.dir);
+  if (!agents.some(isForeignAgentInClone)) await stopAgent(agent.dir, mode);
   for (const { belonging, isHere, dir, ...identity } of agents) {
     if (belonging !== "own" || isHere) continue;
-    await terminateAgent(identity);
+    await terminateAgent(identity, mode);
     if (dir !== undefined) await removeAgentFolder(dir);
   }
   return agents;

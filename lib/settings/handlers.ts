@@ -114,6 +114,13 @@ export function eventHandlers(handlers: readonly Handler[]): string[] {
   );
 }
 
+/** Whether an entry of {@link eventHandlers} runs a user's script when a member leaves or fails. */
+export function handlesLostMembers(entry: string): boolean {
+  const [, events = "*", name = ""] = /^([^=]*)=\S+ (\S+)/.exec(entry) ?? [];
+  const isLoss = (event: string) => ["*", "member-leave", "member-failed"].includes(event);
+  return events.split(",").some(isLoss) && !isBuiltIn({ name });
+}
+
 /** The name becomes part of a shell command line. */
 function nameError(setting: string, name: string): string | undefined {
   if (/^\w[\w.-]*$/.test(name)) return undefined;

@@ -168,6 +168,17 @@ test("deleting one command makes all agents leave, and deleting the convergence 
   expect(convergence!.inputs).not.toHaveProperty("delete");
 });
 
+test.each(["true", "false"])(
+  "with hostAgent %s that command can stop the host's agent",
+  async (hostAgent) => {
+    const { declared } = await deploy({ config: { hostAgent } });
+    expect(told(declared, "departure")).toMatchObject({
+      retainData: false,
+      host: { dir: ".serf/host/test", name: "serf-test-host", rpcToken: "{}" },
+    });
+  },
+);
+
 test("one command limits the processes of all containers, including the host agent's", async () => {
   const { declared } = await deploy({ config: { joiners: "2", hostAgentIn: "container" } });
   expect(told(declared, "process-limits")).toEqual({

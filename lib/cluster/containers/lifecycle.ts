@@ -7,7 +7,7 @@ import { requestIgnoringGone, stateOf } from "../../docker/requests.ts";
 import { quoted } from "../../host/printable.ts";
 import { forEachParallel, pause } from "../../host/run.ts";
 import { isAgentRole, type Labels, roleLabel, workloadLabel } from "../../naming/labels.ts";
-import { leaveTime, stopGrace, workloadStopGrace } from "../../serf/config.ts";
+import { leaveTime, stopGrace, type StopMode, workloadStopGrace } from "../../serf/config.ts";
 
 /**
  * The signals that make an agent leave while its container keeps running, and reload its configuration. A workload has its
@@ -44,7 +44,7 @@ export async function agentContainers(engine: Engine, labels: Labels): Promise<F
 }
 
 /**
- * Lets the agents in containers leave the cluster, then removes the containers and their anonymous volumes.
+ * Removes containers and their anonymous volumes. By default they are stopped first, so their agents leave the cluster.
  *
  * If there are many, all agents leave at once. With older engines the containers are then disconnected from their
  * network one by one: when many stop at the same moment, such an engine can lose count of the network's endpoints, and
@@ -53,6 +53,7 @@ export async function agentContainers(engine: Engine, labels: Labels): Promise<F
 export async function removeContainers(
   engine: Engine,
   containers: readonly FoundContainer[],
+  mode: StopMode = "leave",
 ): Promise<void> {
   const running = containers.filter(({ isRunning }) => isRunning);
   const areMany = running.length > fewContainers;
@@ -65,7 +66,7 @@ export async function removeContainers(
         await disconnect(engine, id, network).catch(() => undefined);
       }
     }));
-  if (areMany) {
+  if (areMany && mode === "leave") {
     await forEachParallel(running, fewContainers, (container) => signalAgent(container, "leave"));
     await pause(leaveTime);
   }
@@ -73,7 +74,8 @@ export async function removeContainers(
     if (areMany && !hasEndpointFix && container.isRunning) await disconnectNext(container);
     const path = `/containers/${container.id}`;
     const grace = workloadLabel in container.labels ? workloadStopGrace : stopGrace;
-    await requestIgnoringGone(engine, { method: "POST", path: `${path}/stop?t=${grace}` });
+    if (mode === "leave")
+      await requestIgnoringGone(engine, { method: "POST", path: `${path}/stop?t=${grace}` });
     await requestIgnoringGone(engine, { method: "DELETE", path: `${path}?force=1&v=1` });
   });
 }

@@ -11,6 +11,7 @@ import {
   type AgentStart,
   startArguments,
   gossipEndpoint,
+  type StopMode,
 } from "../../serf/config.ts";
 import { keyringFile, noKey } from "../../serf/keyring.ts";
 import {
@@ -171,15 +172,17 @@ export type HostAgentIdentity = Pick<
   "dir" | "name" | "address" | "port" | "rpcToken"
 >;
 
-/** Lets the agent leave the cluster, in whichever clone it runs, and removes its files. */
+/** Stops the agent, in whichever clone it runs, and removes its files. By default it leaves the cluster first. */
 export async function stopHostAgent(
   engine: Engine,
   input: HostAgentIdentity | Pick<HostAgentInput, "dir">,
+  mode?: StopMode,
 ): Promise<void> {
   // When a container replaces the process, only the folder is known.
   const hasIdentity = "rpcToken" in input;
   const agents = await stopStackAgent(
     hasIdentity ? { ...input, token: () => input.rpcToken } : agentIn(engine, input.dir),
+    mode,
   );
   if (!agents.some(isForeignAgentInClone)) await removeAgentFolder(input.dir);
   const endpoint = hasIdentity ? `-bind=${gossipEndpoint(input)}` : "";

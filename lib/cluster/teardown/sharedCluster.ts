@@ -1,10 +1,12 @@
 import type { Engine } from "../../docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
-import { gossipEndpoint } from "../../serf/config.ts";
+import { gossipEndpoint, type StopMode } from "../../serf/config.ts";
 import { openInContainer } from "../../serf/open.ts";
 import { removeContainers } from "../containers/lifecycle.ts";
+import { type HostAgentIdentity, stopHostAgent } from "../hostAgent/hostAgent.ts";
 import {
   memberNameOf,
+  type NamedAgent,
   namedAgent,
   otherMembers,
   ownMembers,
@@ -24,25 +26,29 @@ const timeout = 5000;
 export async function removeMembers(
   engine: Engine,
   containers: readonly FoundContainer[],
+  host: HostAgentIdentity | undefined,
+  mode: StopMode,
 ): Promise<void> {
-  const isShared = suffixesOf(containers.map(namedAgent)).length > 0;
-  const [last] = isShared ? runningAgentContainers(containers) : [];
-  await removeContainers(
-    engine,
-    containers.filter((container) => container !== last),
-  );
+  const agents = containers.map(namedAgent);
+  const [suffix] = suffixesOf(agents);
+  const [last] = suffix !== undefined && mode === "leave" ? runningAgentContainers(containers) : [];
+  const others = containers.filter((container) => container !== last);
+  await Promise.all([
+    removeContainers(engine, others, mode),
+    host && stopHostAgent(engine, host, mode),
+  ]);
   if (last === undefined) return;
+  const hosts = host ? [{ name: host.name, memberName: `${host.name}${suffix!}` }] : [];
   // The destroy goes on without an agent that does not answer.
-  await announceLeaves(engine, last.name, containers).catch(() => undefined);
+  await announceLeaves(engine, last.name, [...hosts, ...agents]).catch(() => undefined);
   await removeContainers(engine, [last]);
 }
 
 async function announceLeaves(
   engine: Engine,
   last: string,
-  containers: readonly FoundContainer[],
+  agents: readonly NamedAgent[],
 ): Promise<void> {
-  const agents = containers.map(namedAgent);
   const rpc = await openInContainer(engine, last, { timeout });
   try {
     const members = await rpc.members();

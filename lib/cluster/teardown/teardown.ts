@@ -25,6 +25,8 @@ import {
 import { namesOf, volumesOn } from "../../naming/names.ts";
 import { findBlockingContainers } from "../containers/guests.ts";
 import { agentContainers, removeContainers } from "../containers/lifecycle.ts";
+import type { HostAgentIdentity } from "../hostAgent/hostAgent.ts";
+import { hasListeners } from "./listeners.ts";
 import { removeMembers } from "./sharedCluster.ts";
 
 export interface TeardownInput {
@@ -94,23 +96,31 @@ async function exportedState(stack: string): Promise<string | undefined> {
   });
 }
 
-/** Lets the agents that read a configuration volume leave at once, and removes their containers. */
+/** The input of the step that removes the members on one engine. */
+export interface DissolveInput extends Pick<TeardownInput, "labels" | "retainData"> {
+  /** The configuration volume that those members read. */
+  readonly volume: string;
+  /** Identifies the host's agent, if the stack can have one that is a process. In older states a step of its own stops it. */
+  readonly host?: HostAgentIdentity;
+}
+
+/** Removes the members that read a configuration volume, all at once. They leave the cluster only if that matters. */
 export async function removeAgentsUsingVolume(
   engine: Engine,
-  labels: Labels,
-  volume: string,
+  { labels, volume, host, retainData = true }: DissolveInput,
   prepareDestroy: PrepareDestroy,
 ): Promise<void> {
+  const names = namesOf(labels[projectLabel], labels[stackLabel]);
   const readers = new Set((await findContainers(engine, { volume: [volume] })).map(({ id }) => id));
   const agents = await agentContainers(engine, labels);
   const leaving = agents.filter(({ id }) => readers.has(id));
   // Otherwise an `up` is removing an engine, or has moved the members to other volumes.
-  const isDestroy =
-    volume === namesOf(labels[projectLabel], labels[stackLabel]).volumes.config &&
-    leaving.length === agents.length;
+  const isDestroy = volume === names.volumes.config && leaving.length === agents.length;
   // Older states, and states whose first `up` failed, have no earlier step that prepares the destroy.
   if (isDestroy) await prepareDestroy({ labels, engines: [engine] });
-  await removeMembers(engine, leaving);
+  // A killed agent may not have written its snapshot, from which the next one with that data starts.
+  const mustLeave = !isDestroy || retainData || (await hasListeners(engine, leaving, names.host));
+  await removeMembers(engine, leaving, host, mustLeave ? "leave" : "kill");
   if (isDestroy) await removeDisposableContainers(engine, labels);
 }
 

@@ -8,8 +8,13 @@ import type { FakeContainer } from "./fakeEngine.ts";
  * Runs an agent in a container. It reaches every member that it is asked to join, and no other port.
  *
  * @param view returns the members that the agent sees.
+ * @param files the contents of further files in the container, by path.
  */
-export function runAgent(container: FakeContainer, view: () => readonly Member[]): FakeAgent {
+export function runAgent(
+  container: FakeContainer,
+  view: () => readonly Member[],
+  files: Readonly<Record<string, string>> = {},
+): FakeAgent {
   const agent = new FakeAgent();
   agent.on = {
     "members-filtered": ({ answer }) => answer("", { Members: view().map(wireForm) }),
@@ -17,8 +22,10 @@ export function runAgent(container: FakeContainer, view: () => readonly Member[]
   };
   container.serve = ([, command], stdio) => {
     if (command !== "rpc") return void stdio.end("tunnel: failed: connection refused\n");
-    const keyring = Buffer.from('["key"]').toString("base64");
-    stdio.write(`token token\nfile ${keyring} ${ownKeyringPath}\ntunnel: connected\n`);
+    const lines = Object.entries({ [ownKeyringPath]: '["key"]', ...files }).map(
+      ([path, content]) => `file ${Buffer.from(content).toString("base64")} ${path}\n`,
+    );
+    stdio.write(`token token\n${lines.join("")}tunnel: connected\n`);
     agent.accept(stdio);
   };
   return agent;

@@ -57,7 +57,7 @@ const again = [
   /^create ([\w-]+-departure|departure(-[ab])?|packages) \(\)$/,
   // Steps of a destroy, which run nothing now.
   /^create (host-)?cleanup \(\)$/,
-  /^update packages \(stdin\)$/,
+  /^update (packages|departure(-[ab])?) \(stdin\)$/,
   // The configuration of a host's container is written after the seed, from its endpoint.
   /^create hosts?-config(-[ab])? \(\)$/,
   /^update storage(-[ab])? \(environment.*\)$/,

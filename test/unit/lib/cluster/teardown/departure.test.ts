@@ -36,6 +36,6 @@ test("a member leaves alone in its rollout slot, and with all others when the cl
 
 test("given a volume, only the members that read it leave", async () => {
   engine.addContainer("a guest", { volumes: { "/config": "serf-test-config-b" } });
-  await removeAgentsUsingVolume(engine, labels, "serf-test-config-b", prepareDestroy);
+  await removeAgentsUsingVolume(engine, { labels, volume: "serf-test-config-b" }, prepareDestroy);
   expect(remaining()).toEqual(["joiner-2", "a guest"]);
 });
