@@ -1,12 +1,11 @@
 /** `npx serf-cluster init`: makes the current folder a Pulumi project that deploys with this package. */
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { createRequire } from "node:module";
-import { resolve } from "node:path";
 import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { print } from "../lib/host/printable.ts";
 import { main } from "./setup/main.ts";
+import { requireInstallation } from "./support/installation.ts";
 import { addIgnoreRules, projectFiles } from "./support/newProject.ts";
 
 const usage = `Usage: npx serf-cluster init
@@ -29,7 +28,7 @@ await main(async () => {
       `${existing} exists already, so nothing was written; run this in a folder without a Pulumi project.`,
     );
   }
-  requireLocalPackage();
+  requireInstallation();
   for (const [file, text] of Object.entries(files)) await writeFile(file, text, { flag: "wx" });
   print(`Wrote ${Object.keys(files).join(", ")}. Commit these files.`);
   for (const [file, rules] of await addIgnoreRules())
@@ -40,14 +39,3 @@ await main(async () => {
   );
   return 0;
 });
-
-/** npx also runs a package that it has only downloaded, where Pulumi would not find it. */
-function requireLocalPackage(): void {
-  try {
-    createRequire(resolve("index.js")).resolve("serf-cluster/stack");
-  } catch {
-    throw new UserError(
-      "serf-cluster is not installed in this folder, so nothing was written; install it with `npm install` first.",
-    );
-  }
-}

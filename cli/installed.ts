@@ -6,6 +6,7 @@ import { projectFolder } from "../lib/host/projectFiles.ts";
 import { hasProxy, proxyEnvironment } from "../lib/host/proxies.mjs";
 import { isInOtherProgram } from "../lib/host/usage.ts";
 import { main } from "./setup/main.ts";
+import { requireInstallation } from "./support/installation.ts";
 
 /** These also work on the clusters of another program. */
 const clusterCommands = [
@@ -49,6 +50,8 @@ await main(async () => {
     );
   }
   if (name === "init" || !isInOtherProgram()) refuseOldNode();
+  // These run the program. The project may have got another TypeScript since `init`.
+  if (["start", "preview", "rollback"].includes(name)) requireInstallation();
   // Make the arguments look as if the command had been run directly.
   process.argv = [process.execPath, name, ...args];
   await import(`./${name === "rotate-key" ? "rotateKey" : name}.js`);

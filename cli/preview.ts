@@ -8,7 +8,12 @@ import { failedOnlyByPolicy, refusal, parsePreview, reasonOf } from "../lib/revi
 import { pulumiTools, pulumiWithImages } from "./setup/toolchain.ts";
 import { print } from "../lib/host/printable.ts";
 import { addOrigin, clearPlan, originOf } from "./support/plan.ts";
-import { previewWithPolicies, outputFile, policyFlags } from "./support/preview.ts";
+import {
+  previewWithPolicies,
+  outputFile,
+  policyEnvironment,
+  policyFlags,
+} from "./support/preview.ts";
 import { type Arguments, command, type CommandStack } from "./support/stack/arguments.ts";
 import { pulumiEnvironment } from "./support/stack/engineOfStack.ts";
 import { requirePassphrase } from "./support/stack/passphrase.ts";
@@ -54,7 +59,7 @@ async function preview(
   const flags = plan === undefined ? [] : ["--save-plan", plan.file];
   if (!summary && review === undefined) {
     const args = ["preview", ...policyFlags(stack), ...flags, "--stack", stack];
-    const code = await pulumi(args, variables);
+    const code = await pulumi(args, policyEnvironment(variables));
     if (code === 0) await plan?.complete();
     return code;
   }

@@ -2,6 +2,5 @@ description: What every stack of this project must hold
 runtime:
   name: nodejs
   options:
-    # Spares each run a compiler, which the SDK loads for every policy pack and this one does not need. Pulumi's own
-    # language host ignores this option for policy packs; the pack works without it as well.
+    # Spares each run a compiler, which the SDK loads for every policy pack and this one does not need.
     nodeargs: --import=./preload.mjs

@@ -2,6 +2,7 @@ import { statSync, existsSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, dirname } from "node:path";
+import { pathToFileURL } from "node:url";
 import { UserError } from "../../lib/host/errors.ts";
 import { isInstalled, ownPath } from "../../lib/host/packageFolder.ts";
 import { CommandError } from "../../lib/host/run.ts";
@@ -24,7 +25,7 @@ export async function previewWithPolicies({ stack, env }: Stack, ...options: rea
     // both.
     const target = {
       stack,
-      env: { ...env, PULUMI_DEBUG_COMMANDS: "true", [factsVariable]: facts },
+      env: { ...policyEnvironment(env), PULUMI_DEBUG_COMMANDS: "true", [factsVariable]: facts },
     };
     const flags = ["--show-sames", ...policyFlags(stack), "--event-log", log, ...options];
     const result = await previewJson(target, ...flags).then(
@@ -57,9 +58,19 @@ function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
+function policyPack(): string {
+  return isInstalled ? ownPath("dist/policy") : "policy";
+}
+
+/** Keeps Pulumi's SDK from loading the project's TypeScript for the policies, which it cannot do with version 7. */
+export function policyEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const preload = `--import=${pathToFileURL(join(policyPack(), "preload.mjs")).href}`;
+  return { ...env, NODE_OPTIONS: `${env["NODE_OPTIONS"] ?? ""} ${preload}`.trim() };
+}
+
 /** The options that run the policies with the stack's policy configuration, or else the default one. The project's own files come first. */
 export function policyFlags(stack: string): string[] {
-  const pack = isInstalled ? ownPath("dist/policy") : "policy";
+  const pack = policyPack();
   const files = ["policy", pack].flatMap((folder) =>
     [stack, "default"].map((name) => `${folder}/config/${name}.json`),
   );

@@ -65,6 +65,7 @@ test("a program from the template has a cluster, with the package from a git rep
   await program.prepare();
   const options = ["--yes", "--force", "--generate-only", "--name=packaged-template"];
   await program.pulumi("new", resolve("template"), ...options);
+  program.write(".npmrc", "allow-git=root\n");
   // npm takes minutes to download the package's build dependencies.
   await program.npm("install", await repositoryIn(join(folder, "repository")));
   await program.pulumi("stack", "init", "test");
