@@ -36,11 +36,11 @@ export const goals: readonly Goal[] = [
     atMost: 1,
     figure: relativeTo("plain Pulumi", "gap"),
   },
-  {
-    what: "`destroy`, N = 3, relative to a plain Pulumi program",
-    atMost: 1,
-    figure: relativeTo("plain Pulumi", "destroy", 3),
-  },
+  ...[3, 20].map((joiners) => ({
+    what: `\`destroy\`, N = ${joiners}, relative to a plain Pulumi program`,
+    atMost: 0.75,
+    figure: relativeTo("plain Pulumi", "destroy", joiners),
+  })),
   {
     what: "preview that changes nothing, N = 100, relative to a plain Pulumi program",
     atMost: 1,

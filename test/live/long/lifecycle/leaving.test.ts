@@ -1,5 +1,5 @@
 import { chmodSync, mkdirSync } from "node:fs";
-import { expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { startTimeOf } from "../../../../lib/host/startTime.mjs";
 import { docker } from "../../../support/docker.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
@@ -9,6 +9,8 @@ import { projectWith } from "../../support/stack.ts";
 const stack = "e2e-leaving";
 const project = projectWith({ [stack]: { joiners: 1 } }, { isUp: false });
 const pulumi = new PlainPulumi(project, stack);
+
+beforeAll(() => pulumi.select());
 
 /** Brings the stack up, destroys it with plain Pulumi, and returns the exit codes of its members' containers. */
 async function exitCodesWith(config: object): Promise<string[]> {
