@@ -10,18 +10,20 @@ const stack = "e2e-leaving";
 const project = projectWith({ [stack]: { joiners: 1 } }, { isUp: false });
 const pulumi = new PlainPulumi(project, stack);
 
+const [kill, terminate] = ["9", "15"];
+
 beforeAll(() => pulumi.select());
 
-/** Brings the stack up, destroys it with plain Pulumi, and returns the exit codes of its members' containers. */
-async function exitCodesWith(config: object): Promise<string[]> {
+/** Brings the stack up, destroys it with plain Pulumi, and returns the signals that its members' containers got. */
+async function signalsWith(config: object): Promise<string[]> {
   project.configure(stack, { joiners: 1, ...config });
   await project.succeed("start", "--stack", stack);
   const agent = project.hostAgentPid(stack)!;
   const since = `--since=${Date.now() / 1000}`;
   await pulumi.succeed("destroy", "--yes", "--skip-preview");
   expect(startTimeOf(agent)).toBeUndefined();
-  const filters = ["--filter=event=die", `--filter=label=serf.stack=${stack}`];
-  const format = "--format={{.Actor.Attributes.exitCode}}";
+  const filters = ["--filter=event=kill", `--filter=label=serf.stack=${stack}`];
+  const format = "--format={{.Actor.Attributes.signal}}";
   const events = await docker([
     "events",
     since,
@@ -33,7 +35,7 @@ async function exitCodesWith(config: object): Promise<string[]> {
 }
 
 test("a destroy that nobody would notice kills the members, and leaves nothing", async () => {
-  expect(await exitCodesWith({})).toEqual(["137", "137"]);
+  expect(await signalsWith({})).toEqual([kill, kill]);
   expect(await remainsOf(stack)).toEqual([]);
 });
 
@@ -42,9 +44,9 @@ test("they leave if a handler waits for that", async () => {
   project.write("handlers/deregister", "#!/bin/sh\n");
   chmodSync(project.path("handlers/deregister"), 0o755);
   const handlers = { handlerFolder: "handlers", handlers: { deregister: "member-leave" } };
-  expect(await exitCodesWith(handlers)).toEqual(["0", "0"]);
+  expect(await signalsWith(handlers)).toEqual([terminate, terminate]);
 });
 
 test("they leave if their data is retained", async () => {
-  expect(await exitCodesWith({ retainData: true })).toEqual(["0", "0"]);
+  expect(await signalsWith({ retainData: true })).toEqual([terminate, terminate]);
 });
