@@ -36,8 +36,10 @@ export function baseImageProvider(
       makeSerfBaseImages,
     );
   const [all, reduced] = [providerOf(fallbacks), providerOf(Object.fromEntries(needed))];
+  if (replaced.length === 0) return all;
   // Commands that do not read the settings look for all images, and must come to the same choice.
-  return { ...reduced, find: async () => (await all.find()) ?? (await reduced.find()) };
+  const find = async () => (await Promise.all([all.find(), reduced.find()])).find(Boolean);
+  return { ...reduced, find };
 }
 
 const haproxy = { HAPROXY_IMAGE: fallbackImages.haproxyImage };
