@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { clusterSecretsType } from "../../lib/naming/resourceTypes.ts";
-import { runScript } from "../stack/runScript.ts";
+import { runScript, type ScriptOutput } from "../stack/runScript.ts";
 
 export interface ClusterSecretsArgs {
   /** A new number generates a new gossip key. */
@@ -26,8 +26,8 @@ export class ClusterSecrets extends pulumi.ComponentResource {
         // Another command line, for example in a later version of this project, must not generate a new secret.
         ignoreChanges: ["create"],
       });
-      // Commands have no output in unit tests.
-      return pulumi.secret(stdout.apply((text?: string) => text ?? ""));
+      const printed: ScriptOutput = stdout;
+      return pulumi.secret(printed.apply((text) => text ?? ""));
     };
     this.gossipKey =
       gossipKey === undefined ? generate("gossip-key", [keyRotation]) : pulumi.secret(gossipKey);

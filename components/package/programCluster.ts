@@ -160,7 +160,7 @@ export async function resolveArgs(args: Readonly<Record<string, unknown>>) {
   async function resolveValue(value: unknown, path: readonly string[]): Promise<unknown> {
     if (pulumi.isUnknown(value)) return unknownValues[inputAt(path) ?? "string"];
     if (pulumi.Output.isInstance(value) || value instanceof Promise) {
-      const output = pulumi.output<unknown>(value);
+      const output: pulumi.Output<unknown> = pulumi.output(value);
       await validateOutput(output, path);
       for (const resource of await resourcesOf(output)) sources.add(resource);
       return await resolveValue(await partlyKnownValue(output), path);

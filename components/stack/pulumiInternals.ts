@@ -95,7 +95,7 @@ export async function resourcesOf(output: pulumi.Output<unknown>): Promise<pulum
 /** The value of an output, in which `pulumi.isUnknown` finds the parts that a preview does not know. */
 export async function partlyKnownValue(output: pulumi.Output<unknown>): Promise<unknown> {
   // The unknown result of an `apply` is undefined, until `pulumi.output` marks it.
-  const marked = pulumi.output(output);
+  const marked: pulumi.Output<unknown> = pulumi.output(output);
   const value = await internal(marked, "promise", isMethod).call(marked, true);
   // Without a mark, an unknown value would pass for one that is not set.
   if ((await isKnown(marked)) || pulumi.containsUnknowns(value)) return value;

@@ -215,7 +215,7 @@ function groupOf({ urn }: PreviewStep, labels: ReadonlyMap<string, string>): str
 }
 
 function volumesIn(state: PreviewStep["oldState"]): [string, string][] {
-  const volumes: unknown = state?.inputs?.["volumes"];
+  const volumes = state?.inputs?.["volumes"];
   // The volumes depend on the image, so a preview does not know them before that is built or pulled.
   if (!Array.isArray(volumes)) return [];
   return volumes

@@ -21,7 +21,7 @@ async function projectWithNpm(name: string, version: number) {
     writeFileSync(join(path, "package.json"), "{}");
   }
   const own = Object.entries(process.env).filter(([key]) => !/^(PULUMI_|npm_)/.test(key));
-  const PATH = `${tools}/node_modules/.bin:${process.env["PATH"]}`;
+  const PATH = `${tools}/node_modules/.bin:${process.env["PATH"]!}`;
   const options = { env: { ...Object.fromEntries(own), PATH }, timeout: 800_000 };
   await runIn(tools, ["npm", "install", `npm@${version}`], options);
   const sh = (script: string) => runIn(project, ["bash", "-ec", `exec 2>&1; ${script}`], options);

@@ -123,7 +123,7 @@ test.each<[Readonly<Record<string, unknown>>, string]>([
   [{ build: "user:build" }, `handlers.build has no file docker/handlers/build; ${there}`],
   [{ laod: false }, `handlers.laod has no file docker/handlers/laod; ${there}`],
   [
-    { constructor: { timeout: 9 } },
+    Object.fromEntries([["constructor", { timeout: 9 }]]),
     `handlers.constructor has no file docker/handlers/constructor; ${there}`,
   ],
   [{ notes: "user" }, "handlers.notes is not executable; run `chmod +x docker/handlers/notes`"],
