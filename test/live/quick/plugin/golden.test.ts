@@ -95,7 +95,10 @@ describe("as with the official plugin", () => {
 
   test("a create that fails reports the same error and is not recorded", () => {
     expect(deployments[2]!.code).not.toBe(0);
-    expect(deployments[2]!.shown["fails"]).toContain(official.failing.fails.error);
+    // The two streams are two pipes, so lines that are written at the same moment arrive in either order.
+    const [heading, ...lines] = official.failing.fails.error.split("\n");
+    const [, output = ""] = deployments[2]!.shown["fails"]!.split(`${heading!}\n`);
+    expect(output.trim().split("\n").sort()).toEqual(lines.sort());
     expect(states[2]).not.toHaveProperty("fails");
     expect(states[2]).toHaveProperty("fails-delete");
   });

@@ -80,9 +80,7 @@ describe("in a program with SerfCluster", () => {
 
   test("errors name what its author can change", () => {
     usage.isInstalled = true;
-    expect(errorOf({}, "Dev")).toContain(
-      'the names of the stack and of the cluster together are "Dev"',
-    );
+    expect(errorOf({}, "Dev")).toMatch(/name of the stack and the cluster must .* but is "Dev"/);
     expect(errorOf({ handlers: '{"deploy": "user"}' })).toContain(
       "name the folder that has it in `handlerFolder`",
     );

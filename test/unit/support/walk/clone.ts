@@ -26,7 +26,10 @@ vi.mock("../../../../lib/serf/process.ts", async (original) => ({
   ...(await original<object>()),
   readRunningAgent: () => undefined,
 }));
-vi.mock("../../../../lib/serf/stackAgent.ts", () => ({ abandonedAgents: () => [] }));
+vi.mock("../../../../lib/serf/stackAgent.ts", () => ({
+  abandonedAgents: () => [],
+  findAgents: () => Promise.resolve([]),
+}));
 
 export const stack = "dev";
 const names = namesOf("serf", stack);
