@@ -156,6 +156,7 @@ test("a stack with a damaged state is removed by its labels, and the state is mo
 });
 
 test("after the project's folder is deleted, a stop from another one ends the host's agent too", async () => {
+  await project.succeed("stop", "--yes", "--stack", stack);
   const deleted = new Project();
   onTestFinished(() => rmSync(deleted.dir, { recursive: true, force: true }));
   deleted.configure(stack, config);
