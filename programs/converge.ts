@@ -2,18 +2,13 @@
  * Waits until the cluster has formed, and prints the members as the seed sees them. `leave` lets one member leave in
  * its rollout slot. `dissolve`, which only older states use, lets all members leave at once.
  */
-import { prepareDestroy } from "../lib/apps/teardown.ts";
 import {
   convergenceInputFrom,
   leaveInOrder,
   type StoredConvergenceInput,
   waitForCluster,
 } from "../lib/cluster/membership/convergence.ts";
-import {
-  removeAllAgents,
-  type StoredTeardownInput,
-  teardownInputFrom,
-} from "../lib/cluster/teardown/teardown.ts";
+import type { StoredTeardownInput } from "../lib/cluster/teardown/teardown.ts";
 import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 
@@ -21,6 +16,11 @@ await runWithStdinInput({
   form: (input: StoredConvergenceInput) =>
     waitForCluster(convergenceInputFrom(input, clientEngine())),
   leave: withClientEngine(leaveInOrder),
-  dissolve: (input: StoredTeardownInput) =>
-    removeAllAgents(teardownInputFrom(input, clientEngine()), prepareDestroy),
+  dissolve: async (input: StoredTeardownInput) => {
+    // Loaded here, because every `up` waits for this script.
+    const { prepareDestroy } = await import("../lib/apps/teardown.ts");
+    const { removeAllAgents, teardownInputFrom } =
+      await import("../lib/cluster/teardown/teardown.ts");
+    await removeAllAgents(teardownInputFrom(input, clientEngine()), prepareDestroy);
+  },
 });

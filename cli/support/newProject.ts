@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { appendFile, readFile } from "node:fs/promises";
 import { readText } from "../../lib/host/localFiles.ts";
-import { ownFolder } from "../../lib/host/projectFiles.ts";
+import { ownFolder } from "../../lib/host/ownFolder.ts";
 import { entryFile } from "../../lib/host/usage.ts";
 import { project } from "../../lib/naming/names.ts";
 

@@ -2,7 +2,8 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, statSync } from "node:fs";
 import { homedir, hostname, userInfo } from "node:os";
 import { join } from "node:path";
-import { ownFolder, projectLocations } from "./projectFiles.ts";
+import { ownFolder } from "./ownFolder.ts";
+import { projectLocations } from "./projectFiles.ts";
 
 /**
  * Identifies the current Pulumi backend: its URL without credentials and options. A file backend also gets the host

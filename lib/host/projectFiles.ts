@@ -75,6 +75,3 @@ export function yamlText(file: string): string | undefined {
     return undefined;
   }
 }
-
-/** The folder, ignored by git, of the state backend, the passphrase, records of active runs and the host's agents. */
-export const ownFolder = ".serf";

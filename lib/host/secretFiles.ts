@@ -2,7 +2,7 @@
 import { realpathSync, statSync } from "node:fs";
 import { isAbsolute, join, relative, resolve, sep } from "node:path";
 import { pulumiHome } from "./backend.ts";
-import { ownFolder } from "./projectFiles.ts";
+import { ownFolder } from "./ownFolder.ts";
 
 /** In any project, these hold the state, the passphrase, Pulumi's logins and the agents' files. */
 const secretFolderNames = [ownFolder, ".pulumi"];

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { ownFolder } from "../host/projectFiles.ts";
+import { ownFolder } from "../host/ownFolder.ts";
 
 /** The characters that are valid in both Docker and Serf names. */
 export const allowedStackNames =

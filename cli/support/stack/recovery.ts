@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { project } from "../../../lib/naming/names.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { print } from "../../../lib/host/printable.ts";
-import { ownFolder } from "../../../lib/host/projectFiles.ts";
+import { ownFolder } from "../../../lib/host/ownFolder.ts";
 import { pause } from "../../../lib/host/run.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
 import { runPulumi } from "./stack.ts";

@@ -11,7 +11,8 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, type ScalarTag, type Tags } from "yaml";
 import { project } from "../../../lib/naming/names.ts";
-import { ownFolder, configFiles, yamlText } from "../../../lib/host/projectFiles.ts";
+import { ownFolder } from "../../../lib/host/ownFolder.ts";
+import { configFiles, yamlText } from "../../../lib/host/projectFiles.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
 
 /** The contents of configuration files, by path. */

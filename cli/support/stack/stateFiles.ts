@@ -5,7 +5,7 @@ import { dirname, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { gunzipSync, zstdDecompressSync } from "node:zlib";
 import { project } from "../../../lib/naming/names.ts";
-import { ownFolder } from "../../../lib/host/projectFiles.ts";
+import { ownFolder } from "../../../lib/host/ownFolder.ts";
 
 const stateFolder = join(ownFolder, "state", ".pulumi");
 
