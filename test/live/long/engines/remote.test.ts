@@ -34,6 +34,9 @@ async function forwarded(socket: string, way: Way): Promise<ChildProcess> {
 /** Milliseconds within which a command must report an engine that cannot be reached. */
 const answerTime = 10_000;
 
+/** Milliseconds from the first connection to a silent engine until the command has ended: the documented 6 s, once. */
+const silenceTime = 7500;
+
 describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
   let engine: SecondEngine;
   afterAll(() => engine.stop());
@@ -202,22 +205,29 @@ describe("an engine that cannot be reached", () => {
   const project = projectWith({});
   const silent = silentServer();
 
-  test.each<[string, () => string, RegExp]>([
-    ["nothing listens", () => "tcp://127.0.0.1:9", /ECONNREFUSED/],
-    ["nothing listens by SSH", () => "ssh://127.0.0.1:9", /Connection refused/],
-    ["it is silent", () => `tcp://127.0.0.1:${silent.port}`, /did not answer in time/],
-    ["it is silent by SSH", () => `ssh://127.0.0.1:${silent.port}`, /did not answer in time/],
-    ["its name is unknown", () => "tcp://nobody.invalid:2376", /ENOTFOUND|EAI_AGAIN/],
-    ["its name is unknown to SSH", () => "ssh://nobody.invalid", /Could not resolve hostname/],
-  ])("%s", async (_, host, reason) => {
-    const dockerHost = host();
+  async function expectRefusal(dockerHost: string, reason: RegExp): Promise<void> {
     project.configure("e2e-nowhere", { ...config, dockerHost });
-    const start = performance.now();
     const output = await project.refuse("start", "--stack", "e2e-nowhere");
-    expect(performance.now() - start).toBeLessThan(answerTime);
     expect(output).toContain(
       `dockerHost of stack e2e-nowhere is ${dockerHost}, but no Docker engine answers there: `,
     );
     expect(output).toMatch(reason);
+  }
+
+  test.each([
+    ["nothing listens", "tcp://127.0.0.1:9", /ECONNREFUSED/],
+    ["nothing listens by SSH", "ssh://127.0.0.1:9", /Connection refused/],
+    ["its name is unknown", "tcp://nobody.invalid:2376", /ENOTFOUND|EAI_AGAIN/],
+    ["its name is unknown to SSH", "ssh://nobody.invalid", /Could not resolve hostname/],
+  ])("%s", async (_, dockerHost, reason) => {
+    const start = performance.now();
+    await expectRefusal(dockerHost, reason);
+    expect(performance.now() - start).toBeLessThan(answerTime);
+  });
+
+  test.each(["tcp", "ssh"])("it is silent by %s", async (scheme) => {
+    const earlier = silent.connectionTimes.length;
+    await expectRefusal(`${scheme}://127.0.0.1:${silent.port}`, /did not answer in time/);
+    expect(performance.now() - silent.connectionTimes[earlier]!).toBeLessThan(silenceTime);
   });
 });
