@@ -19,6 +19,8 @@ export class EngineServer {
   answers: Readonly<Record<string, FakeAnswer>> = {};
   /** The newest API version that it reports. */
   apiVersion: string | undefined = "1.41";
+  /** The content type of its answer to a ping. */
+  pingType = "text/plain";
   pings = 0;
   readonly #previousHost = process.env["DOCKER_HOST"];
   readonly asked: { request: string; type: string | undefined; body: string }[] = [];
@@ -28,6 +30,7 @@ export class EngineServer {
       if (name === "GET /_ping") {
         this.pings++;
         const { apiVersion } = this;
+        response.setHeader("content-type", this.pingType);
         response.writeHead(200, apiVersion ? { "api-version": apiVersion } : {}).end("OK");
         return;
       }

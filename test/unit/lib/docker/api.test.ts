@@ -52,6 +52,15 @@ test.each([
   },
 );
 
+test("sends no request to a web server that is no engine", async () => {
+  fake.pingType = "text/html; charset=utf-8";
+  fake.answers = { "GET /v1.41/a": { body: "{}" } };
+  await expect(clientEngine().client.request({ method: "GET", path: "/a" })).rejects.toThrow(
+    "a web server answers there",
+  );
+  expect(fake.asked).toEqual([]);
+});
+
 test("throws the engine's message, with the request and the status", async () => {
   fake.answers = { "POST /v1.41/a?x=1": { status: 409, body: '{"message":"name is taken"}' } };
   await expect(

@@ -6,16 +6,22 @@ import { readState, refuseUnusable, type Stack } from "../../../../../cli/suppor
 import { run } from "../../../../../lib/host/run.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
-const output = vi.hoisted(() => ({ text: "" }));
+const output = vi.hoisted(() => ({ text: "", hangs: false }));
 
 vi.mock("../../../../../cli/support/stack/stack.ts", async (original) => ({
   ...(await original<object>()),
-  runPulumi: () => run("sh", ["-c", 'echo "error: $0" >&2; exit 1', output.text]),
+  runPulumi: () =>
+    output.hangs
+      ? run("sleep", ["10"], { timeout: 10 })
+      : run("sh", ["-c", 'echo "error: $0" >&2; exit 1', output.text]),
 }));
 
 const before = process.cwd();
 
-beforeEach(() => process.chdir(temporaryFolder()));
+beforeEach(() => {
+  output.hangs = false;
+  process.chdir(temporaryFolder());
+});
 afterEach(() => process.chdir(before));
 
 /** Why a state cannot be read, given Pulumi's message. Defaults to this clone's own backend. */
@@ -45,6 +51,11 @@ test("a passphrase mismatch lists the remedies, which depend on the backend", as
     "  - if that is lost permanently: npm run pulumi -- stack rm --force --preserve-config --stack dev",
     "    forgets the state; after that npm stop -- --stack dev removes what the stack has",
   ]);
+});
+
+test("a timeout is an error, and no reason to start over", async () => {
+  output.hangs = true;
+  await expect(errorOf("")).rejects.toThrow("Pulumi did not read the state of stack dev in time.");
 });
 
 test("a damaged state names the backup, if there is one", async () => {

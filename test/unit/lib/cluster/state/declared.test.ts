@@ -21,6 +21,15 @@ test("the last `up` is read from the state's containers, files and members", () 
   expect(images).toEqual(["serf-test:1"]);
 });
 
+test("a container that awaits its deletion is not declared", () => {
+  const replaced = resources.map((resource) => ({
+    ...resource,
+    delete: resource.id === "joiner-id",
+  }));
+  const { containers } = readRecordedState(replaced).declared;
+  expect(containers.map(({ id }) => id)).toEqual(["seed-id"]);
+});
+
 test("an empty state has no last `up`", () => {
   expect(readRecordedState([]).declared).toEqual({
     containers: [],
