@@ -1,4 +1,4 @@
-/** Whether anybody would notice how a stack's members end. A graceful leave takes three seconds. */
+/** Who would notice how a stack's members end. A graceful leave takes three seconds. */
 import type { Engine } from "../../docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
 import { parseJson } from "../../host/json.ts";
@@ -12,35 +12,49 @@ import { memberNameOf, namedAgent, suffixesOf } from "../membership/own.ts";
 /** Milliseconds. A longer wait would save no time. */
 const timeout = 2000;
 
+export interface Listeners {
+  /**
+   * Whether the cluster has a guest or a peer, a member has a workload or a handler for members that leave or fail, or no
+   * agent can tell.
+   */
+  readonly exist: boolean;
+  /** One running member of each group that has such a handler. */
+  readonly witnesses: readonly FoundContainer[];
+}
+
+const unknown: Listeners = { exist: true, witnesses: [] };
+
 /**
- * True if the cluster has a guest or a peer, if a member has a workload or a handler for members that leave or fail, or
- * if no agent can tell.
- *
  * @param containers all members of the stack that are containers.
  * @param host the name of the host's agent.
  */
-export async function hasListeners(
+export async function findListeners(
   engine: Engine,
   containers: readonly FoundContainer[],
   host: string,
-): Promise<boolean> {
-  const [first] = runningAgentContainers(containers);
-  if (first === undefined || containers.some(hasWorkload)) return true;
+): Promise<Listeners> {
+  const running = runningAgentContainers(containers);
+  if (running[0] === undefined) return unknown;
   const agents = containers.map(namedAgent);
   const hosts = ["", ...suffixesOf(agents)].map((suffix) => `${host}${suffix}`);
   const own = new Set([...agents.map(memberNameOf), ...hosts]);
-  const groups = new Set(containers.map(({ labels }) => labels[groupLabel] ?? ""));
-  const paths = [...groups].map((group) => `${configFolder}/${configFile(group)}`);
+  const memberByConfig = new Map(running.map((member) => [configPathOf(member), member]));
+  const paths = [...memberByConfig.keys()];
   try {
-    const { rpc, files } = await openWithFiles(engine, first.name, paths, { timeout });
+    const { rpc, files } = await openWithFiles(engine, running[0].name, paths, { timeout });
     const members = await rpc.members().finally(() => void rpc.close());
-    return (
-      members.some(({ name, status }) => !own.has(name) && status !== "left") ||
-      paths.some((path) => handlersIn(files.get(path))?.some(handlesLostMembers) ?? true)
-    );
+    const witnesses = [...memberByConfig]
+      .filter(([path]) => handlersIn(files.get(path))?.some(handlesLostMembers) ?? true)
+      .map(([, member]) => member);
+    const hasOthers = members.some(({ name, status }) => !own.has(name) && status !== "left");
+    return { exist: hasOthers || witnesses.length > 0 || containers.some(hasWorkload), witnesses };
   } catch {
-    return true;
+    return unknown;
   }
+}
+
+function configPathOf({ labels }: FoundContainer): string {
+  return `${configFolder}/${configFile(labels[groupLabel] ?? "")}`;
 }
 
 /** Undefined if the configuration is missing or damaged. */

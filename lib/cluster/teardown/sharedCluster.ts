@@ -1,6 +1,8 @@
 import type { Engine } from "../../docker/engine.ts";
 import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
+import { poll } from "../../host/poll.ts";
 import { gossipEndpoint, type StopMode } from "../../serf/config.ts";
+import type { Member } from "../../serf/members.ts";
 import { openInContainer } from "../../serf/open.ts";
 import { removeContainers } from "../containers/lifecycle.ts";
 import { type HostAgentIdentity, stopHostAgent } from "../hostAgent/hostAgent.ts";
@@ -19,6 +21,16 @@ const maxInformed = 10;
 /** Milliseconds. A member on a machine that is down must not hold up the destroy. */
 const timeout = 5000;
 
+/** Milliseconds in which an agent notices that a member is gone whose last messages were lost. */
+const detectionTime = 30_000;
+
+interface Removal {
+  readonly host: HostAgentIdentity | undefined;
+  readonly mode: StopMode;
+  /** The members that go after the rest, because an agent that is leaving itself may not run its handlers any more. */
+  readonly witnesses: readonly FoundContainer[];
+}
+
 /**
  * Removes all members of a stack. If others share its cluster, they must see them as left, not as failed. When many agents
  * leave at once, their messages may reach only each other, so one stays until it has passed them on.
@@ -26,17 +38,19 @@ const timeout = 5000;
 export async function removeMembers(
   engine: Engine,
   containers: readonly FoundContainer[],
-  host: HostAgentIdentity | undefined,
-  mode: StopMode,
+  { host, mode, witnesses }: Removal,
 ): Promise<void> {
   const agents = containers.map(namedAgent);
   const [suffix] = suffixesOf(agents);
   const [last] = suffix !== undefined && mode === "leave" ? runningAgentContainers(containers) : [];
   const others = containers.filter((container) => container !== last);
+  const first = others.filter((container) => !witnesses.includes(container));
+  const second = others.filter((container) => witnesses.includes(container));
   await Promise.all([
-    removeContainers(engine, others, mode),
+    removeContainers(engine, first, mode),
     host && stopHostAgent(engine, host, mode),
   ]);
+  await removeContainers(engine, second, mode);
   if (last === undefined) return;
   const hosts = host ? [{ name: host.name, memberName: `${host.name}${suffix!}` }] : [];
   // The destroy goes on without an agent that does not answer.
@@ -44,25 +58,33 @@ export async function removeMembers(
   await removeContainers(engine, [last]);
 }
 
+/** A state sync, unlike gossip, is reliable, but says that a member has left only once the sender lists it as `left`. */
 async function announceLeaves(
   engine: Engine,
   last: string,
   agents: readonly NamedAgent[],
 ): Promise<void> {
+  const isRemoved = (name: string) => name !== last && agents.some((agent) => agent.name === name);
+  const notLeft = (members: readonly Member[]) =>
+    ownMembers(members, agents).filter(
+      ({ name, status }) => status === "failed" || (status !== "left" && isRemoved(name)),
+    );
+  const remaining = (members: readonly Member[]) =>
+    otherMembers(members, agents).filter(({ status }) => status === "alive");
   const rpc = await openInContainer(engine, last, { timeout });
   try {
-    const members = await rpc.members();
-    const others = otherMembers(members, agents).filter(({ status }) => status === "alive");
-    if (others.length === 0) return;
-    const isRemoved = (name: string) =>
-      name !== last && agents.some((agent) => agent.name === name);
-    for (const member of ownMembers(members, agents)) {
-      if (member.status !== "failed" && !(member.status === "alive" && isRemoved(member.name)))
-        continue;
-      // Serf reports an error if the broadcast is slow, but still sends it.
-      await rpc.forceLeave(memberNameOf(member)).catch(() => undefined);
-    }
-    await rpc.join(others.slice(0, maxInformed).map(gossipEndpoint), timeout);
+    const members = await poll(() => rpc.members(), {
+      until: (members) => remaining(members).length === 0 || notLeft(members).length === 0,
+      timeout: detectionTime,
+      between: async (members) => {
+        for (const member of notLeft(members).filter(({ status }) => status !== "leaving")) {
+          // Serf reports an error if the broadcast is slow, but still sends it.
+          await rpc.forceLeave(memberNameOf(member)).catch(() => undefined);
+        }
+      },
+    });
+    const informed = remaining(members).slice(0, maxInformed);
+    if (informed.length > 0) await rpc.join(informed.map(gossipEndpoint), timeout);
   } finally {
     await rpc.close();
   }

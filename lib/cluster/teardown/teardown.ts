@@ -26,7 +26,7 @@ import { namesOf, volumesOn } from "../../naming/names.ts";
 import { findBlockingContainers } from "../containers/guests.ts";
 import { agentContainers, removeContainers } from "../containers/lifecycle.ts";
 import type { HostAgentIdentity } from "../hostAgent/hostAgent.ts";
-import { hasListeners } from "./listeners.ts";
+import { findListeners } from "./listeners.ts";
 import { removeMembers } from "./sharedCluster.ts";
 
 export interface TeardownInput {
@@ -118,9 +118,10 @@ export async function removeAgentsUsingVolume(
   const isDestroy = volume === names.volumes.config && leaving.length === agents.length;
   // Older states, and states whose first `up` failed, have no earlier step that prepares the destroy.
   if (isDestroy) await prepareDestroy({ labels, engines: [engine] });
+  const listeners = isDestroy ? await findListeners(engine, leaving, names.host) : undefined;
   // A killed agent may not have written its snapshot, from which the next one with that data starts.
-  const mustLeave = !isDestroy || retainData || (await hasListeners(engine, leaving, names.host));
-  await removeMembers(engine, leaving, host, mustLeave ? "leave" : "kill");
+  const mode = retainData || (listeners?.exist ?? true) ? "leave" : "kill";
+  await removeMembers(engine, leaving, { host, mode, witnesses: listeners?.witnesses ?? [] });
   if (isDestroy) await removeDisposableContainers(engine, labels);
 }
 
