@@ -44,7 +44,13 @@ import { unlabelledData } from "./data.ts";
 import { refuseGuests } from "./destroyChecks.ts";
 import { confirmAtTerminal } from "./stack/question.ts";
 import { deploy } from "./stack/stack.ts";
-import { editDeployment, keptVolumes, ownerOf, type Stack } from "./stack/state.ts";
+import {
+  editDeployment,
+  keptVolumes,
+  ownerOf,
+  type Stack,
+  stillHasResources,
+} from "./stack/state.ts";
 import { refreshOptions } from "./up.ts";
 
 /**
@@ -93,6 +99,12 @@ export async function destroy(
   if (mustRunProgram) flags.push("--run-program");
   const code = await deploy("destroy", stack, variables, ...flags);
   if (code !== 0) return code;
+  // Pulumi also exits with 0 if a signal that only it has received cuts the destroy short.
+  if (await stillHasResources(target)) {
+    throw new UserError(
+      `Pulumi ended before it had removed all of stack ${stack}. Run ${ownCommand("stop", `--stack ${stack}`)} again.`,
+    );
+  }
   // The state is empty now, and a later state gets a new identity, so nobody can be using the leftovers.
   const leftovers = await ownObjects(owner, engines);
   await removeObjects(owner.labels, withoutVolumes(leftovers, isKept));
@@ -262,6 +274,7 @@ export async function removeLost(
   for (const stateLabels of removed)
     await Promise.all(engines.map((engine) => removeKeptTags(engine, stateLabels)));
   for (const agent of agents) await terminateAgent(agent);
+  print(`Removed what stack ${stack} had left.`);
   printKeptVolumes(await readObjects(labels, engines), isKept, unlabelled);
   return removed;
 }

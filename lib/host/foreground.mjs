@@ -15,12 +15,13 @@ const duplicateSignalWindow = 2000;
  * @param {readonly string[]} args
  * @param {import("node:child_process").SpawnOptions & {
  *   started?: (child: import("node:child_process").ChildProcess) => void,
+ *   signalled?: () => void,
  *   isApart?: boolean,
- * }} [options] `started` receives the child, to read its piped `stdio`. With `isApart` a child without a terminal gets
- *   a process group of its own, so that only forwarded signals reach it.
+ * }} [options] `started` receives the child, to read its piped `stdio`. `signalled` is called when the child is asked to
+ *   end. With `isApart` a child without a terminal gets a process group of its own, so that only forwarded signals reach it.
  * @returns {Promise<number>} its exit code; 128 plus the signal's number if a signal terminated it.
  */
-export function foreground(file, args, { started, isApart = false, ...options } = {}) {
+export function foreground(file, args, { started, signalled, isApart = false, ...options } = {}) {
   return new Promise((resolve, reject) => {
     const hasTerminal = process.stdin.isTTY;
     // On Windows a detached child would get a console window of its own.
@@ -33,6 +34,7 @@ export function foreground(file, args, { started, isApart = false, ...options } 
       const now = performance.now();
       if (now - lastSignalTime < duplicateSignalWindow) return;
       lastSignalTime = now;
+      signalled?.();
       // On Ctrl-C a terminal signals the child as well.
       if (signal !== "SIGINT" || !hasTerminal) child.kill(signal);
     };

@@ -1,6 +1,7 @@
 /** Calls Pulumi for the commands. */
 import { foreground } from "../../../lib/host/foreground.mjs";
 import { retry } from "../../../lib/host/poll.ts";
+import { printNote } from "../../../lib/host/printable.ts";
 import { CommandError, run, type RunOptions } from "../../../lib/host/run.ts";
 import { requirePassphrase } from "./passphrase.ts";
 import { withoutSalts } from "./salt.ts";
@@ -8,13 +9,22 @@ import { removeEmptyAttributes } from "./stateFiles.ts";
 
 type ProgramOutput = Pick<NonNullable<Parameters<typeof foreground>[2]>, "stdio" | "started">;
 
-/** Runs Pulumi in the user's terminal, and returns its exit code. */
-export function pulumi(
+/** Runs Pulumi in the user's terminal, and returns its exit code, which is never 0 for a change that was interrupted. */
+export async function pulumi(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
   output: ProgramOutput = defaultOutput(),
 ): Promise<number> {
-  return withoutSalts(() => foreground("pulumi", args, { ...output, env, isApart: true }));
+  const interruption = new AbortController();
+  const options = { ...output, env, isApart: true, signalled: () => interruption.abort() };
+  const code = await withoutSalts(() => foreground("pulumi", args, options));
+  // If Pulumi is interrupted while it deletes resources, it skips the remaining ones and reports success.
+  const deletes = args[0] === "up" || args[0] === "destroy";
+  if (code !== 0 || !deletes || !interruption.signal.aborted) return code;
+  printNote(
+    "error: Pulumi was interrupted, and may have skipped resources. Run the command again.",
+  );
+  return 1;
 }
 
 /**

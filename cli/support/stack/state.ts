@@ -145,6 +145,13 @@ export async function stacksThatAreUp(env: NodeJS.ProcessEnv): Promise<string[]>
     .map(({ name }) => name.split("/").at(-1)!);
 }
 
+/** Reads the state again, without the time that its secrets take. */
+export async function stillHasResources({ stack, env }: ConfiguredStack): Promise<boolean> {
+  const printed = await runPulumi(["stack", "export", "--stack", stack], env);
+  const { deployment } = JSON.parse(printed) as { readonly deployment: Deployment | null };
+  return readRecordedState(deployment?.resources ?? []).hasResources;
+}
+
 /** Edits a stack's state. Pulumi locks the backend for the import. */
 export async function editDeployment(
   { stack, env }: Stack,
