@@ -4,6 +4,7 @@ import { homedir, hostname, userInfo } from "node:os";
 import { join } from "node:path";
 import { ownFolder } from "./ownFolder.ts";
 import { projectLocations } from "./projectFiles.ts";
+import { shellQuote } from "./shellQuote.ts";
 
 /**
  * Identifies the current Pulumi backend: its URL without credentials and options. A file backend also gets the host
@@ -61,7 +62,8 @@ export function wayToShare(name: string): string {
   const [, clone] = new RegExp(`^file://(.*)/${ownFolder}/state$`).exec(address) ?? [];
   const advice = `set PULUMI_BACKEND_URL=${address} and`;
   if (clone === undefined) return `${advice} the passphrase of that state`;
-  return `${advice} PULUMI_CONFIG_PASSPHRASE_FILE=${decodeURIComponent(clone)}/${ownFolder}/passphrase`;
+  const passphrase = `${decodeURIComponent(clone)}/${ownFolder}/passphrase`;
+  return `${advice} PULUMI_CONFIG_PASSPHRASE_FILE=${shellQuote(passphrase)}`;
 }
 
 /** The folder where an installed Pulumi keeps its plugins and its login. */

@@ -58,7 +58,7 @@ test.each([
   [
     `file://${hostname()}/home/a%20b/serf/.serf/state#7`,
     "set PULUMI_BACKEND_URL=file:///home/a%20b/serf/.serf/state and " +
-      "PULUMI_CONFIG_PASSPHRASE_FILE=/home/a b/serf/.serf/passphrase",
+      "PULUMI_CONFIG_PASSPHRASE_FILE='/home/a b/serf/.serf/passphrase'",
   ],
   [
     `file://${hostname()}/mnt/state#7`,
