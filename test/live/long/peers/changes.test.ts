@@ -1,4 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
+import { retry } from "../../../../lib/host/poll.ts";
 import { pause } from "../../../../lib/host/run.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
@@ -37,8 +38,12 @@ describeUnless(whyHostsUnavailable(), "changes of a cluster across machines", ()
     }
   }
 
-  const keysOf = async (machine: Machine) =>
-    (await machine.serf("seed", "keys", "-list")).match(/\S+= +\[\d+\/\d+\]/g);
+  /** Serf sends this query once, and fails unless every member answers within seconds. */
+  async function keysOf(machine: Machine) {
+    const list = () => machine.serf("seed", "keys", "-list");
+    const listed = await retry(list, { isTransient: () => true, attempts: 3, interval: 2000 });
+    return listed.match(/\S+= +\[\d+\/\d+\]/g);
+  }
 
   test("bad input is refused before anything is created", async () => {
     const holder = a.host.spawn(
