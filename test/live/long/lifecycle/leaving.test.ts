@@ -48,14 +48,14 @@ test("they leave if a handler waits for that, and it runs for all who leave befo
   project.write("handlers/deregister", "#!/bin/sh\nsed 's/^/deregistered /' >&2\n");
   chmodSync(project.path("handlers/deregister"), 0o755);
   const groups = { registry: { count: 1, handlers: { deregister: "member-leave" } } };
-  let log: Promise<{ stdout: string }> | undefined;
+  let log: Promise<{ stderr: string }> | undefined;
   const signals = await signalsWith({ handlerFolder: "handlers", groups, joiners: 3 }, () => {
     log = promisify(execFile)("docker", ["logs", "--follow", `serf-${stack}-registry-1`]);
   });
   expect(signals).toEqual(Array(5).fill(terminate));
-  const { stdout } = await log!;
+  const { stderr } = await log!;
   for (const member of ["seed", "host", "joiner-1", "joiner-2", "joiner-3"]) {
-    expect(stdout).toContain(`deregistered serf-${stack}-${member}`);
+    expect(stderr).toContain(`deregistered serf-${stack}-${member}`);
   }
 });
 
