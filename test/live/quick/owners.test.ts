@@ -65,7 +65,7 @@ test("a clone whose start failed removes nothing from the clone that started mea
 test("another clone can work on the same state, as the error says", async () => {
   const output = await second.refuse("start", "--stack", stack);
   second.variables = Object.fromEntries(
-    [...output.matchAll(/(PULUMI_\w+)=([^\s;]+)/g)].map(
+    [...output.matchAll(/(PULUMI_\w+)='?([^\s;']+)/g)].map(
       ([, name = "", value = ""]): [string, string] => [name, value],
     ),
   );

@@ -32,6 +32,9 @@ test("a program has two clusters, a site in one of them, and a container of its 
     import * as docker from "@pulumi/docker";
     import { SerfCluster } from "serf-cluster";
 
+    // Pulumi's official language host checks the types, and this program has none for Node.js.
+    declare const process: { env: Record<string, string | undefined> };
+
     const provider = new docker.Provider("engine", { host: process.env.DOCKER_HOST });
     const image = process.env.SERF_RUNTIME_IMAGE ?? "busybox:1.37";
     const site = { image, command: ["busybox", "httpd", "-f", "-p", "8000", "-h", "/etc"], port: 8000 };
