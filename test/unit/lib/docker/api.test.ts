@@ -2,7 +2,8 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
-import { beforeEach, describe, expect, test, vi } from "vitest";
+import { setImmediate } from "node:timers/promises";
+import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { query } from "../../../../lib/docker/api.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { containerStream, execute } from "../../../../lib/docker/exec.ts";
@@ -199,14 +200,18 @@ describe("containerStream", () => {
 
   test("does not wait for a token for ever", async () => {
     onUpgrade(() => undefined);
-    await expect(openInContainer(clientEngine(), "c", { timeout: 50 })).rejects.toThrow(
-      "connection timed out",
-    );
+    // On a busy machine a short real timeout would already expire while the engine starts the program.
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const opening = openInContainer(clientEngine(), "c", { timeout: 30_000 });
+    while (vi.getTimerCount() === 0) await setImmediate();
+    vi.advanceTimersByTime(30_000);
+    await expect(opening).rejects.toThrow("connection timed out");
   });
 
   test("stays open after the time in which the engine must answer", async () => {
-    onUpgrade((socket) => setTimeout(() => socket.end(frame(1, Buffer.from("late"))), 600));
-    expect(await text(await containerStream(clientEngine(), "c", ["rpc"], 500))).toBe("late");
+    onUpgrade((socket) => setTimeout(() => socket.end(frame(1, Buffer.from("late"))), 2200));
+    expect(await text(await containerStream(clientEngine(), "c", ["rpc"], 2000))).toBe("late");
   });
 
   test("fails with the program's error output", async () => {

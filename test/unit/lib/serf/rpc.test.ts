@@ -22,6 +22,12 @@ function open(options: Partial<RpcOptions> = {}): Promise<SerfRpc> {
   return SerfRpc.open(connectToHostAgent(agent.port), { name: "a", ...options });
 }
 
+/** On a busy machine a short timeout could already expire during the handshake, so no time passes until that is done. */
+async function openWithTimeout(timeout: number): Promise<SerfRpc> {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  return await open({ timeout }).finally(() => vi.useRealTimers());
+}
+
 const payload = Uint8Array.of(0xff, 0x00);
 
 const asked = () => agent.requests.map(({ command, body }) => ({ command, body }));
@@ -111,7 +117,7 @@ test("gives the members more time for keys than the agent itself has", async () 
       setTimeout(() => answer("", all), 200);
     },
   };
-  const rpc = await open({ timeout: 100 });
+  const rpc = await openWithTimeout(100);
   expect(await rpc.changeKeys("install-key", "one", 2)).toMatchObject({ answered: 2 });
   await rpc.close();
 });
@@ -150,7 +156,7 @@ test("sends a query and yields its records until Serf is done", async () => {
 });
 
 test("a query that never finishes times out", async () => {
-  const rpc = await open({ timeout: 500 });
+  const rpc = await openWithTimeout(500);
   const records = collect(rpc.query({ name: "x", payload, timeout: 0.05 }));
   await expect(records).rejects.toThrow(/^The agent of a did not end the query within 0\.\d+ s\.$/);
 });
@@ -214,9 +220,9 @@ test("a stream detects that its agent hangs", async () => {
   vi.useFakeTimers({ toFake: ["setInterval"] });
   const silent = vi.fn();
   agent.on = { stop: silent };
-  const rpc = await open({ timeout: 100 });
+  const rpc = await open({ timeout: 2000 });
   const reading = collect(rpc.stream());
-  const outcome = expect(reading).rejects.toThrow("The agent of a did not answer within 0.1 s.");
+  const outcome = expect(reading).rejects.toThrow("The agent of a did not answer within 2 s.");
   await vi.waitFor(() => {
     vi.advanceTimersByTime(10_000);
     expect(silent).toHaveBeenCalled();
