@@ -79,8 +79,8 @@ await command(commandLine, async ({ options, isNamed, ...selected }) => {
     print(`The unreadable state was moved to ${await archiveState(stack)}.`);
   }
   if (exists && (await forget(target)) && isUp) {
-    // Pulumi has just advised to remove its record by hand.
-    print(`Stack ${stack} is removed, and so is its state.`);
+    // Pulumi has just advised that command, which would also delete the stack's file.
+    print(`Stack ${stack} is removed, and so is its state; \`pulumi stack rm\` is not needed.`);
   }
   await finish(stack);
   return 0;
