@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { eventHandlers, parseHandlers } from "../../../lib/settings/handlers.ts";
 import { docker } from "../../support/docker.ts";
 import { Agents, answers, logsOf } from "../support/agents.ts";
-import { fieldOf, membersIn, withStatus } from "../support/project.ts";
+import { fieldOf, membersIn, withStatus } from "../support/inspect.ts";
 import { temporaryFolder } from "../support/stack.ts";
 
 /** Handlers for the tests, each for the query and the user event of its name. */

@@ -4,7 +4,7 @@ import { networkInterfaces } from "node:os";
 import { describe, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
 import { servedDuring } from "../support/load.ts";
-import { containersWith, remainsOf } from "../support/project.ts";
+import { containersWith, remainsOf } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";
 
 // Web servers behind the balancer, with requests during every change. The tests run in order.

@@ -5,7 +5,7 @@ import { run } from "../../../lib/host/run.ts";
 import { startTimeOf } from "../../../lib/host/startTime.mjs";
 import { docker } from "../../support/docker.ts";
 import type { ExportedResource } from "../support/plainPulumi.ts";
-import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../support/project.ts";
+import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";
 
 // The tests run in order: each starts with the cluster that the previous one left.

@@ -1,7 +1,7 @@
 import { readFileSync, rmSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { runIn } from "../support/installedProgram.ts";
-import { containersOf, remainsOf } from "../support/project.ts";
+import { containersOf, remainsOf } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";
 
 // The commands in the documentation, run verbatim. The tests run in order.

@@ -6,7 +6,7 @@ import { describe, expect, test, vi } from "vitest";
 import { reloadAgent } from "../../../lib/cluster/containers/lifecycle.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { docker } from "../../support/docker.ts";
-import { membersIn, withStatus } from "../support/project.ts";
+import { membersIn, withStatus } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";
 
 const stack = "e2e-hard";

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
-import { containersOf, remainsOf } from "../support/project.ts";
+import { containersOf, remainsOf } from "../support/inspect.ts";
 import { silentServer } from "../support/silentServer.ts";
 import { projectWith } from "../support/stack.ts";
 

@@ -2,7 +2,7 @@ import { userInfo } from "node:os";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
-import { containersOf, fieldOf, remainsOf } from "../support/project.ts";
+import { containersOf, fieldOf, remainsOf } from "../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../support/stack.ts";
 
 // Two clones have a stack of the same name on one engine. The tests run in order.

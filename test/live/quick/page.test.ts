@@ -4,7 +4,8 @@ import { startBrowser } from "../../../cli/development/browser.ts";
 import { PageServer, pageState } from "../../../cli/support/status/pageServer.ts";
 import { docker } from "../../support/docker.ts";
 import { refuseSkipInCi } from "../support/describeUnless.ts";
-import { type Project, remainsOf } from "../support/project.ts";
+import { remainsOf } from "../support/inspect.ts";
+import type { Project } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
 
 // The page of `npm run status -- --serve`, as a browser shows it. The tests run in order.

@@ -2,7 +2,7 @@ import { chmodSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
 import { ask } from "../support/ask.ts";
-import { containersOf, fieldOf, membersIn, remainsOf } from "../support/project.ts";
+import { containersOf, fieldOf, membersIn, remainsOf } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";
 
 // A member that runs the user's program; long/workloads has the rest. The tests run in order.

@@ -5,7 +5,7 @@ import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { agentKeys } from "../../../../lib/settings/agent.ts";
 import { docker } from "../../../support/docker.ts";
 import { logsOf } from "../../support/agents.ts";
-import { containersOf, membersIn, withStatus } from "../../support/project.ts";
+import { containersOf, membersIn, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // The setting `agent`, and guests. The tests run in order.

@@ -4,7 +4,7 @@ import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
-import { containersOf, membersIn } from "../../support/project.ts";
+import { containersOf, membersIn } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 const stack = "e2e-own-tags";

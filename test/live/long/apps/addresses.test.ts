@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { servedDuring } from "../../support/load.ts";
-import { addressesOf, remainsOf } from "../../support/project.ts";
+import { addressesOf, remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { proxyTo, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../../support/hosts/site.ts";
-import { fieldOf, remainsOf } from "../../support/project.ts";
+import { fieldOf, remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { SecondEngine } from "../engines/secondEngine.ts";
 import { scriptedGroup, ScriptedStack } from "./scripted.ts";

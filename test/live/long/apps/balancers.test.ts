@@ -4,7 +4,7 @@ import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { busyboxImage, haproxyImage } from "../../support/baseImages.ts";
 import { servedDuring } from "../../support/load.ts";
-import { fieldOf } from "../../support/project.ts";
+import { fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // Two balancers, at least one of which is always up. The tests run in order.

@@ -3,7 +3,7 @@ import { afterAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
-import { remainsOf } from "../../support/project.ts";
+import { remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, ScriptedStack, scriptedGroup } from "./scripted.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { servedDuring } from "../../support/load.ts";
-import { containersWith } from "../../support/project.ts";
+import { containersWith } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 

@@ -7,7 +7,7 @@ import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { selfSigned, startPebble } from "../../support/pebble/pebble.ts";
 import { ask, askSecurely } from "../../support/ask.ts";
-import { addressesOf } from "../../support/project.ts";
+import { addressesOf } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 
 // HTTPS with certificates from an ACME server: Pebble, Let's Encrypt's test server, which rejects one nonce in twenty.

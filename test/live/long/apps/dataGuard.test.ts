@@ -1,7 +1,8 @@
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
-import { containersOf, Project, remainsOf } from "../../support/project.ts";
+import { containersOf, remainsOf } from "../../support/inspect.ts";
+import { Project } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 import { scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 

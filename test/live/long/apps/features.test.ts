@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { ask, askSecurely } from "../../support/ask.ts";
 import { selfSigned } from "../../support/pebble/pebble.ts";
-import { fieldOf } from "../../support/project.ts";
+import { fieldOf } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 
 // App features, and what the balancer forwards to an app.

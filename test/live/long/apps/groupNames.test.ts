@@ -1,7 +1,7 @@
 import { appendFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
-import { addressesOf, containersWith, fieldOf } from "../../support/project.ts";
+import { addressesOf, containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 

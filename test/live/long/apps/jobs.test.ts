@@ -7,7 +7,7 @@ import { pause } from "../../../../lib/host/run.ts";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { docker } from "../../../support/docker.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
-import { fieldOf, remainsOf, containersWith } from "../../support/project.ts";
+import { fieldOf, remainsOf, containersWith } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // Jobs that run every minute, across releases and container failures. The tests run in order.

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
-import { remainsOf, containersWith } from "../../support/project.ts";
+import { remainsOf, containersWith } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // An app's data outlives the app, its stack and the state. The tests run in order.

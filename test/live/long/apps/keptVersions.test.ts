@@ -3,7 +3,7 @@ import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { findImage } from "../../../../lib/docker/images/pull.ts";
 import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
-import { fieldOf } from "../../support/project.ts";
+import { fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
 

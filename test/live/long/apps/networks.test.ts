@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
-import { addressesOf, containersWith } from "../../support/project.ts";
+import { addressesOf, containersWith } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 const stack = "e2e-networks";

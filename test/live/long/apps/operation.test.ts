@@ -1,7 +1,7 @@
 import { chmodSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
-import { containersWith } from "../../support/project.ts";
+import { containersWith } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // Operator tasks on running apps and on missing containers. The tests run in order.

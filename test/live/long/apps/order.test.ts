@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { docker } from "../../../support/docker.ts";
-import { containersWith, fieldOf } from "../../support/project.ts";
+import { containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // Preconditions for starting an app: its dependencies are ready, a command has finished, the previous instance is gone.

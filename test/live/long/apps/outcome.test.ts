@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
-import { containersWith, fieldOf } from "../../support/project.ts";
+import { containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 

@@ -8,7 +8,7 @@ import {
   withSecrets,
 } from "../../support/markedSecrets.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
-import { containersWith, fieldOf } from "../../support/project.ts";
+import { containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 

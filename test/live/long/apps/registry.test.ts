@@ -14,7 +14,7 @@ import { busyboxImage } from "../../support/baseImages.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { pack, programFor } from "../../support/installedProgram.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
-import { containersWith, remainsOf } from "../../support/project.ts";
+import { containersWith, remainsOf } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { registryConfig, registryProgram } from "../../swarm/bed/registry.ts";
 

@@ -3,7 +3,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { type Load, servedDuring } from "../../support/load.ts";
-import { containersWith } from "../../support/project.ts";
+import { containersWith } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // Several apps change in one `up` under constant load: either all of them change, or none. The tests run in order.

@@ -4,7 +4,7 @@ import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { pause, run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { Load, type Served, servedDuring } from "../../support/load.ts";
-import { addressesOf, containersWith, fieldOf } from "../../support/project.ts";
+import { addressesOf, containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { EngineProcess, whyRestartUnavailable } from "../failures/engineProcess.ts";
 import { describeUnless } from "../../support/describeUnless.ts";

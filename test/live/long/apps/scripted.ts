@@ -1,7 +1,8 @@
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
-import { containersWith, type Project } from "../../support/project.ts";
+import { containersWith } from "../../support/inspect.ts";
+import type { Project } from "../../support/project.ts";
 
 /** Keeps a script's container running until it is told to stop. */
 export const idle = "trap 'exit 0' TERM; while :; do sleep 1 & wait $!; done";

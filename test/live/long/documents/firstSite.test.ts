@@ -4,7 +4,7 @@ import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { codeBlocksIn } from "../../../unit/support/documents.ts";
 import { runIn } from "../../support/installedProgram.ts";
-import { remainsOf } from "../../support/project.ts";
+import { remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { debian, provideDebian } from "../workloads/debian.ts";
 

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vite
 import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { pack, programFor } from "../../support/installedProgram.ts";
-import { remainsOf } from "../../support/project.ts";
+import { remainsOf } from "../../support/inspect.ts";
 import { silentServer } from "../../support/silentServer.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { dockerBy, hostName, SecondEngine, type Way } from "./secondEngine.ts";

@@ -8,7 +8,8 @@ import {
 } from "../../../../lib/cluster/membership/compare.ts";
 import { containerView, membersSeenBy } from "../../../../lib/cluster/membership/views.ts";
 import { docker } from "../../../support/docker.ts";
-import { fieldOf, type Project } from "../../support/project.ts";
+import { fieldOf } from "../../support/inspect.ts";
+import type { Project } from "../../support/project.ts";
 import { record } from "../../support/recording/record.ts";
 import { projectWith } from "../../support/stack.ts";
 import { type FaultName, type Fault, faults } from "./faults.ts";

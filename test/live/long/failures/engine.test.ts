@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
-import { containersOf } from "../../support/project.ts";
+import { containersOf } from "../../support/inspect.ts";
 import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
 import { EngineProcess, whyRestartUnavailable } from "./engineProcess.ts";
 import { faults } from "./faults.ts";

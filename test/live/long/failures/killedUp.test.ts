@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { pause } from "../../../../lib/host/run.ts";
 import { killTree } from "../../support/hosts/processes.ts";
-import { containersOf, remainsOf } from "../../support/project.ts";
+import { containersOf, remainsOf } from "../../support/inspect.ts";
 import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
 import { faults } from "./faults.ts";
 import { randomNumbers } from "../../../support/random.ts";

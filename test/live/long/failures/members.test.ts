@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
-import { agentPid, containersOf, fieldOf } from "../../support/project.ts";
+import { agentPid, containersOf, fieldOf } from "../../support/inspect.ts";
 import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
 import { faults } from "./faults.ts";
 import { describeUnless } from "../../support/describeUnless.ts";

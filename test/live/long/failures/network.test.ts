@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { pause } from "../../../../lib/host/run.ts";
-import { containersOf } from "../../support/project.ts";
+import { containersOf } from "../../support/inspect.ts";
 import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
 import { faults } from "./faults.ts";
 import { PacketLoss } from "./packets.ts";

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, test, vi } from "vitest";
 import { startTimeOf } from "../../../../lib/host/startTime.mjs";
 import { docker } from "../../../support/docker.ts";
-import { containersOf, fieldOf, membersIn, withStatus } from "../../support/project.ts";
+import { containersOf, fieldOf, membersIn, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // Cluster changes other than those in `quick/cluster.test.ts`. The tests run in order.

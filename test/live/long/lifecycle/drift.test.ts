@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { afterAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { agentCommand } from "../../support/agents.ts";
-import { agentPid, containersOf, fieldOf, membersIn } from "../../support/project.ts";
+import { agentPid, containersOf, fieldOf, membersIn } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // The tests run in order. Each changes the cluster, checks what `drift` reports, and lets `start` repair it.

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { docker } from "../../../support/docker.ts";
-import { membersIn, remainsOf, withStatus } from "../../support/project.ts";
+import { membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // The tests run in order, with the environments as configured in their files, side by side on one engine.

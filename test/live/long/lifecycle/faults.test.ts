@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { killTree } from "../../support/hosts/processes.ts";
-import { containersOf, membersIn, remainsOf, withStatus } from "../../support/project.ts";
+import { containersOf, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 

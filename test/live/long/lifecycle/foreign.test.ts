@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
-import { fieldOf, membersIn, remainsOf, withStatus } from "../../support/project.ts";
+import { fieldOf, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 
 // The tests run in order, with one stack and with foreign Docker objects that have the stack's names.

@@ -4,7 +4,7 @@ import { defaultSerfVersion } from "../../../../lib/serf/image.ts";
 import type { Member } from "../../../../lib/serf/members.ts";
 import { docker } from "../../../support/docker.ts";
 import { agentCommand } from "../../support/agents.ts";
-import { containersOf, fieldOf, membersIn, withStatus } from "../../support/project.ts";
+import { containersOf, fieldOf, membersIn, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // The tests run in order: each starts with the cluster that the previous one left.

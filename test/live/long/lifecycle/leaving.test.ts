@@ -6,7 +6,7 @@ import { beforeAll, expect, test } from "vitest";
 import { startTimeOf } from "../../../../lib/host/startTime.mjs";
 import { docker } from "../../../support/docker.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
-import { remainsOf } from "../../support/project.ts";
+import { remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 const stack = "e2e-leaving";

@@ -5,7 +5,8 @@ import { startTimeOf } from "../../../../lib/host/startTime.mjs";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
-import { containersOf, fieldOf, Project, remainsOf } from "../../support/project.ts";
+import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";
+import { Project } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // The tests run in order: the state is damaged, cannot be decrypted, and is lost.

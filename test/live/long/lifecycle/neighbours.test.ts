@@ -2,7 +2,7 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import { afterEach, beforeAll, expect, test } from "vitest";
 import { thresholdNames, type Thresholds } from "../../../../lib/cluster/neighbourTable/demand.ts";
 import { limits, setLimits } from "../../support/neighbourLimits.ts";
-import { remainsOf } from "../../support/project.ts";
+import { remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // The tests lower the kernel's limits, so that a small stack does not fit.

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
-import { fieldOf } from "../../support/project.ts";
+import { fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 const stack = "e2e-own-program";

@@ -11,7 +11,7 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
-import { containersOf, remainsOf } from "../../support/project.ts";
+import { containersOf, remainsOf } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 
 // Locations and formats in which users may keep the configuration, the state and the clone.

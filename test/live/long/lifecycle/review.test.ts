@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
-import { containersOf } from "../../support/project.ts";
+import { containersOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // The tests run in order: what a reviewer sees of each change, and Pulumi's own commands on members.

@@ -1,13 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { currentUser } from "../../../../lib/host/backend.ts";
 import { docker } from "../../../support/docker.ts";
-import {
-  containersOf,
-  membersIn,
-  remainsOf,
-  removeRemains,
-  withStatus,
-} from "../../support/project.ts";
+import { containersOf, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
+import { removeRemains } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // The tests run in order, on stacks without files and a stack of another clone.

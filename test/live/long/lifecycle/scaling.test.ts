@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
-import { containersOf, membersIn, remainsOf, withStatus } from "../../support/project.ts";
+import { containersOf, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // A seeded random walk that breaks a joiner and then changes the number of joiners. After every `up`:

@@ -5,7 +5,7 @@ import { type CommandError, pause, run } from "../../../../lib/host/run.ts";
 import { openInContainer } from "../../../../lib/serf/open.ts";
 import { docker } from "../../../support/docker.ts";
 import { logsOf } from "../../support/agents.ts";
-import { agentPid, containersOf, fieldOf, membersIn, withStatus } from "../../support/project.ts";
+import { agentPid, containersOf, fieldOf, membersIn, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // The tests run in order, with a cluster of 20 containers and the host's agent.

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { pause } from "../../../../lib/host/run.ts";
-import { agentPid, containersOf } from "../../support/project.ts";
+import { agentPid, containersOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 const stack = "e2e-slow-host";

@@ -4,7 +4,7 @@ import { describeUnless } from "../../support/describeUnless.ts";
 import { addressOf } from "../../support/hosts/network.ts";
 import { Site, whyHostsUnavailable } from "../../support/hosts/site.ts";
 import { pack, programFor } from "../../support/installedProgram.ts";
-import { membersIn } from "../../support/project.ts";
+import { membersIn } from "../../support/inspect.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 
 describeUnless(whyHostsUnavailable(), "SerfCluster with peers", () => {

@@ -3,7 +3,7 @@ import { runningAgents } from "../../../../lib/serf/stackAgent.ts";
 import { docker } from "../../../support/docker.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { atOnce, containerUrn, PlainPulumi } from "../../support/plainPulumi.ts";
-import { containersOf, fieldOf, remainsOf } from "../../support/project.ts";
+import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // A cluster without apps under Pulumi's own commands. The tests run in order.

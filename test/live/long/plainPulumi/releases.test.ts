@@ -3,7 +3,7 @@ import { docker } from "../../../support/docker.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { servedDuring } from "../../support/load.ts";
 import { atOnce, containerUrn } from "../../support/plainPulumi.ts";
-import { containersWith } from "../../support/project.ts";
+import { containersWith } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { groups, Site } from "./site.ts";
 

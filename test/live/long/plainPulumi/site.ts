@@ -1,6 +1,7 @@
 import { docker } from "../../../support/docker.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
-import { containersWith, type Project } from "../../support/project.ts";
+import { containersWith } from "../../support/inspect.ts";
+import type { Project } from "../../support/project.ts";
 
 /**
  * Serves its version, unless that begins with `bad`: then it runs but never responds. With a volume, it signs the

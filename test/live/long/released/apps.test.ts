@@ -2,7 +2,7 @@ import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { servedDuring } from "../../support/load.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
-import { containersOf, containersWith } from "../../support/project.ts";
+import { containersOf, containersWith } from "../../support/inspect.ts";
 import {
   checkOutReleased,
   installReleasedTools,

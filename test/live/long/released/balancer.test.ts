@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { Load } from "../../support/load.ts";
-import { containersOf, fieldOf } from "../../support/project.ts";
+import { containersOf, fieldOf } from "../../support/inspect.ts";
 import {
   checkOutReleased,
   installReleasedTools,

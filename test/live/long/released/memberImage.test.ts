@@ -12,7 +12,7 @@ import {
   fieldOf,
   membersIn,
   remainsOf,
-} from "../../support/project.ts";
+} from "../../support/inspect.ts";
 import {
   checkOutReleased,
   installReleasedTools,

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { onOneEngine } from "../../quick/released/stacks.ts";
-import { containersOf, remainsOf } from "../../support/project.ts";
+import { containersOf, remainsOf } from "../../support/inspect.ts";
 import {
   checkOutReleased,
   installReleasedTools,

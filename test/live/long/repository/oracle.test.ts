@@ -7,7 +7,8 @@ import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
-import { containersWith, Project, removeRemains } from "../../support/project.ts";
+import { containersWith } from "../../support/inspect.ts";
+import { Project, removeRemains } from "../../support/project.ts";
 import { dockerfiles, probe, storeImage } from "./probe.ts";
 import { generate, passwords, type Probe, user } from "./scenario.ts";
 

@@ -6,7 +6,8 @@ import { listContainers } from "../../../../lib/docker/inventory.ts";
 import { pause } from "../../../../lib/host/run.ts";
 import { connectToHostAgent } from "../../../../lib/serf/open.ts";
 import { SerfRpc } from "../../../../lib/serf/rpc.ts";
-import { type Project, withStatus } from "../../support/project.ts";
+import { withStatus } from "../../support/inspect.ts";
+import type { Project } from "../../support/project.ts";
 
 /** Milliseconds between two observations of the engine and of the host agent's view. */
 const interval = 50;

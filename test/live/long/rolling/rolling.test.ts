@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { killTree } from "../../support/hosts/processes.ts";
-import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../../support/project.ts";
+import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { worstDuring } from "./monitor.ts";
 

@@ -6,7 +6,8 @@ import type { GitHub } from "../../../unit/github/support/repository.ts";
 import { startGitHub } from "../../../unit/github/support/server.ts";
 import { execute, Machine, sshKey } from "../../../workflows/machine.ts";
 import { type RunResult, runWorkflow, type Trigger } from "../../../workflows/runner.ts";
-import { configText, remainsOf } from "../../support/project.ts";
+import { remainsOf } from "../../support/inspect.ts";
+import { configText } from "../../support/project.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 import { Origin, type Proposal } from "./origin.ts";
 

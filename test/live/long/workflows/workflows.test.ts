@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { execute } from "../../../workflows/machine.ts";
 import type { RunResult, Trigger } from "../../../workflows/runner.ts";
-import { containersOf } from "../../support/project.ts";
+import { containersOf } from "../../support/inspect.ts";
 import type { Proposal } from "./origin.ts";
 import {
   configFile,

@@ -4,7 +4,7 @@ import { logsOf } from "../../support/agents.ts";
 import { ask } from "../../support/ask.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
-import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../../support/project.ts";
+import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // Changes and failures of workloads, under plain Pulumi. The tests run in order.

@@ -4,7 +4,7 @@ import { parse } from "yaml";
 import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
-import { containersOf, fieldOf, remainsOf } from "../../support/project.ts";
+import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { useLocalBaseImages } from "./exampleImages.ts";
 

@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { answers, logsOf } from "../../support/agents.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
-import { containersOf, remainsOf } from "../../support/project.ts";
+import { containersOf, remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { debian, provideDebian } from "./debian.ts";
 

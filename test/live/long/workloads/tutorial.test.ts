@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { runIn } from "../../support/installedProgram.ts";
-import { remainsOf } from "../../support/project.ts";
+import { remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { useLocalBaseImages } from "./exampleImages.ts";
 

@@ -7,7 +7,7 @@ import { docker } from "../../../support/docker.ts";
 import { Load } from "../../support/load.ts";
 import { balancerWith, Bed } from "./bed.ts";
 import { ask } from "../../support/ask.ts";
-import { fieldOf } from "../../support/project.ts";
+import { fieldOf } from "../../support/inspect.ts";
 
 const port = 18_480;
 const url = `http://127.0.0.1:${port}/`;

@@ -7,7 +7,7 @@ import { provideProgram } from "../../../bench/support/goProgram.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../baseImages.ts";
 import { eventually } from "../hosts/eventually.ts";
-import { addressesOf } from "../project.ts";
+import { addressesOf } from "../inspect.ts";
 
 interface PebbleOptions {
   /** The container's name, which is also its name on the network. */

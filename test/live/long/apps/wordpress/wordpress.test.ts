@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from "vitest";
 import { run } from "../../../../../lib/host/run.ts";
 import { describeUnless } from "../../../support/describeUnless.ts";
 import { servedDuring } from "../../../support/load.ts";
-import { containersWith } from "../../../support/project.ts";
+import { containersWith } from "../../../support/inspect.ts";
 import { projectWith } from "../../../support/stack.ts";
 import { whyRootsUnavailable } from "../../machine/freshRoot.ts";
 import { files, image, provideImage } from "./image.ts";
