@@ -55,15 +55,27 @@ export function backendAddress(name: string): string {
 
 /** How to work with the state in a backend from another clone, as part of a sentence. */
 export function wayToShare(name: string): string {
-  const { host, path } = partsOf(name);
+  const { host, path, folder } = partsOf(name);
   if (host !== undefined && host !== hostname())
     return "move that state to a backend that both reach";
+  // Only a path with an inode number is known to have existed.
+  if (folder !== undefined && isMissing(decodeURIComponent(path) || "/"))
+    return "run this where its folder has moved, since that path no longer exists";
   const address = host === undefined ? path : `file://${path}`;
   const [, clone] = new RegExp(`^file://(.*)/${ownFolder}/state$`).exec(address) ?? [];
   const advice = `set PULUMI_BACKEND_URL=${address} and`;
   if (clone === undefined) return `${advice} the passphrase of that state`;
   const passphrase = `${decodeURIComponent(clone)}/${ownFolder}/passphrase`;
   return `${advice} PULUMI_CONFIG_PASSPHRASE_FILE=${shellQuote(passphrase)}`;
+}
+
+/** False also for a path that this user may not inspect, such as one in another user's home folder. */
+function isMissing(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) === undefined;
+  } catch {
+    return false;
+  }
 }
 
 /** The folder where an installed Pulumi keeps its plugins and its login. */

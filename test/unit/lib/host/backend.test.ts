@@ -54,16 +54,24 @@ test("a missing state may belong to another organization or account if the backe
   expect(isStateLost("s3://states/serf", "s3://states/other")).toBe(false);
 });
 
+test("the advice for a state on this host names its paths, as long as they exist", () => {
+  const root = temporaryFolder();
+  const wayTo = (folder: string) => wayToShare(`file://${hostname()}${root}/${folder}#7`);
+  mkdirSync(join(root, "a b/.serf/state"), { recursive: true });
+  mkdirSync(join(root, "state"));
+  expect(wayTo("a%20b/.serf/state")).toBe(
+    `set PULUMI_BACKEND_URL=file://${root}/a%20b/.serf/state and ` +
+      `PULUMI_CONFIG_PASSPHRASE_FILE='${root}/a b/.serf/passphrase'`,
+  );
+  expect(wayTo("state")).toBe(
+    `set PULUMI_BACKEND_URL=file://${root}/state and the passphrase of that state`,
+  );
+  expect(wayTo("deleted/.serf/state")).toBe(
+    "run this where its folder has moved, since that path no longer exists",
+  );
+});
+
 test.each([
-  [
-    `file://${hostname()}/home/a%20b/serf/.serf/state#7`,
-    "set PULUMI_BACKEND_URL=file:///home/a%20b/serf/.serf/state and " +
-      "PULUMI_CONFIG_PASSPHRASE_FILE='/home/a b/serf/.serf/passphrase'",
-  ],
-  [
-    `file://${hostname()}/mnt/state#7`,
-    "set PULUMI_BACKEND_URL=file:///mnt/state and the passphrase of that state",
-  ],
   ["s3://states/serf", "set PULUMI_BACKEND_URL=s3://states/serf and the passphrase of that state"],
   ["file://another.example/state#7", "move that state to a backend that both reach"],
 ])("to share %s: %s", (name, way) => {
