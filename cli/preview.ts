@@ -33,6 +33,7 @@ const commandLine = {
     },
   },
   state: "usable",
+  offlineSwitch: "offline",
 } as const;
 
 let isReviewed = false;

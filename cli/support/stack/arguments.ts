@@ -51,6 +51,8 @@ export interface CommandLine<Own extends Options = Options> {
   readonly state?: "any" | "usable";
   /** Whether the command brings the stack up, which needs the stack's engine with all base images. Default: no. */
   readonly bringsUp?: true;
+  /** The name of the switch with which the command contacts no engine. Default: it has none. */
+  readonly offlineSwitch?: string;
 }
 
 export interface Arguments<Own = Options> {
@@ -108,7 +110,7 @@ export function command<const Own extends Options>(
             await findCluster(clientEngine(), parsed.isNamed ? parsed.stack : undefined),
             line,
           )
-        : await loadProjectStack(parsed.stack, line);
+        : await loadProjectStack(parsed, line);
       if (line.state === "usable") refuseUnusable(target);
       return await work({ ...parsed, ...target });
     } catch (error) {
@@ -132,14 +134,16 @@ async function loadProgramCluster(stack: string, line: CommandLine): Promise<Com
   return { ...target, withTools: () => Promise.resolve(target), readAgain };
 }
 
-async function loadProjectStack(stack: string, line: CommandLine): Promise<CommandStack> {
+async function loadProjectStack(parsed: Arguments, line: CommandLine): Promise<CommandStack> {
+  const { stack, options } = parsed;
   process.env[commandStackVariable] = stack;
   // Imported lazily, because the commands of another program do not need the setup.
   const setup = await import("../../setup/toolchain.ts");
   const isLocal = line.bringsUp && !namesEngineOrImages(stack);
   const { env } = await (isLocal ? setup.pulumiToolsFirst() : setup.pulumiTools());
   const configured = await readStack(stack, env, line.state !== undefined);
-  const engines = await enginesOf(stack, configured.settings);
+  const isOffline = line.offlineSwitch !== undefined && options[line.offlineSwitch] === true;
+  const engines = await enginesOf(stack, configured.settings, isOffline);
   const target = { ...configured, ...engines, env: pulumiEnvironment(env, engines) };
   const needs = imageNeeds(target.settings, line.bringsUp === true);
   return {
@@ -148,7 +152,7 @@ async function loadProjectStack(stack: string, line: CommandLine): Promise<Comma
       const tools = await setup.toolchain(target.engine, needs);
       return { ...target, env: pulumiEnvironment(tools.env, target) };
     },
-    readAgain: () => loadProjectStack(stack, line),
+    readAgain: () => loadProjectStack(parsed, line),
   };
 }
 

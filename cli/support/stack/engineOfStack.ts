@@ -29,8 +29,16 @@ import { ownerOf, type Stack } from "./state.ts";
 
 type StackEngines = Pick<Stack, "engines" | "engine">;
 
-/** The Docker engines in a stack's configuration, or else the docker client's. */
-export async function enginesOf(stack: string, settings: StackSettings): Promise<StackEngines> {
+/**
+ * The Docker engines in a stack's configuration, or else the docker client's.
+ *
+ * @param isOffline whether no engine may be contacted.
+ */
+export async function enginesOf(
+  stack: string,
+  settings: StackSettings,
+  isOffline = false,
+): Promise<StackEngines> {
   const [first, ...others] = settings.engines.map((listed) =>
     engineAt(listed, `The engine ${listed.name} of stack ${stack}`, listed.name),
   );
@@ -40,6 +48,7 @@ export async function enginesOf(stack: string, settings: StackSettings): Promise
     return { engines: [engine], engine };
   }
   const engines = [first, ...others] as const;
+  if (isOffline) return { engines, engine: first };
   // While one engine is down, the commands use another.
   const answering = await firstAnswer(engines, async (engine) => {
     await pingEngine(engine, 3000);

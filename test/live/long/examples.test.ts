@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { pack, programFor, repositoryIn } from "../support/installedProgram.ts";
+import { silentServer } from "../support/silentServer.ts";
 import { projectWith, temporaryFolder } from "../support/stack.ts";
 
 // Examples and the template, as programs created by `pulumi new`.
@@ -86,4 +87,17 @@ test.each([
   project.write(file, project.read(`examples/stacks/${file}`));
   const output = await project.succeed("preview", "--offline", "--summary", "--stack", name);
   expect(output).toContain(summary);
+});
+
+const silent = silentServer();
+
+test("--offline connects to none of the engines that a stack lists", async () => {
+  const host = `tcp://127.0.0.1:${silent.port}`;
+  const config = {
+    "serf:registry": "registry.example/serf",
+    "serf:engines": [{ name: "a", host }],
+  };
+  project.write("Pulumi.listed.yaml", JSON.stringify({ config }));
+  await project.succeed("preview", "--offline", "--stack", "listed");
+  expect(silent.connectionTimes).toEqual([]);
 });
