@@ -224,7 +224,7 @@ test("unexpected members: a container is disconnected, one elsewhere is reported
       `The container ${foreigner}, which had joined as foreigner but does not belong to this stack, was disconnected`,
     );
     expect(output).toContain("guest at 172.31.210.1: not part of this stack");
-    expect(output).toContain("Stop that agent on its host");
+    expect(output).toContain("Otherwise stop that agent on its host");
 
     project.configure(stack, { ...config, guests: ["gu*"] });
     await repair();
