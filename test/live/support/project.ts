@@ -160,6 +160,16 @@ export class Project {
     return await this.exit(0, name, ...args);
   }
 
+  /** Runs a command that must succeed with `--json`, and parses its standard output, without the notes on standard error. */
+  async json<T>(name: string, ...args: string[]): Promise<T> {
+    const { child, ended } = this.start(name, "--json", ...args);
+    let printed = "";
+    child.stdout!.on("data", (text: string) => (printed += text));
+    const { code, output } = await ended;
+    if (code !== 0) throw new Error(`${name} --json exited with ${code}:\n${output}`);
+    return JSON.parse(printed) as T;
+  }
+
   /** Runs a command that must exit with this code, and returns its output. */
   async exit(wanted: number, name: string, ...args: string[]): Promise<string> {
     const { code, output } = await this.run(name, ...args);

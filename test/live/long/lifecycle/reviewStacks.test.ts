@@ -23,9 +23,8 @@ interface Row {
 }
 
 /** The rows of this test's stacks; the engine may have others. */
-async function listed(...args: string[]): Promise<Row[]> {
-  const output = await project.succeed("stacks", "--json", ...args);
-  const rows = JSON.parse(output.slice(output.indexOf("["))) as Row[];
+async function listed(): Promise<Row[]> {
+  const rows = await project.json<Row[]>("stacks");
   return rows.filter(({ name }) => [...stacks, foreign].some((stack) => stack === name));
 }
 
@@ -75,7 +74,7 @@ test("all stacks of the engine are listed, with their owner and where their stat
 });
 
 test("a stack of the same name in another backend is not mistaken for this one", async () => {
-  const rows = JSON.parse((await other.succeed("stacks", "--json")).replace(/^[^[]*/, "")) as Row[];
+  const rows = await other.json<Row[]>("stacks");
   const states = rows.map(({ name, state }) => [name, state]);
   expect(states).toEqual(
     expect.arrayContaining([
