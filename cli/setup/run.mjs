@@ -2,7 +2,7 @@
 //
 // This file and its imports must run on Node.js 18 or newer, before any package is installed.
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { foreground } from "../../lib/host/foreground.mjs";
@@ -111,6 +111,12 @@ function checkNodeOptions(node) {
   process.exit(1);
 }
 
+/** The cache is in node_modules, whose owner could not run `npm ci` again if `sudo` had left files there. */
+function compileCacheOptions() {
+  if (process.getuid && process.getuid() !== statSync(modules).uid) return [];
+  return [`--import=${new URL("../../lib/host/compileCache.mjs", import.meta.url).href}`];
+}
+
 /** The user's arguments. npm strips the `--` before a command's options; other package managers pass it on. */
 function typedArguments() {
   const [program = "", ...args] = process.argv.slice(2);
@@ -161,7 +167,7 @@ const node = chooseNode();
 checkNodeOptions(node);
 // The program's children, above all Pulumi, must find the same Node.js.
 const PATH = [dirname(node), process.env["PATH"]].join(delimiter);
-process.exitCode = await foreground(node, typedArguments(), {
+process.exitCode = await foreground(node, [...compileCacheOptions(), ...typedArguments()], {
   env: { ...process.env, ...proxyEnvironment(process.env), PATH },
   started: stopWhenShellExits,
 });

@@ -1,6 +1,6 @@
 import { execFileSync, spawn } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync } from "node:fs";
-import { rmSync, writeFileSync } from "node:fs";
+import { chownSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
@@ -70,6 +70,20 @@ test("all packages are installed, even kinds that the environment excludes, and 
   for (const name of ["developing", "optional"]) {
     expect(existsSync(join(dir, "node_modules", name)), name).toBe(true);
   }
+});
+
+test("a command keeps its compiled code in the project", () => {
+  start({ NODE_COMPILE_CACHE: undefined });
+  const cache = join(dir, "node_modules", ".cache", "serf");
+  const entries = readdirSync(cache, { recursive: true, withFileTypes: true });
+  expect(entries.filter((entry) => entry.isFile())).not.toEqual([]);
+});
+
+test.runIf(process.getuid?.() === 0)("root leaves no files among another user's packages", () => {
+  npm({}, "ci");
+  chownSync(join(dir, "node_modules"), 1000, 1000);
+  expect(start({ NODE_COMPILE_CACHE: undefined })).toBe("it runs\n");
+  expect(readdirSync(join(dir, "node_modules"))).not.toContain(".cache");
 });
 
 test("packages that require a newer Node.js are installed by the current one, which does not run them", () => {
