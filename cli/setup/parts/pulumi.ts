@@ -76,7 +76,7 @@ function findPart(): Part | undefined {
       PULUMI_HOME: home,
       PULUMI_SKIP_UPDATE_CHECK: "true",
       // Without the compile cache, loading the SDK takes half a second in every run.
-      NODE_COMPILE_CACHE: join(folder, "compiled"),
+      NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] || join(folder, "compiled"),
     },
     path: [bin],
   };

@@ -28,7 +28,8 @@ export class PlainPulumi {
     const inherited = Object.entries(process.env).filter(([name]) => !/^(PULUMI|SERF)_/.test(name));
     const script = `${exports}\nexec node -p 'JSON.stringify(process.env)'`;
     const printed = await run("sh", ["-c", script], { env: Object.fromEntries(inherited) });
-    this.#env = { ...(JSON.parse(printed) as object), ...this.#project.variables };
+    const { compileCache, variables } = this.#project;
+    this.#env = { ...(JSON.parse(printed) as object), ...compileCache, ...variables };
     await this.succeed("stack", "select", "--create");
   }
 

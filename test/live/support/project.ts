@@ -82,6 +82,15 @@ export class Project {
     return join(this.dir, ...parts);
   }
 
+  /**
+   * The variables with which all copies share compiled code, through their link to `node_modules`. A stack trace may
+   * then have the path of another copy.
+   */
+  get compileCache(): NodeJS.ProcessEnv {
+    const folder = this.path("node_modules", ".cache", "copies");
+    return { NODE_COMPILE_CACHE: folder, NODE_COMPILE_CACHE_PORTABLE: "1" };
+  }
+
   /** Moves the clone. */
   moveTo(dir: string): void {
     renameSync(this.dir, dir);
@@ -140,7 +149,7 @@ export class Project {
       ...(this.hasGroups ? ["setsid"] : []),
       ...program,
     ];
-    Object.assign(env, this.variables);
+    Object.assign(env, this.compileCache, this.variables);
     const options = { cwd: this.dir, env, timeout: this.#timeout, maxBuffer: 2 ** 26 };
     const began = performance.now();
     const { promise: ended, resolve, reject } = Promise.withResolvers<Result>();
