@@ -1,5 +1,6 @@
+import { resolve } from "node:path";
 import { hashBuild, type ImageSource } from "../../docker/images/buildContext.ts";
-import { expandHome } from "../../host/localFiles.ts";
+import { expandHome, readText } from "../../host/localFiles.ts";
 import { pluginPath } from "../../host/packageFolder.ts";
 import { imageName, type Names } from "../../naming/names.ts";
 import type { FallbackImages } from "../../serf/image.ts";
@@ -26,12 +27,20 @@ export function builtImage(
   build: ImageSource,
 ): { readonly ref: string; readonly buildArgs: ImageSource["args"] } {
   const { context, dockerfile, target, args } = build;
-  const fallbackArgs = runtimeImage === undefined ? {} : { RUNTIME_IMAGE: runtimeImage };
+  const fallbackArgs =
+    runtimeImage === undefined || hasOwnRuntimeImage(build) ? {} : { RUNTIME_IMAGE: runtimeImage };
   const buildArgs = explicitArgs ?? { ...fallbackArgs, ...args };
   const hash =
     hashes.get(build) ?? hashBuild(expandHome(context), buildArgs, { dockerfile, target });
   hashes.set(build, hash);
   return { ref: imageName(names.prefix, `${group}-${hash}`), buildArgs };
+}
+
+/** The fallback image only replaces BusyBox, as in `examples/web`. Other Dockerfiles use the same name for any base image. */
+function hasOwnRuntimeImage({ context, dockerfile = "Dockerfile" }: ImageSource): boolean {
+  const text = readText(resolve(expandHome(context), dockerfile)) ?? "";
+  const [, image] = /^\s*ARG\s(?:.*\s)?RUNTIME_IMAGE=["']?([^\s"']+)/im.exec(text) ?? [];
+  return image !== undefined && !/^busybox($|[:@])/.test(image);
 }
 
 /** How the image of {@link builtImage} is built. */
