@@ -68,7 +68,7 @@ export async function removeUnrecordedObjects(
   const lines = describeObjects(unrecorded);
   if (lines.length === 0) return inventory;
   void pulumi.log.info(
-    "An earlier `up` failed or was interrupted, and the state does not have all that it created. " +
+    "An earlier run failed or was interrupted, and left objects that the state does not have. " +
       `${mayChange ? "Removing" : "The next `up` removes"} ${lines.join("; ")}.`,
   );
   if (mayChange) await removeObjects(owner.labels, unrecorded);

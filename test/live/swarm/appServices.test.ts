@@ -109,7 +109,7 @@ describeUnless(whyHostsUnavailable(), "an app of a stack of services", () => {
     const labels = Object.entries(Labels).flatMap((item) => ["--label", item.join("=")]);
     await docker("service", "create", "--detach", ...labels, TaskTemplate.ContainerSpec.Image);
     expect(await project.succeed("preview", "--stack", stack)).toMatch(
-      /the state does not have all that it created. The next `up` removes service /,
+      /the state does not have. The next `up` removes service /,
     );
     await start();
     expect((await docker(...list)).trim()).toBe(own);
