@@ -270,10 +270,11 @@ export async function removeLost(
   await refuseGuests(stack, labels, objects);
   const removed = states.map(({ identity }) => labelsOf(project, stack, identity));
   for (const stateLabels of removed) await keepAppData(stateLabels, engines, isKept);
+  // First, because the agent needs the cluster's network to announce its leave.
+  for (const agent of agents) await terminateAgent(agent);
   await removeObjects(labels, objects);
   for (const stateLabels of removed)
     await Promise.all(engines.map((engine) => removeKeptTags(engine, stateLabels)));
-  for (const agent of agents) await terminateAgent(agent);
   print(`Removed what stack ${stack} had left.`);
   printKeptVolumes(await readObjects(labels, engines), isKept, unlabelled);
   return removed;

@@ -3,10 +3,16 @@ import { type Engine, pingEngine } from "../../docker/engine.ts";
 import { containerLog } from "../../docker/logs.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { inspect, listOwnContainers } from "../../docker/inventory.ts";
-import { requestIgnoringGone, stateOf } from "../../docker/requests.ts";
+import { requestIgnoringGone, stateOf, stopContainer } from "../../docker/requests.ts";
 import { quoted } from "../../host/printable.ts";
 import { forEachParallel, pause } from "../../host/run.ts";
-import { isAgentRole, type Labels, roleLabel, workloadLabel } from "../../naming/labels.ts";
+import {
+  isAgentRole,
+  isWorkloadRole,
+  type Labels,
+  roleLabel,
+  workloadLabel,
+} from "../../naming/labels.ts";
 import { leaveTime, stopGrace, type StopMode, workloadStopGrace } from "../../serf/config.ts";
 
 /**
@@ -34,6 +40,9 @@ async function signalAgent(
 /** Up to this many containers can simply be stopped at once. */
 const fewContainers = 8;
 
+/** Seconds to wait for an app to stop. The engine enforces the timeout that the container has. */
+const longestStop = 86_400;
+
 /** The first Docker version in which the containers of a network can safely stop at the same moment. */
 const endpointBugFixedIn = 28;
 
@@ -45,6 +54,7 @@ export async function agentContainers(engine: Engine, labels: Labels): Promise<F
 
 /**
  * Removes containers and their anonymous volumes. By default they are stopped first, so their agents leave the cluster.
+ * Apps and jobs always stop before the rest, with their own stop signal and timeout, while their proxies still run.
  *
  * If there are many, all agents leave at once. With older engines the containers are then disconnected from their
  * network one by one: when many stop at the same moment, such an engine can lose count of the network's endpoints, and
@@ -55,7 +65,9 @@ export async function removeContainers(
   containers: readonly FoundContainer[],
   mode: StopMode = "leave",
 ): Promise<void> {
-  const running = containers.filter(({ isRunning }) => isRunning);
+  const apps = containers.filter(({ labels }) => isWorkloadRole(labels[roleLabel]));
+  await forEachParallel(apps, fewContainers, ({ id }) => stopContainer(engine, id, longestStop));
+  const running = containers.filter((found) => found.isRunning && !apps.includes(found));
   const areMany = running.length > fewContainers;
   const hasEndpointFix = areMany && Number.parseInt(await pingEngine(engine)) >= endpointBugFixedIn;
   let disconnectQueue = Promise.resolve();
@@ -71,7 +83,7 @@ export async function removeContainers(
     await pause(leaveTime);
   }
   await forEachParallel(containers, fewContainers, async (container) => {
-    if (areMany && !hasEndpointFix && container.isRunning) await disconnectNext(container);
+    if (areMany && !hasEndpointFix && running.includes(container)) await disconnectNext(container);
     const path = `/containers/${container.id}`;
     const grace = workloadLabel in container.labels ? workloadStopGrace : stopGrace;
     if (mode === "leave")

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { chmodSync, globSync, mkdirSync, readFileSync } from "node:fs";
+import { chmodSync, globSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { beforeAll, expect, test } from "vitest";
@@ -83,6 +83,16 @@ function pulumiPid(): number {
   const [lock] = globSync(project.path(".serf/state/.pulumi/locks/*/serf", stack, "*.json"));
   return (JSON.parse(readFileSync(lock!, "utf8")) as { pid: number }).pid;
 }
+
+test("without a state, the host's agent leaves while others can still hear it", async () => {
+  project.configure(stack, { joiners: 1 });
+  await project.succeed("start", "--stack", stack);
+  const log = promisify(execFile)("docker", ["logs", "--follow", `serf-${stack}-seed`]);
+  rmSync(project.path(".serf", "state"), { recursive: true });
+  await project.succeed("stop", "--yes", "--stack", stack);
+  const { stdout, stderr } = await log;
+  expect(stdout + stderr).toContain(`EventMemberLeave: serf-${stack}-host`);
+});
 
 test("they leave if their data is retained", async () => {
   expect(await signalsWith({ retainData: true })).toEqual([terminate, terminate]);

@@ -10,6 +10,7 @@ import {
 import type { FoundContainer } from "../../../../../lib/docker/found.ts";
 import { listContainers } from "../../../../../lib/docker/inventory.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
+import { randomNumbers } from "../../../../support/random.ts";
 import { FakeEngine, refusal } from "../../../support/fakeEngine.ts";
 
 vi.mock("../../../../../lib/host/run.ts", async (original) => ({
@@ -65,6 +66,29 @@ test("a few are simply stopped and removed", async () => {
   engine.version = "20.10.24";
   await removeContainers(engine, few);
   expect([received("/stop?t=10"), received("DELETE"), engine.changes.length]).toEqual([8, 8, 16]);
+});
+
+test("in any mix of containers, apps and jobs are first stopped in their own way, and get nothing else", async () => {
+  const random = randomNumbers(1);
+  const pick = <T>(...choices: T[]) => choices[Math.floor(random() * choices.length)]!;
+  for (let round = 0; round < 100; round++) {
+    engine = new FakeEngine();
+    engine.version = pick("20.10.24", "29.0.0");
+    engine.addNetwork("net");
+    for (let at = pick(3, 9, 30); at > 0; at--) {
+      const role = pick("app", "job", "release", "joiner", "seed", "proxy");
+      const fields = { labels: { "serf.role": role }, addresses: { net: `10.9.0.${at}` } };
+      engine.addContainer(`${role}-${at}`, fields);
+    }
+    const all = await listContainers(engine, {});
+    const apps = all.filter(({ id }) => /^(app|job|release)-/.test(id));
+    await removeContainers(engine, all, pick("leave", "kill"));
+    expect(new Set(engine.changes.slice(0, apps.length))).toEqual(
+      new Set(apps.map(({ id }) => `POST /containers/${id}/stop`)),
+    );
+    expect(engine.changes.join()).not.toMatch(/(app|job|release)-\d+\/kill/);
+    expect(engine.containers).toEqual([]);
+  }
 });
 
 test("an error includes the logs of up to three containers that exited or restarted", async () => {
