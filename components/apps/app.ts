@@ -29,6 +29,8 @@ export interface AppArgs {
   readonly proxies: GroupProxies | undefined;
   /** The shared volumes of all groups. */
   readonly sharedVolumes: SharedVolumes;
+  /** The apps of the groups in the setting `after`. */
+  readonly after: readonly App[];
   /** How many instances a release may replace at once; undefined for all. */
   readonly maxUnavailable: number | undefined;
   /** The container from which health checks are sent. Default: each instance's member. */
@@ -46,6 +48,7 @@ export class App extends pulumi.ComponentResource {
   /** Resolves when the image is built or pulled, and nothing in it keeps the containers from being created. */
   readonly prepared: Promise<unknown>;
   readonly #containerArgs: docker.ContainerArgs[] = [];
+  readonly #containersOn = new Map<StackEngine, readonly docker.Container[]>();
 
   constructor(name: string, args: AppArgs, opts?: pulumi.ComponentResourceOptions) {
     const { plan, network } = args;
@@ -73,12 +76,16 @@ export class App extends pulumi.ComponentResource {
       // In a unit test only the name is known.
       const id = isUnitTest() ? pulumi.output(plan.image.ref) : image.idOn(engine.name);
       const context = { plan, network, image: id, engine, hasProxy: proxies !== undefined };
+      // Only on this engine, so that a lost engine can be dropped from the state without the apps of the others.
+      const upstream = args.after.flatMap((other) => other.#containersOn.get(engine) ?? []);
+      const stoppedLater = [...upstream, ...(args.proxies ? [args.proxies] : [])];
       const declared = this.#declareContainers(name, context, {
         engine,
         shared,
         image,
-        proxies: args.proxies,
+        stoppedLater,
       });
+      this.#containersOn.set(engine, [...declared.values()]);
       for (const [planned, container] of declared) containers.set(planned, container.id);
     }
 
@@ -118,8 +125,8 @@ export class App extends pulumi.ComponentResource {
   #declareContainers(
     name: string,
     base: ContainerContext,
-    { engine, shared, image, proxies }: OnEngine,
-  ): [PlannedContainer, docker.Container][] {
+    { engine, shared, image, stoppedLater }: OnEngine,
+  ): Map<PlannedContainer, docker.Container> {
     const { app, instances, releaseCommand } = base.plan;
     const options = this.#optionsOn(engine);
     const isHere = (container: PlannedContainer) => container.engine === engine.name;
@@ -134,12 +141,11 @@ export class App extends pulumi.ComponentResource {
       ({ instance, facts, volumes }): [PlannedContainer, docker.Container] => {
         const settled = settledOptions(base.plan, instance);
         // The release sets `restart`. After a refresh the provider would let Docker restart a rejected container.
-        // A destroy stops the proxies last, so that apps can close their connections.
         const lifecycle =
           app.schedule === undefined
             ? {
                 ignoreChanges: ["restart", ...settled],
-                dependsOn: [...commands, ...(proxies ? [proxies] : [])],
+                dependsOn: [...commands, ...stoppedLater],
               }
             : {
                 retainOnDelete: true,
@@ -154,7 +160,7 @@ export class App extends pulumi.ComponentResource {
         ];
       },
     );
-    if (releaseCommand === undefined || !isHere(releaseCommand)) return declared;
+    if (releaseCommand === undefined || !isHere(releaseCommand)) return new Map(declared);
     const args = releaseArgs(context, releaseCommand, shared);
     this.#containerArgs.push(args);
     const container = new docker.Container(releaseCommand.resource, args, {
@@ -162,7 +168,7 @@ export class App extends pulumi.ComponentResource {
       dependsOn: [...commands],
       ignoreChanges: settledOptions(base.plan, releaseCommand),
     });
-    return [...declared, [releaseCommand, container]];
+    return new Map(declared).set(releaseCommand, container);
   }
 
   #optionsOn({ link }: StackEngine): pulumi.CustomResourceOptions {
@@ -195,5 +201,6 @@ interface OnEngine {
   readonly engine: StackEngine;
   readonly shared: readonly MountedVolume[];
   readonly image: DeclaredImage;
-  readonly proxies: GroupProxies | undefined;
+  /** What a destroy stops after the instances, which may still use it while they shut down. */
+  readonly stoppedLater: readonly pulumi.Resource[];
 }

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { planApp } from "../../lib/apps/plan/app.ts";
 import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
+import { inStartOrder } from "../../lib/apps/plan/startOrder.ts";
 import { planKeptVolumes } from "../../lib/apps/plan/volumes.ts";
 import { releaseName } from "../../lib/apps/recorded.ts";
 import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
@@ -43,6 +44,7 @@ export function declareApps(
 
   const balancer = agents.joiners.find(({ group }) => group === balancerGroup);
   const sharedVolumes = new SharedVolumes();
+  const appsByGroup = new Map<string, App>();
   const declare = (groupApp: GroupApp, dependency?: pulumi.Resource) => {
     const { group, app } = groupApp;
     const args = {
@@ -51,6 +53,7 @@ export function declareApps(
       engines,
       proxies,
       sharedVolumes,
+      after: app.after.map((other) => appsByGroup.get(other)!),
       maxUnavailable: settings.maxUnavailable,
       // The balancer is the only member that is attached to app networks.
       checkedFrom: app.network === undefined ? undefined : balancer?.name,
@@ -63,7 +66,10 @@ export function declareApps(
     const declared = jobs.map((job) => declare(job, dependency));
     return [...declared, declareScheduler(plan, jobs, engines, declared)];
   };
-  const apps = plan.apps.filter((app) => !jobs.includes(app)).map((app) => declare(app));
+  const longRunning = plan.apps.filter((app) => !jobs.includes(app));
+  for (const app of inStartOrder(longRunning)) appsByGroup.set(app.group, declare(app));
+  // In the order of the settings, which the release's input has in existing states.
+  const apps = longRunning.map(({ group }) => appsByGroup.get(group)!);
   beforeProxies.resolve(Promise.all(apps.map((app) => app.prepared)).then(() => [formed]));
   if (apps.length === 0 && balancer === undefined) {
     // Obsolete files are removed from a job's volumes with the image of a member.

@@ -1,6 +1,7 @@
 import { type App, hasInstances } from "../../settings/apps/app.ts";
 import type { AppGroup } from "../../settings/apps/groups.ts";
 import type { JoinerGroup } from "../../settings/groups.ts";
+import { inStartOrder } from "./startOrder.ts";
 
 /**
  * The DNS name of all instances of a group's app on the cluster's network. It cannot collide with a public domain. The
@@ -22,9 +23,5 @@ export function planAppServices(groups: readonly AppGroup[]): readonly PlannedAp
   const apps = groups.flatMap(({ name: group, app, count: replicas, on }) =>
     app && hasInstances(app) && replicas > 0 ? [{ group, app, replicas, on }] : [],
   );
-  const withDependencies = (service: PlannedAppService): PlannedAppService[] => [
-    ...apps.filter(({ group }) => service.app.after.includes(group)).flatMap(withDependencies),
-    service,
-  ];
-  return [...new Set(apps.flatMap(withDependencies))];
+  return inStartOrder(apps);
 }
