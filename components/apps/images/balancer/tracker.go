@@ -21,6 +21,8 @@ const (
 	intervalPerName = 5 * time.Millisecond
 	// How long HAProxy's start waits for DNS lookups, so that it has servers from the beginning.
 	initialLookupTimeout = 500 * time.Millisecond
+	// HAProxy's `timeout connect`, from lib/apps/balancer/config.ts.
+	connectTimeoutSeconds = 2
 )
 
 // A tracker keeps the servers of HAProxy's current worker in sync with the endpoints. HAProxy could resolve names by
@@ -256,10 +258,23 @@ func (t *tracker) releaseHung(present map[server]serverState) error {
 	for _, row := range rows {
 		found := reportOf(row)
 		isHung := strings.HasSuffix(row["check_status"], "TOUT") || !found.Address.IsValid()
-		if isHung && found.Status == down && found.Sessions > 0 && serving[found.Backend] && t.records[found.server] != nil {
+		hasStuckRequests := isHung && found.Status == down && found.Sessions > 0
+		if hasStuckRequests && serving[found.Backend] && t.records[found.server] != nil &&
+			!mayBeConnecting(found.Address, number(row["lastchg"])) {
 			commands = append(commands, "shutdown sessions server "+found.server.String())
 		}
 	}
 	_, err = runBatch(commands)
 	return err
+}
+
+// mayBeConnecting reports whether a request may still be connecting to a server that is down. HAProxy does not retry such
+// a request if it is aborted, but moves it to another server when it times out.
+func mayBeConnecting(address netip.Addr, secondsDown int) bool {
+	// By then only health checks connect.
+	if secondsDown > connectTimeoutSeconds {
+		return false
+	}
+	peers, err := readPeers(opening)
+	return err != nil || !address.IsValid() || peers[address] > 0
 }

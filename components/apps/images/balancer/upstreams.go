@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/netip"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -23,25 +24,30 @@ func readUpstreams() (upstreams, error) {
 	// HAProxy, and one that does not answer may have an old worker.
 	workers, err := allWorkers()
 	hasOldWorker := len(workers) > 1 || err != nil && isConfigured()
-	table, err := os.Open("/proc/net/tcp")
-	if err != nil {
-		return upstreams{}, err
-	}
-	defer table.Close()
-	peers, err := countPeers(table)
+	peers, err := readPeers(established, opening)
 	return upstreams{peers, hasOldWorker}, err
 }
 
 // The kernel's codes for ESTABLISHED and SYN_SENT. With a busy server, a client may have to retry after a second.
 const established, opening = "01", "02"
 
+// readPeers counts the connections in these states, by remote address.
+func readPeers(states ...string) (map[netip.Addr]int, error) {
+	table, err := os.Open("/proc/net/tcp")
+	if err != nil {
+		return nil, err
+	}
+	defer table.Close()
+	return countPeers(table, states...)
+}
+
 // countPeers parses the format of https://docs.kernel.org/networking/proc_net_tcp.html
-func countPeers(table io.Reader) (map[netip.Addr]int, error) {
+func countPeers(table io.Reader, states ...string) (map[netip.Addr]int, error) {
 	peers := map[netip.Addr]int{}
 	lines := bufio.NewScanner(table)
 	for lines.Scan() {
 		fields := strings.Fields(lines.Text())
-		if len(fields) < 4 || fields[3] != established && fields[3] != opening {
+		if len(fields) < 4 || !slices.Contains(states, fields[3]) {
 			continue
 		}
 		host, _, _ := strings.Cut(fields[2], ":")

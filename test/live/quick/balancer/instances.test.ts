@@ -4,6 +4,7 @@ import { probeApp } from "../../../../lib/apps/instances.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import type { BalancedInstance } from "../../../../lib/settings/apps/balancedApps.ts";
 import { connectFrom } from "../../../../lib/docker/tunnel.ts";
+import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { Load } from "../../support/load.ts";
@@ -79,6 +80,27 @@ test("no request waits long for an instance that hangs", async () => {
   const { aborted = 0, ...others } = (await load.end()).failures;
   expect(others).toEqual({});
   expect(aborted).toBeLessThanOrEqual(10);
+});
+
+// A paused server's queue fills up, so some requests wait for a response and later ones for a connection.
+test.each([
+  ["kill", 115],
+  ["pause", 117],
+])("after `docker %s`, another instance answers every new request", async (action, host) => {
+  const [lost, spare] = [`${action}-lost`, `${action}-spare`];
+  const instances = [await startSite(lost, host), await startSite(spare, host + 1)];
+  // With the default, an instance that does not respond gets hardly any requests.
+  const haproxy = "balance roundrobin";
+  await bed.configure(settings, [{ group: "web", port: 8080, check: "/up", haproxy, instances }]);
+  const answer = () => ask(port).then(({ text }) => text, String);
+  await expect.poll(answer, { timeout: 10_000 }).toBe(lost);
+  await docker([action, `${name}-${lost}`]);
+  const answers: Promise<string>[] = [];
+  while (answers.length < 200) {
+    answers.push(answer());
+    await pause(25);
+  }
+  expect(new Set(await Promise.all(answers))).toEqual(new Set([spare]));
 });
 
 test("an instance is found at its new address, and the new owner of the old one gets no requests", async () => {

@@ -178,7 +178,7 @@ func TestPeers(t *testing.T) {
    3: 020A1FAC:1F90 010A1FAC:D431 01 00000000:00000000
    4: 020A1FAC:B3A4 E60A1FAC:1F40 06 00000000:00000000
 `
-	peers, err := countPeers(strings.NewReader(table))
+	peers, err := countPeers(strings.NewReader(table), established, opening)
 	if encoded, _ := json.Marshal(peers); err != nil || string(encoded) != `{"172.31.10.1":1,"172.31.10.229":2}` {
 		t.Errorf("%s %v", encoded, err)
 	}
