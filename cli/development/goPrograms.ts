@@ -10,17 +10,20 @@ export function goPrograms(): string[] {
   return globSync(["docker/*/go.mod", "components/apps/images/*/go.mod"]).map(dirname).sort();
 }
 
+/** The environment in which Go builds for the system of the images. */
+export function goEnv(): NodeJS.ProcessEnv {
+  return { ...process.env, ...buildEnv, GOOS: "linux", CGO_ENABLED: "0", GOTOOLCHAIN: "local" };
+}
+
 /**
- * Runs Go in a module's folder, for the system of the images. The flags are those of the tools' source build, with which
- * it then shares the compiled standard library.
+ * Runs Go in a module's folder. The flags are those of the tools' source build, with which it then shares the compiled
+ * standard library.
  */
 export function runGo(
   go: Go,
   folder: string,
-  verb: "build" | "vet" | "test",
-  ...args: readonly string[]
+  [verb, ...args]: readonly ["build" | "vet" | "test", ...string[]],
+  env = goEnv(),
 ): Promise<string> {
-  const target = { GOOS: "linux", CGO_ENABLED: "0", GOTOOLCHAIN: "local" };
-  const env = { ...process.env, ...buildEnv, ...target };
   return run(go.command, ["-C", folder, verb, ...buildFlags, ...args], { env, timeout: 0 });
 }

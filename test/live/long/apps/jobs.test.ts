@@ -1,10 +1,6 @@
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import type { Status } from "../../../../cli/support/status/screen.ts";
-import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { pause } from "../../../../lib/host/run.ts";
-import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { docker } from "../../../support/docker.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { fieldOf, remainsOf, containersWith } from "../../support/inspect.ts";
@@ -83,21 +79,6 @@ const begun = (text: string) =>
 beforeAll(() => {
   const steps = ["USER 0", "COPY report /report", 'ENTRYPOINT ["sh", "/report"]'];
   project.writeImage("report", steps, { report });
-});
-
-test("the program passes its own tests", async () => {
-  const folder = project.path("clock-tests");
-  cpSync(project.path("components/apps/images/scheduler"), folder, { recursive: true });
-  cpSync(join(import.meta.dirname, "scheduler"), folder, { recursive: true });
-  const dockerfile = readFileSync(resolve(folder, "Dockerfile"), "utf8");
-  writeFileSync(
-    resolve(folder, "Dockerfile"),
-    dockerfile.replace("RUN go build", "COPY zones.txt .\nRUN go test . && go build"),
-  );
-  const { SERF_BUILDER_IMAGE: builder } = (await toolchain(clientEngine())).env;
-  const args = builder === undefined ? [] : ["--build-arg", `BUILDER_IMAGE=${builder}`];
-  await docker(["build", "--tag", "serf-e2e-clock", ...args, folder], 800_000);
-  await docker(["image", "rm", "serf-e2e-clock"]);
 });
 
 test("a job runs once a minute in the whole cluster, and the status shows its last run and the next", async () => {

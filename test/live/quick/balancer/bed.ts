@@ -1,6 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
-import { basename, join, resolve } from "node:path";
+import { basename, resolve } from "node:path";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { configFile, groupConfig, keyringPath, tokenPath } from "../../../../lib/serf/config.ts";
 import { keyringFile } from "../../../../lib/serf/keyring.ts";
@@ -23,7 +22,6 @@ import {
   engineContainer,
 } from "../../../../lib/cluster/containers/description.ts";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
-import { expect } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { Agents } from "../../support/agents.ts";
 
@@ -63,11 +61,7 @@ export class Bed extends Agents {
     return `${this.name}-haproxy`;
   }
 
-  /**
-   * Builds both images. The balancer's Go tests run in the stage that compiles it. They are not in the balancer's
-   * folder, since any change there produces a new image. The variable SERF_TEST_HAPROXY selects a HAProxy image other
-   * than setup's.
-   */
+  /** Builds both images. The variable SERF_TEST_HAPROXY selects a HAProxy image other than setup's. */
   override async build(): Promise<void> {
     await super.build();
     const { env } = await toolchain(clientEngine(), { haproxy: true });
@@ -76,15 +70,7 @@ export class Bed extends Agents {
       BUILDER_IMAGE: env["SERF_BUILDER_IMAGE"],
       HAPROXY_IMAGE: process.env["SERF_TEST_HAPROXY"] ?? env["SERF_HAPROXY_IMAGE"],
     };
-    const folder = join(this.dir, "balancer");
-    for (const from of [context, join(import.meta.dirname, "program")]) {
-      cpSync(from, folder, { recursive: true });
-    }
-    const dockerfile = readFileSync(join(context, "Dockerfile"), "utf8");
-    const tested = dockerfile.replace(/^RUN go build /m, "RUN go test . && go build ");
-    expect(tested).not.toBe(dockerfile);
-    writeFileSync(join(folder, "Dockerfile"), tested);
-    await this.buildImage(this.#image, folder, args);
+    await this.buildImage(this.#image, context, args);
   }
 
   /** Gives the running balancer another configuration, as a deployment does, and returns the way to undo that. */

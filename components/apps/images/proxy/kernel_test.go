@@ -1,7 +1,5 @@
 package main
 
-// These tests need a network namespace of their own with NET_ADMIN, and the proxy's memory limit.
-
 import (
 	"errors"
 	"net"
@@ -15,6 +13,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// requireContainer keeps a test from replacing the firewall rules and the connections of a developer's machine.
+func requireContainer(t *testing.T) {
+	if os.Getenv("SERF_TEST_IN_CONTAINER") == "" {
+		t.Skip("needs a container with NET_ADMIN and the proxy's memory limit; test/live/quick/proxy runs it in one")
+	}
+}
+
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -24,6 +29,7 @@ func must(t *testing.T, err error) {
 
 // emptyTable returns a connection to a conntrack table that is empty before and after the test.
 func emptyTable(t *testing.T) *conntrack.Conn {
+	requireContainer(t)
 	must(t, rules{}.install())
 	kernel, err := conntrack.Dial(nil)
 	must(t, err)
@@ -99,6 +105,7 @@ func TestOnlyUnansweredFlowsToFormerTargetsAreForgotten(t *testing.T) {
 
 // The largest group has 1,000 instances, and during a release twice as many.
 func TestTheKernelTakesAnyNumberOfTargets(t *testing.T) {
+	requireContainer(t)
 	for _, count := range []int{1, 200, 2000, 0} {
 		many := rules{retriedPorts: []uint16{80, 81}}
 		for number := range count {

@@ -1,0 +1,56 @@
+import { spawnSync } from "node:child_process";
+import { delimiter } from "node:path";
+import { expect, test } from "vitest";
+import { goEnv, goPrograms, runGo } from "../../cli/development/goPrograms.ts";
+import { findGo } from "../../cli/setup/tools/goToolchain.ts";
+import { CommandError } from "../../lib/host/run.ts";
+import { describeUnless } from "../live/support/describeUnless.ts";
+import { provideSerf } from "./serf.ts";
+
+const member = "docker/member";
+
+const succeeds = (command: string, ...args: string[]) => spawnSync(command, args).status === 0;
+
+function whyNoRaceTests(): string | undefined {
+  if (process.platform !== "linux") return "The programs run only on Linux.";
+  if (process.env["CC"] || succeeds("gcc", "--version")) return undefined;
+  return "Go's race detector needs a C compiler; install gcc, or name another one in CC.";
+}
+
+function whyNoNamespaces(): string | undefined {
+  const namespaces = ["--map-root-user", "--net", "--pid", "--fork", "--mount-proc"];
+  if (succeeds("unshare", ...namespaces, "true")) return undefined;
+  return (
+    "The tests need user namespaces. On Ubuntu, allow them with " +
+    "`sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`."
+  );
+}
+
+/** Runs a module's tests, and returns Go's list of them. */
+async function runTests(folder: string, variables: NodeJS.ProcessEnv = {}): Promise<string> {
+  // `npm run check` runs go vet, which would analyze all dependencies again for the race detector's build.
+  const flags = ["-race", "-count=1", "-vet=off", "-v"];
+  const env = { ...goEnv(), CGO_ENABLED: "1", ...variables };
+  try {
+    return await runGo(await findGo(), folder, ["test", ...flags], env);
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    const report = error.stdout.replace(/^(=== (RUN|PAUSE|CONT)|\s*--- PASS).*\n/gm, "");
+    throw new Error(`${error.stderr}${report}`, { cause: error });
+  }
+}
+
+describeUnless(whyNoRaceTests(), "the Go programs of the apps' images", () => {
+  test.each(goPrograms().filter((folder) => folder !== member))("%s", async (folder) => {
+    expect(await runTests(folder)).toContain("--- PASS");
+  });
+});
+
+describeUnless(whyNoRaceTests() ?? whyNoNamespaces(), "the Go program of the members", () => {
+  test(`${member}, with real Serf agents`, async () => {
+    const PATH = [await provideSerf(await findGo()), process.env["PATH"]].join(delimiter);
+    const output = await runTests(member, { PATH });
+    expect(output).toContain("--- PASS");
+    expect(output).not.toContain("--- SKIP");
+  });
+});
