@@ -1,7 +1,7 @@
 /** Checks which installed docker clients are compatible with an engine. */
 import { CommandError, run } from "../host/run.ts";
 import { findExecutables } from "../host/searchPath.ts";
-import { type Engine, environmentFor, runDocker } from "./engine.ts";
+import { buildEnvironmentFor, type Engine, runDocker } from "./engine.ts";
 
 /** The API version 1.N that the clients 29.0 to 29.2 need. Older and newer ones work with Docker 20.10. */
 const commonApi = 44;
@@ -40,7 +40,7 @@ export async function buildKitClient(engine: Engine): Promise<string | undefined
 
 async function hasBuildKit(engine: Engine, client: string): Promise<boolean> {
   const runClient = (...args: string[]) =>
-    run(client, args, { env: environmentFor(engine), timeout: 30_000 });
+    run(client, args, { env: buildEnvironmentFor(engine), timeout: 30_000 });
   if (parseInt(await runClient("version", "--format", "{{.Client.Version}}")) < 23) return true;
   if ((await engine.client.apiVersion()) >= commonApi)
     return (await runClient("buildx", "version")) !== "";

@@ -78,6 +78,14 @@ export function environmentFor({ variables }: Engine): NodeJS.ProcessEnv {
   return { ...process.env, ...variables };
 }
 
+/**
+ * Like {@link environmentFor}, but always with the engine's address, which makes `default` the client's context. In any
+ * other context buildx refuses its builder `default`.
+ */
+export function buildEnvironmentFor({ address }: Engine): NodeJS.ProcessEnv {
+  return { ...process.env, ...engineEnvironment(address) };
+}
+
 /** Runs the docker client on the engine, as {@link run} does. */
 export function runDocker(
   engine: Engine,

@@ -13,7 +13,7 @@ import { clientEnvironment, CommandError, run } from "../../host/run.ts";
 import { type Labels, projectLabel, roleLabel, stackLabel } from "../../naming/labels.ts";
 import { isAppImage, namesOf } from "../../naming/names.ts";
 import { query } from "../api.ts";
-import { type Engine, environmentFor } from "../engine.ts";
+import { buildEnvironmentFor, type Engine } from "../engine.ts";
 import { listContainers, listImages } from "../inventory.ts";
 import { requestIfExists, requestIgnoringGone } from "../requests.ts";
 import { type ImageSource, contextFiles } from "./buildContext.ts";
@@ -36,7 +36,7 @@ const buildTimeout = 900_000;
 
 /**
  * Builds an image on the engine itself, whichever builder the user has selected: a container builder would keep the
- * image in its own cache. Pulumi passes the engine's address to helper scripts, so the client's context and builder are
+ * image in its own cache. The environment has the engine's address, so the client's context and builder are
  * both `default` (https://github.com/docker/cli/blob/v28.5.2/cmd/docker/builder.go does the same unless a builder is
  * named).
  */
@@ -44,7 +44,7 @@ export async function buildImage(engine: Engine, build: ImageBuild): Promise<voi
   const subject = build.setting ?? `The image ${build.image}`;
   const builder = await chooseBuilder(engine, build, subject);
   const env = {
-    ...clientEnvironment(environmentFor(engine)),
+    ...clientEnvironment(buildEnvironmentFor(engine)),
     BUILDX_BUILDER: "default",
     // In containerd's image store an attestation gives even a cached build a new ID, which would count as a new version.
     BUILDX_NO_DEFAULT_ATTESTATIONS: "1",

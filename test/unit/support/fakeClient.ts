@@ -5,7 +5,7 @@ import { temporaryFolder } from "./temporaryFolder.ts";
 interface FakeClient {
   readonly version: string;
   /** Default: it has no buildx. */
-  readonly buildx?: "works" | "too new";
+  readonly buildx?: "works" | "too new" | "in another context";
   /** Whether the engine refuses its API version. */
   readonly isTooNew?: boolean;
   /** What a build runs. */
@@ -25,6 +25,8 @@ export function fakeClients(...clients: readonly FakeClient[]): string[] {
     const ofBuildx = {
       works: "echo running",
       "too new": `echo 'Error: ${refusal}'`,
+      // Without an address the client is in the user's context, where buildx refuses the builder `default`.
+      "in another context": `[ -n "$DOCKER_HOST" ] || [ "$3" != default ] && echo running`,
       none: "exit 1",
     };
     const script = `#!/bin/sh

@@ -4,6 +4,7 @@ import { beforeEach, expect, test } from "vitest";
 import { buildImage } from "../../../../../lib/docker/images/build.ts";
 import { onlyEngine } from "../../../support/engines.ts";
 import { fakeClients } from "../../../support/fakeClient.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 let folder: string;
@@ -37,6 +38,27 @@ test("the image is built on the engine, whatever builder the user has chosen", a
     "default 1: build --force-rm --tag serf-test:1 --build-arg SERF_VERSION=0.11.0 --label serf.stack=test docker\n",
   );
 });
+
+test.each(["20.10", "29.0"])(
+  "buildx builds on an engine %s that a context selects, as with Docker Desktop",
+  async (version) => {
+    delete process.env["DOCKER_HOST"];
+    const build = `echo "$DOCKER_HOST $DOCKER_BUILDKIT" > '${folder}/called'`;
+    fakeClients({ version: "29.5.2", buildx: "in another context", build });
+    const host = "unix:///home/anna/.docker/run/docker.sock";
+    const engine = Object.assign(new FakeEngine(), {
+      address: { host },
+      apiVersion: version === "20.10" ? 41 : 52,
+    });
+    await buildImage(engine, {
+      image: "serf-test:1",
+      context: "docker",
+      buildArgs: {},
+      labels: {},
+    });
+    expect(readFileSync(join(folder, "called"), "utf8")).toBe(`${host} 1\n`);
+  },
+);
 
 test("the user's own handlers join those of the context", async () => {
   const own = join(folder, "own");
