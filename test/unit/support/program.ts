@@ -7,6 +7,7 @@ import type { Cluster } from "../../../components/stack/cluster.ts";
 import type { Engine, Engines } from "../../../lib/docker/engine.ts";
 import type * as engineInfo from "../../../lib/docker/engineInfo.ts";
 import { labelList } from "../../../lib/naming/labels.ts";
+import type * as settings from "../../../lib/settings/settings.ts";
 import { labels as stackLabels } from "./cluster.ts";
 import { type FakeContainer, FakeEngine } from "./fakeEngine.ts";
 import { memberIn, runAgent } from "./fakeMembers.ts";
@@ -20,6 +21,15 @@ vi.mock(import("../../../lib/docker/engineInfo.ts"), async (original) => {
     isEngineOnThisHost: () => Promise.resolve(false),
     whyEngineIsRemote: async (engine) =>
       (await real.engineInfo(engine)).name === hostname() ? undefined : "runs on another host",
+  };
+});
+
+// The fake engines run on a Linux host, whatever runs the tests. Elsewhere the host's agent would default to a container.
+vi.mock(import("../../../lib/settings/settings.ts"), async (original) => {
+  const real: typeof settings = await original();
+  return {
+    ...real,
+    parseSettings: (values, facts) => real.parseSettings(values, { ...facts, platform: "linux" }),
   };
 });
 
