@@ -1,7 +1,24 @@
-import { defineConfig } from "vitest/config";
+import { availableParallelism } from "node:os";
+import { defineConfig, type TestUserConfig } from "vitest/config";
 
-/** Each file has names, ports and subnets of its own, so that two can run at the same time. */
-const quick = { testTimeout: 300_000, hookTimeout: 300_000 };
+/** The live files of `npm test`: the main job, and what guards users' stacks. */
+const mainFiles = [
+  "cluster",
+  "apps",
+  "workload",
+  "owners",
+  "pulumiInternals",
+  "released/preview",
+].map((name) => `test/live/quick/${name}.test.ts`);
+
+/** Files that restart the engine, change a setting of the machine, or measure times. */
+const exclusiveFiles = "test/live/**/*.exclusive.test.ts";
+
+/** Files that take long by nature. */
+const soakFiles = "test/live/**/*.soak.test.ts";
+
+/** Random walks, which the soak runs again at their full length. */
+const walkFiles = "test/live/**/*[wW]alk.test.ts";
 
 /** Without these, a mistake in a unit test would reach the containers of this machine's engine. */
 const noEngine = {
@@ -10,33 +27,50 @@ const noEngine = {
   DOCKER_CONFIG: "/nonexistent",
 };
 
-/** Tests of the whole program take a second, but many seconds on a busy machine. */
-const busy = { testTimeout: 60_000, hookTimeout: 60_000 };
+const timeouts = (minutes: number) => ({
+  testTimeout: minutes * 60_000,
+  hookTimeout: minutes * 60_000,
+});
 
-/** Tests of failures and recovery, which wait for minutes. They measure times, so their files run one after the other. */
-const long = { fileParallelism: false, testTimeout: 900_000, hookTimeout: 600_000 };
+const globalSetup = "test/live/support/run/globalSetup.ts";
+
+/** The files of a folder that run beside others. Each has names, ports and subnets of its own. */
+function parallel(folder: string, ...except: string[]): TestUserConfig {
+  const include = [`test/live/${folder}/**/*.test.ts`];
+  return { name: folder, include, exclude: [exclusiveFiles, soakFiles, ...except], globalSetup };
+}
+
+/** Files that run one at a time, after all projects with a lower `groupOrder`. */
+function sequential(name: string, groupOrder: number, ...include: string[]): TestUserConfig {
+  return { name, include, fileParallelism: false, sequence: { groupOrder }, globalSetup };
+}
+
+const projects: TestUserConfig[] = [
+  {
+    name: "unit",
+    include: ["test/unit/**/*.test.ts"],
+    env: noEngine,
+    isolate: false,
+    setupFiles: "test/unit/support/eachFile.ts",
+    // Tests of the whole program take a second, but many seconds on a busy machine.
+    ...timeouts(1),
+  },
+  { name: "go", include: ["test/go/**/*.test.ts"], ...timeouts(15) },
+  { name: "main", include: mainFiles, ...timeouts(10) },
+  { ...parallel("quick", ...mainFiles), ...timeouts(10) },
+  { ...parallel("engine"), ...timeouts(10) },
+  { ...parallel("long"), ...timeouts(20) },
+  { ...parallel("swarm"), ...timeouts(20) },
+  { ...sequential("exclusive", 1, exclusiveFiles), ...timeouts(20) },
+  { ...sequential("soak", 2, soakFiles, walkFiles), env: { SERF_SOAK: "1" }, ...timeouts(60) },
+];
 
 export default defineConfig({
   test: {
     silent: "passed-only",
-    // By default one core is left free, which is half of a small machine.
-    maxWorkers: "100%",
-    projects: [
-      {
-        test: {
-          name: "unit",
-          include: ["test/unit/**/*.test.ts"],
-          env: noEngine,
-          ...busy,
-          isolate: false,
-          setupFiles: "test/unit/support/eachFile.ts",
-        },
-      },
-      { test: { name: "go", include: ["test/go/**/*.test.ts"], testTimeout: 900_000 } },
-      { test: { name: "quick", include: ["test/live/quick/**/*.test.ts"], ...quick } },
-      { test: { name: "engine", include: ["test/live/engine/**/*.test.ts"], ...quick } },
-      { test: { name: "long", include: ["test/live/long/**/*.test.ts"], ...long } },
-      { test: { name: "swarm", include: ["test/live/swarm/**/*.test.ts"], ...long } },
-    ],
+    // Live tests wait for containers much of the time, so there is one worker more than cores. More than six would
+    // exhaust the engine's address pools and the kernel's neighbour table.
+    maxWorkers: Math.min(availableParallelism() + 1, 6),
+    projects: projects.map((test) => ({ test })),
   },
 });

@@ -169,3 +169,18 @@ jobs:
           mkdir -p "$REVIEWS"
           shopt -s nullglob
           node github/comment.ts --pull-request "$NUMBER" --commit "$COMMIT" --run-url "$RUN_URL" "$REVIEWS"/*.md
+
+  # The check to require, since the names of the others depend on the affected stacks. It runs only to fail: GitHub
+  # counts a skipped job as passed.
+  previews:
+    needs: [stacks, deployed, fork]
+    if: >-
+      always() && (contains(fromJSON('["failure", "cancelled"]'), needs.stacks.result) ||
+      contains(fromJSON('["failure", "cancelled"]'), needs.deployed.result) ||
+      contains(fromJSON('["failure", "cancelled"]'), needs.fork.result))
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - run: |
+          echo "::error::A preview has failed or was cancelled. Its job says why."
+          exit 1

@@ -1,4 +1,4 @@
-# What every change must pass: the quick checks and the tests, and beside them the long tests.
+# What every change must pass: the checks and the quick tests. test-all.yml and soak.yml run the others.
 name: test
 
 on:
@@ -30,33 +30,3 @@ jobs:
         with:
           node-version: 24
       - run: .ci/run
-
-  failures:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          # Some tests bring stacks up with the released version.
-          fetch-depth: 0
-          persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      # These tests start and end engines and shape networks, which takes root.
-      - run: sudo --preserve-env=CI,PATH,SERF_PULUMI env npm run test:failures
-
-  swarm:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          # Some tests bring stacks up with the released version.
-          fetch-depth: 0
-          persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-      # These tests start engines of their own, on simulated hosts.
-      - run: sudo --preserve-env=CI,PATH,SERF_PULUMI env npm run test:swarm

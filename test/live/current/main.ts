@@ -36,11 +36,10 @@ await main(async () => {
     await startDocker(host, client);
     await during("making base images", () => makeImages(host));
     await sayVersions(host);
-    await during("compiling the project's images", () => fillBuildCache(host));
     const typed = process.argv.slice(2);
     const projects = typed.some((argument) => !argument.startsWith("-"))
-      ? ["quick", "long"]
-      : ["quick"];
+      ? ["main", "quick", "engine", "long", "exclusive"]
+      : ["main", "quick"];
     return await host.foreground(process.execPath, [
       ...["node_modules/vitest/vitest.mjs", "run", "--config", "test/vitest.config.ts"],
       ...projects.map((name) => `--project=${name}`),
@@ -65,11 +64,6 @@ async function makeImages(host: SimulatedHost): Promise<void> {
   const env = await debianTesting(join(folder, "apt"));
   const script = join(import.meta.dirname, "makeImages.ts");
   await host.run(process.execPath, [script, await provideBusybox(env)], { env, timeout: 900_000 });
-}
-
-async function fillBuildCache(host: SimulatedHost): Promise<void> {
-  const script = join(import.meta.dirname, "fillBuildCache.ts");
-  await host.run(process.execPath, [script], { timeout: 900_000 });
 }
 
 async function sayVersions(host: SimulatedHost): Promise<void> {

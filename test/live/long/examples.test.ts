@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { pack, programFor, repositoryIn } from "../support/installedProgram.ts";
+import { packedPackage, programFor, repositoryIn } from "../support/installedProgram.ts";
 import { silentServer } from "../support/silentServer.ts";
 import { projectWith, temporaryFolder } from "../support/stack.ts";
 
@@ -16,7 +16,7 @@ const programs = [
 
 test("a site with its own image is served, and a new version is released", async () => {
   const [program] = programs;
-  await program.make("site", (await pack(folder)).file);
+  await program.make("site", await packedPackage());
   const dockerfile = readFileSync(join(program.folder, "site/Dockerfile"), "utf8");
   // A machine without an image registry uses a fallback image.
   const base = await program.run("sh", "-c", 'echo "${SERF_RUNTIME_IMAGE:-busybox:1.37}"');
@@ -52,7 +52,7 @@ test("a site with its own image is served, and a new version is released", async
 
 test("two clusters run on the engines that the configuration names", async () => {
   const [, program] = programs;
-  await program.make("engines", (await pack(folder)).file);
+  await program.make("engines", await packedPackage());
   const host = process.env["DOCKER_HOST"] ?? "unix:///var/run/docker.sock";
   for (const name of ["east", "west"]) await program.pulumi("config", "set", name, host);
   await program.pulumi("up", "--yes", "--skip-preview");

@@ -1,17 +1,15 @@
 import { afterEach, beforeAll, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
-import { pack, programFor } from "../support/installedProgram.ts";
-import { temporaryFolder } from "../support/stack.ts";
+import { packedPackage, programFor } from "../support/installedProgram.ts";
 
 // How Pulumi's options affect a cluster; docs/programs.md lists them in a table.
 
-const folder = temporaryFolder();
 const program = programFor("options");
 const part = (name: string) => `options-test-app-${name}`;
 const urn = (name: string) => `**::app-${name}`;
 
 beforeAll(async () => {
-  const { file } = await pack(folder);
+  const file = await packedPackage();
   await program.install(file);
   await program.pulumi("stack", "init", "test");
 });

@@ -1,16 +1,14 @@
 import { rmSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
-import { pack, programFor } from "../support/installedProgram.ts";
-import { temporaryFolder } from "../support/stack.ts";
+import { packedPackage, programFor } from "../support/installedProgram.ts";
 
 // A program with apps and a balancer, and with the options that Pulumi has for components. The tests run in order.
 
 const port = 18_120;
-const folder = temporaryFolder();
 const program = programFor("packaged-shop");
 
 beforeAll(async () => {
-  await program.install((await pack(folder)).file);
+  await program.install(await packedPackage());
   await program.pulumi("stack", "init", "test");
 });
 

@@ -1,15 +1,13 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
-import { pack, programFor } from "../support/installedProgram.ts";
-import { temporaryFolder } from "../support/stack.ts";
+import { packedPackage, programFor } from "../support/installedProgram.ts";
 
 /** In bytes. A third of it is the list of Go modules from which setup can build Pulumi. */
 const largestPackage = 790_000;
 const port = 18_088;
 
-const folder = temporaryFolder();
 const programs = [
   programFor("packaged-two"),
   programFor("packaged-inline"),
@@ -20,9 +18,8 @@ const programs = [
 let file: string;
 
 beforeAll(async () => {
-  const packed = await pack(folder);
-  file = packed.file;
-  expect(packed.size).toBeLessThan(largestPackage);
+  file = await packedPackage();
+  expect(statSync(file).size).toBeLessThan(largestPackage);
 });
 
 test("a program has two clusters, a site in one of them, and a container of its own", async () => {

@@ -3,6 +3,7 @@ import {
   cpSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -16,13 +17,14 @@ import { type CommandError, run, type RunOptions } from "../../../lib/host/run.t
 import { npmCommand } from "../../../cli/setup/npm.mjs";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { docker } from "../../support/docker.ts";
+import { madeOnce } from "./run/once.ts";
 
 const usualTimeout = 240_000;
 
 const [npm, ...npmOptions] = npmCommand();
 
 /**
- * The size in bytes and the path of the file that `npm pack` creates.
+ * The path of the file that `npm pack` creates.
  *
  * @param source the package's folder.
  */
@@ -33,6 +35,12 @@ export async function pack(folder: string, source = "."): Promise<{ size: number
     { size: number; filename: string },
   ];
   return { size, file: join(folder, filename) };
+}
+
+/** The path of this clone's package. A run packs it only once, since packing compiles into the clone. */
+export async function packedPackage(): Promise<string> {
+  const folder = await madeOnce("package", pack);
+  return join(folder, readdirSync(folder)[0]!);
 }
 
 /** Creates a git repository from the project's current files, and returns its URL. */

@@ -16,11 +16,18 @@ import { clientEngine } from "../../../lib/docker/engine.ts";
 import { parseMembers } from "./serfMembers.ts";
 import { terminateAgent } from "../../../lib/serf/process.ts";
 import { runningAgents } from "../../../lib/serf/stackAgent.ts";
-import { labelsOf } from "../../../lib/naming/labels.ts";
+import { labelsOf, stateLabel } from "../../../lib/naming/labels.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { namesOf } from "../../../lib/naming/names.ts";
 import { run } from "../../../lib/host/run.ts";
-import { removeObjects, readObjects } from "../../../lib/cluster/observe/leftovers.ts";
+import {
+  removeObjects,
+  readObjects,
+  statesOfObjects,
+} from "../../../lib/cluster/observe/leftovers.ts";
+import { claimantOf } from "../../../lib/cluster/neighbourTable/demand.ts";
+import { releaseEntries } from "../../../lib/cluster/neighbourTable/limits.ts";
+import { removeKeptTags } from "../../../lib/docker/images/keptTags.ts";
 import type { SimulatedHost } from "./hosts/host.ts";
 
 /** The output and exit code of a command. */
@@ -206,12 +213,12 @@ export class Project {
     await this.succeed("pulumi", "preview", "--expect-no-changes", "--stack", stack);
   }
 
-  /** Destroys every stack of this project with its data, even retained data, and removes the copy. */
+  /**
+   * Removes the copy, and everything that its stacks have on this machine's engine, even retained data. It does not start
+   * Pulumi, so a test of `stop` must run that command itself.
+   */
   async remove(): Promise<void> {
-    for (const stack of this.#stacks) {
-      await this.run("stop", "--yes", "--stack", stack);
-      await removeRemains(stack);
-    }
+    await removeRemains(...this.#stacks);
     rmSync(this.dir, { recursive: true, force: true });
   }
 
@@ -234,14 +241,19 @@ function codeOf({ code, signal }: ExecFileException): number {
   return signal ? 128 + constants.signals[signal] : Number(code ?? 1);
 }
 
-/**
- * Removes what a killed test run left of a stack. The state is gone with its project, so no command would do this
- * without prompting. Only tests use stacks of this name.
- */
+/** Removes what is left of stacks, whichever state it belongs to. Only tests use stacks of these names. */
 export async function removeRemains(...stacks: readonly string[]): Promise<void> {
+  const engine = clientEngine();
   for (const stack of stacks) {
     const labels = labelsOf("serf", stack);
-    await removeObjects(labels, await readObjects(labels, [clientEngine()]));
-    for (const agent of runningAgents(namesOf("serf", stack).host)) await terminateAgent(agent);
+    const objects = await readObjects(labels, [engine]);
+    const agents = runningAgents(namesOf("serf", stack).host);
+    await Promise.all(agents.map((agent) => terminateAgent(agent)));
+    await removeObjects(labels, objects);
+    for (const { identity } of statesOfObjects(objects)) {
+      const ofState = { ...labels, ...(identity !== undefined && { [stateLabel]: identity }) };
+      await removeKeptTags(engine, ofState);
+      await releaseEntries(engine, claimantOf(ofState));
+    }
   }
 }

@@ -5,7 +5,7 @@ import { afterAll, beforeAll } from "vitest";
 import { type Config, Project, removeRemains } from "./project.ts";
 
 /**
- * A copy of the project whose stacks exist during the tests of one file or block. Each stack is destroyed before the
+ * A copy of the project whose stacks exist during the tests of one file or block. Each stack is removed before the
  * tests, to remove leftovers of a killed run, and again after them.
  *
  * @param stacks their configurations by name.

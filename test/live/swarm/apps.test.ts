@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
 import { projectWith } from "../support/stack.ts";
@@ -43,6 +43,9 @@ describeUnless(whyHostsUnavailable(), "an app", () => {
     const stack = "e2e-one-host";
     const project = projectWith({}, { timeout: 900_000 });
     const onBed = new BedStack(project, stack);
+
+    // The next stack has the same engines and ports.
+    afterAll(() => project.succeed("stop", "--yes", "--stack", stack));
 
     test("recovers automatically after a host reboot and after a power failure", async () => {
       const { manager } = bed;

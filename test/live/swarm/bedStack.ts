@@ -1,23 +1,25 @@
-import { join } from "node:path";
-import { afterAll, beforeAll, expect, vi } from "vitest";
+import { afterAll, beforeAll, expect, inject, vi } from "vitest";
 import { fallbackImages } from "../../../lib/docker/images/fallbackImages.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { stableTaskName } from "../../../lib/naming/names.ts";
-import { docker } from "../../support/docker.ts";
-import { busyboxImage } from "../support/baseImages.ts";
+import { loadWarmImages } from "../support/hosts/warmImages.ts";
 import type { Project } from "../support/project.ts";
 import { record } from "../support/recording/record.ts";
-import { projectWith, temporaryFolder } from "../support/stack.ts";
-import { provideWarmBuilder, warmBuilder } from "../support/warmBuilder.ts";
+import { projectWith } from "../support/stack.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
-import { bedFolder, type BedSize } from "./bed/plan.ts";
+import type { BedSize } from "./bed/plan.ts";
 import { SwarmBed } from "./bed/swarmBed.ts";
 import { type HostFaultName, hostFaults } from "./faults.ts";
 
-/** A bed that exists during the tests of one block. */
+/** A bed that exists during the tests of one block. Its first engine has the base images, and earlier blocks' build cache. */
 export function bedOf(size: BedSize): SwarmBed {
   const bed = new SwarmBed();
-  beforeAll(() => bed.open(size));
+  beforeAll(async () => {
+    await bed.open(size, inject("diskFolder"));
+    const { manager } = bed;
+    const hasImages = await manager.docker(["images", "--quiet", fallbackImages.haproxyImage]);
+    if (!hasImages) await loadWarmImages((args, timeout) => manager.docker(args, timeout));
+  });
   afterAll(() => bed.stop());
   return bed;
 }
@@ -25,15 +27,6 @@ export function bedOf(size: BedSize): SwarmBed {
 /** A bed, and a stack on it, that exist during the tests of one block. */
 export function stackOnBed(name: string, size: BedSize) {
   const bed = bedOf(size);
-  const folder = temporaryFolder();
-  // Otherwise the manager would make its own base images, and compile Serf from scratch.
-  beforeAll(async () => {
-    const images = [await provideWarmBuilder(folder), await busyboxImage()];
-    const archive = join(bedFolder, "base-images.tar");
-    await docker(["save", "--output", archive, ...images], 300_000);
-    await bed.manager.docker(["load", "--input", archive], 300_000);
-    await bed.manager.docker(["tag", warmBuilder, fallbackImages.builderImage]);
-  });
   const project = projectWith({}, { timeout: 900_000 });
   return { bed, project, onBed: new BedStack(project, name) };
 }

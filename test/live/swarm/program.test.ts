@@ -5,8 +5,7 @@ import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { describeUnless } from "../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../support/hosts/site.ts";
-import { pack, type Program, programFor } from "../support/installedProgram.ts";
-import { temporaryFolder } from "../support/stack.ts";
+import { packedPackage, type Program, programFor } from "../support/installedProgram.ts";
 import type { BedEngine } from "./bed/bedEngine.ts";
 import { bedOf } from "./bedStack.ts";
 
@@ -14,7 +13,6 @@ import { bedOf } from "./bedStack.ts";
 
 describeUnless(whyHostsUnavailable(), "a cluster of a program", () => {
   const bed = bedOf({ engines: 2, managers: 1 });
-  const folder = temporaryFolder();
   afterAll(() => {
     vi.unstubAllEnvs();
   });
@@ -24,7 +22,7 @@ describeUnless(whyHostsUnavailable(), "a cluster of a program", () => {
     // The images are built on this engine, and the commands inspect it.
     vi.stubEnv("DOCKER_HOST", bed.manager.dockerHost);
     await toolchain(clientEngine());
-    const { file } = await pack(folder);
+    const file = await packedPackage();
     for (const program of programs) await program.install(file);
   });
 

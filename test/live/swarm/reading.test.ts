@@ -8,7 +8,6 @@ const stack = "e2e-reading";
 
 describeUnless(whyHostsUnavailable(), "a manager that fails to respond", () => {
   let manager: FaultyManager;
-  // Last, since the stack is removed through it.
   afterAll(() => manager.stop());
   const { bed, project, onBed } = stackOnBed(stack, { engines: 1, managers: 1 });
 

@@ -69,17 +69,15 @@ for (const stack of stacks)
       if (stack === "released-engines") expect(after).toEqual(before);
     });
 
-    test.runIf(stack === "released-services")(
-      "replaces its services only once for a new registry login",
-      async () => {
+    if (stack === "released-services")
+      test("replaces its services only once for a new registry login", async () => {
         await logIn("second");
         await project.succeed("start", "--stack", stack);
         const before = await running();
         await logIn("third");
         await project.succeed("start", "--stack", stack);
         expect(await running()).toEqual(before);
-      },
-    );
+      });
 
     test("leaves nothing when it is stopped", async () => {
       await project.succeed("stop", "--yes", "--stack", stack);

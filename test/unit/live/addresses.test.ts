@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 /** The tests on this machine's engine. The Swarm tests have hosts of their own. */
-const folders = ["test/live/quick", "test/live/long"];
+const folders = ["test/live/quick", "test/live/engine", "test/live/long"];
 
-// Two quick files run at the same time, and a run that is killed leaves its stack until the same file runs again.
+// Several files run at the same time, and a run that is killed leaves its stack until the same file runs again.
 test("no two files of live tests have a port or a subnet in common", () => {
   const owners = new Map<string, string>();
   const files = folders.flatMap((folder) =>

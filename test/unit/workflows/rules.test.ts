@@ -91,7 +91,7 @@ const breaks: Readonly<Record<RuleName, readonly Break[]>> = {
   ],
   "commands use the pinned Pulumi, whatever the runner has": [
     ["test.yml", "env:\n  SERF_PULUMI: pinned\n", ""],
-    ["test.yml", "PATH,SERF_PULUMI", "PATH"],
+    ["test-all.yml", "PATH,SERF_PULUMI", "PATH"],
   ],
   "a job that does not ask for success() says which results it accepts of each job before it": [
     ["deploy.yml", /contains\(fromJSON\(.*\), needs\.dev\.result\)/, "!failure()"],

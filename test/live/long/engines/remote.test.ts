@@ -1,12 +1,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
-import { pack, programFor } from "../../support/installedProgram.ts";
+import { packedPackage, programFor } from "../../support/installedProgram.ts";
 import { remainsOf } from "../../support/inspect.ts";
-import { silentServer } from "../../support/silentServer.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { dockerBy, hostName, SecondEngine, type Way } from "./secondEngine.ts";
 import { whyHostsUnavailable } from "../../support/hosts/site.ts";
@@ -30,12 +29,6 @@ async function forwarded(socket: string, way: Way): Promise<ChildProcess> {
   await vi.waitFor(() => expect(existsSync(socket)).toBe(true), { timeout: 10_000 });
   return forward;
 }
-
-/** Milliseconds within which a command must report an engine that cannot be reached. */
-const answerTime = 10_000;
-
-/** Milliseconds from the first connection to a silent engine until the command has ended: the documented 6 s, once. */
-const silenceTime = 7500;
 
 describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
   let engine: SecondEngine;
@@ -176,7 +169,7 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
   });
 
   test("a program's cluster runs on its provider's engine, alongside a local cluster", async () => {
-    await program.install((await pack(folder)).file);
+    await program.install(await packedPackage());
     await program.pulumi("stack", "init", "test");
     const far = JSON.stringify({ host: engine.tls.host, certPath: engine.tls.certPath });
     program.declare(`
@@ -198,36 +191,5 @@ describeUnless(whyHostsUnavailable(), "a stack on another engine", () => {
     );
     await program.takeDown();
     expect(await engine.docker(["ps", "--all", "--quiet"])).toBe("");
-  });
-});
-
-describe("an engine that cannot be reached", () => {
-  const project = projectWith({});
-  const silent = silentServer();
-
-  async function expectRefusal(dockerHost: string, reason: RegExp): Promise<void> {
-    project.configure("e2e-nowhere", { ...config, dockerHost });
-    const output = await project.refuse("start", "--stack", "e2e-nowhere");
-    expect(output).toContain(
-      `dockerHost of stack e2e-nowhere is ${dockerHost}, but no Docker engine answers there: `,
-    );
-    expect(output).toMatch(reason);
-  }
-
-  test.each([
-    ["nothing listens", "tcp://127.0.0.1:9", /ECONNREFUSED/],
-    ["nothing listens by SSH", "ssh://127.0.0.1:9", /Connection refused/],
-    ["its name is unknown", "tcp://nobody.invalid:2376", /ENOTFOUND|EAI_AGAIN/],
-    ["its name is unknown to SSH", "ssh://nobody.invalid", /Could not resolve hostname/],
-  ])("%s", async (_, dockerHost, reason) => {
-    const start = performance.now();
-    await expectRefusal(dockerHost, reason);
-    expect(performance.now() - start).toBeLessThan(answerTime);
-  });
-
-  test.each(["tcp", "ssh"])("it is silent by %s", async (scheme) => {
-    const earlier = silent.connectionTimes.length;
-    await expectRefusal(`${scheme}://127.0.0.1:${silent.port}`, /did not answer in time/);
-    expect(performance.now() - silent.connectionTimes[earlier]!).toBeLessThan(silenceTime);
   });
 });

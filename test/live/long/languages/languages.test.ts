@@ -4,7 +4,7 @@ import { beforeAll, expect, test } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
 import { buildEnv, buildFlags } from "../../../../cli/setup/tools/goTools.ts";
 import { findGo } from "../../../../cli/setup/tools/goToolchain.ts";
-import { pack, programFor } from "../../support/installedProgram.ts";
+import { packedPackage, programFor } from "../../support/installedProgram.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 
 // Programs in other languages, with the plugin of the packed package.
@@ -25,7 +25,7 @@ async function build(...packages: string[]): Promise<void> {
 }
 
 beforeAll(async () => {
-  ({ file } = await pack(folder));
+  file = await packedPackage();
   for (const program of programs) {
     await program.install(file);
     program.addToPath(join(folder, "bin"));

@@ -2,19 +2,16 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
-import { fallbackImages } from "../../../../lib/docker/images/fallbackImages.ts";
 import { docker } from "../../../support/docker.ts";
-import { busyboxImage, haproxyImage } from "../../support/baseImages.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import type { SimulatedHost } from "../../support/hosts/host.ts";
 import { addressOf, type NetworkPlan } from "../../support/hosts/network.ts";
 import { startService } from "../../support/hosts/service.ts";
 import { Site, siteFolder } from "../../support/hosts/site.ts";
+import { loadWarmImages } from "../../support/hosts/warmImages.ts";
 import { type Config, configText, Project } from "../../support/project.ts";
 import { parseMembers } from "../../support/serfMembers.ts";
-import { temporaryFolder } from "../../support/stack.ts";
-import { provideWarmBuilder, warmBuilder } from "../../support/warmBuilder.ts";
 
 /** Both machines have a stack of this name. */
 export const stack = "dev";
@@ -41,7 +38,7 @@ export class Machine {
     return `${this.address}:25000`;
   }
 
-  async start(site: Site, images: string): Promise<void> {
+  async start(site: Site, moreImages: string | undefined): Promise<void> {
     this.host = await site.host(this.#name, this.#number);
     // The host does not see this machine's temporary folder.
     const dir = join(this.#folder, `${this.#name}.clone`);
@@ -49,8 +46,8 @@ export class Machine {
     rmSync(this.project.dir, { recursive: true });
     Object.assign(this.project, { dir, host: this.host });
     await this.startEngine();
-    await this.docker("load", "--input", images);
-    await this.docker("tag", warmBuilder, fallbackImages.builderImage);
+    await loadWarmImages((args, timeout) => this.host.run("docker", args, { timeout }));
+    if (moreImages !== undefined) await this.docker("load", "--input", moreImages);
   }
 
   /** `SERF_TEST_DOCKERD` names a folder with another dockerd than the one on the `PATH`. */
@@ -206,18 +203,12 @@ export function machines(
   const network = { name: `serf-peer${number}`, prefix: `10.213.${100 + number}` };
   const [a, b] = [new Machine(network, "a", 2, true), new Machine(network, "b", 3, false)];
   const laptop = new PlainAgent(network);
-  const context = temporaryFolder();
   let site: Site | undefined;
   beforeAll(async () => {
-    const images = [
-      await provideWarmBuilder(context),
-      await busyboxImage(),
-      await haproxyImage(),
-      ...(await moreImages()),
-    ];
+    const images = await moreImages();
     site = await Site.open(network);
-    const archive = join(siteFolder(network), "images.tar");
-    await docker(["save", "--output", archive, ...images], 300_000);
+    const archive = images.length > 0 ? join(siteFolder(network), "images.tar") : undefined;
+    if (archive !== undefined) await docker(["save", "--output", archive, ...images], 300_000);
     await Promise.all([a.start(site, archive), b.start(site, archive)]);
     laptop.host = await site.host(laptop.name, 4);
   });

@@ -3,16 +3,14 @@ import { newKey } from "../../../../lib/serf/keyring.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { addressOf } from "../../support/hosts/network.ts";
 import { Site, whyHostsUnavailable } from "../../support/hosts/site.ts";
-import { pack, programFor } from "../../support/installedProgram.ts";
+import { packedPackage, programFor } from "../../support/installedProgram.ts";
 import { membersIn } from "../../support/inspect.ts";
-import { temporaryFolder } from "../../support/stack.ts";
 
 describeUnless(whyHostsUnavailable(), "SerfCluster with peers", () => {
   // This machine's address on a network without other hosts.
   const network = { name: "serf-peer4", prefix: "10.213.104" };
   let site: Site | undefined;
   afterAll(() => site?.close());
-  const folder = temporaryFolder();
   const program = programFor("peers");
   const destroy = (stack: string) =>
     program.pulumi("destroy", "--yes", "--skip-preview", "--stack", stack);
@@ -20,7 +18,7 @@ describeUnless(whyHostsUnavailable(), "SerfCluster with peers", () => {
 
   beforeAll(async () => {
     site = await Site.open(network);
-    await program.install((await pack(folder)).file);
+    await program.install(await packedPackage());
   });
 
   test("joins the seed.endpoint of a StackReference, with a key that a preview does not know", async () => {

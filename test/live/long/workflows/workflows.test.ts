@@ -132,6 +132,7 @@ describe("a change from a branch of the same repository", () => {
       stacks: "success",
       [`deployed (${stack})`]: "failure",
       comment: "success",
+      previews: "failure",
     });
     expect(github.commentsOf(6)[0]?.body).toContain(
       'joiners must be a whole number from 0 to 1000, but is "many"',

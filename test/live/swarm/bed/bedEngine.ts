@@ -1,4 +1,7 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
 import { run } from "../../../../lib/host/run.ts";
+import { stackLabel } from "../../../../lib/naming/labels.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { startDockerd } from "../../support/hosts/dockerd.ts";
 import type { SimulatedHost } from "../../support/hosts/host.ts";
@@ -27,10 +30,14 @@ export class BedEngine {
     this.socketHost = `unix://${plan.socket}`;
   }
 
-  /** Starts a host with an engine, and returns when the engine is ready. */
+  /** Starts a host with an engine, and returns when the engine is ready. Nothing is left of an earlier bed's stacks. */
   static async start(site: Site, plan: EnginePlan): Promise<BedEngine> {
     const engine = new BedEngine(plan, await site.host(plan.name, plan.number));
+    for (const name of ["containers", "network", "swarm", "volumes"]) {
+      await rm(join(plan.dataRoot, name), { recursive: true, force: true });
+    }
     await engine.#startEngine();
+    await engine.docker(["image", "prune", "--all", "--force", `--filter=label=${stackLabel}`]);
     return engine;
   }
 

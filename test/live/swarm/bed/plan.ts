@@ -3,8 +3,11 @@ import { delimiter, join } from "node:path";
 import { addressOf, subnetOf } from "../../support/hosts/network.ts";
 import { siteFolder } from "../../support/hosts/site.ts";
 
+/** Each of vitest's workers has a bed of its own, so that files can run together. */
+const worker = Number(process.env["VITEST_POOL_ID"] ?? 0);
+
 /** The network of the bed's hosts. */
-export const bedNetwork = { name: "serf-bed", prefix: "10.214.77" };
+export const bedNetwork = { name: `serf-bed${worker || ""}`, prefix: `10.214.${77 + worker}` };
 
 /** The folder for everything of the bed. */
 export const bedFolder = siteFolder(bedNetwork);
@@ -40,8 +43,11 @@ export interface EnginePlan {
   readonly dataRoot: string;
 }
 
-/** @param index from 1. */
-export function planEngine(index: number): EnginePlan {
+/**
+ * @param index from 1.
+ * @param diskFolder where the engine has its data. Default: the bed's folder, with which the data is removed.
+ */
+export function planEngine(index: number, diskFolder = bedFolder): EnginePlan {
   const name = `${bedNetwork.name}-${index}`;
   const number = 10 + index;
   return {
@@ -49,7 +55,7 @@ export function planEngine(index: number): EnginePlan {
     number,
     address: addressOf(bedNetwork, number),
     socket: join(bedFolder, `${name}.sock`),
-    dataRoot: join(bedFolder, name),
+    dataRoot: join(diskFolder, name),
   };
 }
 

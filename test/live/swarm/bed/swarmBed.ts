@@ -17,8 +17,8 @@ import { startRegistry } from "./registry.ts";
 
 /**
  * Several Docker engines on this machine that form a Swarm, and an image registry. Each engine is on a simulated host
- * with its own network, so that it can fail and be cut off like a machine. Needs root on Linux. Only one bed can exist
- * at a time on a machine. When the process that created it dies, its processes exit, and the next start removes the
+ * with its own network, so that it can fail and be cut off like a machine. Needs root on Linux. Each worker of vitest
+ * can have one bed at a time. When the process that created it dies, its processes exit, and the next start removes the
  * rest.
  */
 export class SwarmBed {
@@ -38,16 +38,23 @@ export class SwarmBed {
    * Starts the engines and the registry, and returns when all nodes of the Swarm are ready. Builds the registry if it is
    * not in the cache, which takes minutes.
    *
+   * @param diskFolder where the first engine, which builds the images, keeps its base images and its build cache for the
+   *   next bed. Default: it starts empty.
    * @throws Error with the reason when that is not possible on this machine.
    */
-  async open({ engines: count, managers, entries = 0 }: BedSize): Promise<void> {
+  async open(
+    { engines: count, managers, entries = 0 }: BedSize,
+    diskFolder?: string,
+  ): Promise<void> {
     const site = await Site.open(bedNetwork);
     this.#site = site;
     try {
       if (entries > 0)
         await claimEntries(clientEngine(), claimant, { entries, generation: claimant });
       await startRegistry(site);
-      const plans = Array.from({ length: count }, (_, index) => planEngine(index + 1));
+      const plans = Array.from({ length: count }, (_, index) =>
+        planEngine(index + 1, index === 0 ? diskFolder : undefined),
+      );
       const starts = await Promise.allSettled(plans.map((plan) => BedEngine.start(site, plan)));
       this.engines = starts.map((start) => {
         if (start.status === "rejected") throw start.reason;

@@ -37,13 +37,25 @@ describe("preview.yml", () => {
   test("comments when a preview has failed", async () => {
     const steps = { ...concerned("dev"), "npm run preview": failed };
     const { jobs } = await run("preview.yml", pullRequest(false), { steps });
-    expect(jobs).toEqual(["stacks", "deployed (dev): failure", "comment"]);
+    expect(jobs).toEqual(["stacks", "deployed (dev): failure", "comment", "previews"]);
   });
 
   test("does not comment without the review of a preview that timed out", async () => {
     const steps = { ...concerned("dev", "prod"), "npm run preview": outOfTime };
     const { jobs } = await run("preview.yml", pullRequest(false), { steps });
-    expect(jobs).toEqual(["stacks", "deployed (dev): cancelled", "deployed (prod): cancelled"]);
+    expect(jobs).toEqual([
+      "stacks",
+      "deployed (dev): cancelled",
+      "deployed (prod): cancelled",
+      "previews",
+    ]);
+  });
+
+  test("runs the job that users require, which always fails, when a fork's preview has failed", async () => {
+    const steps = { ...concerned("dev"), "npm run preview": failed };
+    const { jobs, done } = await run("preview.yml", pullRequest(true), { steps });
+    expect(jobs).toEqual(["stacks", "fork: failure", "previews"]);
+    expect(done.at(-1)!.step.run).toMatch(/\nexit 1\n$/);
   });
 
   test("previews a branch of this repository on the runner if no backend is set up", async () => {

@@ -3,11 +3,11 @@ import { pause } from "../../../../lib/host/run.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { containersOf, remainsOf } from "../../support/inspect.ts";
 import { Cluster, measure, whyFailuresUnavailable } from "./cluster.ts";
-import { faults } from "./faults.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
+import { walkSteps } from "../../support/walks.ts";
 
-const kills = 10;
+const kills = walkSteps(3, 10);
 
 /** Every this many kills, the `up` creates the stack from nothing; the others change an existing one. */
 const untilNothing = 4;
@@ -46,7 +46,7 @@ describeUnless(whyFailuresUnavailable(), "up", () => {
 
   const seed = Number(process.env["SERF_RANDOM_SEED"] ?? Date.now() % 1_000_000);
 
-  test(`${faults.upKilled.what} (SERF_RANDOM_SEED=${seed})`, async () => {
+  test(`\`up\` is killed at ${kills} random moments (SERF_RANDOM_SEED=${seed})`, async () => {
     const random = randomNumbers(seed);
     let duration = shortest;
     let killed = 0;
