@@ -58,7 +58,8 @@ export class FakeAgent {
   }
 
   async #serve(socket: Duplex): Promise<void> {
-    const values = new Decoder().decodeStream(socket);
+    // A destroyed stream could not end its output, for which a client that closes waits two seconds.
+    const values = new Decoder().decodeStream(socket.iterator({ destroyOnReturn: false }));
     try {
       for (;;) {
         const header = (await values.next()) as IteratorResult<{ Command: string; Seq: number }>;

@@ -1,0 +1,65 @@
+/** Runs a command on a stack that the test describes, without reading it through Pulumi. */
+import { vi } from "vitest";
+import type * as commandLines from "../../cli/support/stack/arguments.ts";
+import { StackSettings } from "../../cli/support/stack/settings.ts";
+import type { Stack } from "../../cli/support/stack/state.ts";
+import type { Engines } from "../../lib/docker/engine.ts";
+
+type Command = Parameters<typeof commandLines.command>;
+
+/** The commands that have been imported, by what the user types. */
+const loaded = vi.hoisted(() => new Map<string, Command>());
+
+vi.mock(import("../../cli/support/stack/arguments.ts"), async (original) => ({
+  ...(await original()),
+  command: (...args: unknown[]) => {
+    loaded.set((args as Command)[0].command, args as Command);
+    return Promise.resolve();
+  },
+}));
+
+export interface GivenStack extends Partial<Pick<Stack, "stack" | "resources">> {
+  readonly engines: Engines;
+  /** The settings, without the project's namespace. Default: none. */
+  readonly config?: object;
+}
+
+/** By default the stack is `test`, and has no resources. */
+export function stackWith({
+  stack = "test",
+  engines,
+  config = {},
+  resources = [],
+}: GivenStack): Stack {
+  const values = Object.entries(config).map(
+    ([key, value]) =>
+      [
+        `serf:${key}`,
+        { value: typeof value === "string" ? value : JSON.stringify(value) },
+      ] as const,
+  );
+  const settings = new StackSettings(Object.fromEntries(values));
+  const env = { PULUMI_BACKEND_URL: "file:///state" };
+  return { stack, env, settings, resources, exists, engines, engine: engines[0] };
+}
+
+/** Runs a command that the test file has imported, and returns its exit code. */
+export async function invoke(
+  name: string,
+  args: readonly string[],
+  given: GivenStack,
+): Promise<number> {
+  const { parseCommandLine } = await import("../../cli/support/stack/arguments.ts");
+  const [line, work] = loaded.get(`npm run ${name}`)!;
+  const target = stackWith(given);
+  const parsed = parseCommandLine(line, [
+    `--stack=${target.stack}`,
+    ...args,
+  ]) as commandLines.Arguments;
+  const stack: commandLines.CommandStack = {
+    ...target,
+    withTools: () => Promise.resolve(stack),
+    readAgain: () => Promise.resolve(stack),
+  };
+  return await work({ ...parsed, ...stack });
+}

@@ -1,0 +1,77 @@
+// Scheduled jobs act on the exit code of `npm run drift`, so no source of differences may be left out.
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { invoke } from "../../support/invoke.ts";
+import "../../../cli/drift.ts";
+import type { DriftObservation } from "../../../cli/support/drift/inspect.ts";
+import type { DriftRow } from "../../../cli/support/drift/rows.ts";
+import { listContainers } from "../../../lib/docker/inventory.ts";
+import { workloadLabel } from "../../../lib/naming/labels.ts";
+import { labels } from "../support/cluster.ts";
+import { FakeEngine } from "../support/fakeEngine.ts";
+import { stateOf, types } from "../support/mocks.ts";
+
+const found = vi.hoisted(() => ({
+  planned: [] as DriftRow[],
+  observed: {} as Partial<DriftObservation>,
+}));
+
+vi.mock(import("../../../cli/support/drift/rows.ts"), async (original) => ({
+  ...(await original()),
+  plannedChanges: () => Promise.resolve(found.planned),
+}));
+vi.mock("../../../cli/support/drift/topology.ts", () => ({
+  topologyOf: () => ({
+    inspect: () =>
+      Promise.resolve({ containers: [], balancers: [], faults: [], ...found.observed }),
+  }),
+}));
+
+const own = { ...labels, "serf.state": "own", "serf.role": "joiner" };
+const resources = stateOf([
+  [types.provider, "default-engine", { id: "own" }],
+  [types.container, "web-1", { id: "web-1", name: "web-1" }],
+]);
+const row: DriftRow = { what: "a thing", declared: "this", found: "that", side: "engine" };
+
+let engine: FakeEngine;
+let printed: string[];
+
+beforeEach(() => {
+  [engine, printed, found.planned, found.observed] = [new FakeEngine(), [], [], {}];
+  engine.addContainer("web-1", { labels: { ...own, [workloadLabel]: "web:1" } });
+  vi.spyOn(console, "log").mockImplementation((line: string) => printed.push(line));
+  vi.spyOn(console, "error").mockReturnValue();
+});
+
+afterEach(() => vi.restoreAllMocks());
+
+test("without differences the exit code is 0", async () => {
+  expect(await invoke([], { engines: [engine], resources })).toBe(0);
+  expect(printed).toEqual(["Stack test is as declared, nothing differs."]);
+});
+
+test.each<[string, string, () => unknown]>([
+  ["a planned change", row.what, () => (found.planned = [row])],
+  ["a failure", row.what, () => (found.observed = { faults: [row] })],
+  ["an unrecorded container", "container lost", () => engine.addContainer("lost", { labels: own })],
+  [
+    "a peer",
+    "peer other:25000",
+    () => (found.observed = { peers: [{ peer: "other:25000", status: "another key" }] }),
+  ],
+  [
+    "a workload",
+    "workload of web-1",
+    async () => (found.observed = { containers: await listContainers(engine, own) }),
+  ],
+])("%s alone makes the exit code 1, and nothing is changed", async (_, what, arrange) => {
+  await arrange();
+  expect(await invoke(["--json"], { engines: [engine], resources })).toBe(1);
+  expect(JSON.parse(printed.join())).toMatchObject([{ what }]);
+  expect(engine.changes).toEqual([]);
+});
+
+test("without a state, what the engine has is drift, and an empty engine is an error", async () => {
+  expect(await invoke([], { engines: [engine] })).toBe(1);
+  await expect(invoke([], { engines: [new FakeEngine()] })).rejects.toThrow("Stack test is not up");
+});

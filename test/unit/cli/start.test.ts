@@ -1,0 +1,36 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { invoke } from "../../support/invoke.ts";
+import "../../../cli/start.ts";
+import { begin, finish, forget } from "../../../cli/support/stack/recovery.ts";
+import { deploy, runPulumi } from "../../../cli/support/stack/stack.ts";
+import { resources } from "../support/deployed.ts";
+import { FakeEngine } from "../support/fakeEngine.ts";
+
+vi.mock(import("../../../cli/support/stack/recovery.ts"));
+vi.mock(import("../../../cli/support/stack/stack.ts"));
+
+beforeEach(() => {
+  vi.resetAllMocks();
+  vi.spyOn(console, "log").mockReturnValue();
+  vi.mocked(deploy).mockResolvedValue(255);
+});
+
+afterEach(() => vi.restoreAllMocks());
+
+const start = (exists: boolean) => invoke([], { engines: [new FakeEngine()], exists });
+
+test("an `up` that fails is no success, and stays marked as unfinished", async () => {
+  expect(await start(true)).toBe(255);
+  expect(begin).toHaveBeenCalledBefore(vi.mocked(deploy));
+  expect(finish).not.toHaveBeenCalled();
+  expect(forget).not.toHaveBeenCalled();
+});
+
+test.each([
+  ["is removed if it is empty", [], 1],
+  ["is kept if it has resources", resources, 0],
+])("the state of a first `up` that fails %s", async (_, resources, removals) => {
+  vi.mocked(runPulumi).mockResolvedValue(JSON.stringify({ deployment: { resources } }));
+  expect(await start(false)).toBe(255);
+  expect(forget).toHaveBeenCalledTimes(removals);
+});

@@ -1,0 +1,148 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { healthRows } from "../../../../../cli/support/drift/health.ts";
+import {
+  awaitWorkloads,
+  whyWorkloadIsNotReady,
+} from "../../../../../lib/cluster/containers/readiness.ts";
+import { waitForCluster } from "../../../../../lib/cluster/membership/convergence.ts";
+import { closeViews, containerView } from "../../../../../lib/cluster/membership/views.ts";
+import { listContainers } from "../../../../../lib/docker/inventory.ts";
+import { workloadLabel } from "../../../../../lib/naming/labels.ts";
+import { memberProgram } from "../../../../../lib/naming/names.ts";
+import { skipWaits } from "../../../support/clock.ts";
+import { labels } from "../../../support/cluster.ts";
+import { type FakeContainer, FakeEngine } from "../../../support/fakeEngine.ts";
+import { memberIn, runAgent } from "../../../support/fakeMembers.ts";
+
+vi.mock(import("../../../../../lib/host/run.ts"), async (original) => ({
+  ...(await original()),
+  pause: () => Promise.resolve(),
+}));
+
+const closedPort = "its workload does not accept connections at port 80";
+
+let engine: FakeEngine;
+
+beforeEach(() => {
+  engine = new FakeEngine();
+  skipWaits();
+});
+
+afterEach(closeViews);
+
+/** @param checks how many checks find its port closed. */
+function addWorkload(name: string, checks: number, fields: Partial<FakeContainer> = {}) {
+  return engine.addContainer(name, {
+    labels: { ...labels, "serf.role": "joiner", [workloadLabel]: "{}" },
+    addresses: { "serf-test": "10.9.0.3" },
+    run: (command) => {
+      expect(command).toEqual([memberProgram, "ready"]);
+      return checks-- > 0 ? `${closedPort}\n` : "";
+    },
+    ...fields,
+  });
+}
+
+const wait = () =>
+  awaitWorkloads(
+    engine.containers.map(({ name }) => ({ name, engine })),
+    20,
+  );
+const checksOf = (name: string) =>
+  engine.requests.filter((request) => request === `POST /containers/${name}/exec`).length;
+
+test("a workload is ready only if its check runs and has no objection", async () => {
+  addWorkload("ready", 0);
+  addWorkload("starting", 1);
+  addWorkload("exited", 0, { state: "exited" });
+  engine.addContainer("broken");
+  const reasons = engine.containers.map(({ name }) => whyWorkloadIsNotReady({ name, engine }));
+  const unknown = "its workload is not running, or cannot be checked";
+  expect(await Promise.all(reasons)).toEqual([undefined, closedPort, unknown, unknown]);
+});
+
+test("the wait ends when the last workload is ready, and checks no ready one again", async () => {
+  addWorkload("quick", 0);
+  addWorkload("slow", 3);
+  await wait();
+  expect([checksOf("quick"), checksOf("slow")]).toEqual([1, 4]);
+});
+
+test("at the deadline, the error names every workload that is not ready, with the logs of three", async () => {
+  addWorkload("ready", 0);
+  for (const index of [1, 2, 3, 4]) addWorkload(`web-${index}`, Infinity, { log: "no database\n" });
+  const { message } = (await wait().catch((error: unknown) => error)) as Error;
+  expect(message).toMatch(/^A workload is not ready after 20 s \(setting convergenceTimeout\)/);
+  expect(message.match(/^\S+(?=: its workload)/gm)).toEqual(["web-1", "web-2", "web-3", "web-4"]);
+  expect(message.match(/no database/g)).toHaveLength(3);
+});
+
+test("the log in an error has none of the workload's secrets", async () => {
+  addWorkload("web", Infinity, { log: "password hunter2-2\n", volumes: { "/run/secrets": "own" } });
+  engine.addVolume("own").files.set("password", { content: "hunter2-2" });
+  await expect(wait()).rejects.toThrow(/password \[secret\]$/);
+});
+
+test("a workload that keeps exiting fails the wait before the deadline", async () => {
+  const web = addWorkload("web", Infinity, { log: "panic\n" });
+  web.run = () => {
+    web.restarts++;
+    return closedPort;
+  };
+  await expect(wait()).rejects.toThrow(
+    /^A workload keeps exiting\.\nweb: its container exited 3 times\. Its log ends:\n.*panic/,
+  );
+});
+
+test("restarts before the wait do not count", async () => {
+  addWorkload("web", 3, { restarts: 10 });
+  await wait();
+  expect(checksOf("web")).toBe(4);
+});
+
+/** A cluster whose members see each other, whatever the workload does. */
+function clusterWith(checks: number) {
+  const seed = engine.addContainer("seed", {
+    labels: { ...labels, "serf.role": "seed" },
+    addresses: { "serf-test": "10.9.0.2" },
+  });
+  const web = addWorkload("web", checks);
+  const view = () => [seed, web].map(memberIn);
+  runAgent(web, view);
+  const agent = runAgent(seed, view);
+  const formed = waitForCluster({
+    expected: view(),
+    views: [containerView({ name: "seed", engine })],
+    engines: [engine],
+    network: "serf-test",
+    labels,
+    profile: "lan",
+    timeout: 20,
+    incarnations: [],
+  });
+  return { agent, formed };
+}
+
+test("the convergence check fails for a workload that is not ready, and does not join its member", async () => {
+  const { agent, formed } = clusterWith(Infinity);
+  await expect(formed).rejects.toThrow(`web: ${closedPort}`);
+  expect(agent.commands).not.toContain("join");
+});
+
+test("the convergence check joins a member once its workload is ready", async () => {
+  const { agent, formed } = clusterWith(2);
+  expect(await formed).toHaveLength(2);
+  expect(agent.commands).toContain("join");
+});
+
+test("a workload that is not ready, or is being restarted, is drift", async () => {
+  addWorkload("ready", 0);
+  addWorkload("closed", 1);
+  addWorkload("crashed", 0, { state: "restarting" });
+  const containers = await listContainers(engine, labels);
+  const nothing = { expected: [], members: [], views: [], balancers: [], faults: [] };
+  expect(await healthRows({ ...nothing, containers })).toMatchObject([
+    { what: "workload of crashed", found: "has exited, and Docker is restarting it" },
+    { what: "workload of closed", found: "does not accept connections at port 80" },
+  ]);
+});
