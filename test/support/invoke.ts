@@ -18,7 +18,7 @@ vi.mock(import("../../cli/support/stack/arguments.ts"), async (original) => ({
   },
 }));
 
-export interface GivenStack extends Partial<Pick<Stack, "stack" | "resources">> {
+export interface GivenStack extends Partial<Pick<Stack, "stack" | "resources" | "exists">> {
   readonly engines: Engines;
   /** The settings, without the project's namespace. Default: none. */
   readonly config?: object;
@@ -30,6 +30,7 @@ export function stackWith({
   engines,
   config = {},
   resources = [],
+  exists = true,
 }: GivenStack): Stack {
   const values = Object.entries(config).map(
     ([key, value]) =>
@@ -50,7 +51,7 @@ export async function invoke(
   given: GivenStack,
 ): Promise<number> {
   const { parseCommandLine } = await import("../../cli/support/stack/arguments.ts");
-  const [line, work] = loaded.get(`npm run ${name}`)!;
+  const [line, work] = loaded.get(`npm run ${name}`) ?? loaded.get(`npm ${name}`)!;
   const target = stackWith(given);
   const parsed = parseCommandLine(line, [
     `--stack=${target.stack}`,

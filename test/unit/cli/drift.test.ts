@@ -46,7 +46,7 @@ beforeEach(() => {
 afterEach(() => vi.restoreAllMocks());
 
 test("without differences the exit code is 0", async () => {
-  expect(await invoke([], { engines: [engine], resources })).toBe(0);
+  expect(await invoke("drift", [], { engines: [engine], resources })).toBe(0);
   expect(printed).toEqual(["Stack test is as declared, nothing differs."]);
 });
 
@@ -66,12 +66,14 @@ test.each<[string, string, () => unknown]>([
   ],
 ])("%s alone makes the exit code 1, and nothing is changed", async (_, what, arrange) => {
   await arrange();
-  expect(await invoke(["--json"], { engines: [engine], resources })).toBe(1);
+  expect(await invoke("drift", ["--json"], { engines: [engine], resources })).toBe(1);
   expect(JSON.parse(printed.join())).toMatchObject([{ what }]);
   expect(engine.changes).toEqual([]);
 });
 
 test("without a state, what the engine has is drift, and an empty engine is an error", async () => {
-  expect(await invoke([], { engines: [engine] })).toBe(1);
-  await expect(invoke([], { engines: [new FakeEngine()] })).rejects.toThrow("Stack test is not up");
+  expect(await invoke("drift", [], { engines: [engine] })).toBe(1);
+  await expect(invoke("drift", [], { engines: [new FakeEngine()] })).rejects.toThrow(
+    "Stack test is not up",
+  );
 });

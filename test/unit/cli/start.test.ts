@@ -17,7 +17,7 @@ beforeEach(() => {
 
 afterEach(() => vi.restoreAllMocks());
 
-const start = (exists: boolean) => invoke([], { engines: [new FakeEngine()], exists });
+const start = (exists: boolean) => invoke("start", [], { engines: [new FakeEngine()], exists });
 
 test("an `up` that fails is no success, and stays marked as unfinished", async () => {
   expect(await start(true)).toBe(255);

@@ -72,7 +72,7 @@ beforeEach(() => {
 afterEach(() => vi.restoreAllMocks());
 
 const stop = (given: Omit<GivenStack, "engines"> = {}, ...args: string[]) =>
-  invoke(args, { engines: [engine], resources: stateWith(), ...given });
+  invoke("stop", args, { engines: [engine], resources: stateWith(), ...given });
 const remaining = () =>
   [...engine.containers, ...engine.networks, ...engine.volumes].map(({ name }) => name);
 

@@ -34,7 +34,11 @@ afterEach(() => vi.restoreAllMocks());
 function rotateKey(config: object, keyRotation = 0): Promise<number> {
   const urn = `urn:pulumi:test::serf::${clusterSecretsType}::secrets`;
   const secrets = { urn, type: clusterSecretsType, inputs: { keyRotation } };
-  return invoke([], { engines: [new FakeEngine()], config, resources: [...resources, secrets] });
+  return invoke("rotate-key", [], {
+    engines: [new FakeEngine()],
+    config,
+    resources: [...resources, secrets],
+  });
 }
 
 const set = ["config", "set", "--stack", "test"];
