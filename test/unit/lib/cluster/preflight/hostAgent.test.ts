@@ -57,7 +57,10 @@ describe("the port of the host's agent", () => {
     return (server.address() as AddressInfo).port;
   }
 
-  test.each(["0.0.0.0", "::"])("is taken if something listens on %s", async (host) => {
+  // Ports are tried only on the engine's Linux host. macOS has a single loopback address, and other rules for binding.
+  const onLinux = test.runIf(process.platform === "linux");
+
+  onLinux.each(["0.0.0.0", "::"])("is taken if something listens on %s", async (host) => {
     const hostAgentPort = await listener(host);
     expect(await errors({ hostAgentPort })).toMatch(
       new RegExp(
@@ -70,33 +73,30 @@ describe("the port of the host's agent", () => {
     expect(await errors({ hostAgentPort }, { isHere: false })).toBe("");
   });
 
-  test.runIf(process.platform === "linux")(
-    "is taken by an agent of the same name, even if its network is gone",
-    async () => {
-      const hostAgentPort = await listener("127.0.0.1");
-      const dir = mkdtempSync(join(tmpdir(), "serf-obstacle-"));
-      const start = {
-        name: "serf-unit-errors-host",
-        address: "10.254.253.1",
-        port: hostAgentPort,
-      };
-      await startProcess(dir, start, "its token");
-      try {
-        expect(await errors({ hostAgentPort })).toMatch(
-          /but serf-unit-errors-host, process \d+, uses that port; .* end it with `kill \d+`/,
-        );
-      } finally {
-        await stopAgent(dir);
-        rmSync(dir, { recursive: true });
-      }
-    },
-  );
+  onLinux("is taken by an agent of the same name, even if its network is gone", async () => {
+    const hostAgentPort = await listener("127.0.0.1");
+    const dir = mkdtempSync(join(tmpdir(), "serf-obstacle-"));
+    const start = {
+      name: "serf-unit-errors-host",
+      address: "10.254.253.1",
+      port: hostAgentPort,
+    };
+    await startProcess(dir, start, "its token");
+    try {
+      expect(await errors({ hostAgentPort })).toMatch(
+        /but serf-unit-errors-host, process \d+, uses that port; .* end it with `kill \d+`/,
+      );
+    } finally {
+      await stopAgent(dir);
+      rmSync(dir, { recursive: true });
+    }
+  });
 
   test("is not taken if something listens on another address", async () => {
     expect(await errors({ hostAgentPort: await listener("127.0.0.1") })).toBe("");
   });
 
-  test("is taken if it is used over UDP", async () => {
+  onLinux("is taken if it is used over UDP", async () => {
     const socket = createSocket("udp4").bind(0);
     await once(socket, "listening");
     expect(await errors({ hostAgentPort: socket.address().port })).toContain("hostAgentPort");

@@ -29,7 +29,8 @@ test.each([
   expect(await taken(at, wanted, (port) => [`${at}:${port}/tcp`])).toBeUndefined();
 });
 
-test.each([
+// Ports are tried only on the engine's Linux host. macOS lets a socket bind all addresses beside one that has a single address.
+test.runIf(process.platform === "linux").each([
   ["none", () => []],
   ["another port", (port: number) => [`0.0.0.0:${port + 1}/tcp`]],
   ["the port at another address", (port: number) => [`127.0.0.9:${port}/tcp`]],

@@ -51,11 +51,12 @@ test("each choice of a process is reserved", async () => {
 });
 
 test("the reservation of an exited process, or of an earlier process with the same pid, is removed", async () => {
+  const textOf = (born?: string) => JSON.stringify({ born, subnet: "10.83.9.0/24", ports: [] });
   const born = startTimeOf(process.pid);
-  const text = JSON.stringify({ born, subnet: "10.83.9.0/24", ports: [] });
   // No process can have this pid.
-  writeFileSync(file(2 ** 30), text);
-  writeFileSync(file(process.ppid), text);
+  writeFileSync(file(2 ** 30), textOf(born));
+  // Only Linux tells the start times of two processes apart.
+  writeFileSync(file(process.ppid), textOf(process.platform === "linux" ? born : "earlier"));
   writeFileSync(file(2 ** 30 + 1), '{"born":');
   expect(await reserved()).toEqual(noUsedAddresses);
   const [own = "", ...others] = readdirSync(folder);
