@@ -1,0 +1,90 @@
+import { CopyingEngine } from "../lib/apps/backup/copying.ts";
+import { invoke } from "../../support/invoke.ts";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeEach, expect, test, vi } from "vitest";
+import "../../../cli/backup.ts";
+import { verifyArchive } from "../../../lib/apps/backup/archive.ts";
+import { labels } from "../support/cluster.ts";
+import { refusal } from "../support/fakeEngine.ts";
+import { temporaryFolder } from "../support/temporaryFolder.ts";
+
+const lock = vi.hoisted(() => ({ isHeld: false }));
+
+vi.mock(import("../../../lib/apps/releaseLock.ts"), () => ({
+  withReleaseLock: <T>(_: unknown, work: () => Promise<T>) => {
+    lock.isHeld = true;
+    return work().finally(() => (lock.isHeld = false));
+  },
+}));
+vi.mock(import("../../../cli/support/attributesImage.ts"), () => ({
+  attributesImage: () => Promise.resolve("attributes"),
+}));
+
+const volume = "serf-test-db-1-data";
+const app = (group: string) => ({ ...labels, "serf.role": "app", "serf.group": group });
+
+let engine: CopyingEngine;
+let folder: string;
+
+beforeEach(() => {
+  folder = temporaryFolder();
+  vi.stubEnv("INIT_CWD", folder);
+  engine = new CopyingEngine("a");
+  engine.fill(volume, { rows: "1" }, labels);
+  engine.addWriter("db", { labels: app("db"), volumes: { "/data": volume } });
+});
+
+const backUp = (group = "db", ...others: CopyingEngine[]) =>
+  invoke("backup", [group, "db.tar.gz"], { engines: [engine, ...others] });
+
+test("a backup has the user's volumes too, and neither takes nor pauses a group with a similar name", async () => {
+  engine.addWriter("db-too", { labels: app("db"), volumes: { "/own": "serf-test-db-2-own" } });
+  engine.addWriter("db-2", { labels: app("db-2"), volumes: { "/data": "serf-test-db-2-1-data" } });
+  expect(await backUp()).toBe(0);
+  const { volumes } = await verifyArchive(join(folder, "db.tar.gz"));
+  expect(volumes.map(({ name }) => name)).toEqual(["db-1-data", "db-2-own"]);
+  expect(engine.printed.join().match(/(?<=Pausing )\S+/g)).toEqual(["db", "db-too"]);
+  expect(engine.printed.at(-1)).toContain(`Wrote ${volume}, serf-test-db-2-own to db.tar.gz`);
+});
+
+test("no release can run during the copy", async () => {
+  let wasHeld = false;
+  engine.duringCopy = () => (wasHeld = lock.isHeld);
+  await backUp();
+  expect(wasHeld).toBe(true);
+});
+
+test("a file is never overwritten", async () => {
+  writeFileSync(join(folder, "db.tar.gz"), "older");
+  await expect(backUp()).rejects.toThrow("must be a new file");
+  expect(readFileSync(join(folder, "db.tar.gz"), "utf8")).toBe("older");
+  expect(engine.changes).toEqual([]);
+});
+
+test("a group without volumes is refused", async () => {
+  await expect(backUp("web")).rejects.toThrow(/APP must be a group that has volumes.*"web"/);
+  expect(readdirSync(folder)).toEqual([]);
+});
+
+test("the cluster of another state is neither paused nor read", async () => {
+  engine.containers[0]!.labels = { ...app("db"), "serf.state": "other" };
+  await expect(backUp()).rejects.toThrow(/^Nothing was written: .* not the current state/);
+  expect(engine.changes).toEqual([]);
+});
+
+test("a volume on another engine is refused if it is in use, and else named as missing", async () => {
+  const other = new CopyingEngine("b");
+  other.addVolume("serf-test-db-2-data", labels);
+  other.addContainer("db", { labels: app("db"), volumes: { "/data": "serf-test-db-2-data" } });
+  await expect(backUp("db", other)).rejects.toThrow("db has volumes on the engines a, b");
+  other.containers = [];
+  await backUp("db", other);
+  expect(other.printed.join()).toContain("lacks the unused volume serf-test-db-2-data");
+});
+
+test("the command fails if the app stays paused, but keeps the backup", async () => {
+  engine.answers["POST /containers/db/unpause"] = refusal(400, "frozen");
+  expect(await backUp()).toBe(1);
+  expect(readdirSync(folder)).toEqual(["db.tar.gz"]);
+});

@@ -1,0 +1,109 @@
+import { type GivenStack, invoke } from "../../support/invoke.ts";
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
+import { resolve } from "node:path";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { parse } from "yaml";
+import "../../../cli/import.ts";
+import { runPulumi } from "../../../cli/support/stack/stack.ts";
+import type { ComposeService } from "../../../lib/apps/compose/model.ts";
+import { readCompose } from "../../../lib/apps/compose/read.ts";
+import { enterEmptyFolder, image, volume, write } from "../lib/apps/compose/converted.ts";
+import { FakeEngine } from "../support/fakeEngine.ts";
+import { stateOf, types } from "../support/mocks.ts";
+
+vi.mock(import("../../../lib/apps/compose/read.ts"), () => ({ readCompose: vi.fn() }));
+vi.mock(import("../../../cli/support/stack/stack.ts"), async (original) => ({
+  ...(await original()),
+  runPulumi: vi.fn(),
+}));
+
+const file = "Pulumi.test.yaml";
+const password = "correct-horse";
+const db = { image, environment: { DB_PASSWORD: password } };
+
+let engine: FakeEngine;
+let printed: string[];
+
+/** The output of `pulumi config --json` for the stack's file. */
+function configInFile(): string {
+  const { config = {} } = parse(readFileSync(file, "utf8")) as { config?: object };
+  const values = Object.entries(config).map(([key, value]) => [
+    key,
+    { value: JSON.stringify(value) },
+  ]);
+  return JSON.stringify(Object.fromEntries(values));
+}
+
+beforeEach(() => {
+  const buildContext = resolve("docker");
+  enterEmptyFolder();
+  mkdirSync(".serf");
+  symlinkSync(buildContext, "docker");
+  printed = [];
+  vi.spyOn(console, "log").mockImplementation((line: string) => printed.push(line));
+  engine = new FakeEngine();
+  engine.addImage(image);
+  vi.mocked(runPulumi)
+    .mockReset()
+    .mockImplementation((args) => {
+      if (args[1] === "get") return Promise.resolve('{"db_password":"stored-value"}');
+      if (args[1] !== "set") return Promise.resolve(configInFile());
+      const secrets = "config: { 'serf:secrets': { db_password: { secure: encrypted } } }";
+      return Promise.resolve(write(args[args.indexOf("--config-file") + 1]!, secrets));
+    });
+});
+
+afterEach(() => vi.restoreAllMocks());
+
+function importServices(services: Record<string, ComposeService>, given: Partial<GivenStack> = {}) {
+  const parsed = { disabled: [], folder: process.cwd(), inputs: [], program: "compose" };
+  const project = { name: "shop", services };
+  vi.mocked(readCompose).mockResolvedValue({ ...parsed, project, listsEnvFiles: true });
+  return invoke("import", [], { engines: [engine], ...given });
+}
+
+test("a password reaches only Pulumi's standard input, and no file, output or command line", async () => {
+  expect(await importServices({ db })).toBe(0);
+  const { calls } = vi.mocked(runPulumi).mock;
+  const [args, , options] = calls.find(([args]) => args[1] === "set")!;
+  expect(args).toContain("--secret");
+  expect(options).toEqual({ input: password });
+  expect(readFileSync(file, "utf8")).toContain("secure: encrypted");
+  const visible = [readFileSync(file, "utf8"), printed, calls.map(([args]) => args)];
+  expect(visible.join()).not.toContain(password);
+  expect(readdirSync(".serf").join()).not.toContain(".yaml");
+});
+
+test("a stack's file is not overwritten, and a changed secret is shown without its values", async () => {
+  const original = "config: { 'serf:joiners': 1 }";
+  write(file, original);
+  expect(await importServices({ db }, { config: { secrets: "{}" } })).toBe(1);
+  expect(readFileSync(file, "utf8")).toBe(original);
+  expect(printed.join()).toContain("secrets.db_password: has another value");
+  expect(printed.join()).not.toMatch(/correct-horse|stored-value/);
+});
+
+test("a deployed stack gets no file, even if its own is in another clone", async () => {
+  vi.mocked(runPulumi).mockResolvedValue("{}");
+  const resources = stateOf([[types.network, "network", {}]]);
+  expect(await importServices({ db }, { resources })).toBe(1);
+  expect(existsSync(file)).toBe(false);
+});
+
+test("no file is written if a secret cannot be encrypted", async () => {
+  vi.mocked(runPulumi).mockRejectedValue(new Error("incorrect passphrase"));
+  await expect(importServices({ db })).rejects.toThrow("incorrect passphrase");
+  expect([readdirSync("."), readdirSync(".serf")].join()).not.toContain(".yaml");
+});
+
+test("data that has to be copied first gives the exit code 2, and the command that copies it", async () => {
+  engine.addVolume("shop_data");
+  expect(await importServices({ db: { image, volumes: [volume("data", "/data")] } })).toBe(2);
+  expect(printed.join()).toMatch(/shop_data:\/from:ro --volume serf-test-db-1-data:\/to/);
+});
+
+test("the import fails if Pulumi reads other settings than it has written", async () => {
+  vi.mocked(runPulumi).mockResolvedValue("{}");
+  expect(await importServices({ db: { image } })).toBe(1);
+  expect(printed.join()).toMatch(/What you have to fix in the file:\s+- groups\.db: not set/);
+});

@@ -1,0 +1,89 @@
+import { backupFile, CopyingEngine } from "../lib/apps/backup/copying.ts";
+import { type GivenStack, invoke } from "../../support/invoke.ts";
+import { readFileSync, writeFileSync } from "node:fs";
+import { beforeEach, expect, test, vi } from "vitest";
+import "../../../cli/restore.ts";
+import type { Manifest } from "../../../lib/apps/backup/archive.ts";
+import { labels } from "../support/cluster.ts";
+
+const lock = vi.hoisted(() => ({ isHeld: false }));
+
+vi.mock(import("../../../lib/apps/releaseLock.ts"), () => ({
+  withReleaseLock: <T>(_: unknown, work: () => Promise<T>) => {
+    lock.isHeld = true;
+    return work().finally(() => (lock.isHeld = false));
+  },
+}));
+
+const volume = "serf-test-db-1-data";
+const manifest: Manifest = {
+  format: 1,
+  group: "db",
+  engine: "b",
+  volumes: [{ name: "db-1-data", group: "db" }],
+};
+
+let engine: CopyingEngine;
+let file: string;
+
+beforeEach(async () => {
+  engine = new CopyingEngine();
+  file = await backupFile(manifest, { "db-1-data/rows": "saved" });
+});
+
+const restore = (group = "db", given: Partial<GivenStack> = {}) =>
+  invoke("restore", [group, file], { engines: [engine], ...given });
+
+async function expectRefusal(result: Promise<number>, message: string | RegExp): Promise<void> {
+  await expect(result).rejects.toThrow(message);
+  expect(engine.changes).toEqual([]);
+}
+
+test("the volumes are filled while no release can start the app", async () => {
+  let wasHeld = false;
+  engine.duringCopy = () => (wasHeld = lock.isHeld);
+  expect(await restore()).toBe(0);
+  expect(wasHeld).toBe(true);
+  expect(engine.data).toEqual({ [volume]: { rows: "saved" } });
+  expect(engine.volumes[0]!.labels).toMatchObject(labels);
+});
+
+test("another app's backup is refused", async () => {
+  await expectRefusal(restore("web"), "is a backup of db");
+});
+
+test("a truncated backup is refused", async () => {
+  writeFileSync(file, readFileSync(file).subarray(0, -5));
+  await expectRefusal(restore(), "is not a complete backup");
+});
+
+test("a stack of Swarm services, which would not mount the volumes, is refused", async () => {
+  await expectRefusal(restore("db", { config: { swarm: "services" } }), "has swarm: services");
+});
+
+test("the cluster of another state is refused", async () => {
+  engine.addContainer("seed", { labels: { ...labels, "serf.state": "other" } });
+  await expectRefusal(restore(), /^Nothing was restored: .* not the current state/);
+});
+
+test("among several engines the data goes to the one that it came from, or to none", async () => {
+  const [a, b] = [new CopyingEngine("a"), new CopyingEngine("b")];
+  await expect(restore("db", { engines: [a] })).rejects.toThrow("not known where to restore it");
+  await restore("db", { engines: [a, b] });
+  expect([a.data, b.data]).toEqual([{}, { [volume]: { rows: "saved" } }]);
+});
+
+test("an earlier version's backup that has the volumes of two groups restores only the named one", async () => {
+  const other = "serf-test-db-2-1-data";
+  file = await backupFile(
+    { format: 1, group: "db", volumes: [{ name: "db-1-data" }, { name: "db-2-1-data" }] },
+    { "db-1-data/rows": "first", "db-2-1-data/rows": "second" },
+  );
+  const group = { count: 1, app: { image: "db:1", volumes: { data: "/data" } } };
+  const config = { groups: { db: group, "db-2": group } };
+  await restore("db", { config });
+  expect(engine.data).toEqual({ [volume]: { rows: "first" } });
+  expect(engine.printed.join()).toMatch(/Left out, .* group db-2: serf-test-db-2-1-data.*ACL/);
+  await restore("db-2", { config });
+  expect(engine.data[other]).toEqual({ rows: "second" });
+});

@@ -1,0 +1,232 @@
+// The whole program never starts an app without its data, unless the user asks for that.
+import * as pulumi from "@pulumi/pulumi";
+import { afterEach, describe, expect, test, vi } from "vitest";
+import { isRefreshOrDestroy } from "../../components/stack/runMode.ts";
+import { appType, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
+import { labels } from "./support/cluster.ts";
+import { FakeEngine } from "./support/fakeEngine.ts";
+import { type Declared, imageId, labelsIn, ofType, stateOf, types } from "./support/mocks.ts";
+import { deploy, type Deployment, deployWatched, downEngine } from "./support/program.ts";
+
+vi.mock(import("../../components/stack/runMode.ts"), async (original) => ({
+  ...(await original()),
+  isRefreshOrDestroy: vi.fn(() => false),
+}));
+
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.mocked(isRefreshOrDestroy).mockReset();
+});
+
+type Apps = Readonly<Record<string, object>>;
+
+/** A stack on its engine. */
+interface Site extends Deployment {
+  readonly engines: readonly [FakeEngine];
+}
+
+function configOf(apps: Apps) {
+  const groups = Object.entries(apps).map(
+    ([name, app]) => [name, { count: 1, app: { image: "db:1", ...app } }] as const,
+  );
+  return { hostAgent: "false", joiners: "0", groups: JSON.stringify(Object.fromEntries(groups)) };
+}
+
+function mountsOf({ inputs }: Declared): Record<string, string> {
+  // In a preview they may be unknown.
+  const volumes = (Array.isArray(inputs["volumes"]) ? inputs["volumes"] : []) as {
+    containerPath: string;
+    volumeName: string;
+  }[];
+  return Object.fromEntries(volumes.map((mount) => [mount.containerPath, mount.volumeName]));
+}
+
+const isInstance = (resource: Declared) =>
+  resource.type === types.container && labelsIn(resource)["serf.role"] === "app";
+
+/** What a first `up` declares, by its configuration. It takes far longer than a refusal. */
+const firstUps = new Map<string, Declared[]>();
+
+/** A stack whose instances run with their volumes. Their image keeps data in /data. */
+async function running(apps: Apps): Promise<Site> {
+  const engine = new FakeEngine();
+  engine.addImage(imageId, { config: { Volumes: { "/data": {} } } });
+  const config = configOf(apps);
+  const declared =
+    firstUps.get(config.groups) ?? (await deploy({ config, engines: [engine] })).declared;
+  firstUps.set(config.groups, declared);
+  const volumes = Object.values(ofType(declared, types.volume)).filter(
+    (volume) => "serf.path" in labelsIn(volume),
+  );
+  for (const volume of volumes) engine.addVolume(String(volume.inputs["name"]), labelsIn(volume));
+  const instances = declared.filter(isInstance);
+  for (const instance of instances) {
+    const fields = { labels: labelsIn(instance), volumes: mountsOf(instance) };
+    for (const name of Object.values(fields.volumes)) engine.addVolume(name, labels);
+    engine.addContainer(`${instance.name}-id`, fields);
+  }
+  const ofApps = [...volumes, ...instances].map(({ type, name, inputs }): RecordedResource => ({
+    urn: `urn:pulumi:test::serf::${appType}$${type}::${name}`,
+    type,
+    outputs: { ...inputs, id: type === types.volume ? inputs["name"] : `${name}-id` },
+  }));
+  const { inputs: release } = ofType(declared, types.command)["release"]!;
+  const others = stateOf([
+    [types.provider, "default-engine", {}],
+    [types.command, "release", release],
+  ]);
+  return { engines: [engine], state: [...others, ...ofApps] };
+}
+
+/** A stop leaves only the volumes. */
+function stopped({ engines }: Site): Site {
+  engines[0].containers = [];
+  return { engines };
+}
+
+const modes = {
+  "an up": (site: Site) => site,
+  "a preview": (site: Site) => ({ ...site, preview: true }),
+  "a preview without an engine": (site: Site) => ({
+    ...site,
+    preview: true,
+    engines: [downEngine()],
+  }),
+};
+
+/** Expects that the program fails before it has declared or changed anything, and returns the message. */
+async function refusal(site: Deployment, apps: Apps): Promise<string> {
+  const declared: Declared[] = [];
+  const before = site.engines![0]!.changes;
+  const message = await deploy({ ...site, config: configOf(apps) }, declared).then(
+    () => "",
+    String,
+  );
+  expect(declared.filter(({ type }) => type !== types.provider)).toEqual([]);
+  expect(site.engines![0]!.changes).toEqual(before);
+  return message;
+}
+
+/** Deploys, and returns the instances' volumes and the warnings. */
+async function accepted(site: Deployment, apps: Apps) {
+  const warn = vi.spyOn(pulumi.log, "warn").mockClear().mockResolvedValue(undefined);
+  const { declared } = await deploy({ ...site, config: configOf(apps) });
+  const warnings = warn.mock.calls.map(([text]) => text).join("\n");
+  return { declared, mounts: declared.filter(isInstance).map(mountsOf), warnings };
+}
+
+const db = { volumes: { db: "/data", x: "/x" } };
+const loss = "groups.db.app would start without its data in /data";
+const losing = {
+  renamed: { volumes: { store: "/data", x: "/x" } },
+  swapped: { volumes: { db: "/x", x: "/data" } },
+  removed: { volumes: { x: "/x" } },
+};
+
+describe.each(Object.entries({ ...modes, "an up after a stop": stopped }))("%s", (_, mode) => {
+  test.each(Object.entries(losing))("refuses a volume that is %s", async (_, app) => {
+    const message = await refusal(mode(await running({ db })), { db: app });
+    expect(message).toContain(loss);
+    expect(message).toMatch(/`volumes: \{ db: \/data \}`.*`detachedVolumes: \{ db: \/data \}`/);
+  });
+});
+
+describe.each(Object.entries(modes))("%s", (_, mode) => {
+  test("refuses a renamed group", async () => {
+    expect(await refusal(mode(await running({ db })), { store: db })).toContain(
+      "groups.store.app would start without its data in /data",
+    );
+  });
+
+  test("refuses a renamed group whose image declares the folder", async () => {
+    const site = mode(await running({ db, "db-2": {} }));
+    const message = await refusal(site, { db, store: {} });
+    expect(message).toMatch(
+      /groups\.store\.app .* \/data.*-db-2-1-data.*group db-2.*`detachedVolumes: \{ data: \/data \}`/,
+    );
+    expect(message).not.toContain("`volumes:");
+  });
+});
+
+test("another group's shared volume is not taken from an app without confirmation", async () => {
+  const web = { sharedVolumes: { user_files: "/srv" } };
+  const site = await running({ web, worker: { sharedVolumes: { "web/user_files": "/shared" } } });
+  expect(await refusal(site, { web, worker: {} })).toContain(
+    "`detachedVolumes: { web/user_files: /shared }`",
+  );
+});
+
+test("a refresh and a destroy start nothing, and so are not refused", async () => {
+  const site = await running({ db });
+  vi.mocked(isRefreshOrDestroy).mockReturnValue(true);
+  expect((await accepted(site, { db: losing.swapped })).mounts).toHaveLength(1);
+});
+
+test("with detachedVolumes the app gets a new volume, and the old one stays declared", async () => {
+  const app = { ...losing.renamed, detachedVolumes: { db: "/data" } };
+  const { mounts, declared } = await accepted(await running({ db }), { db: app });
+  expect(mounts).toEqual([{ "/data": "serf-test-db-1-store", "/x": "serf-test-db-1-x" }]);
+  expect(ofType(declared, types.volume)).toHaveProperty("db-1-db");
+});
+
+test.each([
+  ["runs", modes["an up"]],
+  ["is stopped", stopped],
+])("a volume that becomes shared keeps its data if the stack %s", async (_, mode) => {
+  const app = { volumes: { db: "/data" }, sharedVolumes: { x: "/x" } };
+  expect((await accepted(mode(await running({ db })), { db: app })).mounts).toEqual([
+    { "/data": "serf-test-db-1-db", "/x": "serf-test-db-1-x" },
+  ]);
+});
+
+test("Pulumi may delete no volume of an app, whether or not the app still exists", async () => {
+  const site = await running({ db });
+  site.engines[0].images = [];
+  const retained: Record<string, unknown> = {};
+  const config = configOf({ web: { volumes: { own: "/own" }, sharedVolumes: { all: "/all" } } });
+  const watch: pulumi.ResourceTransformation = ({ type, name, opts }) => {
+    if (type === types.volume) retained[name] = opts.retainOnDelete;
+    return undefined;
+  };
+  await deployWatched(watch, { ...site, config });
+  expect(retained).toMatchObject({
+    "db-1-db": true,
+    "db-1-x": true,
+    "web-0-all": true,
+    "web-1-own": true,
+  });
+});
+
+test("another stack's volume of the same name is refused", async () => {
+  const engine = new FakeEngine();
+  engine.addVolume("serf-test-db-1-db", { ...labels, "serf.stack": "other" });
+  expect(await refusal({ engines: [engine] }, { db })).toContain("data of another stack's app");
+});
+
+describe("an app starts empty with a warning", () => {
+  test("if somebody has removed its volume", async () => {
+    const site = await running({ db });
+    Object.assign(site.engines[0], { containers: [], volumes: [] });
+    expect((await accepted(site, { db })).warnings).toContain(
+      "The volume serf-test-db-1-db is gone from the engine, so its app starts with an empty /data.",
+    );
+  });
+
+  test("if its group was renamed while the stack was stopped", async () => {
+    const site = stopped(await running({ "db-2": {} }));
+    expect((await accepted(site, { store: {} })).warnings).toMatch(
+      /groups\.store\.app starts with an empty \/data.*-db-2-1-data/,
+    );
+  });
+
+  test("also in a preview if the user has created the volume of the previous name", async () => {
+    const engine = new FakeEngine();
+    const preview = () =>
+      accepted({ engines: [engine], preview: true }, { renamed: { volumes: { rows: "/rows" } } });
+    expect((await preview()).warnings).toBe("");
+    engine.addVolume("serf-test-own-1-rows");
+    expect((await preview()).warnings).toMatch(
+      /groups\.renamed\.app starts with an empty \/rows.*-own-1-rows/,
+    );
+  });
+});
