@@ -1,0 +1,100 @@
+package main
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// awaitKeys waits until the given number of members have exactly these keys.
+func (m *testMember) awaitKeys(members int, keys ...string) {
+	m.t.Helper()
+	want := object{}
+	for _, key := range keys {
+		want[key] = members
+	}
+	await(m.t, "the keys "+toJSON(want), func() bool {
+		result, err := m.request("list-keys", nil)
+		return err == nil && maps.Equal(field[object](result, "Keys"), want)
+	})
+}
+
+func TestOthersCannotReachAReturningMemberBeforeItsWorkloadListens(t *testing.T) {
+	inSandbox(t)
+	for name, prepare := range map[string]func(web, seed *testMember){
+		"recreated": func(web, _ *testMember) { web.write("/etc/serf/recreated", "", 0o444) },
+		"restarted": func(web, seed *testMember) {
+			listener := web.listen(containerAddress)
+			seed.awaitStatus(web.start(), "alive")
+			// Serf flushes its snapshot only when it adds a line.
+			await(web.t, "the snapshot", func() bool {
+				web.sendEvent("flush")
+				return strings.Contains(web.read("/var/lib/serf/snapshot"), "alive: seed")
+			})
+			web.crash()
+			listener.Close()
+			web.write("/running", "", 0o644)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inSandbox(t)
+			keys := []string{gossipKey, otherKey}
+			seed := newMember(t, "seed", nil)
+			web := newMember(t, "web", seed).withWorkload("echo yes >/running" + idle).withPort()
+			seed.keys, web.keys = keys, keys
+			prepare(web, seed.start())
+
+			web.start().awaitText("/running", "yes")
+			if _, err := seed.request("join", object{"Existing": []string{web.address()}}); err == nil {
+				t.Fatal("the seed has reached it")
+			}
+			web.expectUnknown(seed)
+			// A deployment would take other keys for drift.
+			expectEqual(t, "the keyring while it is isolated", web.read("/run/serf/keyring"), toJSON(keys))
+
+			web.listen(containerAddress)
+			web.awaitStatus(seed, "alive")
+			seed.awaitKeys(2, keys...)
+			if own, _ := readKeys(web.root + "/run/serf/keyring"); !slices.Equal(own, keys) {
+				t.Errorf("it has the keys %v, want %v", own, keys)
+			}
+		})
+	}
+}
+
+func TestAnAgentThatCannotTakeTheClustersKeysExits(t *testing.T) {
+	inSandbox(t)
+	web := newMember(t, "web", nil).withWorkload("touch /running" + idle).withPort()
+	web.write("/etc/serf/recreated", "", 0o444)
+	web.start().awaitFile("/running")
+	web.write(declaredKeyringPath, `["dG9vIHNob3J0"]`, 0o444)
+	web.listen(containerAddress)
+	web.expectExit(137)
+	expectText(t, web.log(), "the agent cannot join: the agent has not taken the cluster's keys")
+}
+
+func TestAKeyThatAnotherStackHasRotatedLastsAsLongAsTheContainer(t *testing.T) {
+	inSandbox(t)
+	foreign := startSeed(t)
+	m := newMember(t, "joiner", foreign).advertised().start()
+	foreign.awaitKeys(2, gossipKey)
+	for _, step := range [][2]string{{"install-key", otherKey}, {"use-key", otherKey}, {"remove-key", gossipKey}} {
+		// A member may answer too late on a busy machine, and each step can be repeated.
+		await(t, step[0], func() bool {
+			_, err := foreign.request(step[0], object{"Key": step[1]})
+			return err == nil
+		})
+	}
+	const saved = "/var/lib/serf/rotated-keys"
+	m.awaitText(saved, toJSON([]string{otherKey}))
+	m.expectMode(saved, 0o600)
+	m.crash()
+	m.boot().awaitStatus(foreign, "alive")
+
+	m.crash()
+	m.hostname = "another-container"
+	m.boot().awaitAgent()
+	expectEqual(t, "the keys of a new container", m.read("/run/serf/keyring"), toJSON([]string{gossipKey}))
+	expectEqual(t, "the rotated keys are kept", m.has(saved), false)
+}

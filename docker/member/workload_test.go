@@ -1,0 +1,223 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// As lib/cluster/containers/lifecycle.ts sends them.
+const workloadLeaveSignal, workloadReloadSignal = 61, 62
+
+// outlastJoin returns when a member that is started now has joined, which takes more than a second. An earlier member
+// that did not wait for its workload would have joined by then.
+func outlastJoin(t *testing.T, seed *testMember) {
+	t.Helper()
+	seed.awaitStatus(newMember(t, "later", seed).withWorkload(idle).start(), "alive")
+}
+
+func TestAMemberJoinsOnlyWhenItsWorkloadListens(t *testing.T) {
+	inSandbox(t)
+	seed := startSeed(t)
+	web := newMember(t, "web", seed).withWorkload("serf tags -set version=1 && touch /running" + idle).withPort()
+	web.withHandler("note", "member-join", 30, "#!/bin/sh\ntouch /handled")
+	// Other members cannot reach this address.
+	web.listen("127.0.0.1")
+	web.start().awaitFile("/running")
+	// A reload must not give Serf the addresses to join either.
+	web.config["tags"] = object{"role": "web"}
+	web.deploy()
+	web.signal(workloadReloadSignal)
+	web.awaitTags(web, object{"role": "web", "version": "1"})
+
+	outlastJoin(t, seed)
+	seed.expectUnknown(web)
+	expectEqual(t, "a handler has run", web.has("/handled"), false)
+	expectText(t, web.succeed("ready"), "its workload does not accept connections at "+containerAddress)
+
+	listener := web.listen(containerAddress)
+	seed.awaitTags(web, object{"role": "web", "version": "1"})
+	web.awaitFile("/handled")
+	expectEqual(t, "ready", web.succeed("ready"), "")
+	listener.Close()
+	expectText(t, web.succeed("ready"), "does not accept connections")
+}
+
+func TestAWorkloadWithoutAPortMustRunForAWhile(t *testing.T) {
+	inSandbox(t)
+	seed := startSeed(t)
+	worker := newMember(t, "worker", seed).withWorkload(idle)
+	worker.deploy()
+	const notReady = "its workload has not run for 5 s yet\n"
+	expectEqual(t, "ready before the start", worker.succeed("ready"), notReady)
+	booted := time.Now()
+	seed.awaitStatus(worker.boot(), "alive")
+	if waited := time.Since(booted); waited < time.Second {
+		t.Fatalf("it has joined after %v", waited)
+	}
+	for age, want := range map[time.Duration]string{-time.Hour: notReady, 4 * time.Second: ""} {
+		must(t, os.Chtimes(worker.root+"/run/serf/started", time.Time{}, time.Now().Add(-age)))
+		expectEqual(t, "ready", worker.succeed("ready"), want)
+	}
+}
+
+func TestAWorkloadThatFailsToStartNeverJoins(t *testing.T) {
+	inSandbox(t)
+	for name, test := range map[string]struct {
+		program imageProgram
+		code    int
+		log     string
+	}{
+		"exits":      {imageProgram{Cmd: []string{"sh", "-c", "exit 3"}}, 3, "the workload exited with code 3"},
+		"is killed":  {imageProgram{Cmd: []string{"sh", "-c", "kill -9 $$"}}, 137, "the workload exited with code 137"},
+		"is missing": {imageProgram{Cmd: []string{"missing"}}, 127, "the workload cannot be started"},
+		"is unnamed": {imageProgram{}, 127, "its image has neither ENTRYPOINT nor CMD"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inSandbox(t)
+			seed := startSeed(t)
+			web := newMember(t, "web", seed).withPort()
+			web.program = &test.program
+			web.deploy()
+			web.boot().expectExit(test.code)
+			expectText(t, web.log(), test.log)
+			seed.expectUnknown(web)
+		})
+	}
+}
+
+func TestAMemberLeavesWhenItsWorkloadExitsAndReturnsWithIt(t *testing.T) {
+	inSandbox(t)
+	seed := startSeed(t)
+	web := newMember(t, "web", seed).withWorkload("trap 'exit 5' HUP; touch /running" + idle)
+	seed.awaitJoin(web.start())
+	web.awaitFile("/running")
+	web.signal(syscall.SIGHUP)
+	web.expectExit(5)
+	seed.awaitStatus(web, "left")
+	seed.awaitStatus(web.boot(), "alive")
+}
+
+func TestAWorkloadIsStoppedOnlyAfterItsMemberHasLeft(t *testing.T) {
+	inSandbox(t)
+	seed := startSeed(t)
+	web := newMember(t, "web", seed).withWorkload("trap 'serf members; echo agent $? >/stopped; exit 7' QUIT; touch /running" + idle)
+	web.program.StopSignal = "SIGQUIT"
+	seed.awaitJoin(web.start())
+	web.awaitFile("/running")
+	asked := time.Now()
+	web.signal(syscall.SIGTERM)
+	web.expectExit(7)
+	if waited := time.Since(asked); waited < 4*time.Second {
+		t.Errorf("the other members had only %v to drop it", waited)
+	}
+	expectEqual(t, "what the workload saw at its stop signal", web.read("/stopped"), "agent 1\n")
+	seed.awaitStatus(web, "left")
+}
+
+func TestAWorkloadThatIgnoresItsStopSignalIsKilled(t *testing.T) {
+	inSandbox(t)
+	web := newMember(t, "web", nil).withWorkload("trap '' TERM; touch /running" + idle).withPort().start()
+	web.awaitFile("/running")
+	asked := time.Now()
+	web.signal(syscall.SIGTERM)
+	web.expectExit(137)
+	if waited := time.Since(asked); waited < 10*time.Second {
+		t.Errorf("the workload had only %v to exit", waited)
+	}
+}
+
+func TestAWorkloadIsStoppedWhenItsAgentExits(t *testing.T) {
+	inSandbox(t)
+	web := newMember(t, "web", nil).withWorkload("trap 'touch /stopped; exit 0' TERM; touch /running" + idle).start()
+	web.awaitFile("/running")
+	web.killAgent()
+	web.expectExit(137)
+	expectEqual(t, "the workload got its stop signal", web.has("/stopped"), true)
+	expectText(t, web.log(), "the agent exited with code 137, so the workload is stopped")
+}
+
+func TestAWorkloadDoesNotRunWithoutAnAgent(t *testing.T) {
+	inSandbox(t)
+	web := newMember(t, "web", nil).withWorkload("touch /running" + idle)
+	web.config["no_such_key"] = true
+	web.deploy()
+	web.boot().expectExit(1)
+	expectEqual(t, "the workload has run", web.has("/running"), false)
+}
+
+func TestOrdinarySignalsBelongToTheWorkload(t *testing.T) {
+	inSandbox(t)
+	seed := startSeed(t)
+	// `kill 0` signals the whole process group.
+	script := `for name in HUP QUIT USR1 USR2 WINCH TERM; do trap "echo got $name" $name; done; kill 0; touch /running`
+	web := newMember(t, "web", seed).withWorkload(script + idle).start()
+	web.awaitFile("/running")
+	for name, signal := range map[string]syscall.Signal{
+		"HUP": syscall.SIGHUP, "QUIT": syscall.SIGQUIT, "USR1": syscall.SIGUSR1, "USR2": syscall.SIGUSR2,
+	} {
+		web.signal(signal)
+		web.awaitLog("\ngot " + name + "\n")
+	}
+	seed.awaitJoin(web)
+
+	web.signal(workloadLeaveSignal)
+	seed.awaitStatus(web, "left")
+	await(t, "the agent's exit", func() bool { return web.agentID() == 0 })
+	web.signal(syscall.SIGWINCH)
+	web.awaitLog("\ngot WINCH\n")
+	expectEqual(t, "stop signals, with that of `kill 0`", strings.Count(web.log(), "got TERM"), 1)
+}
+
+func TestOrphansAreCollected(t *testing.T) {
+	inSandbox(t)
+	web := newMember(t, "web", nil).withWorkload("(sleep 777 &)" + idle).start()
+	var orphan int
+	await(t, "the orphan", func() bool { orphan = web.findProcess("sleep 777"); return orphan != 0 })
+	must(t, syscall.Kill(orphan, syscall.SIGKILL))
+	await(t, "the end of the zombie", func() bool { return syscall.Kill(orphan, 0) != nil })
+	expectEqual(t, "the container runs", web.isRunning(), true)
+}
+
+func TestACommandReplacesOnlyTheDefaultArguments(t *testing.T) {
+	inSandbox(t)
+	web := newMember(t, "web", nil).withWorkload(`printf '[%s]' "$@" >/arguments` + idle)
+	web.program.Cmd = []string{"default"}
+	web.start().awaitText("/arguments", "[default]")
+	web.crash()
+	web.arguments = []string{"--", "two words", "--"}
+	web.boot().awaitText("/arguments", "[--]")
+	expectEqual(t, "the arguments", web.read("/arguments"), "[two words][--]")
+}
+
+func TestSecretsReachTheWorkloadAndNotTheLog(t *testing.T) {
+	inSandbox(t)
+	const password = "first line\nof the password"
+	web := newMember(t, "web", nil).withWorkload("env >/partial; mv /partial /env; echo own line" + idle)
+	web.config["log_level"] = "debug"
+	web.settings.SecretFiles = map[string]string{"PASSWORD": "/run/secrets/db"}
+	web.deploy()
+	web.boot().expectExit(1)
+	expectText(t, web.log(), "secretEnvironment.PASSWORD")
+	expectEqual(t, "the workload has run without its secret", web.has("/env"), false)
+
+	web.write("/run/secrets/db", password, 0o444)
+	web.boot().awaitLog("\nown line\n")
+	web.awaitLog(agentLogPrefix + "==> Serf agent running")
+	for _, environment := range []string{web.read("/env"), web.succeed("exec", "env")} {
+		expectText(t, environment, "PASSWORD="+password+"\n")
+		expectText(t, environment, "SERF_RPC_AUTH="+rpcToken+"\n")
+		if strings.Contains(environment, gossipKey) || strings.Contains(environment, "GOMAXPROCS") {
+			t.Errorf("the workload has the agent's key or its GOMAXPROCS: %s", environment)
+		}
+	}
+	public := web.log() + toJSON(web.processes())
+	for _, secret := range []string{"of the password", rpcToken, gossipKey} {
+		if strings.Contains(public, secret) {
+			t.Errorf("%q is in the log or in a command line", secret)
+		}
+	}
+	expectEqual(t, "exec of a missing program", web.run("exec", "missing").code, 127)
+}
