@@ -14,8 +14,8 @@ import { labels } from "../../../support/cluster.ts";
 import { type FakeContainer, FakeEngine } from "../../../support/fakeEngine.ts";
 import { memberIn, runAgent } from "../../../support/fakeMembers.ts";
 
-vi.mock(import("../../../../../lib/host/run.ts"), async (original) => ({
-  ...(await original()),
+vi.mock("../../../../../lib/host/run.ts", async (original) => ({
+  ...(await original<object>()),
   pause: () => Promise.resolve(),
 }));
 

@@ -11,8 +11,8 @@ import { runAgent } from "../../../support/fakeMembers.ts";
 
 // `test/live/engine/cluster/rotation.test.ts` has what real agents do with these requests.
 
-vi.mock(import("../../../../../lib/host/run.ts"), async (original) => ({
-  ...(await original()),
+vi.mock("../../../../../lib/host/run.ts", async (original) => ({
+  ...(await original<object>()),
   pause: () => Promise.resolve(),
 }));
 

@@ -37,7 +37,7 @@ async function drifted() {
   const inventory = await readInventories([engine], { labels, recorded: new Set() });
   const host = { kind: "host", name: "host", dir: temporaryFolder(), rpcPort: 0 } as const;
   const observed = await observeCluster(inventory, { host, expectedFor: () => undefined });
-  return Object.fromEntries(observed.drifted);
+  return Object.fromEntries(observed.drifted!);
 }
 
 test("a member that the others do not see has drifted only if it is silent or has another key", async () => {

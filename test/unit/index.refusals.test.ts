@@ -1,0 +1,36 @@
+// Changes to a cluster that the program refuses before it declares anything.
+import { expect, test } from "vitest";
+import { labelList } from "../../lib/naming/labels.ts";
+import { FakeEngine } from "./support/fakeEngine.ts";
+import { type Declared, stateOf, types } from "./support/mocks.ts";
+import { addMember, deploy, ownLabels } from "./support/program.ts";
+
+test("requireGossipKey refuses a stack without its key, with the command that sets it", async () => {
+  const [engine, declared]: [FakeEngine, Declared[]] = [new FakeEngine(), []];
+  const config = { requireGossipKey: "true" };
+  await expect(deploy({ config, engines: [engine] }, declared)).rejects.toThrow(
+    /requireGossipKey is true.*openssl rand -base64 32 \| .*config set .*--secret gossipKey/,
+  );
+  expect([declared, engine.changes]).toEqual([[], []]);
+});
+
+test("a changed subnet is refused in a rolling change, since it would take all members down", async () => {
+  const engine = new FakeEngine();
+  const [name, subnet] = ["serf-test", "172.30.0.0/24"];
+  engine.addNetwork(name, { labels: ownLabels, subnet });
+  const state = stateOf([
+    [types.provider, "default-engine", {}],
+    [types.network, "network", { id: name, name, labels: labelList(ownLabels) }],
+    addMember(engine, "seed", "seed", "172.30.0.2"),
+  ]);
+  const move = (maxUnavailable: string, declared: Declared[] = []) => {
+    const config = { subnet: "172.30.1.0/24", joiners: "0", maxUnavailable };
+    return deploy({ config, state, engines: [engine] }, declared);
+  };
+  const declared: Declared[] = [];
+  await expect(move("1", declared)).rejects.toThrow(
+    /subnet is 172\.30\.1\.0\/24, but the cluster runs in 172\.30\.0\.0\/24, .* maxUnavailable is 1; /,
+  );
+  expect([declared.map(({ type }) => type), engine.changes]).toEqual([[types.provider], []]);
+  await move("all");
+});
