@@ -112,6 +112,24 @@ export async function joinMissing(
   await joinFew(state.view, expected.filter(({ name }) => names.has(name)).map(gossipEndpoint));
 }
 
+/**
+ * Makes a member that a view's agent sees as leaving join that agent. A state sync can repeat an earlier leave with a
+ * later time, and then only the member's own announcement ends that status. One at a time, since all members forward it.
+ *
+ * @param views those of the members.
+ */
+export async function announceReturn(
+  { view, differences }: ViewState,
+  running: readonly ExpectedMember[],
+  views: readonly View[],
+): Promise<void> {
+  const isRunning = (name: string) => running.some((member) => member.name === name);
+  const stuck = differences.find(({ name, problem }) => problem === "leaving" && isRunning(name));
+  const member = views.find(({ name }) => name === stuck?.name);
+  const viewer = running.filter(({ name }) => name === view.name);
+  if (member !== undefined) await joinFew(member, viewer.map(gossipEndpoint));
+}
+
 /** Disconnects foreign containers that have become members from the cluster's network. The containers keep running. */
 export async function expelContainers(
   engine: Engine,

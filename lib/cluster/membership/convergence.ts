@@ -22,6 +22,7 @@ import { awaitWorkloads, hasWorkload } from "../containers/readiness.ts";
 import {
   adviceOnUnexpected,
   adviceOnWrongTags,
+  announceReturn,
   expelContainers,
   forgetFailedMembers,
   hasFormed,
@@ -188,6 +189,8 @@ async function repair(input: ConvergenceInput, states: readonly ViewState[]): Pr
   const { network, engines, labels } = input;
   const running = await runningMembers(input);
   await Promise.all(states.map((state) => joinMissing(state, running)));
+  const views = await allViews(input);
+  await Promise.all(states.map((state) => announceReturn(state, running, views)));
   // A reload restores declared tags that were changed at run time.
   const mistagged = membersWithWrongTags(states);
   for (const { view } of states) {

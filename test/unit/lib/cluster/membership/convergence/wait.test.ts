@@ -60,6 +60,15 @@ test("a cluster has not formed while a member on another engine does not see the
   expect(agent.commands).toContain("join");
 });
 
+test("a member that the seed sees as leaving announces itself again, since nothing else ends that status", async () => {
+  const agent = runAgent(joiner, connected);
+  const status = () => (agent.commands.includes("join") ? "alive" : "leaving");
+  runAgent(seed, () => [memberIn(seed), { ...memberIn(joiner), status: status() }]);
+  expect(await wait()).toHaveLength(2);
+  const joins = agent.requests.filter(({ command }) => command === "join");
+  expect(joins).toMatchObject([{ body: { Existing: ["10.9.0.2:7946"] } }]);
+});
+
 test("the error has the log of a member that has exited, from its engine", async () => {
   Object.assign(joiner, { state: "exited", log: "no such tag\n" });
   await expect(wait()).rejects.toThrow(/seed +joiner +10\.9\.0\.3 +failed.*no such tag/s);
