@@ -35,6 +35,13 @@ describe("an image", () => {
     expect(engine.images).toEqual([]);
   });
 
+  test("whose name has moved to somebody else's image leaves that one alone", async () => {
+    engine.images[0]!.names = [];
+    engine.addImage("sha256:2", { names: [removal.image] });
+    await removeImage(engine, removal);
+    expect(engine.images).toMatchObject([{ id: "sha256:2", names: [removal.image] }]);
+  });
+
   test("that is removed concurrently is not an error, but one that remains is", async () => {
     const refuse = refusal(500, "unrecognized image ID sha256:1");
     engine.answers["DELETE /images/serf-test:1"] = refuse;

@@ -1,0 +1,71 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { writeFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { invoke, stackWith } from "../../support/invoke.ts";
+import "../../../cli/logs.ts";
+import { readState } from "../../../cli/support/stack/state.ts";
+import { masksOf } from "../../../cli/support/logMasks.ts";
+import { listContainers } from "../../../lib/docker/inventory.ts";
+import { secretType } from "../../../lib/naming/resourceTypes.ts";
+import { labels } from "../support/cluster.ts";
+import { FakeEngine, refusal } from "../support/fakeEngine.ts";
+import { temporaryFolder } from "../support/temporaryFolder.ts";
+
+vi.mock(import("../../../cli/support/stack/state.ts"), async (original) => ({
+  ...(await original()),
+  readState: vi.fn(),
+}));
+
+const [password, key] = ["Zq7xZq7xZq7x", "a2V5a2V5a2V5a2V5"];
+
+let engine: FakeEngine;
+let printed: string[];
+let notes: string[];
+
+beforeEach(() => {
+  [engine, printed, notes] = [new FakeEngine(), [], []];
+  vi.spyOn(console, "log").mockImplementation((line: string) => printed.push(line));
+  vi.spyOn(console, "error").mockImplementation((line: string) => notes.push(line));
+});
+
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+});
+
+/** Runs the command for a member that has printed its secret on one stream, and its gossip key on the other. */
+function printLogs(): Promise<number> {
+  engine.addContainer("serf-test-web-1", {
+    labels: { ...labels, "serf.role": "joiner", "serf.group": "web" },
+    volumes: { "/run/secrets": "secrets", "/etc/serf/config": "config" },
+  });
+  engine.addVolume("secrets").files.set("password", { content: password });
+  engine.addVolume("config").files.set("keyring", { content: JSON.stringify([key]) });
+  const folder = temporaryFolder();
+  const script = `#!/bin/sh
+echo 2026-01-01T00:00:01Z password ${password}
+echo 2026-01-01T00:00:02Z key ${key} >&2`;
+  writeFileSync(join(folder, "docker"), script, { mode: 0o755 });
+  vi.stubEnv("PATH", [folder, process.env["PATH"]].join(delimiter));
+  return invoke("logs", [], { engines: [engine] });
+}
+
+test("a member's secrets and gossip key are masked in both streams", async () => {
+  expect(await printLogs()).toBe(0);
+  expect(printed).toEqual(["web-1  password [secret]", "web-1  key [secret]"]);
+});
+
+test("the user is warned if the secrets cannot be read", async () => {
+  engine.answers["GET /containers/serf-test-web-1/archive"] = refusal(500, "busy");
+  await printLogs();
+  expect(notes.join()).toContain("secrets are not masked in the logs of serf-test-web-1");
+});
+
+test("the secrets of a Swarm's task come from the state", async () => {
+  engine.addContainer("task", { labels: { "com.docker.swarm.task.id": "1" } });
+  const outputs = { data: Buffer.from(password).toString("base64") };
+  const resources = [{ urn: "secret", type: secretType, outputs }];
+  vi.mocked(readState).mockResolvedValue({ exists: true, resources });
+  const [mask] = await masksOf(stackWith({ engines: [engine] }), await listContainers(engine, {}));
+  expect(mask!(`password ${password}`)).toBe("password [secret]");
+});

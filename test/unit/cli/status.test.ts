@@ -1,0 +1,65 @@
+// Monitoring acts on the exit code of `npm run status`, so each kind of failure of the cluster must reach it.
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { invoke } from "../../support/invoke.ts";
+import "../../../cli/status.ts";
+import type { DriftObservation } from "../../../cli/support/drift/inspect.ts";
+import { engineRow } from "../../../cli/support/drift/rows.ts";
+import { listContainers } from "../../../lib/docker/inventory.ts";
+import { workloadLabel } from "../../../lib/naming/labels.ts";
+import { labels } from "../support/cluster.ts";
+import { resources } from "../support/deployed.ts";
+import { FakeEngine } from "../support/fakeEngine.ts";
+
+const stack = vi.hoisted(() => ({ isComplete: true, observed: {} }));
+
+vi.mock("../../../cli/support/drift/topology.ts", () => ({
+  topologyOf: () => ({
+    isComplete: stack.isComplete,
+    inspect: () => Promise.resolve(stack.observed),
+    readReleases: () => Promise.resolve({}),
+    listVolumes: () => Promise.resolve(undefined),
+  }),
+}));
+
+let engine: FakeEngine;
+let printed: string[];
+
+beforeEach(() => {
+  [engine, printed, stack.isComplete] = [new FakeEngine(), [], true];
+  vi.spyOn(console, "log").mockImplementation((line: string) => printed.push(line));
+});
+
+afterEach(() => vi.restoreAllMocks());
+
+function statusWith(found: Partial<DriftObservation>): Promise<number> {
+  stack.observed = { expected: [], containers: [], views: [], balancers: [], faults: [], ...found };
+  return invoke("status", [], { engines: [engine], resources });
+}
+
+test("a stack without failures is healthy", async () => {
+  expect(await statusWith({ peers: [{ peer: "other:25000", status: "joined" }] })).toBe(0);
+});
+
+test("drift makes it unhealthy", async () => {
+  expect(await statusWith({ faults: [engineRow("container seed", "running", "exited")] })).toBe(1);
+  expect(printed.join()).toMatch(/container seed.*exited/);
+});
+
+test("a peer that is not joined makes it unhealthy", async () => {
+  expect(await statusWith({ peers: [{ peer: "other:25000", status: "another key" }] })).toBe(1);
+  expect(printed.join()).toContain("The peer other:25000 has another gossip key.");
+});
+
+test("a workload that is not ready makes it unhealthy", async () => {
+  engine.addContainer("web-1", {
+    labels: { ...labels, "serf.role": "joiner", [workloadLabel]: "web:1" },
+    run: () => "its workload has only just started",
+  });
+  expect(await statusWith({ containers: await listContainers(engine, labels) })).toBe(1);
+  expect(printed.join()).toContain("The workload of web-1 has only just started");
+});
+
+test("a stack whose first `up` has not completed has no status", async () => {
+  stack.isComplete = false;
+  await expect(statusWith({})).rejects.toThrow("The first `up` of stack test has not completed");
+});
