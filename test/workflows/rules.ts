@@ -145,7 +145,11 @@ export const rules = {
   "commands use the pinned Pulumi, whatever the runner has": ({ workflow, steps }) =>
     workflow.env?.["SERF_PULUMI"] === "pinned"
       ? steps.flatMap(({ run = "" }) =>
-          /\bsudo\b/.test(run) && !/--preserve-env=\S*\bSERF_PULUMI\b/.test(run) ? [run] : [],
+          pulumiCommands.test(run) &&
+          /\bsudo\b/.test(run) &&
+          !/--preserve-env=\S*\bSERF_PULUMI\b/.test(run)
+            ? [run]
+            : [],
         )
       : steps.flatMap(({ run = "" }) => (pulumiCommands.test(run) ? [run] : [])),
 
