@@ -2,7 +2,7 @@
  * Docker Compose's format of env files: https://docs.docker.com/reference/compose-file/services/#env_file-format.
  *
  * Unlike Compose, this reader expands nothing and never reads the shell's variables, so a file means the same on every
- * machine. `test/live/long/apps/envFormat.test.ts` compares everything else with Compose.
+ * machine. `test/live/engine/data/envFormat.test.ts` compares everything else with Compose.
  */
 
 export interface EnvFile {

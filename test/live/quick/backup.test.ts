@@ -42,7 +42,7 @@ const source: BackupSource = {
   group: "db",
   prefix,
   volumes: [{ name: volume, labels: {}, engine }],
-  // Compiling it takes too long here; test/live/long/apps/backupContent.test.ts covers the attributes.
+  // Compiling it takes too long here; test/live/engine/data/backupContent.test.ts covers the attributes.
   provideImage: () => Promise.reject(new Error("not needed")),
 };
 

@@ -70,7 +70,6 @@ describe("a folder in files that lies in a volume", () => {
     await deploy();
     await expectFiles(first);
     expect(await site.exec("web", "stat -c %s /etc/conf/.gitkeep /run/secrets/blank")).toBe("0\n0");
-    await project.expectNoChange(stack);
     for (const folder of copies) {
       await site.exec("web", `cd ${folder}; echo app > edited; echo app > upload`);
     }

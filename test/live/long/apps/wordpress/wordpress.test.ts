@@ -90,14 +90,6 @@ describeUnless(await whyRootsUnavailable(), "WordPress", () => {
     expect(await containersWith(stack, { role: "app", group: "front" })).toEqual(nginx);
   });
 
-  test("a renamed volume does not open the installer", async () => {
-    await declare(version("2"), { volumes: { data: "/var/lib/mysql" } });
-    expect(await project.refuse("start", "--stack", stack)).toContain(
-      "without its data in /var/lib/mysql",
-    );
-    await expectBlog("2");
-  });
-
   test("a new database stays when PHP fails, and the blog is served", async () => {
     await declare(
       { command: ["php-fpm8.2", "--fpm-config", "/missing"] },

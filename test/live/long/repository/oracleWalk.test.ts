@@ -9,6 +9,7 @@ import { busyboxImage } from "../../support/baseImages.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { containersWith } from "../../support/inspect.ts";
 import { Project, removeRemains } from "../../support/project.ts";
+import { walkSteps } from "../../support/walks.ts";
 import { dockerfiles, probe, storeImage } from "./probe.ts";
 import { generate, passwords, type Probe, user } from "./scenario.ts";
 
@@ -16,10 +17,7 @@ import { generate, passwords, type Probe, user } from "./scenario.ts";
 // Whatever the probes then report differently, the import must have printed. The tests of a seed run in order.
 
 const firstSeed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const seeds = Array.from(
-  { length: Number(process.env["SERF_WALK_STEPS"] ?? 2) },
-  (_, index) => firstSeed + index,
-);
+const seeds = Array.from({ length: walkSteps(1, 2) }, (_, index) => firstSeed + index);
 
 /** Also the name of the Compose project, and of its image. */
 const stack = "e2e-oracle";
@@ -153,7 +151,6 @@ describeUnless(skipReason, "an imported stack beside Compose", () => {
 
     afterAll(async () => {
       await compose("down", "--volumes", "--timeout=1");
-      await project.run("stop", "--yes", "--volumes", "--stack", stack);
       await removeRemains(stack);
       await removeVolumes();
       await project.remove();

@@ -14,6 +14,7 @@ import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { removeRemains } from "../../support/project.ts";
+import { walkSteps } from "../../support/walks.ts";
 
 // The part of a release that changes files, without Pulumi: two groups share a volume, in which an app writes too.
 
@@ -90,7 +91,7 @@ test(`the volume has the declared files and what the app wrote (seed ${seed})`, 
   const paths = ["a", "-b c", "d/e", "d/f/ü"];
   const declared: Record<Group, Files> = { web: {}, worker: {} };
   const expected = new Map<string, string>();
-  for (let step = 0; step < Number(process.env["SERF_WALK_STEPS"] ?? 25); step++) {
+  for (let step = 0; step < walkSteps(12, 25); step++) {
     const action = pick(["release", "release", "release", "rollback", "write"]);
     const [group, other] = pick([
       ["web", "worker"],
