@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { ask, askSecurely } from "../../support/ask.ts";
 import { selfSigned } from "../../support/pebble/pebble.ts";
-import { fieldOf } from "../../support/inspect.ts";
+import { containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 
 // App features, and what the balancer forwards to an app.
@@ -96,7 +96,7 @@ test("an app gets the client's address and its secrets, which the engine does no
   const { text: head } = await ask(port, "/", "GET", { host: site });
   expect(head).toMatch(/^x-forwarded-for: \d+\.\d+\.\d+\.\d+/im);
   expect(head).toContain(password);
-  const all = (await docker(["ps", "--all", "--quiet"])).trim().split("\n");
+  const all = await containersWith(stack, {}, "--all");
   expect(await docker(["inspect", ...all])).not.toContain(password);
 });
 

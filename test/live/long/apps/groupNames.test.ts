@@ -3,20 +3,15 @@ import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { addressesOf, containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
-import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
+import { idle, scriptedGroup, ScriptedStack, serve, serveAt } from "./scripted.ts";
 
-// What a group's names lead to, inside its instances and after a failed `up`. The tests run in order.
+// What a group's names lead to when its proxies change, and after a failed `up`. The tests run in order.
 
 const stack = "e2e-group-names";
 const [firstPort, secondPort] = [18_811, 18_812];
 const proxy = `serf-${stack}-db-proxy`;
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new ScriptedStack(project, stack);
-
-/** Listens only at the address to which this name leads. */
-const serveAt = (name: string) =>
-  `address=$(nslookup -type=a ${name}. | sed -n 's/^Address: //p' | tail -n 1)
-mkdir -p /www; echo "$VERSION" > /www/index.html; httpd -p "$address:8000" -h /www || exit 1; ${idle}`;
 
 function declare(changes: { readonly db?: object; readonly api?: object } = {}): void {
   const checkedAt = (name: string) => ({
@@ -48,19 +43,6 @@ beforeAll(async () => {
   firstInstances = await site.running("db");
 });
 
-test("an app can listen at its own name, and be checked by it from the first deployment on", async () => {
-  expect([await site.get("db:8000"), await site.get("my_api:8000")]).toEqual(["1", "1"]);
-  expect(await site.exec("api", "wget -qO- http://db:8000/")).toBe("1");
-  await docker(["restart", ...firstInstances], 30_000);
-  await expect.poll(() => site.get("db:8000"), { timeout: 15_000 }).toBe("1");
-});
-
-test("the previous version does not answer the check of a broken one", async () => {
-  declare({ api: { command: ["sh", "-c", idle] } });
-  expect(await site.refuse()).toContain("groups.api.app");
-  expect(await site.get("api:8000")).toBe("1");
-});
-
 test("a failed build leaves the proxy of another group alone", async () => {
   const before = await fieldOf(proxy, "Id");
   site.writeImage("broken", "RUN sleep 3; false");
@@ -82,11 +64,10 @@ test("a new proxy works without a release", async () => {
   expect(await addressesOf(proxy)).toEqual(before);
 });
 
-test("a group's first aliases and ports replace no instance, and the ports are stable", async () => {
+test("a group's first aliases and ports replace no instance", async () => {
   await site.start();
   expect(await site.running("db")).toEqual(firstInstances);
   expect(await answersAtPorts()).toEqual(["1", "1"]);
-  await project.expectNoChange(stack);
 });
 
 test("a proxy that is replaced for another reason keeps its ports, also after a refresh while it was stopped", async () => {
@@ -107,8 +88,10 @@ test("a renamed alias works until a release succeeds, also if its database is re
   declare({ db, api: { command: ["sh", "-c", "exit 1"], after: ["db"], startTimeout: 3 } });
   expect(await site.refuse()).toContain("db stays at its new version");
   expect([await site.get("my_db:8000"), await site.get("our_db:8000")]).toEqual(["2", "2"]);
+  const kept = await site.running("db");
   declare({ db });
   await site.start();
+  expect(await containersWith(stack, { role: "app", group: "db" }, "--all")).toEqual(kept);
   expect([await site.get("our_db:8000"), await fieldOf(proxy, "Id")]).toEqual(["2", before]);
   expect(await containersWith(stack, { role: "proxy", group: "db" }, "--all")).toHaveLength(2);
   await project.expectNoChange(stack);

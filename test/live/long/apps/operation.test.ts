@@ -1,8 +1,10 @@
 import { chmodSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
+import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
-import { containersWith } from "../../support/inspect.ts";
+import { addressesOf, containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
+import { idle, scriptedGroup } from "./scripted.ts";
 
 // Operator tasks on running apps and on missing containers. The tests run in order.
 
@@ -25,22 +27,38 @@ async function instance(member: string): Promise<string> {
   return (await containersWith(stack, { role: "app", member: named(member) })).join();
 }
 
-beforeAll(async () => {
-  project.write("docker/handlers/broken", "#!/bin/sh\necho 'no such recipe' >&2\nexit 3\n");
-  chmodSync(project.path("docker", "handlers", "broken"), 0o755);
+/** @param web other settings of that app. */
+function configure(web: object = {}): void {
   const build = "./examples/web";
+  const crashing = `[ ! -e /crash ] || { sleep 4; exit 3; }; ${idle}`;
   project.configure(stack, {
     joiners: 0,
     handlers: { broken: ["user:cook"] },
     groups: {
-      web: { count: 2, app: { build, port: 8000, check: "/" } },
+      web: { count: 2, app: { build, port: 8000, check: "/", startTimeout: 5, ...web } },
       jobs: {
         count: 1,
         app: { build, user: "1000:1234", init: true, limits: { memory: 64, cpus: 0.5 } },
       },
+      worker: scriptedGroup(crashing, { minUptime: 1 }),
     },
     balancer: { port },
   });
+}
+
+beforeAll(() => {
+  project.write("docker/handlers/broken", "#!/bin/sh\necho 'no such recipe' >&2\nexit 3\n");
+  chmodSync(project.path("docker", "handlers", "broken"), 0o755);
+  project.writeImage("plain", []);
+});
+
+test("`status` says what is missing after the first release has failed", async () => {
+  configure({ check: "/missing" });
+  expect(await project.refuse("start", "--stack", stack)).toContain("web-1 answers with 404");
+  const status = await project.exit(1, "status", "--stack", stack);
+  expect(status).toMatch(/balancer-1 serves nothing until a release[^]*web has not been released/);
+  expect(status).not.toMatch(/HAProxy does not answer|brings it back/);
+  configure();
   await start();
 });
 
@@ -61,6 +79,22 @@ test("`logs -- --follow` shows a handler's errors immediately, with the member's
   await expect.poll(() => shown, { timeout: 20_000 }).toMatch(/^web-1 .*no such recipe/m);
   child.kill();
   await ended;
+});
+
+test("an `up` without changes fails while an app is unhealthy, and while HAProxy hangs, which `drift` finds as well", async () => {
+  const web = await instance("web-1");
+  const signal = (name: string) =>
+    docker(["exec", named("balancer-1"), "sh", "-c", `kill -${name} $(pidof haproxy)`]);
+  await docker(["exec", web, "mv", "/www/index.html", "/www/kept"]);
+  await signal("STOP");
+  const up = await project.run("start", "--stack", stack);
+  await docker(["exec", web, "mv", "/www/kept", "/www/index.html"]);
+  const drift = await project.run("drift", "--json", "--stack", stack);
+  await signal("CONT");
+  expect([up.code === 0, drift.code]).toEqual([false, 1]);
+  expect(up.output).toMatch(/these are down:\s+groups\.web\.app: .* 404/);
+  expect(up.output).toContain(`${named("balancer-1")}: HAProxy does not answer`);
+  expect(drift.output).toContain("HAProxy in");
 });
 
 test("`logs -- --follow` shows all lines of a container that starts later", async () => {
@@ -84,15 +118,21 @@ test("`logs -- --follow` shows all lines of a container that starts later", asyn
   await ended;
 });
 
-test("drift reports a missing instance, and the next `up` recreates only that instance", async () => {
-  const kept = await instance("web-1");
-  await docker(["rm", "--force", await instance("web-2")]);
+test("drift reports a missing instance and proxy, and the next `up` recreates only these, the proxy at its address", async () => {
+  const proxy = named("web-proxy");
+  const [kept, address] = [await instance("web-1"), await addressesOf(proxy)];
+  await docker(["rm", "--force", "--volumes", await instance("web-2"), proxy]);
   const drift = await project.exit(1, "drift", "--json", "--stack", stack);
-  const what = expect.stringContaining("-web-2-app") as string;
-  expect(JSON.parse(drift)).toEqual([expect.objectContaining({ what, found: "removed" })]);
+  const removed = ["-web-2-app", proxy].map((name): unknown =>
+    expect.objectContaining({ what: expect.stringContaining(name) as string, found: "removed" }),
+  );
+  expect(JSON.parse(drift)).toEqual(expect.arrayContaining(removed));
+  expect(JSON.parse(drift)).toHaveLength(removed.length);
   await start();
   expect(await answers()).toEqual(fromAll);
-  expect(await instance("web-1")).toBe(kept);
+  expect([await instance("web-1"), await addressesOf(proxy)]).toEqual([kept, address]);
+  const get = ["exec", named("seed"), "wget", "-qO-", "http://web:8000"];
+  expect(fromAll).toContain(await docker(get));
 });
 
 test("`refresh` and `up --target` work with an app", async () => {
@@ -107,4 +147,17 @@ test("`refresh` and `up --target` work with an app", async () => {
   expect(await instance("web-2")).not.toBe("");
   await start();
   expect(await answers()).toEqual(fromAll);
+});
+
+test("a crash loop is never healthy", async () => {
+  const worker = await instance("worker-1");
+  // Detached, because the shell is killed with its container and may not get to exit.
+  await docker(["exec", "--detach", worker, "sh", "-c", "touch /crash; kill 1"]);
+  await expect.poll(() => fieldOf(worker, "RestartCount"), { timeout: 15_000 }).not.toBe("0");
+  for (let round = 0; round < 6; round++) {
+    expect(await project.exit(1, "status", "--stack", stack)).toMatch(
+      /RESTARTS\n\S+-worker-1 +[1-9]/,
+    );
+    await pause(1000);
+  }
 });

@@ -1,11 +1,11 @@
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { docker } from "../../../support/docker.ts";
 import { containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// Preconditions for starting an app: its dependencies are ready, a command has finished, the previous instance is gone.
-// The database logs what the others did, in order. The tests run in order.
+// Preconditions for starting an app: its dependencies are ready, and its command has finished.
+// The database logs what the others did, in order. engine/releases/order.test.ts has commands that fail. The tests run in order.
 
 const stack = "e2e-order";
 const port = 18_500;
@@ -28,9 +28,6 @@ note() { wget -qO- "http://db:8000/cgi-bin/note?$1" || exit 9; }
 case $1 in
   migrate)
     echo "migrates to $VERSION"
-    [ -z "$BREAKS" ] || { note "broken-$VERSION"; exit 3; }
-    [ -z "$HANGS" ] || exec sleep 1000
-    [ -z "$HANGS_LATER" ] || mkdir /tmp/first || exec sleep 1000
     note "migrated-$VERSION" ;;
   serve)
     note "web-$VERSION"
@@ -39,7 +36,7 @@ case $1 in
     exec httpd -f -p 8000 -h /tmp/www ;;
   work)
     note "begin-$VERSION"
-    trap 'sleep 1; note "end-$VERSION"; exit' TERM
+    trap exit TERM
     while :; do sleep 0.1; done ;;
   *) exec "$@" ;;
 esac
@@ -52,11 +49,11 @@ interface Changes {
   readonly variables?: Readonly<Record<string, string>>;
   /** Other settings of the app. */
   readonly web?: object;
+  readonly worker?: object;
 }
 
-/** @param version the version of the app and of the worker that depends on it. */
-function configure(version: number, { count = 2, variables, web }: Changes = {}): void {
-  const environment = { VERSION: `v${version}` };
+function configure({ count = 2, variables, web, worker }: Changes = {}): void {
+  const environment = { VERSION: "v1" };
   const file = parse(project.read(`Pulumi.${stack}.yaml`)) as { config: Record<string, unknown> };
   const common = { build: "./site", stopTimeout: 5, startTimeout: 20 };
   const needs = { after: ["db"], secretEnvironment: { DATABASE_URL: "database" }, user: "1000" };
@@ -75,7 +72,14 @@ function configure(version: number, { count = 2, variables, web }: Changes = {})
     },
     worker: {
       count: 1,
-      app: { ...common, command: ["work"], stopFirst: true, after: ["web"], environment },
+      app: {
+        ...common,
+        command: ["work"],
+        stopFirst: true,
+        after: ["web"],
+        environment,
+        ...worker,
+      },
     },
     db: { count: 1, app: { build: "./db", port: 8000, environment: { DELAY: "3" } } },
   };
@@ -92,10 +96,14 @@ async function notes(): Promise<string[]> {
   return (await docker(["exec", db, "cat", "/data/notes"])).split("\n").filter(Boolean);
 }
 
-const expectNoChange = async () =>
-  expect(await project.succeed("preview", "--stack", stack)).not.toMatch(
-    /to (create|replace|update)/,
-  );
+/** Pulumi's summary is all that remains on a terminal. */
+const summaryOf = (output: string) => output.split("Diagnostics:")[1] ?? "";
+
+const migrationsIn = (output: string) =>
+  summaryOf(output).match(/^\s+migrates to v1$/gm)?.length ?? 0;
+
+const removeCommand = async () =>
+  docker(["rm", ...(await containersWith(stack, { role: "release" }, "--all"))]);
 
 const print = ["--", "sh", "-c", 'printf %s "$DATABASE_URL"'];
 
@@ -118,15 +126,16 @@ beforeAll(async () => {
 });
 
 test("the first `up` starts the database, then the command, then the app, once each", async () => {
-  configure(1);
-  expect(await start()).toMatch(/app\.release: the command has succeeded\.[^]*migrates to v1/);
+  configure();
+  const output = await start();
+  expect(output).toMatch(/app\.release: the command has succeeded\.[^]*migrates to v1/);
+  expect(migrationsIn(output)).toBe(1);
   expect(await notes()).toEqual(["migrated-v1", "web-v1", "web-v1", "begin-v1"]);
-  await expectNoChange();
 });
 
 test("the app has its secret as a variable, which the engine does not show", async () => {
   expect(await page()).toBe(secret);
-  const all = (await docker(["ps", "--all", "--quiet"])).trim().split("\n");
+  const all = await containersWith(stack, {}, "--all");
   expect(await docker(["inspect", ...all])).not.toContain("it's");
   expect(await project.succeed("shell", "--stack", stack, "web-1", ...print)).toBe(secret);
 });
@@ -166,75 +175,66 @@ test("a one-off container has all of the app's settings, and is removed afterwar
   await expect.poll(containers).toBe(before);
 });
 
-test("neither scaling up nor removing the command runs it again", async () => {
-  await docker(["rm", ...(await containersWith(stack, { role: "release" }, "--all"))]);
-  await expectNoChange();
-  configure(1, { count: 3 });
-  await start();
-  expect((await notes()).slice(7)).toEqual(["web-v1"]);
+test("an `up` without changes neither misses the command's container nor shows its output again", async () => {
+  await removeCommand();
+  const up = ["up", "--yes", "--skip-preview", "--expect-no-changes", "--stack", stack];
+  expect(migrationsIn(await project.succeed("pulumi", ...up))).toBe(0);
 });
 
-test.each([
-  ["BREAKS", {}, /groups\.web\.app\.release: the command exited with code 3\.[^]*migrates to v2/],
-  [
-    "HANGS",
-    { releaseTimeout: 2 },
-    /app\.release: the command has not ended after 2 s, which releaseTimeout allows, and was stopped\.[^]*migrates to v2/,
-  ],
-])("nothing changes if the command %s", async (variable, more, expected) => {
-  const [before, noted] = [await instances("web"), await notes()];
-  configure(2, { count: 3, variables: { [variable]: "1" }, web: more });
-  expect(await fail()).toMatch(expected);
-  expect(await instances("web")).toEqual(before);
-  expect((await notes()).slice(noted.length).filter((note) => note !== "broken-v2")).toEqual([]);
-  expect(await page()).toBe(secret);
+const plain = { variables: { DATABASE_URL: "plain" }, web: { secretEnvironment: {} } };
+
+test("a failed release shows the command's output once, before the error", async () => {
+  configure({ ...plain, worker: { command: ["false"] } });
+  const output = await fail();
+  expect(migrationsIn(output)).toBe(1);
+  expect(summaryOf(output)).toMatch(/migrates[^]*worker-1 exited with code 1/);
 });
 
-test("a worker that must not run twice stops before its replacement starts", async () => {
-  for (const version of [3, 4]) {
-    configure(version);
-    await start();
-  }
-  expect((await notes()).filter((note) => /begin|end/.test(note))).toEqual([
-    "begin-v1",
-    "begin-v1",
-    "end-v1",
-    "begin-v3",
-    "end-v3",
-    "begin-v4",
-  ]);
-});
-
-test("`up` waits for a command that an interrupted `up` left running, and says so", async () => {
-  configure(4, { variables: { HANGS_LATER: "1" } });
-  await start();
-  await docker(["start", ...(await containersWith(stack, { role: "release" }, "--all"))]);
-  configure(4, { web: { releaseTimeout: 10 } });
-  expect(await start()).toMatch(
-    /an interrupted `up` is still running; waiting for it\.[^]*was stopped\. It now runs again\./,
-  );
-});
-
-test("an image without a shell is refused with a clear error", async () => {
-  const before = await instances("web");
-  configure(4, { web: { build: "./bare", command: ["httpd", "-f", "-p", "8000"], release: [] } });
-  expect(await fail()).toContain(
-    "groups.web.app.secretEnvironment needs /bin/sh, which the image does not have; list the secrets",
-  );
-  expect(await instances("web")).toEqual(before);
-});
-
-test("an image without a shell starts immediately, and an `up` preserves the order", async () => {
-  const bare = { build: "./bare", command: ["httpd", "-f", "-p", "8000"], check: "/busybox" };
-  const web = { ...bare, release: [], secretEnvironment: {} };
-  configure(4, { web });
-  await start();
-  await expectNoChange();
-});
-
-test("another variable replaces the secret one", async () => {
-  configure(4, { variables: { DATABASE_URL: "plain" }, web: { secretEnvironment: {} } });
-  await start();
+test("the next attempt shows only its own, and another variable replaces the secret one", async () => {
+  configure(plain);
+  // The state has the same text from the first `up`.
+  expect(migrationsIn(await start())).toBe(1);
   expect(await page()).toBe("plain");
-  await project.succeed("stop", "--yes", "--volumes", "--stack", stack);
+});
+
+test("scaling up does not run the command again, even if its container was removed", async () => {
+  await removeCommand();
+  const noted = (await notes()).length;
+  configure({ ...plain, count: 3 });
+  await start();
+  expect((await notes()).slice(noted)).toEqual(["web-v1"]);
+});
+
+describe("an image without a shell", () => {
+  const command = ["httpd", "-f", "-p", "8000"];
+  const bare = { build: "./bare", command, check: "/busybox", release: [] };
+  const needsShell =
+    "groups.web.app.secretEnvironment needs /bin/sh, which the image does not have; list the secrets";
+
+  test("is refused with secretEnvironment as soon as it is built", async () => {
+    const before = await instances("web");
+    configure({ web: bare });
+    expect(await fail()).toContain(needsShell);
+    expect(await instances("web")).toEqual(before);
+  });
+
+  test("starts immediately, and an `up` preserves the order", async () => {
+    configure({ web: { ...bare, secretEnvironment: {} } });
+    await start();
+    await project.succeed(
+      "pulumi",
+      "preview",
+      "--refresh",
+      "--expect-no-changes",
+      "--stack",
+      stack,
+    );
+  });
+
+  test("is refused with secretEnvironment by a preview once it runs", async () => {
+    const before = await containersWith(stack, {}, "--all");
+    configure({ web: bare });
+    expect(await project.refuse("preview", "--stack", stack)).toContain(needsShell);
+    expect(await containersWith(stack, {}, "--all")).toEqual(before);
+  });
 });

@@ -12,7 +12,8 @@ import { containersWith, fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 
-// Apps that print their secrets, control characters and far too much. The tests run in order.
+// What Pulumi and the commands show and store of apps that print their secrets and control characters.
+// engine/releases/output.test.ts has more failures. The tests run in order.
 
 const stack = "e2e-output";
 const project = projectWith({ [stack]: {} }, { isUp: false });
@@ -58,27 +59,43 @@ function expectNothingStored(): void {
 
 beforeAll(() => site.pulumi.select());
 
-test.each([
-  ["npm start", () => site.start()],
-  ["pulumi up", () => site.pulumi.succeed("up", "--yes", "--diff")],
-])("%s masks the output of a release command, and stores it encrypted", async (VERSION, up) => {
-  await declare(web.script, { environment: { VERSION } });
-  const output = await up();
+test("the error of a release command that fails has no secret", async () => {
+  await declare(web.script, { release: ["sh", "-c", `${printSecrets}; exit 3`] });
+  expectMasked(await site.pulumi.fail("up", ...atOnce));
+  expectNothingStored();
+});
+
+test("the error of a build has no secret", async () => {
+  site.writeImage(
+    "private",
+    "RUN --mount=type=secret,id=key sed 's/^/key: /' /run/secrets/key; exit 1",
+  );
+  await declare(idle, { build: { context: "./private", secrets: ["key"] } });
+  const output = await site.refuse();
+  expect(output).toContain("[secret]");
+  expect(output).not.toContain(marker);
+  expectNothingStored();
+});
+
+test("`pulumi up` masks the output of a release command, and stores it encrypted", async () => {
+  await declare(web.script, { environment: { VERSION: "first" } });
+  const output = await site.pulumi.succeed("up", "--yes", "--diff");
   expectMasked(output);
   expect(output).toContain(token);
   expectNothingStored();
 });
 
-test("a saved plan and a review have nothing that an app has printed", async () => {
+test("a saved plan and a review have nothing that an app has printed, and `npm start` masks it", async () => {
   await declare(web.script);
   const plan = project.path("plan.json");
   const files = ["--save-plan", plan, "--markdown", project.path("review.md")];
   const output = await project.succeed("preview", "--stack", stack, ...files);
   expect(output).not.toMatch(new RegExp(`${marker}|${token}`));
   expect(filesWith(project, "web-1-app", "plan.json")).toContain("plan.json");
-  expectMasked(await project.succeed("start", "--stack", stack, "--plan", plan));
+  const started = await project.succeed("start", "--stack", stack, "--plan", plan);
+  expectMasked(started);
+  expect(started).toContain(token);
   expectNothingStored();
-  await project.expectNoChange(stack);
 });
 
 test("`logs` masks the secrets of instances, release commands and jobs, and loses no word", async () => {
@@ -112,55 +129,6 @@ test("an instance that becomes unhealthy reveals nothing to `up`, `status` or `d
   expectMasked(await project.refuse("status", "--stack", stack));
   expect(await project.refuse("drift", "--stack", stack)).not.toContain(marker);
   await site.exec("web", "rm /broken");
-});
-
-/** In lines that are shortened within the password, wherever that is. */
-const printMany = `for i in $(seq 999); do printf "%s." "$PASSWORD"; done; echo; ${printSecrets}`;
-
-test.each([
-  ["a release command", web.script, { release: ["sh", "-c", `${printMany}; exit 3`] }],
-  ["a new instance", `${printMany}; exit 3`, { release: [] }],
-  [
-    "a health check",
-    idle,
-    {
-      release: [],
-      port: undefined,
-      checkCommand: `{ ${xs(50_000_000)}; ${printMany}; } >&2; exit 1`,
-    },
-  ],
-])("the error of %s that fails has no secret", async (_, script, app) => {
-  await declare(script, app);
-  const output = await site.pulumi.fail("up", ...atOnce);
-  expectMasked(output);
-  expect(output).toContain("characters omitted");
-  expect(output.length).toBeLessThan(30_000);
-  expectNothingStored();
-});
-
-test("the error of a build has no secret, even where BuildKit clips the output", async () => {
-  const flood = `yes "$(cat /run/secrets/password)" | tr -d '\\n' | fold -w 2000 | head -c 3000000`;
-  for (const script of ["sed 's/^/key: /' /run/secrets/key", flood]) {
-    site.writeImage(
-      "private",
-      `RUN --mount=type=secret,id=key --mount=type=secret,id=password ${script}; exit 1`,
-    );
-    await declare(idle, { build: { context: "./private", secrets: ["key", "password"] } });
-    const output = await site.refuse();
-    expect(output).toContain("[secret]");
-    expect(output).not.toContain(marker);
-  }
-  expectNothingStored();
-});
-
-test("a log line of 50 MB is shortened, whether the command fails or succeeds", async () => {
-  for (const code of [1, 0]) {
-    const script = `${xs(50_000_000)}; printf '\\rFATAL: disk full\\n'; exit ${code}`;
-    await declare(web.script, { release: ["sh", "-c", script] });
-    const output = await (code === 0 ? site.start() : site.refuse());
-    expect(output).toMatch(/characters omitted\] x+\\rFATAL: disk full/);
-    expect(output.length).toBeLessThan(30_000);
-  }
 });
 
 test("output that an earlier version has stored in plain text is encrypted by an `up` that changes nothing", async () => {

@@ -1,8 +1,10 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { containersWith, fieldOf } from "../../support/inspect.ts";
+import { atOnce } from "../../support/plainPulumi.ts";
 import { projectWith } from "../../support/stack.ts";
-import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
+import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
 
 // Rollbacks of single apps in a site with a database and a job. The tests run in order.
 
@@ -36,7 +38,7 @@ beforeAll(async () => {
     scriptedGroup(idle, { build: `./${folder}`, ...app });
   site.declare({
     web: group("web"),
-    api: group("api"),
+    api: scriptedGroup(serve(8000), { build: "./api", port: 8000, stopTimeout: 8 }),
     db: group("db", {
       build: { context: "./db", args: { RUNTIME_IMAGE: base } },
       minUptime: 0,
@@ -86,4 +88,29 @@ test("with --write the next start does not bring the newer version back", async 
   expect(await versions()).toBe("web1 api2 db2 web1");
   expect(project.read(`Pulumi.${stack}.yaml`)).toContain('rolled back from build: "./web"');
   await project.expectNoChange(stack);
+});
+
+test("a rollback goes back one version after a Ctrl-C while the old instances drain", async () => {
+  await site.pulumi.select();
+  site.writeImage("api", "ENV VERSION=api3");
+  const hold = "(sleep 300 | nc api 8000) > /dev/null 2>&1 &";
+  const { child, ended } = site.pulumi.start("up", ...atOnce);
+  const containers = () => containersWith(stack, { role: "app", group: "api" }, "--all");
+  // Not sooner, since the server closes a connection that is idle for a minute.
+  await expect.poll(containers, { timeout: 200_000, interval: 200 }).toHaveLength(2);
+  await docker(["exec", `serf-${stack}-seed`, "sh", "-c", hold]);
+  await expect.poll(() => site.get("api:8000"), { timeout: 50_000 }).toBe("api3");
+  await pause(2000);
+  child.kill("SIGINT");
+  expect((await ended).code).not.toBe(0);
+  await rollBack("api");
+  expect(await site.get("api:8000")).toBe("api2");
+});
+
+test("a rollback says when the previous image has been pruned", async () => {
+  // By ID, since a kept image has a second tag.
+  const images = await docker(["image", "ls", "--quiet", `serf-${stack}:api-*`]);
+  // Docker refuses to remove the one that is in use.
+  await docker(["image", "rm", "--force", ...images.trim().split("\n")]).catch(() => undefined);
+  expect(await refuse("api")).toMatch(/The previous image of api, \S+, has been removed/);
 });

@@ -11,6 +11,11 @@ export const idle = "trap 'exit 0' TERM; while :; do sleep 1 & wait $!; done";
 export const serve = (...ports: readonly number[]) =>
   `mkdir -p /www; echo "$VERSION" > /www/index.html; ${ports.map((port) => `httpd -p ${port} -h /www`).join("; ")}; ${idle}`;
 
+/** Serves `$VERSION` at port 8000, only at the address to which this name leads. */
+export const serveAt = (name: string) =>
+  `address=$(nslookup -type=a ${name}. | sed -n 's/^Address: //p' | tail -n 1)
+mkdir -p /www; echo "$VERSION" > /www/index.html; httpd -p "$address:8000" -h /www || exit 1; ${idle}`;
+
 /** A reverse proxy at port 8000 that resolves its upstream only once, as nginx does. */
 export const proxyTo = (group: string) =>
   `address=$(nslookup -type=a ${group}. | sed -n 's/^Address: //p' | tail -n 1); [ -n "$address" ] || exit 1
@@ -27,16 +32,48 @@ export function scriptedGroup(script: string, app: object = {}, count = 1) {
   return { count, app: { build: "./plain", command, startTimeout: 4, stopTimeout: 2, ...app } };
 }
 
+/** Reads and reaches the running apps of a stack. */
+export class RunningApps {
+  protected readonly stack: string;
+
+  constructor(stack: string) {
+    this.stack = stack;
+  }
+
+  running(group: string): Promise<string[]> {
+    return containersWith(this.stack, { role: "app", group });
+  }
+
+  /** Runs a script in a running instance of a group. */
+  async exec(group: string, script: string): Promise<string> {
+    const [instance = ""] = await this.running(group);
+    return (await docker(["exec", instance, "sh", "-c", script], 60_000)).trim();
+  }
+
+  /** The response that another container on the cluster's network gets from `HOST:PORT`; `down` if there is none. */
+  async get(place: string): Promise<string> {
+    const get = [
+      "exec",
+      `serf-${this.stack}-seed`,
+      "timeout",
+      "5",
+      "wget",
+      "-qO-",
+      `http://${place}`,
+    ];
+    return (await docker(get).catch(() => "down")).trim();
+  }
+}
+
 /** A stack whose apps are shell scripts in one small image. */
-export class ScriptedStack {
+export class ScriptedStack extends RunningApps {
   readonly pulumi: PlainPulumi;
   readonly #project: Project;
-  readonly #stack: string;
 
   constructor(project: Project, stack: string) {
+    super(stack);
     this.pulumi = new PlainPulumi(project, stack);
     this.#project = project;
-    this.#stack = stack;
     this.writeImage("plain");
   }
 
@@ -57,38 +94,14 @@ export class ScriptedStack {
   }
 
   declare(groups: object, others: object = {}): void {
-    this.#project.configure(this.#stack, { hostAgent: false, joiners: 0, groups, ...others });
+    this.#project.configure(this.stack, { hostAgent: false, joiners: 0, groups, ...others });
   }
 
   start(): Promise<string> {
-    return this.#project.succeed("start", "--stack", this.#stack);
+    return this.#project.succeed("start", "--stack", this.stack);
   }
 
   refuse(): Promise<string> {
-    return this.#project.refuse("start", "--stack", this.#stack);
-  }
-
-  running(group: string): Promise<string[]> {
-    return containersWith(this.#stack, { role: "app", group });
-  }
-
-  /** Runs a script in a running instance of a group. */
-  async exec(group: string, script: string): Promise<string> {
-    const [instance = ""] = await this.running(group);
-    return (await docker(["exec", instance, "sh", "-c", script], 60_000)).trim();
-  }
-
-  /** The response that another container on the cluster's network gets from `HOST:PORT`; `down` if there is none. */
-  async get(place: string): Promise<string> {
-    const get = [
-      "exec",
-      `serf-${this.#stack}-seed`,
-      "timeout",
-      "5",
-      "wget",
-      "-qO-",
-      `http://${place}`,
-    ];
-    return (await docker(get).catch(() => "down")).trim();
+    return this.#project.refuse("start", "--stack", this.stack);
   }
 }

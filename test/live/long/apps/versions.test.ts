@@ -105,15 +105,6 @@ test("a browser with the old page gets its assets, and each version its own", as
   expect(await ask("/assets/same")).toBe("own");
 });
 
-test("a colleague's clone, with the folders at a different path, changes nothing", async () => {
-  const elsewhere = join(place, "colleague");
-  cpSync(folder, join(elsewhere, "web"), { recursive: true });
-  cpSync(conf, join(elsewhere, "site.conf"));
-  configure(join(elsewhere, "web"), join(elsewhere, "site.conf"));
-  await project.expectNoChange(stack);
-  configure(folder);
-});
-
 test("a changed file is released like a version, and the old instance keeps running until then", async () => {
   expect(await ask("/site.conf")).toBe("first");
   const app = ["ps", "--quiet", "--filter", `volume=${volume}`];
@@ -130,7 +121,10 @@ test("`npm run rollback` says what it does, and restores the previous version wi
   // Not released: a rollback must not build it.
   write(3);
   // The last release has changed only a file, which a rollback would not undo.
-  expect(await project.refuse("rollback", "--stack", stack)).toContain("add --older");
+  expect(await project.refuse("rollback", "--stack", stack)).toMatch(
+    /The settings of web have changed.*add --older/,
+  );
+  expect(await ask("/")).toBe("hello 2");
   const back = project.succeed("rollback", "--older", "--stack", stack);
   expect(await whileAsked(back)).toEqual([]);
   expect(await back).toMatch(/^APP +NOW +PREVIOUS\nweb +serf-\S+ +serf-\S+$/m);
@@ -143,7 +137,15 @@ test("`npm run rollback` says what it does, and restores the previous version wi
   expect(await ask("/")).toBe("hello 2");
   expect(await whileAsked(start())).toEqual([]);
   expect(await ask("/")).toBe("hello 3");
+});
+
+test("a colleague's clone, with the folders at a different path, changes nothing", async () => {
+  const elsewhere = join(place, "colleague");
+  cpSync(folder, join(elsewhere, "web"), { recursive: true });
+  cpSync(conf, join(elsewhere, "site.conf"));
+  configure(join(elsewhere, "web"), join(elsewhere, "site.conf"));
   await project.expectNoChange(stack);
+  configure(folder);
 });
 
 test("only the images of two previous versions are kept, and none after the stack is removed", async () => {

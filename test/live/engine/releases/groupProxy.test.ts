@@ -11,7 +11,7 @@ import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { addressesOf, fieldOf } from "../../support/inspect.ts";
-import { serve } from "./scripted.ts";
+import { serve } from "../../long/apps/scripted.ts";
 
 // The proxy's image between real containers, without a stack. This process is the client, so the engine must be local.
 
