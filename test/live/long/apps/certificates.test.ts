@@ -3,9 +3,13 @@ import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Status } from "../../../../cli/support/status/screen.ts";
+import { balancerStatus } from "../../../../lib/apps/balancer/control.ts";
+import { isOverdue } from "../../../../lib/apps/servers.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { selfSigned, startPebble } from "../../support/pebble/pebble.ts";
+import { logsOf } from "../../support/agents.ts";
 import { ask, askSecurely } from "../../support/ask.ts";
 import { addressesOf } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
@@ -17,6 +21,7 @@ const stack = "e2e-certificates";
 const [port, tlsPort] = [18_604, 18_605];
 const pebble = "e2e-certificates-pebble";
 const balancer = `serf-${stack}-balancer-1`;
+const balancers = [balancer, `serf-${stack}-balancer-2`];
 /** In seconds. A certificate is renewed when a third of its lifetime is left. */
 const validity = 240;
 const [site, other, away, late, own] = ["shop", "www.shop", "away", "late", "own"].map(
@@ -59,10 +64,10 @@ async function serialOf(host: string, ca = authority): Promise<string> {
 
 const statusByHttp = async (host: string) => (await ask(port, "/", "GET", { host })).status;
 
-async function certificates() {
-  const { output } = await project.run("status", "--json", "--stack", stack);
-  const { certificates = [] } = JSON.parse(output) as Status;
-  return new Map(certificates.map((certificate) => [certificate.host, certificate]));
+/** A host's certificate as the first balancer reports it, which is much faster than `status`. */
+async function certificateOf(host: string) {
+  const { certificates } = await balancerStatus(clientEngine(), balancer);
+  return certificates?.find((certificate) => certificate.host === host);
 }
 
 beforeAll(async () => {
@@ -128,7 +133,7 @@ test("neither maintenance mode nor custom HAProxy lines block the ACME challenge
   await set("groups.web.app.host[3]", late);
   await set("balancer.maintenance", "true");
   await start();
-  const look = async () => (await certificates()).get(late)?.until;
+  const look = async () => (await certificateOf(late))?.until;
   await expect.poll(look, { timeout: 150_000, interval: 1000 }).toBeDefined();
   await set("balancer.maintenance", "false");
   await set(
@@ -194,8 +199,8 @@ test("a host without a certificate does not redirect to HTTPS", async () => {
 
 test("`npm start` retries failed orders immediately", async () => {
   const attempts = async () => {
-    const { output } = await project.run("logs", "balancer", "--tail", "all", "--stack", stack);
-    return output.split(` no certificate for ${away}`).length;
+    const logs = await Promise.all(balancers.map(logsOf));
+    return logs.join().split(` no certificate for ${away}`).length;
   };
   // The balancers wait at least a minute between retries, so these attempts cannot be theirs.
   const before = await attempts();
@@ -212,14 +217,14 @@ test("the hosts keep their certificates until a new CA has issued others", async
   await set("balancer.tls.directory", `https://${pebble}:1/dir`);
   await start();
   expect(await serialOf(site)).not.toBe("");
-  await docker(["restart", balancer, `serf-${stack}-balancer-2`], 60_000);
+  await docker(["restart", ...balancers], 60_000);
   await renewed(site, "", 30_000);
 });
 
 test("`status` and `drift` fail when a certificate was not renewed in time", async () => {
-  const drift = async () => (await project.run("drift", "--stack", stack)).output;
+  const isLate = async () => isOverdue((await certificateOf(site))!);
+  await expect.poll(isLate, { timeout: (validity + 60) * 1000, interval: 2000 }).toBe(true);
   const overdue = /certificate of shop\.example +renewed in time +valid until/;
-  await expect.poll(drift, { timeout: (validity + 60) * 1000, interval: 15_000 }).toMatch(overdue);
   expect(await project.refuse("drift", "--stack", stack)).toMatch(overdue);
   expect(await project.exit(1, "status", "--stack", stack)).toMatch(/ shop\.example.* is overdue/);
 });
