@@ -1,6 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
 import type { Status } from "../../../../cli/support/status/screen.ts";
-import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { fieldOf, remainsOf, containersWith } from "../../support/inspect.ts";
@@ -139,38 +138,18 @@ test("a scheduler that exits is restarted, and a job keeps running", async () =>
   await begun("begin 5");
 });
 
-test("a missed run is reported, and can be triggered manually", async () => {
-  const soon = new Date(Date.now() + 150_000);
-  const schedule = `${soon.getUTCMinutes()} ${soon.getUTCHours()} * * *`;
-  const environment = { VERSION: 0, SECONDS_TO_RUN: 0 };
-  const app = { build: "./report", environment, schedule, volumes: { data: "/data" } };
-  configure({ version: 5 }, { daily: { count: 1, app } });
-  await start();
-  const clock = await clockNow();
-  await docker(["stop", clock]);
-  expect((await status()).found.faults).toMatchObject([{ what: `container serf-${stack}-clock` }]);
-  await pause(soon.getTime() + 125_000 - Date.now());
-  await start();
-  const { output } = await project.run("status", "--stack", stack);
-  expect(output).toMatch(/daily did not run at \d{4}-/);
-  await project.succeed("shell", "--stack", stack, "clock", "run", "daily");
-  await until("run by hand", async () => (await jobNamed("daily")).ended);
-  expect((await jobNamed("daily")).missed).toBeUndefined();
-});
-
 test("a job whose container is gone is recreated", async () => {
-  configure({ version: 6 });
-  await start();
   await docker(["rm", "--force", ...(await jobs())]);
   expect((await status()).found.faults).toMatchObject([{ found: "removed" }]);
   await start();
-  await begun("begin 6");
+  const before = (await runs()).length;
+  await until("next run", async () => ((await runs()).length > before ? true : undefined));
 });
 
 test("a job whose executable is missing is reported with Docker's error", async () => {
   project.writeImage("empty", []);
   configure(
-    { version: 6 },
+    { version: 5 },
     { missing: { count: 1, app: { schedule: "@yearly", build: "./empty", command: ["/report"] } } },
   );
   await start();

@@ -2,13 +2,14 @@ import { expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { projectWith } from "../../support/stack.ts";
+import { walkSteps } from "../../support/walks.ts";
 import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
 
 // For any accepted app, the preview after an `up` is empty. The provider reads containers back from the engine, which
 // reorders lists and fills in defaults.
 
 const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const rounds = Number(process.env["SERF_WALK_STEPS"] ?? 2);
+const rounds = walkSteps(1, 2);
 const stack = "e2e-stable-apps";
 const groups = ["a", "b", "c", "d", "e", "f"];
 const firstPort = 18_820;

@@ -8,6 +8,7 @@ import { randomNumbers } from "../../../support/random.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
 import { projectWith } from "../../support/stack.ts";
+import { walkSteps } from "../../support/walks.ts";
 import { ScriptedStack } from "../apps/scripted.ts";
 
 // A seeded random walk through changes of a site, under clients that never retry: from outside to `web`, and from another
@@ -243,7 +244,7 @@ function* shuffledKinds(): Generator<string, never> {
   }
 }
 
-const length = Number(process.env["SERF_WALK_STEPS"] ?? Object.keys(changes).length);
+const length = walkSteps(3, Object.keys(changes).length);
 const kinds = shuffledKinds();
 const steps = Array.from({ length }, (_, index) => [index + 1, kinds.next().value] as const);
 
