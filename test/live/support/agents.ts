@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { chmodSync, cpSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
-import { afterAll } from "vitest";
+import { afterAll, expect } from "vitest";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import {
   type AgentStart,
@@ -155,4 +155,21 @@ export async function answers(
     Responses: Record<string, string> | null;
   };
   return Responses ?? {};
+}
+
+/** Suspends or resumes the agent in a container that has a shell. */
+export async function signalAgent(container: string, signal: "STOP" | "CONT"): Promise<void> {
+  await docker(["exec", container, "sh", "-c", `kill -${signal} $(pidof serf)`]);
+}
+
+/** The processes that forward RPC in a container. */
+export async function tunnelsIn(container: string): Promise<string[]> {
+  const list = await docker(["exec", container, "ps", "-o", "args"]);
+  return list.split("\n").filter((line) => line.includes("serf-member rpc"));
+}
+
+export async function expectNoTunnels(containers: readonly string[]): Promise<void> {
+  for (const container of containers) {
+    await expect.poll(() => tunnelsIn(container), { timeout: 30_000 }).toEqual([]);
+  }
 }

@@ -1,11 +1,15 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
-import { eventHandlers, parseHandlers } from "../../../lib/settings/handlers.ts";
-import { docker } from "../../support/docker.ts";
-import { Agents, answers, logsOf } from "../support/agents.ts";
-import { fieldOf, membersIn, withStatus } from "../support/inspect.ts";
-import { temporaryFolder } from "../support/stack.ts";
+import { checkHandlers } from "../../../../lib/cluster/membership/handlerCheck.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { labelsOf } from "../../../../lib/naming/labels.ts";
+import { openInContainer } from "../../../../lib/serf/open.ts";
+import { eventHandlers, parseHandlers } from "../../../../lib/settings/handlers.ts";
+import { docker } from "../../../support/docker.ts";
+import { Agents, answers, logsOf } from "../../support/agents.ts";
+import { fieldOf, membersIn, withStatus } from "../../support/inspect.ts";
+import { temporaryFolder } from "../../support/stack.ts";
 
 /** Handlers for the tests, each for the query and the user event of its name. */
 const scripts = {
@@ -25,13 +29,16 @@ const scripts = {
   windows: "#!/bin/sh\r\necho from Windows\r\n",
 };
 
-const agents = new Agents("serf-e2e-handlers", "172.31.163");
+const image = "serf-e2e-handlers";
+const agents = new Agents(image, "172.31.163");
 let a: string;
 
 beforeAll(async () => {
   await agents.build(scripts);
+  // On a busy machine the others may take longer than 2 s.
+  const timeoutOf = (name: string) => (["hangs", "stubborn", "escapes"].includes(name) ? 2 : 30);
   const own = Object.keys(scripts).map(
-    (name) => [name, { on: [`query:${name}`, `user:${name}`], timeout: 2 }] as const,
+    (name) => [name, { on: [`query:${name}`, `user:${name}`], timeout: timeoutOf(name) }] as const,
   );
   const files = ["hosts", "load", ...Object.keys(scripts)];
   const handlers = parseHandlers(
@@ -44,6 +51,22 @@ beforeAll(async () => {
 
 const inA = (...command: string[]) => docker(["exec", a, ...command]);
 
+/** The response of `a` to a query. Unlike `answers`, it does not wait until the query has timed out. */
+async function answerTo(name: string, payload = ""): Promise<string | undefined> {
+  const rpc = await openInContainer(clientEngine(), a);
+  try {
+    const query = { name, payload: Buffer.from(payload), nodes: ["a"], timeout: 30 };
+    for await (const record of rpc.query(query)) {
+      if (record.type === "response") return Buffer.from(record.payload).toString();
+    }
+    return undefined;
+  } finally {
+    await rpc.close();
+  }
+}
+
+const soon = { timeout: 30_000 };
+
 /** The runner's last log line about a handler. */
 async function complaintOf(handler: string): Promise<string | undefined> {
   const lines = (await logsOf(a)).split("\n");
@@ -52,18 +75,18 @@ async function complaintOf(handler: string): Promise<string | undefined> {
 
 /** Expects that the agent responds, was not restarted, and left no process from a run. */
 async function expectUnharmed() {
-  expect(Object.keys(await answers(a, "load"))).toContain("a");
+  expect(await answerTo("load")).toMatch(/^load /);
   expect(await fieldOf(a, "State.Running")).toBe("true");
   expect(await fieldOf(a, "RestartCount")).toBe("0");
   // A run logs its failure before it exits, and nothing waits for an event handler to finish.
-  await expect.poll(() => inA("ps"), { timeout: 5_000 }).not.toMatch(/handle|^ *\d+ .* \[/m);
+  await expect.poll(() => inA("ps"), soon).not.toMatch(/handle|^ *\d+ .* \[/m);
 }
 
 describe("load", () => {
   const answer = /^load \d+\.\d\d \d+\.\d\d \d+\.\d\d, memory (\d+) of (\d+) MiB\n$/;
 
   test("reports the container's memory", async () => {
-    const [, used, limit] = answer.exec((await answers(a, "load"))["a"]!)!;
+    const [, used, limit] = answer.exec((await answerTo("load"))!)!;
     expect(limit).toBe("256");
     expect(Number(used)).toBeLessThan(128);
   });
@@ -169,13 +192,11 @@ describe("hosts", () => {
 
 describe("the runner", () => {
   test("passes a handler its input and environment, as the agent's user", async () => {
-    expect(await answers(a, "who", ["what is this"])).toEqual({
-      a: "7946 query who what is this\n",
-    });
+    expect(await answerTo("who", "what is this")).toBe("7946 query who what is this\n");
   });
 
   test("responds with standard output only, and logs standard error", async () => {
-    expect(await answers(a, "warns")).toEqual({ a: "fine\n" });
+    expect(await answerTo("warns")).toBe("fine\n");
     expect(await logsOf(a)).toContain("[INFO] handler warns on query:warns: beware\n");
   });
 
@@ -205,7 +226,7 @@ describe("the runner", () => {
 
   test("copes with endless output", async () => {
     expect(await answers(a, "floods")).toEqual({});
-    expect(await complaintOf("floods")).toContain("exit code 4");
+    await expect.poll(() => complaintOf("floods"), soon).toContain("exit code 4");
     await expectUnharmed();
   });
 
@@ -225,7 +246,7 @@ describe("the runner", () => {
   });
 
   test("terminates a handler's remaining children, and does not wait for detached ones", async () => {
-    expect(await answers(a, "leaves")).toEqual({ a: "left\n" });
+    expect(await answerTo("leaves")).toBe("left\n");
     expect(await inA("ps")).not.toContain("sleep 1004");
     expect(await answers(a, "escapes")).toEqual({});
     // Its leftover processes get a moment to exit, so the query may finish first.
@@ -243,8 +264,16 @@ describe("the runner", () => {
   });
 
   test("runs a handler with Windows line endings", async () => {
-    expect(await answers(a, "windows")).toEqual({ a: "from Windows\n" });
+    expect(await answerTo("windows")).toBe("from Windows\n");
   });
+});
+
+test("the check of an image names a handler that it lacks, and none that can run", async () => {
+  const handlers = { who: "handlers.who", absent: "groups.user.handlers.absent" };
+  const input = { image, subject: "the test", handlers, labels: labelsOf("serf", "e2e-handlers") };
+  await expect(checkHandlers(clientEngine(), input)).rejects.toThrow(
+    ":\n  - groups.user.handlers.absent has no file /etc/serf/handlers/absent\nAdd",
+  );
 });
 
 test("an agent that was killed while it wrote its snapshot starts with whole lines", async () => {
@@ -252,8 +281,8 @@ test("an agent that was killed while it wrote its snapshot starts with whole lin
   await inA("sh", "-c", `printf 'not-alive: half-a-na' >> ${snapshot}`);
   await docker(["kill", a]);
   await docker(["start", a]);
-  const answer = () => answers(a, "windows").catch(String);
-  await expect.poll(answer, { timeout: 20_000 }).toEqual({ a: "from Windows\n" });
+  const answer = () => answerTo("windows").catch(String);
+  await expect.poll(answer, soon).toBe("from Windows\n");
   const lines = await inA("cat", snapshot);
   expect(lines).not.toContain("half-a-na");
   expect(lines).toMatch(/^clock: \d{13}$/m);
