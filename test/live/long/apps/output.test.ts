@@ -120,17 +120,6 @@ test("`logs` masks the secrets of instances, release commands and jobs, and lose
   }
 });
 
-test("an instance that becomes unhealthy reveals nothing to `up`, `status` or `drift`", async () => {
-  const [instance = ""] = await site.running("web");
-  await site.exec("web", "touch /broken");
-  expectMasked(await site.pulumi.fail("up", ...atOnce));
-  const health = () => fieldOf(instance, "State.Health.Status");
-  await expect.poll(health, { timeout: 60_000, interval: 1000 }).toBe("unhealthy");
-  expectMasked(await project.refuse("status", "--stack", stack));
-  expect(await project.refuse("drift", "--stack", stack)).not.toContain(marker);
-  await site.exec("web", "rm /broken");
-});
-
 test("output that an earlier version has stored in plain text is encrypted by an `up` that changes nothing", async () => {
   const state = JSON.parse(await site.pulumi.succeed("stack", "export")) as {
     deployment: { resources: { urn: string; outputs: object }[] };
@@ -145,4 +134,14 @@ test("output that an earlier version has stored in plain text is encrypted by an
   await site.pulumi.succeed("up", "--yes", "--expect-no-changes");
   expect(await site.pulumi.succeed("stack", "export")).not.toContain(token);
   expect(await site.pulumi.succeed("stack", "export", "--show-secrets")).toContain(token);
+});
+
+test("an instance that becomes unhealthy reveals nothing to `up`, `status` or `drift`", async () => {
+  const [instance = ""] = await site.running("web");
+  await site.exec("web", "touch /broken");
+  expectMasked(await site.pulumi.fail("up", ...atOnce));
+  const health = () => fieldOf(instance, "State.Health.Status");
+  await expect.poll(health, { timeout: 60_000, interval: 1000 }).toBe("unhealthy");
+  expectMasked(await project.refuse("status", "--stack", stack));
+  expect(await project.refuse("drift", "--stack", stack)).not.toContain(marker);
 });

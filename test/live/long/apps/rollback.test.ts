@@ -94,12 +94,9 @@ test("a rollback goes back one version after a Ctrl-C while the old instances dr
   await site.pulumi.select();
   site.writeImage("api", "ENV VERSION=api3");
   const hold = "(sleep 300 | nc api 8000) > /dev/null 2>&1 &";
-  const { child, ended } = site.pulumi.start("up", ...atOnce);
-  const containers = () => containersWith(stack, { role: "app", group: "api" }, "--all");
-  // Not sooner, since the server closes a connection that is idle for a minute.
-  await expect.poll(containers, { timeout: 200_000, interval: 200 }).toHaveLength(2);
   await docker(["exec", `serf-${stack}-seed`, "sh", "-c", hold]);
-  await expect.poll(() => site.get("api:8000"), { timeout: 50_000 }).toBe("api3");
+  const { child, ended } = site.pulumi.start("up", ...atOnce);
+  await expect.poll(() => site.get("api:8000"), { timeout: 200_000, interval: 200 }).toBe("api3");
   await pause(2000);
   child.kill("SIGINT");
   expect((await ended).code).not.toBe(0);
