@@ -1,132 +1,105 @@
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { atOnce } from "../../support/plainPulumi.ts";
-import { containersOf, remainsOf } from "../../support/inspect.ts";
-import { Project } from "../../support/project.ts";
+import { containersOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
-import { scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
+import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
 
 // An app never starts without its data unless the user asks for that. The tests run in order.
+// test/unit/index.data.test.ts has all the refusals that precede any resource.
 
 const stack = "e2e-data-guard";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new ScriptedStack(project, stack);
-const volumes = { db: "/data", x: "/x" };
 const loss = "groups.db.app would start without its data in /data";
+const volume = (name: string) => `serf-${stack}-${name}`;
 
-const groupOf = (app: object) =>
-  scriptedGroup(serve(8000), { port: 8000, build: "./keeping", ...app });
-const declare = (app: object) => site.declare({ db: groupOf(app) });
-const stop = (...options: string[]) =>
-  project.succeed("stop", "--yes", "--stack", stack, ...options);
-const rows = (folder = "/data") => site.exec("db", `cat ${folder}/rows || echo none`);
+const groupOf = (app: object, count = 1) => scriptedGroup(idle, { minUptime: 0, ...app }, count);
+const db = (app: object) => groupOf({ build: "./keeping", ...app });
+const rows = (group: string, folder: string) => site.exec(group, `cat ${folder}/rows || echo none`);
 
-const losing = {
-  renamed: { volumes: { store: "/data", x: "/x" } },
-  swapped: { volumes: { db: "/x", x: "/data" } },
-  removed: { volumes: { x: "/x" } },
-};
+const volumes = { db: "/data", moving: "/x", sharing: "/s" };
+const old = { volumes: { rows: "/rows", spare: "/spare" } };
+const groups = { db: db({ volumes }), cache: db({}), old: groupOf(old) };
 
 beforeAll(async () => {
   site.writeImage("keeping", "VOLUME /data");
-  declare({ volumes });
+  site.declare(groups);
   await site.start();
   await site.pulumi.select();
-  await site.exec("db", "echo data > /data/rows; echo x > /x/rows");
+  await site.exec("db", "for name in data x s; do echo $name > /$name/rows; done");
+  await site.exec("cache", "echo cached > /data/rows");
+  await site.exec("old", "echo old > /rows/rows");
 });
 
-test.each(Object.entries(losing))(
-  "a volume that is %s is refused by `up` and by every preview",
-  async (_, app) => {
-    const before = await containersOf(stack);
-    declare(app);
-    const outputs = [
-      await site.pulumi.fail("up", ...atOnce),
-      await site.pulumi.fail("preview"),
-      await project.refuse("preview", "--offline", "--summary", "--stack", stack),
-    ];
-    for (const output of outputs) {
-      expect(output).toContain(loss);
-      expect(output).toMatch(/`volumes: \{ db: \/data \}`.*`detachedVolumes: \{ db: \/data \}`/);
-    }
-    expect(await containersOf(stack)).toEqual(before);
-  },
-);
-
-test("a renamed group is refused too", async () => {
-  site.declare({ store: groupOf({ volumes }) });
-  expect(await site.refuse()).toContain("groups.store.app would start without its data in /data");
-});
-
-test("a refresh and a destroy start nothing, and so are not refused", async () => {
-  declare(losing.swapped);
-  for (const command of ["refresh", "destroy"]) {
-    await site.pulumi.succeed(command, "--run-program", "--preview-only");
+test("a renamed volume is refused by `up`, and by a preview that has only the state", async () => {
+  const before = await containersOf(stack);
+  site.declare({ ...groups, db: db({ volumes: { store: "/data", moving: "/x", sharing: "/s" } }) });
+  for (const output of [
+    await site.pulumi.fail("up", ...atOnce),
+    await project.refuse("preview", "--offline", "--summary", "--stack", stack),
+  ]) {
+    expect(output).toContain(loss);
+    expect(output).toMatch(/`volumes: \{ db: \/data \}`.*`detachedVolumes: \{ db: \/data \}`/);
   }
+  expect(await containersOf(stack)).toEqual(before);
 });
 
 test("a volume cannot be moved off the image's data folder, and the error is printed once", async () => {
-  declare({ volumes: { db: "/date", x: "/x" } });
+  site.declare({ ...groups, db: db({ volumes: { ...volumes, db: "/date" } }) });
   const output = await site.pulumi.fail("up", ...atOnce);
   expect(output.split("Diagnostics:").at(-1)!.split(loss)).toHaveLength(2);
   expect(output).not.toContain("error serializing");
 });
 
-test("a volume that moves to another folder is mounted only there", async () => {
-  declare({ volumes: { db: "/data", x: "/y" } });
-  await site.start();
-  expect([await rows("/x"), await rows("/y")]).toEqual(["none", "x"]);
+test("a renamed group whose image declares the folder is refused, also with another image", async () => {
+  site.writeImage("newer", "VOLUME /data", "ENV VERSION=2");
+  site.declare({ db: groups.db, old: groups.old, store: groupOf({ build: "./newer" }) });
+  expect(await site.refuse()).toMatch(/groups\.store\.app .* \/data.*-cache-1-data/);
+  expect(await rows("cache", "/data")).toBe("cached");
 });
 
-test("a volume that becomes shared keeps its data, also after a stop", async () => {
-  declare({ volumes: { db: "/data" }, sharedVolumes: { x: "/y" } });
+const rearranged = { volumes: { moving: "/y" }, sharedVolumes: { sharing: "/s" } };
+
+test("a volume can move to another folder, become shared, or be detached", async () => {
+  site.declare({
+    db: db({ ...rearranged, detachedVolumes: { db: "/data" } }),
+    old: groupOf(old, 0),
+  });
   await site.start();
-  await project.expectNoChange(stack);
-  await stop();
-  await site.start();
-  expect(await rows("/y")).toBe("x");
+  const found = await Promise.all(["/x", "/y", "/s", "/data"].map((path) => rows("db", path)));
+  expect(found).toEqual(["none", "x", "s", "none"]);
 });
 
-test.each(Object.entries(losing))(
-  "a volume that is %s while the stack is stopped is refused",
-  async (_, app) => {
-    await stop();
-    declare(app);
-    expect(await site.refuse()).toContain(loss);
-    expect(await containersOf(stack)).toEqual({});
-  },
-);
-
-test("with detachedVolumes the app starts empty, and gets its data back when the setting is restored", async () => {
-  declare({ ...losing.removed, detachedVolumes: { db: "/data" } });
-  await site.start();
-  expect(await rows()).toBe("none");
-  // The image's folder has a volume that is in use.
+test("the commands name the volumes of removed instances, but not one that an image's folder uses", async () => {
+  expect(await project.succeed("stacks")).toMatch(
+    new RegExp(`Stack ${stack} keeps data in .*\`docker volume rm [^\`]*${volume("old-1-rows")}`),
+  );
   expect((await project.run("drift", "--stack", stack)).output).not.toMatch(
     /volume rm .*-db-1-data/,
   );
-  declare({ volumes, detachedVolumes: { data: "/data" } });
-  await site.start();
-  expect(await rows()).toBe("data");
 });
 
-test("another state deletes the data only with --state", async () => {
-  await stop();
-  const other = new Project();
-  other.configure(stack, { hostAgent: false, joiners: 0 });
-  const deleteData = ["--volumes", "--yes", "--stack", stack];
-  const refusal = await other.refuse("stop", ...deleteData);
-  expect(refusal).toMatch(
-    /The engine has the stack e2e-data-guard of .+, created .*with its state in/,
-  );
-  await other.succeed("start", "--stack", stack);
-  expect(await other.succeed("stop", ...deleteData)).toContain("Not removed, since they belong to");
-  expect(await docker(["volume", "ls", "--quiet"])).toContain(`serf-${stack}-db-1-db`);
-  await other.succeed(
-    "stop",
-    ...deleteData,
-    ...refusal.match(/--state=?\s[\w-]+/g)!.flatMap((option) => option.split(" ")),
-  );
-  expect(await remainsOf(stack)).toEqual([]);
-  await other.remove();
+test("a detached volume and a removed group get their data back, but a new name does not", async () => {
+  // The state has to forget a kept volume that the user removes.
+  await docker(["volume", "rm", volume("old-1-spare")]);
+  site.declare({
+    db: db({
+      ...rearranged,
+      volumes: { db: "/data", moving: "/y" },
+      detachedVolumes: { data: "/data" },
+    }),
+    cache: groups.cache,
+    renamed: groupOf({ volumes: { rows: "/rows" } }),
+  });
+  await site.start();
+  expect([await rows("db", "/data"), await rows("cache", "/data")]).toEqual(["data", "cached"]);
+  expect(await site.exec("renamed", "ls /rows")).toBe("");
+  await project.expectNoChange(stack);
+});
+
+test("a group that gets its name back finds its data", async () => {
+  site.declare({ old: groupOf({ volumes: { rows: "/rows" } }) });
+  await site.start();
+  expect(await rows("old", "/rows")).toBe("old");
 });

@@ -1,71 +1,191 @@
-import { beforeAll, expect, test } from "vitest";
+import { readdirSync } from "node:fs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { Status } from "../../../../cli/support/status/screen.ts";
+import { verifyArchive } from "../../../../lib/apps/backup/archive.ts";
 import { docker } from "../../../support/docker.ts";
-import { remainsOf, containersWith } from "../../support/inspect.ts";
+import { busyboxImage } from "../../support/baseImages.ts";
+import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";
+import { Project } from "../../support/project.ts";
+import { checkOutReleased } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
+import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
 
-// An app's data outlives the app, its stack and the state. The tests run in order.
+// A group's data is what its containers mount, whatever the names and labels of the volumes. It outlives the stack and
+// its state, and comes back from a backup. The tests run in order.
+
+/** The first release with backups. It chose volumes by their names and labels. */
+const releasedWithBackups = "bf418d41";
 
 const stack = "e2e-app-data";
-const volume = `serf-${stack}-db-1-data`;
-const note = `Stack ${stack} keeps data in the volume ${volume}, for apps that start again. \`docker volume rm ${volume}\` deletes`;
-const app = { build: "./examples/web", stopTimeout: 1, user: "0", volumes: { data: "/data" } };
+const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
+// File names are relative to the folder in which npm was started.
+project.variables = { INIT_CWD: project.dir };
+const site = new ScriptedStack(project, stack);
+const run = (name: string, ...args: string[]) => project.succeed(name, ...args, "--stack", stack);
+const volume = (name: string) => `serf-${stack}-${name}`;
+const rows = (group: string, folder = "/data") => site.exec(group, `cat ${folder}/rows`);
+const status = async () => await fieldOf((await site.running("db"))[0]!, "State.Status");
+const archived = async (file: string) =>
+  (await verifyArchive(project.path(file))).volumes.map(({ name }) => name);
 
-const settings = (groups: object) => ({ hostAgent: false, joiners: 0, groups });
-const project = projectWith({ [stack]: settings({ db: { count: 1, app } }) });
-const configure = (groups: object) => project.configure(stack, settings(groups));
-
-async function inApp(command: string): Promise<string> {
-  const [id = ""] = await containersWith(stack, { role: "app" });
-  return await docker(["exec", id, "sh", "-c", command]);
+async function inVolume(name: string, script: string): Promise<string> {
+  const options = ["--rm", `--volume=${volume(name)}:/data`, await busyboxImage()];
+  return (await docker(["run", ...options, "sh", "-c", script], 60_000)).trim();
 }
 
-beforeAll(() => inApp("echo first >/data/rows"));
+/** The volumes that a command's note about kept data names. */
+function keptIn(output: string): string[] {
+  const note = `Stack ${stack} keeps data in .*, for apps that start again. \`docker volume rm ([^\`]+)\` deletes`;
+  return new RegExp(note).exec(output)?.[1]!.split(" ").sort() ?? [];
+}
 
-test("data is kept when its app is removed or renamed, and the app finds it again", async () => {
-  configure({ db: { count: 0, app } });
-  await project.succeed("start", "--stack", stack);
-  expect(await project.succeed("stacks")).toContain(note);
-  configure({ store: { count: 1, app } });
-  await project.succeed("start", "--stack", stack);
-  expect(await inApp("ls /data")).toBe("");
-  configure({ db: { count: 1, app } });
-  await project.succeed("start", "--stack", stack);
-  expect(await inApp("cat /data/rows")).toBe("first\n");
-  // The list of stacks shows the same.
-  await docker(["volume", "rm", `serf-${stack}-store-1-data`]);
-  await project.succeed("start", "--stack", stack);
-  await project.expectNoChange(stack);
+const db = (app: object = {}, count = 1) =>
+  scriptedGroup(idle, { minUptime: 0, volumes: { data: "/data", logs: "/logs" }, ...app }, count);
+const groups = { db: db(), "db-2": scriptedGroup(idle, { minUptime: 0, build: "./keeping" }) };
+
+/** The user creates it, so it has no labels. */
+const usersVolume = volume("db-1-data");
+const labelled = ["db-1-logs", "db-2-1-data"].map(volume);
+
+beforeAll(async () => {
+  site.writeImage("keeping", "VOLUME /data");
+  // As docs/repository.md says.
+  await inVolume("db-1-data", "echo copied > /data/rows");
+  site.declare(groups);
+  await site.start();
+  await site.exec("db", "echo log > /logs/rows");
+  await site.exec("db-2", "echo second > /data/rows");
 });
 
-test("`npm stop` keeps it, and every command says so instead of removing it", async () => {
-  expect(await project.succeed("stop", "--stack", stack)).toContain(note);
-  expect(await remainsOf(stack)).toEqual([`volume ${volume}`]);
-  expect(await project.succeed("stop", "--yes", "--stack", stack)).toContain(note);
-  expect(await project.succeed("stacks")).toContain(note);
-  expect((await project.run("drift", "--stack", stack)).output).toContain(note);
-  expect(await remainsOf(stack)).toEqual([`volume ${volume}`]);
+afterAll(async () => {
+  const containers = Object.values(await containersOf(stack));
+  if (containers.length > 0) await docker(["rm", "--force", ...containers], 120_000);
+  await docker(["volume", "rm", "--force", usersVolume], 60_000);
 });
 
-test("the stack's next state reuses it, and still tracks it after a refresh", async () => {
-  await project.succeed("start", "--stack", stack);
-  expect(await inApp("cat /data/rows; echo second >>/data/rows")).toBe("first\n");
-  // Pulumi then reads the volume's labels, which name the earlier state.
-  await project.succeed("pulumi", "refresh", "--yes", "--stack", stack);
-  await project.expectNoChange(stack);
-  await project.succeed("drift", "--stack", stack);
-  await project.succeed("stop", "--stack", stack);
-  await project.succeed("start", "--stack", stack);
-  expect(await inApp("cat /data/rows")).toBe("first\nsecond\n");
+test("status shows the volumes of each group", async () => {
+  expect((await project.json<Status>("status", "--stack", stack)).volumes).toEqual([
+    { group: "db", name: usersVolume, path: "/data" },
+    { group: "db", name: volume("db-1-logs"), path: "/logs" },
+    { group: "db-2", name: volume("db-2-1-data"), path: "/data" },
+  ]);
 });
 
-test("`--volumes` removes it, with the stack or afterwards", async () => {
-  await project.succeed("stop", "--volumes", "--stack", stack);
-  expect(await remainsOf(stack)).toEqual([]);
-  await project.succeed("start", "--stack", stack);
-  await project.succeed("stop", "--stack", stack);
-  expect(await project.refuse("stop", "--volumes", "--stack", stack)).toContain(
-    `\`npm stop -- --stack ${stack} --yes --volumes\` removes all of it.`,
+test("an interrupted backup leaves no file, and the app continues", async () => {
+  // So that the copy lasts long enough to be interrupted.
+  await site.exec("db", "head -c 40000000 /dev/urandom > /logs/large");
+  const { child, ended } = project.start("backup", "db", "db.tar.gz", "--stack", stack);
+  await expect
+    .poll(() => readdirSync(project.dir).join(), { timeout: 300_000, interval: 20 })
+    .toContain(".partial");
+  child.kill("SIGTERM");
+  expect((await ended).code).not.toBe(0);
+  expect(readdirSync(project.dir).join()).not.toContain("db.tar.gz");
+  expect(await status()).toBe("running");
+  await site.exec("db", "rm /logs/large");
+});
+
+test("a backup waits for a release, and neither takes nor pauses a group with a similar name", async () => {
+  const [previous] = await site.running("db");
+  site.declare({
+    ...groups,
+    db: db({ minUptime: 20, startTimeout: 60, environment: { VERSION: "2" } }),
+  });
+  // After the release, Pulumi removes the previous container.
+  const up = site.start();
+  await expect.poll(() => site.running("db"), { timeout: 300_000 }).not.toContain(previous);
+  const [output] = await Promise.all([run("backup", "db", "db.tar.gz"), up]);
+  expect(output).toContain(`${usersVolume}, ${volume("db-1-logs")} to db.tar.gz`);
+  expect(await archived("db.tar.gz")).toEqual(["db-1-data", "db-1-logs"]);
+  expect(output.match(/(?<=Pausing )\S+/g)).toEqual([expect.stringMatching(/^db-1-app|-db-1-app/)]);
+  expect(await status()).toBe("running");
+  site.declare(groups);
+});
+
+test("`npm stop` keeps the data, the commands say so, and a backup still has it", async () => {
+  expect(keptIn(await run("stop"))).toEqual([usersVolume, ...labelled]);
+  expect(keptIn(await project.succeed("stacks"))).toEqual(labelled);
+  expect(keptIn((await project.run("drift", "--stack", stack)).output)).toEqual(
+    expect.arrayContaining(labelled),
   );
-  await project.succeed("stop", "--volumes", "--yes", "--stack", stack);
+  expect((await remainsOf(stack)).sort()).toEqual(labelled.map((name) => `volume ${name}`));
+  await run("backup", "db", "stopped.tar.gz");
+  expect(await archived("stopped.tar.gz")).toEqual(["db-1-data", "db-1-logs"]);
+});
+
+test("a volume that is renamed while the stack is stopped is refused", async () => {
+  site.declare({ ...groups, db: db({ volumes: { data: "/data", journal: "/logs" } }) });
+  expect(await site.refuse()).toContain("groups.db.app would start without its data in /logs");
+  expect(await containersOf(stack)).toEqual({});
+  site.declare(groups);
+});
+
+test("an archive of the first release that also has another group's volume restores only the named group", async () => {
+  const released = new Project(600_000);
+  await checkOutReleased(released, releasedWithBackups);
+  released.write(`Pulumi.${stack}.yaml`, project.read(`Pulumi.${stack}.yaml`));
+  await released
+    .succeed("backup", "db", project.path("old.tar.gz"), "--stack", stack)
+    .finally(() => released.remove());
+  expect(await archived("old.tar.gz")).toEqual(["db-1-logs", "db-2-1-data"]);
+  await inVolume("db-2-1-data", "echo newer > /data/rows");
+  await docker(["volume", "rm", volume("db-1-logs")]);
+  const output = await run("restore", "db", "old.tar.gz");
+  expect(output).toContain(`Restored ${volume("db-1-logs")}.`);
+  expect(output).toContain("ACL");
+  expect(output).not.toContain("volume rm");
+});
+
+test("the stack's next state reuses the volumes, and still tracks them after a refresh", async () => {
+  // The second instance's names begin like those of the other group.
+  site.declare({ ...groups, db: db({}, 2) });
+  await site.start();
+  expect([await inVolume("db-1-logs", "cat /data/rows"), await rows("db-2")]).toEqual([
+    "log",
+    "newer",
+  ]);
+  // Pulumi then reads the labels of the volumes, which name another state or none.
+  await run("pulumi", "refresh", "--yes");
+  await project.expectNoChange(stack);
+  await run("drift");
+  await run("stop");
+  expect(await inVolume("db-1-logs", "cat /data/rows")).toBe("log");
+  expect(await inVolume("db-2-1-data", "cat /data/rows")).toBe("newer");
+});
+
+test("another clone deletes the data only with --state", async () => {
+  const other = new Project();
+  other.configure(stack, { hostAgent: false, joiners: 0 });
+  const deleteData = ["--volumes", "--yes", "--stack", stack];
+  const refusal = await other.refuse("stop", ...deleteData);
+  expect(refusal).toMatch(
+    /The engine has the stack e2e-app-data of .+, created .*with its state in/,
+  );
+  const states = refusal.match(/--state=?\s[\w-]+/g)!.flatMap((option) => option.split(" "));
+  await other.succeed("stop", ...deleteData, ...states);
   expect(await remainsOf(stack)).toEqual([]);
+  await other.remove();
+});
+
+test("each group's data can be restored, but not over the user's volume", async () => {
+  site.declare(groups);
+  expect(await project.refuse("restore", "db", "db.tar.gz", "--stack", stack)).toContain(
+    `${usersVolume} has data`,
+  );
+  await inVolume("db-1-data", "rm /data/rows");
+  await run("restore", "db", "db.tar.gz");
+  await run("restore", "db-2", "old.tar.gz");
+  await site.start();
+  expect([await rows("db"), await rows("db", "/logs"), await rows("db-2")]).toEqual([
+    "copied",
+    "log",
+    "second",
+  ]);
+  await project.expectNoChange(stack);
+});
+
+test("`stop --volumes` removes the data, except the user's volume, and says so", async () => {
+  expect(keptIn(await run("stop", "--volumes"))).toEqual([usersVolume]);
+  expect(await remainsOf(stack)).toEqual([]);
+  expect(await inVolume("db-1-data", "cat /data/rows")).toBe("copied");
 });
