@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { agentFiles, stopAgent } from "../../../../lib/serf/process.ts";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { startTimeOf } from "../../../../lib/host/startTime.mjs";
+import { agentFiles, readRunningAgent, stopAgent } from "../../../../lib/serf/process.ts";
 import { startProcess } from "../../support/agentProcess.ts";
 import { temporaryFolder } from "../../support/temporaryFolder.ts";
 
@@ -23,4 +24,19 @@ test.each([
   expect(readFileSync(agentFiles(dir).snapshot, "utf8")).toMatch(
     /^alive: serf-a-seed 172\.30\.0\.2:7946\nclock: \d{13}\n$/,
   );
+});
+
+test("an agent that hangs is killed when its time to leave is over", async () => {
+  await startProcess(
+    dir,
+    { name: `serf-unit-${process.pid}-host`, address: "172.30.0.1" },
+    "token",
+  );
+  const { pid } = readRunningAgent(dir)!;
+  process.kill(pid, "SIGSTOP");
+  onTestFinished(() => {
+    if (startTimeOf(pid) !== undefined) process.kill(pid, "SIGKILL");
+  });
+  await stopAgent(dir);
+  expect(startTimeOf(pid)).toBeUndefined();
 });

@@ -77,3 +77,9 @@ test("the server starts even if the port is in use", async () => {
   expect(other.url).not.toBe(page.url);
   other.stop();
 });
+
+test("the server listens on no other address than 127.0.0.1", async () => {
+  // On Linux this address is local too, and would reach a server that listens on all of them.
+  const url = Object.assign(new URL(page.url), { hostname: "127.0.0.2" });
+  await expect(fetch(url, { signal: AbortSignal.timeout(2000) })).rejects.toThrow();
+});

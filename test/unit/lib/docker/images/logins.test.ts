@@ -17,6 +17,17 @@ test.each([
   expect(loginFor(image, [logins[0]!])).toBeUndefined();
 });
 
+test("the file with the login is gone after a failure too", async () => {
+  let folder = "";
+  const failing = withLogin(login("registry.example"), (options) => {
+    folder = options[1]!;
+    expect(existsSync(folder)).toBe(true);
+    return Promise.reject(new Error("pull access denied"));
+  });
+  await expect(failing).rejects.toThrow("pull access denied");
+  expect(existsSync(folder)).toBe(false);
+});
+
 test("the docker client gets a login in a file that is gone afterwards", async () => {
   const folder = await withLogin(login("registry.example"), ([, folder]) => {
     const { auths } = JSON.parse(readFileSync(join(folder!, "config.json"), "utf8")) as {
