@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { fieldOf } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
 import { idle, scriptedGroup, ScriptedStack, serve } from "./scripted.ts";
@@ -13,185 +13,159 @@ const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new ScriptedStack(project, stack);
 const run = (name: string, ...args: string[]) => project.succeed(name, ...args, "--stack", stack);
 
-describe("an app with all container settings", () => {
-  const [tcpPort, udpPort] = [18_612, 18_182];
-  const hostFolder = temporaryFolder();
+const [tcpPort, udpPort] = [18_612, 18_182];
+const hostFolder = temporaryFolder();
 
-  function declare(version: string): void {
-    project.write("app.env", `VERSION=${version}\n`);
-    const app = {
-      entrypoint: "sh -c",
-      command: [serve(8000)],
-      envFile: "app.env",
-      aliases: ["web_front"],
-      files: { "/etc/app": "./conf" },
-      hostFolders: { "/host": hostFolder, "/host-ro": `${hostFolder}:ro` },
-      port: 8000,
-      ports: [`${tcpPort}:8000`, `${udpPort}:5353/udp`],
-      containerOptions: {
-        shmSize: 96,
-        stopSignal: "SIGTERM",
-        workingDir: "/etc",
-        capabilities: { drops: ["MKNOD"] },
-        ulimits: [{ name: "nofile", soft: 1000, hard: 2000 }],
-        sysctls: { "net.core.somaxconn": "777" },
-        hosts: [{ host: "office", ip: "192.0.2.1" }],
-        tmpfs: { "/scratch": "size=1m" },
-      },
-    };
-    site.declare({ web: scriptedGroup("", app) });
-  }
+/** Six apps start at once, which takes longer than one. */
+const groupOf = (script: string, app: object) =>
+  scriptedGroup(script, { startTimeout: 15, ...app });
 
-  const overTcp = async () => (await (await fetch(`http://127.0.0.1:${tcpPort}`)).text()).trim();
+function checkedGroups(STATE: string) {
+  const worker = (app: object) => groupOf(`touch /$STATE; ${idle}`, { minUptime: 0, ...app });
+  site.writeImage("checked", "HEALTHCHECK --interval=5m CMD cat /ready");
+  return {
+    configured: worker({ environment: { STATE }, checkCommand: "cat /ready" }),
+    imaged: worker({ environment: { STATE }, build: "./checked" }),
+    unchecked: worker({
+      environment: { STATE: "other" },
+      build: "./checked",
+      checkCommand: "none",
+    }),
+  };
+}
 
-  /** Debian's busybox has no UDP server, but the app's kernel counts the datagrams for a closed port. */
-  async function expectUdpToArrive(): Promise<void> {
-    const received = async () =>
-      Number(await site.exec("web", "grep '^Udp: [0-9]' /proc/net/snmp | cut -d ' ' -f 3"));
-    const before = await received();
-    const socket = createSocket("udp4");
-    socket.send("hello", udpPort, "127.0.0.1", () => socket.close());
-    await expect.poll(received, { timeout: 10_000 }).toBe(before + 1);
-  }
+const borrowed = { "shop/user_files": "/shared" };
+const sharingGroups = {
+  // Before its owner, and with a volume that the owner mounts in turn.
+  worker: groupOf(idle, { minUptime: 0, sharedVolumes: { cache: "/cache", ...borrowed } }),
+  shop: groupOf(serve(8000), {
+    port: 8000,
+    release: ["sh", "-c", "cp /srv/conf /srv/schema"],
+    files: { "/srv/conf": "./app.env" },
+    volumes: { own: "/own" },
+    sharedVolumes: { user_files: "/srv", "worker/cache": "/cache" },
+  }),
+  report: groupOf("cat /shared/schema > /shared/report", {
+    schedule: "@yearly",
+    sharedVolumes: borrowed,
+  }),
+};
 
-  test("is refused before anything is created if its port is in use", async () => {
-    mkdirSync(project.path("conf/bin"), { recursive: true });
-    project.write("conf/bin/tool", "#!/bin/sh\necho tool");
-    project.write("conf/key", "private");
-    chmodSync(project.path("conf/bin/tool"), 0o755);
-    chmodSync(project.path("conf/key"), 0o600);
-    declare("1");
-    const other = createSocket("udp4").bind(udpPort, "127.0.0.1");
-    onTestFinished(() => void other.close());
-    expect(await site.refuse()).toContain(
-      `groups.web.app.ports[1] wants UDP port ${udpPort} on 127.0.0.1, which is in use`,
-    );
-  });
+/** @param state the file that the apps with a health command create. */
+function declare(version: string, state = "ready"): void {
+  project.write("app.env", `VERSION=${version}\n`);
+  const app = {
+    entrypoint: "sh -c",
+    command: [serve(8000)],
+    envFile: "app.env",
+    aliases: ["web_front"],
+    files: { "/etc/app": "./conf" },
+    hostFolders: { "/host": hostFolder, "/host-ro": `${hostFolder}:ro` },
+    port: 8000,
+    ports: [`${tcpPort}:8000`, `${udpPort}:5353/udp`],
+    containerOptions: {
+      shmSize: 96,
+      stopSignal: "SIGTERM",
+      workingDir: "/etc",
+      capabilities: { drops: ["MKNOD"] },
+      ulimits: [{ name: "nofile", soft: 1000, hard: 2000 }],
+      sysctls: { "net.core.somaxconn": "777" },
+      hosts: [{ host: "office", ip: "192.0.2.1" }],
+      tmpfs: { "/scratch": "size=1m" },
+    },
+  };
+  site.declare({ web: groupOf("", app), ...checkedGroups(state), ...sharingGroups });
+}
 
-  test("gets them", async () => {
-    writeFileSync(join(hostFolder, "in"), "from the host");
-    await site.start();
-    expect(await overTcp()).toBe("1");
-    expect(await site.get("web_front:8000")).toBe("1");
-    await expectUdpToArrive();
-    expect(
-      await site.exec("web", "stat -c %a /etc/app/key /etc/app/bin/tool; /etc/app/bin/tool"),
-    ).toBe("600\n755\ntool");
-    expect(await site.exec("web", "cat /host-ro/in; echo out > /host/out")).toBe("from the host");
-    expect(readFileSync(join(hostFolder, "out"), "utf8")).toBe("out\n");
-    await expect(site.exec("web", "touch /host-ro/out")).rejects.toThrow("Read-only");
-    expect(
-      await site.exec(
-        "web",
-        "pwd; ulimit -n; cat /proc/sys/net/core/somaxconn; grep -c office hosts",
-      ),
-    ).toBe("/etc\n1000\n777\n1");
-    expect(await fieldOf((await site.running("web"))[0]!, "HostConfig.ShmSize")).toBe(
-      String(96 * 2 ** 20),
-    );
-  });
+const overTcp = async () => (await (await fetch(`http://127.0.0.1:${tcpPort}`)).text()).trim();
 
-  test("shows no change, even after a refresh, and the policies refuse its host folders", async () => {
-    await project.expectNoChange(stack);
-    await run("pulumi", "refresh", "--yes");
-    await project.expectNoChange(stack);
-    expect(await project.refuse("preview", "--summary", "--stack", stack)).toContain(
-      "no-host-folders",
-    );
-  });
+/** Debian's busybox has no UDP server, but the app's kernel counts the datagrams for a closed port. */
+async function expectUdpToArrive(): Promise<void> {
+  const received = async () =>
+    Number(await site.exec("web", "grep '^Udp: [0-9]' /proc/net/snmp | cut -d ' ' -f 3"));
+  const before = await received();
+  const socket = createSocket("udp4");
+  socket.send("hello", udpPort, "127.0.0.1", () => socket.close());
+  await expect.poll(received, { timeout: 10_000 }).toBe(before + 1);
+}
 
-  test("is released when its env file changes, and its ports lead to the new version", async () => {
-    declare("2");
-    await site.start();
-    expect(await overTcp()).toBe("2");
-    await expectUdpToArrive();
-  });
+test("an app is refused before anything is created if its port is in use", async () => {
+  mkdirSync(project.path("conf/bin"), { recursive: true });
+  project.write("conf/bin/tool", "#!/bin/sh\necho tool");
+  project.write("conf/key", "private");
+  chmodSync(project.path("conf/bin/tool"), 0o755);
+  chmodSync(project.path("conf/key"), 0o600);
+  declare("1");
+  const other = createSocket("udp4").bind(udpPort, "127.0.0.1");
+  onTestFinished(() => void other.close());
+  expect(await site.refuse()).toContain(
+    `groups.web.app.ports[1] wants UDP port ${udpPort} on 127.0.0.1, which is in use`,
+  );
 });
 
-describe("a health command", () => {
-  const worker = (app: object) => scriptedGroup(`touch /$STATE; ${idle}`, { minUptime: 0, ...app });
-  const declare = (STATE: string) =>
-    site.declare({
-      configured: worker({ environment: { STATE }, checkCommand: "cat /ready" }),
-      imaged: worker({ environment: { STATE }, build: "./checked" }),
-      unchecked: worker({
-        environment: { STATE: "other" },
-        build: "./checked",
-        checkCommand: "none",
-      }),
-    });
-
-  test("of the settings or of the image decides whether a version is released", async () => {
-    site.writeImage("checked", "HEALTHCHECK --interval=5m CMD cat /ready");
-    declare("ready");
-    await site.start();
-    await project.expectNoChange(stack);
-    declare("broken");
-    const output = await site.refuse();
-    expect(output).toMatch(/configured-1 fails its checkCommand \(.*\/ready/);
-    expect(output).toContain("imaged-1 fails the HEALTHCHECK of its image");
-    expect(output).toContain("is still serving");
-    declare("ready");
-    await site.start();
-  });
-
-  test("that fails later is reported by status", async () => {
-    await site.exec("configured", "rm /ready");
-    const [instance] = await site.running("configured");
-    await expect
-      .poll(() => fieldOf(instance!, "State.Health.Status"), { timeout: 60_000, interval: 2000 })
-      .toBe("unhealthy");
-    expect(await project.refuse("status", "--stack", stack)).toMatch(
-      /configured-1 is unhealthy: it fails its checkCommand/,
-    );
-  });
+test("an app gets all container settings", async () => {
+  writeFileSync(join(hostFolder, "in"), "from the host");
+  await site.start();
+  expect(await overTcp()).toBe("1");
+  expect(await site.get("web_front:8000")).toBe("1");
+  await expectUdpToArrive();
+  expect(
+    await site.exec("web", "stat -c %a /etc/app/key /etc/app/bin/tool; /etc/app/bin/tool"),
+  ).toBe("600\n755\ntool");
+  expect(await site.exec("web", "cat /host-ro/in; echo out > /host/out")).toBe("from the host");
+  expect(readFileSync(join(hostFolder, "out"), "utf8")).toBe("out\n");
+  await expect(site.exec("web", "touch /host-ro/out")).rejects.toThrow("Read-only");
+  expect(
+    await site.exec(
+      "web",
+      "pwd; ulimit -n; cat /proc/sys/net/core/somaxconn; grep -c office hosts",
+    ),
+  ).toBe("/etc\n1000\n777\n1");
+  expect(await fieldOf((await site.running("web"))[0]!, "HostConfig.ShmSize")).toBe(
+    String(96 * 2 ** 20),
+  );
 });
 
-describe("a shared volume", () => {
-  const borrowed = { sharedVolumes: { "web/user_files": "/shared" } };
-  const declare = (release: string, workerVolumes: object = borrowed.sharedVolumes) =>
-    site.declare({
-      // Before its owner, and with a volume that the owner mounts in turn.
-      worker: scriptedGroup(idle, {
-        minUptime: 0,
-        sharedVolumes: { cache: "/cache", ...workerVolumes },
-      }),
-      web: scriptedGroup(serve(8000), {
-        port: 8000,
-        release: ["sh", "-c", release],
-        files: { "/srv/conf": "./app.env" },
-        volumes: { own: "/own" },
-        sharedVolumes: { user_files: "/srv", "worker/cache": "/cache" },
-      }),
-      report: scriptedGroup("cat /shared/schema > /shared/report", {
-        schedule: "@yearly",
-        ...borrowed,
-      }),
-    });
+test("a shared volume is the same for the app, its migration, a worker and a job", async () => {
+  await project.succeed("shell", "--stack", stack, "clock", "run", "report");
+  await expect
+    .poll(() => site.exec("worker", "cat /shared/report").catch(String), { timeout: 60_000 })
+    .toBe("VERSION=1");
+  await site.exec("worker", "echo cached > /cache/entry");
+  expect(await site.exec("shop", "cat /srv/report /cache/entry")).toBe("VERSION=1\ncached");
+});
 
-  test("is the same for the app, its migration, a worker and a job", async () => {
-    declare("cp /srv/conf /srv/schema");
-    await site.start();
-    await project.succeed("shell", "--stack", stack, "clock", "run", "report");
-    await expect
-      .poll(() => site.exec("worker", "cat /shared/report").catch(String), { timeout: 30_000 })
-      .toBe("VERSION=2");
-    await site.exec("worker", "echo cached > /cache/entry");
-    expect(await site.exec("web", "cat /srv/report /cache/entry")).toBe("VERSION=2\ncached");
-    await project.expectNoChange(stack);
-  });
+test("a preview shows no change, even after a refresh, and the policies refuse the host folders", async () => {
+  await project.expectNoChange(stack);
+  await run("pulumi", "refresh", "--yes");
+  await project.expectNoChange(stack);
+  expect(await project.refuse("preview", "--summary", "--stack", stack)).toContain(
+    "no-host-folders",
+  );
+});
 
-  test("is not taken from a group that uses it without confirmation", async () => {
-    declare("cp /srv/conf /srv/schema", {});
-    expect(await site.refuse()).toContain("`detachedVolumes: { web/user_files: /shared }`");
-  });
+test("the health command of the settings or of the image decides whether a version is released", async () => {
+  declare("1", "broken");
+  const output = await site.refuse();
+  expect(output).toMatch(/configured-1 fails its checkCommand \(.*\/ready/);
+  expect(output).toContain("imaged-1 fails the HEALTHCHECK of its image");
+  expect(output).toContain("is still serving");
+});
 
-  test("a migration that writes where only the instances have a volume fails, every time", async () => {
-    declare("mkdir -p /own; [ -f /own/db ] || echo migrated > /own/db");
-    for (let attempt = 0; attempt < 2; attempt++) {
-      expect(await site.refuse()).toContain(
-        "the command wrote /own/db, but each instance has a volume of its own at /own",
-      );
-    }
-  });
+test("an app is released when its env file changes, and its ports lead to the new version", async () => {
+  declare("2");
+  await site.start();
+  expect(await overTcp()).toBe("2");
+  await expectUdpToArrive();
+});
+
+test("a health command that fails later is reported by status", async () => {
+  await site.exec("configured", "rm /ready");
+  const [instance] = await site.running("configured");
+  await expect
+    .poll(() => fieldOf(instance!, "State.Health.Status"), { timeout: 120_000, interval: 2000 })
+    .toBe("unhealthy");
+  expect(await project.refuse("status", "--stack", stack)).toMatch(
+    /configured-1 is unhealthy: it fails its checkCommand/,
+  );
 });

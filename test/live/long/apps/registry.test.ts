@@ -6,8 +6,11 @@ import { createServer } from "node:http";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { provideProgram } from "../../../bench/support/goProgram.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { findImage } from "../../../../lib/docker/images/pull.ts";
+import { resolveTag } from "../../../../lib/docker/images/tags.ts";
 import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
@@ -130,23 +133,7 @@ async function release(name: string): Promise<string> {
   return id;
 }
 
-test("without a login `up` names the setting and the fix, and logging in is enough", async () => {
-  project.variables = { DOCKER_CONFIG: stranger };
-  const output = await project.refuse("start", "--stack", stack);
-  expect(output).toContain(
-    `groups.greeters.app.image is ${image}, but the engine does not have this image`,
-  );
-  expect(output).toContain("run `docker login` first");
-
-  project.variables = { DOCKER_CONFIG: member };
-  await project.succeed("start", "--stack", stack);
-  expect(await greeting()).toBe("hello\n");
-  await project.succeed("stop", "--stack", stack);
-  expect(await remainsOf(stack)).toEqual([]);
-});
-
 test("in another program the login of its provider is enough", async () => {
-  await docker(["rmi", "--force", image]);
   await program.install((await pack(folder)).file);
   program.declare(`
     import * as docker from "@pulumi/docker";
@@ -161,11 +148,28 @@ test("in another program the login of its provider is enough", async () => {
   await program.takeDown();
 });
 
-test("a rollback finds the previous image although its tag has moved", async () => {
+test("without a login `up` names the setting and the fix, and logging in is enough", async () => {
   // A new stack would use the engine's local image.
   await docker(["rmi", "--force", image]);
-  await release("one");
-  await release("two");
+  project.variables = { DOCKER_CONFIG: stranger };
+  const output = await project.refuse("start", "--stack", stack);
+  expect(output).toContain(
+    `groups.greeters.app.image is ${image}, but the engine does not have this image`,
+  );
+  expect(output).toContain("run `docker login` first");
+
+  project.variables = { DOCKER_CONFIG: member };
+  await project.succeed("start", "--stack", stack);
+  expect(await greeting()).toBe("hello\n");
+});
+
+/** The images of versions that a test has released. */
+let [untagged, tagged] = ["", ""];
+
+test("a rollback finds the previous image although its tag has moved", async () => {
+  untagged = await release("one");
+  tagged = await release("two");
+  await docker(["tag", image, own]);
   await project.succeed("rollback", "--stack", stack);
   expect(await greeting()).toBe("one\n");
   await project.succeed("start", "--stack", stack);
@@ -187,7 +191,6 @@ test("a saved plan deploys the image that was reviewed, wherever its tag has mov
   expect(await applyAfter("later")).toBe("reviewed\n");
   await project.succeed("start", "--stack", stack);
   expect(await greeting()).toBe("later\n");
-  await release("two");
 });
 
 test("a tag that moves to another index with the same image replaces nothing", async () => {
@@ -197,14 +200,19 @@ test("a tag that moves to another index with the same image replaces nothing", a
   for (const beginning of ["ff", "00"]) {
     await moveIndex(beginning);
     await project.succeed("start", "--stack", stack);
-    await project.expectNoChange(stack);
   }
+  await project.expectNoChange(stack);
   await project.succeed("pulumi", "up", "--refresh", "--yes", "--skip-preview", "--stack", stack);
   await project.expectNoChange(stack);
   expect(await instances()).toEqual(before);
   // The tag is still followed.
   await release("other");
-  await release("two");
+});
+
+test("images pulled for older versions are removed, unless the user has also tagged them", async () => {
+  const images = await docker(["images", "--all", "--quiet", "--no-trunc"]);
+  expect(images).toContain(tagged);
+  expect(images).not.toContain(untagged);
 });
 
 test("an image that was removed with its container is pulled again", async () => {
@@ -213,45 +221,52 @@ test("an image that was removed with its container is pulled again", async () =>
   const ids = new Set((await docker(format)).split("\n").filter(Boolean));
   await docker(["rmi", "--force", ...ids]);
   await project.succeed("start", "--stack", stack);
-  expect(await greeting()).toBe("two\n");
+  expect(await greeting()).toBe("other\n");
 });
 
-test("images pulled for older versions are removed, unless the user has also tagged them", async () => {
-  const third = await release("three");
-  await docker(["tag", image, own]);
-  const fourth = await release("four");
-  for (const name of ["five", "six", "seven"]) await release(name);
-  const images = await docker(["images", "--all", "--quiet", "--no-trunc"]);
-  expect(images).toContain(third);
-  expect(images).not.toContain(fourth);
-});
+/** What a preview and an `up` learn about the tag with a configuration of the client: a warning or an error each. */
+async function lookUpTag(config: string): Promise<string[]> {
+  vi.stubEnv("DOCKER_CONFIG", config);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { Id: id } = (await findImage(clientEngine(), image))!;
+  const recorded = { name: image, id, digest: undefined, triggers: [] };
+  const lookup = { image, setting: "image", recorded, login: undefined, planned: undefined };
+  const outcomes = [false, true].map((mayPull) =>
+    resolveTag(clientEngine(), { ...lookup, followsTag: true, mayPull }).then(
+      ({ warning = "none" }) => `warning: ${warning}`,
+      (error: unknown) => `error: ${(error as Error).message}`,
+    ),
+  );
+  return await Promise.all(outcomes);
+}
 
-test("a registry that refuses is an error, and one that is unreachable a warning", async () => {
-  project.variables = { DOCKER_CONFIG: member };
-  await release("old");
+const twice = (pattern: RegExp) => Array<unknown>(2).fill(expect.stringMatching(pattern));
+
+test("a registry that refuses is an error, but not for a refresh", async () => {
   await push("new");
-  const refusal = `groups.greeters.app.image is ${image}, but its registry refuses`;
-  const expectRefusal = async (advice: string) => {
-    for (const command of ["preview", "start"]) {
-      const output = await project.refuse(command, "--stack", stack);
-      expect(output).toContain(refusal);
-      expect(output).toContain(advice);
-    }
-  };
+  expect(await lookUpTag(stranger)).toEqual(
+    twice(/^error: .* registry refuses.*Run `docker login`/),
+  );
   project.variables = { DOCKER_CONFIG: stranger };
-  await expectRefusal("Run `docker login`");
+  expect(await project.refuse("start", "--stack", stack)).toContain(
+    `groups.greeters.app.image is ${image}, but its registry refuses`,
+  );
   const refresh = ["refresh", "--run-program", "--yes", "--skip-preview", "--stack", stack];
   await project.succeed("pulumi", ...refresh);
-
   project.variables = { DOCKER_CONFIG: member };
+});
+
+test("one that is unreachable is a warning", async () => {
   server.kill();
   await once(server, "exit");
-  for (const command of ["preview", "start"]) {
-    expect(await project.succeed(command, "--stack", stack)).toMatch(
-      /warning: groups\.greeters\.app\.image is .*connection refused.*may be outdated/,
-    );
-  }
+  expect(await lookUpTag(member)).toEqual(twice(/^warning: .*connection refused.*may be outdated/));
+  expect(await project.succeed("start", "--stack", stack)).toMatch(
+    /warning: groups\.greeters\.app\.image is .*connection refused.*may be outdated/,
+  );
+  expect(await greeting()).toBe("other\n");
+});
 
+test("one that limits the rate is an error", async () => {
   const limiting = createServer(({ url }, response) => {
     const errors = [{ code: "TOOMANYREQUESTS", message: "You have reached your limit" }];
     response.writeHead(url === "/v2/" ? 200 : 429, { "content-type": "application/json" });
@@ -259,6 +274,10 @@ test("a registry that refuses is an error, and one that is unreachable a warning
   });
   onTestFinished(() => void limiting.close());
   await once(limiting.listen(Number(registry.split(":")[1]), "127.0.0.1"), "listening");
-  await expectRefusal("Try again later");
-  expect(await greeting()).toBe("old\n");
+  expect(await lookUpTag(member)).toEqual(twice(/^error: .* registry refuses.*Try again later/));
+});
+
+test("a stop leaves nothing", async () => {
+  await project.succeed("stop", "--stack", stack);
+  expect(await remainsOf(stack)).toEqual([]);
 });

@@ -5,6 +5,7 @@ import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { fieldOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
+import { walkSteps } from "../../support/walks.ts";
 import { idle, scriptedGroup, ScriptedStack } from "./scripted.ts";
 
 // The invariant: the last three images that an app ran stay on the Docker engine, and a rollback runs exactly the one
@@ -14,7 +15,7 @@ const stack = "e2e-kept-versions";
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new ScriptedStack(project, stack);
 const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const steps = Number(process.env["SERF_WALK_STEPS"] ?? 8);
+const steps = walkSteps(1, 8);
 
 const base = `${stack}-base`;
 /** Each base image keeps a tag of its own, so that all can be removed. */
@@ -54,15 +55,6 @@ async function replaceSerfImage(): Promise<void> {
   await checkKeptImages();
 }
 
-/** Afterwards, the running image has taken the tag of the kept version 2. */
-async function rebuildOnNewBase(): Promise<void> {
-  await release("a");
-  await release("b");
-  await updateBaseImage();
-  await release("a");
-  expect(kept).toHaveLength(3);
-}
-
 beforeAll(async () => {
   const build = { context: "./web", args: { RUNTIME_IMAGE: base } };
   site.declare({ web: scriptedGroup(idle, { build, minUptime: 0 }) });
@@ -71,15 +63,16 @@ beforeAll(async () => {
 
 afterAll(() => docker(["image", "rm", "--force", base, ...baseTags]));
 
-test("a rollback restores an image whose tag the running image has taken", async () => {
-  await rebuildOnNewBase();
-  await rollBack(2);
-});
-
-test("a kept image that has lost its tag outlives the Serf image", async () => {
-  await rebuildOnNewBase();
+test("a kept image whose tag the running image has taken outlives the Serf image", async () => {
+  await release("a");
+  await release("b");
+  await updateBaseImage();
+  await release("a");
+  expect(kept).toHaveLength(3);
   await replaceSerfImage();
 });
+
+test("a rollback restores that image", () => rollBack(2));
 
 test(`${steps} random steps keep the invariant (SERF_RANDOM_SEED=${seed})`, async () => {
   const random = randomNumbers(seed);
