@@ -4,14 +4,20 @@ import { isDeepStrictEqual } from "node:util";
 import { run } from "../../../lib/host/run.ts";
 import { Project } from "./project.ts";
 
-/** The released versions: what they deployed must keep working with every later version. */
-const releasedCommit = "18215cae2e0f774c8db2ebcdb2963a15006b64c5";
+/** The first released version. What it and those below deployed must keep working with every later version. */
+export const releasedFirst = "18215ca";
 
 /** The first one with apps. */
 export const releasedWithApps = "8a5b90c";
 
 /** The first one whose apps change in one release. */
 export const releasedWithReleases = "bf534496";
+
+/** Version 0.2.0. */
+export const releasedWithBackups = "bf418d41";
+
+/** Version 0.3.0. */
+export const releasedWithWorkloads = "9ef7bd76";
 
 const root = resolve(import.meta.dirname, "../../..");
 
@@ -22,7 +28,7 @@ export const installTimeout = 1_800_000;
  * Installs the Pulumi version that a released version pins. Where it cannot be downloaded it is compiled, once, which
  * takes longer than a test may.
  */
-export async function installReleasedTools(commit = releasedCommit): Promise<void> {
+export async function installReleasedTools(commit = releasedFirst): Promise<void> {
   const clone = new Project(installTimeout);
   try {
     await checkOutReleased(clone, commit);
@@ -37,7 +43,7 @@ export async function installReleasedTools(commit = releasedCommit): Promise<voi
  *
  * @throws CommandError when the repository's history lacks the commit, as in a shallow clone.
  */
-export async function checkOutReleased(project: Project, commit = releasedCommit): Promise<void> {
+export async function checkOutReleased(project: Project, commit = releasedFirst): Promise<void> {
   removeCode(project);
   await extract(project, commit, ".");
   // If its lock file lists different packages, the clone installs its own.
@@ -60,7 +66,7 @@ function packagesOf(clone: string): object {
  * Copies the current code into a clone of the released version, as `git pull` does. The image's files stay as they
  * were: changing them correctly replaces all members, which would hide any other cause of replacement.
  */
-export async function update(project: Project, commit = releasedCommit): Promise<void> {
+export async function update(project: Project, commit = releasedFirst): Promise<void> {
   updateWithImage(project);
   rmSync(project.path("docker"), { recursive: true });
   await extract(project, commit, "docker");

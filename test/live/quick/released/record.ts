@@ -1,79 +1,125 @@
-/** Records stacks that the released version brings up. README.md says how it is called. */
+/** Records stacks that released versions bring up. README.md says how it is called. */
 import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { type AutomaticConfig, Project } from "../../support/project.ts";
+import { putArchive } from "../../../../lib/docker/archive.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { run } from "../../../../lib/host/run.ts";
+import { newKey } from "../../../../lib/serf/keyring.ts";
+import { docker } from "../../../support/docker.ts";
+import { busyboxImage } from "../../support/baseImages.ts";
+import { containersWith } from "../../support/inspect.ts";
+import { type Config, Project } from "../../support/project.ts";
 import {
   checkOutReleased,
+  installTimeout,
+  releasedFirst,
   releasedWithApps,
+  releasedWithBackups,
   releasedWithReleases,
+  releasedWithWorkloads,
 } from "../../support/released.ts";
 import { SwarmBed } from "../../swarm/bed/swarmBed.ts";
+import { backupOf, dataToBackUp } from "./backups.ts";
 import { passphrase, type RecordedStack, writeRecorded } from "./recorded.ts";
-import { onOneEngine, onSwarm, withApps, withReleases } from "./stacks.ts";
+import * as stacks from "./stacks.ts";
 
-const project = new Project(900_000);
+type Stacks = Readonly<Record<string, Config>>;
+
+const project = new Project(installTimeout);
 project.variables = { PULUMI_CONFIG_PASSPHRASE: passphrase };
-const buildContext = join(import.meta.dirname, "docker");
 
+const recordings: Readonly<Record<string, () => Promise<void>>> = {
+  [releasedFirst]: async () => {
+    saveContext("docker");
+    await recordAll(stacks.onOneEngine);
+    const bed = await SwarmBed.start({ engines: 2, managers: 1 });
+    await recordAll(stacks.onSwarm(bed)).finally(() => bed.stop());
+  },
+  [releasedWithApps]: () => recordWithFirstContext(stacks.withApps),
+  [releasedWithReleases]: () => recordWithFirstContext(stacks.withReleases),
+  [releasedWithBackups]: () => recordWithFirstContext(stacks.withBackups, recordBackup),
+  [releasedWithWorkloads]: async () => {
+    saveContext("docker-0.3.0");
+    await recordAll(stacks.withWorkloads(await bridgeAddress()));
+    await recordAll(stacks.besideWorkloads, recordBackup);
+  },
+};
+
+const typed = process.argv.slice(2);
 try {
-  // The stacks with apps can be recorded alone, since they need no other engines.
-  const [, , only] = process.argv;
-  if (only === undefined) await recordFirst();
-  if (only !== "site") await recordWith(releasedWithApps, withApps);
-  if (only !== "apps") await recordWith(releasedWithReleases, withReleases);
+  await docker(["tag", await busyboxImage(), stacks.pulledImage]);
+  for (const commit of typed.length > 0 ? typed : Object.keys(recordings)) {
+    const record = recordings[commit];
+    if (record === undefined) throw new Error(`Name one of ${Object.keys(recordings).join(", ")}.`);
+    await checkOutReleased(project, commit);
+    await record();
+  }
 } finally {
   await project.remove();
+  await docker(["image", "rm", stacks.pulledImage]);
 }
 
-async function recordWith(
-  commit: string,
-  stacks: Readonly<Record<string, AutomaticConfig>>,
-): Promise<void> {
-  await checkOutReleased(project, commit);
-  // One build context serves all previews.
-  rmSync(project.path("docker"), { recursive: true });
-  cpSync(buildContext, project.path("docker"), { recursive: true });
-  await recordAll(stacks);
+/** An address of this host that is the same on most machines. */
+async function bridgeAddress(): Promise<string> {
+  return /inet ([\d.]+)/.exec(await run("ip", ["-4", "address", "show", "docker0"]))![1]!;
 }
 
-async function recordFirst(): Promise<void> {
-  await checkOutReleased(project);
-  rmSync(buildContext, { recursive: true, force: true });
-  cpSync(project.path("docker"), buildContext, { recursive: true });
-  await recordAll(onOneEngine);
-  const bed = await SwarmBed.start({ engines: 2, managers: 1 });
-  try {
-    await recordAll(onSwarm(bed));
-  } finally {
-    await bed.stop();
-  }
+function replaceFolder(folder: string, source: string): void {
+  rmSync(folder, { recursive: true, force: true });
+  cpSync(source, folder, { recursive: true });
 }
 
-async function recordAll(stacks: Readonly<Record<string, AutomaticConfig>>): Promise<void> {
-  for (const [stack, config] of Object.entries(stacks)) {
+function saveContext(name: string): void {
+  replaceFolder(join(import.meta.dirname, name), project.path("docker"));
+}
+
+/** The versions before 0.3.0 work with the first one's image, so one build context serves their previews. */
+async function recordWithFirstContext(...args: Parameters<typeof recordAll>): Promise<void> {
+  replaceFolder(project.path("docker"), join(import.meta.dirname, "docker"));
+  await recordAll(...args);
+}
+
+async function recordAll(all: Stacks, whileUp?: (stack: string) => Promise<void>): Promise<void> {
+  for (const [stack, config] of Object.entries(all)) {
     console.log(`Recording ${stack}`);
     project.configure(stack, config);
-    const secrets = stack in withReleases && { secrets: await storeCertificate(stack) };
+    const secrets = await storeSecrets(stack, config);
     await project.succeed("start", "--stack", stack);
     await writeRecorded(stack, {
       config: { ...config, ...secrets },
       deployment: await deploymentOf(stack),
     });
+    await whileUp?.(stack);
     await project.succeed("stop", "--yes", "--stack", stack);
   }
 }
 
-/** @returns the setting `secrets` with the encrypted certificate of the unit tests. */
-async function storeCertificate(stack: string): Promise<unknown> {
+/** @returns the encrypted settings that the configuration needs. */
+async function storeSecrets(stack: string, config: Config): Promise<Config> {
+  const text = JSON.stringify(config);
   const pem = readFileSync("test/unit/lib/apps/balancer/site.pem", "utf8");
-  const args = ["--secret", "--path", "--stack", stack, "secrets.site", "--", pem];
-  await project.succeed("pulumi", "config", "set", ...args);
-  const file = parse(project.read(`Pulumi.${stack}.yaml`)) as { config: Record<string, unknown> };
-  return file.config["serf:secrets"];
+  const secrets = [
+    ...(text.includes('"certificate"') ? [`secrets.site=${pem}`] : []),
+    ...(text.includes('"secretEnvironment"') ? ["secrets.token=open sesame"] : []),
+    ...("peers" in config ? [`gossipKey=${newKey()}`] : []),
+  ];
+  if (secrets.length === 0) return {};
+  await project.succeed("pulumi", "stack", "select", "--create", stack);
+  const args = ["--path", "--stack", stack, ...secrets.map((secret) => `--secret=${secret}`)];
+  await project.succeed("pulumi", "config", "set-all", ...args);
+  const { config: stored } = parse(project.read(`Pulumi.${stack}.yaml`)) as { config: Config };
+  return { secrets: stored["serf:secrets"], gossipKey: stored["serf:gossipKey"] };
 }
 
 async function deploymentOf(stack: string): Promise<RecordedStack["deployment"]> {
   const printed = await project.succeed("pulumi", "stack", "export", "--stack", stack);
   return (JSON.parse(printed) as Pick<RecordedStack, "deployment">).deployment;
+}
+
+async function recordBackup(stack: string): Promise<void> {
+  const [db = ""] = await containersWith(stack, { role: "app", member: `serf-${stack}-db-1` });
+  await putArchive(clientEngine(), db, "/data", await dataToBackUp());
+  await project.succeed("backup", "db", project.path("db.tar.gz"), "--stack", stack);
+  cpSync(project.path("db.tar.gz"), backupOf(stack));
 }

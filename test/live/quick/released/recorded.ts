@@ -48,6 +48,9 @@ const omitted = [
   "__pulumi_raw_state_delta",
 ];
 
+/** The label with the backend's path, in the JSON that is a command's input. */
+const backendInJson = new RegExp(`,"${backendLabel}":"[^"]*"`, "g");
+
 export async function writeRecorded(stack: string, recorded: RecordedStack): Promise<void> {
   const short = withResources(recorded, (resource) => {
     const known = inputsAsOutputs(resource);
@@ -57,6 +60,7 @@ export async function writeRecorded(stack: string, recorded: RecordedStack): Pro
   });
   const text = JSON.stringify(short, (key, value: unknown) => {
     if (omitted.includes(key)) return undefined;
+    if (typeof value === "string") return value.replace(backendInJson, "");
     if (key !== "labels" || !Array.isArray(value)) return value;
     return (value as { label: string }[]).filter(({ label }) => label !== backendLabel);
   });

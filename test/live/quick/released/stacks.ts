@@ -58,6 +58,82 @@ export const withReleases = {
   },
 } as const;
 
+/** The name under which the recorder provides busybox, for programs that are not built. */
+export const pulledImage = "serf-released-program:1";
+
+/** What a user's container can be given, whether it is an app or a workload. */
+const program = {
+  image: pulledImage,
+  command: ["sh", "-c", "exec httpd -f -p 8000"],
+  port: 8000,
+  environment: { MODE: "live" },
+  secretEnvironment: { TOKEN: "token" },
+  user: "1234:1234",
+  limits: { memory: 64, cpus: 0.5 },
+} as const;
+
+const siteWith = (command: readonly string[]) => ({
+  ...common,
+  joiners: 0,
+  groups: {
+    web: { count: 1, app: { ...web, after: ["db"] } },
+    api: {
+      count: 1,
+      app: {
+        ...program,
+        command,
+        release: ["true"],
+        internal: true,
+        aliases: ["my_api"],
+        files: { "/etc/motd": "./examples/web/serve" },
+        stopTimeout: 1,
+      },
+    },
+    db: { count: 1, app: { build: web.build, stopTimeout: 5, volumes: { data: "/data" } } },
+    report: withReleases["released-site"].groups.report,
+  },
+  balancer: { port: 18_144, tls: { port: 18_145, certificate: "site" } },
+});
+
+/** The site of 0.2.0: group proxies, a migration, secrets and files. */
+export const withBackups = {
+  "released-site-020": siteWith(["httpd", "-f", "-p", "8000"]),
+} as const;
+
+const site = siteWith(program.command);
+
+/** That site with 0.3.0, on one engine and with the host's agent in a container. */
+export const besideWorkloads = {
+  "released-site-030": {
+    ...site,
+    hostAgentIn: "container",
+    balancer: { ...site.balancer, trustedProxies: ["host"] },
+  },
+} as const;
+
+/** What is new in the cluster of 0.3.0. Its peer is its own seed. */
+export function withWorkloads(advertise: string) {
+  return {
+    "released-workloads": {
+      ...common,
+      joiners: 1,
+      maxUnavailable: 1,
+      advertise,
+      advertisePorts: "27300-27319",
+      peers: [`${advertise}:27300`],
+      agent: { reconnect_timeout: "10m" },
+      groups: {
+        web: { count: 1, workload: { build: web.build, port: 8000 }, handlers: { hosts: true } },
+        api: {
+          count: 1,
+          workload: { ...program, ports: ["127.0.0.1:18146:8000"] },
+          agent: { log_level: "debug" },
+        },
+      },
+    },
+  } as const;
+}
+
 /** Those on a bed of two engines, by name: containers, and services. */
 export function onSwarm({ engines, manager, registry }: SwarmBed) {
   const image = { registry: `${registry}/serf`, registryInsecure: true };

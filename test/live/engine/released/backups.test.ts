@@ -1,0 +1,48 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { verifyArchive } from "../../../../lib/apps/backup/archive.ts";
+import { restoreBackup } from "../../../../lib/apps/backup/restore.ts";
+import { clientEngine } from "../../../../lib/docker/engine.ts";
+import { labelsOf } from "../../../../lib/naming/labels.ts";
+import { docker } from "../../../support/docker.ts";
+import { backupOf } from "../../quick/released/backups.ts";
+import { attributesImage } from "../../support/backups.ts";
+import { busyboxImage } from "../../support/baseImages.ts";
+
+// Backups that released versions have written can be restored. quick/released/backups.ts has their content.
+
+const backups = [
+  { stack: "released-site-020", hasAcl: false },
+  { stack: "released-site-030", hasAcl: true },
+];
+
+const prefixOf = (stack: string) => `serf-e2e-restored-${stack}`;
+const volumeOf = (stack: string) => `${prefixOf(stack)}-db-1-data`;
+const removeVolumes = async () => {
+  await docker(["volume", "rm", "--force", ...backups.map(({ stack }) => volumeOf(stack))], 60_000);
+};
+
+beforeAll(removeVolumes);
+afterAll(removeVolumes);
+
+test.each(backups)("the backup of $stack is restored", async ({ stack, hasAcl }) => {
+  const file = backupOf(stack);
+  const manifest = await verifyArchive(file);
+  expect(manifest).toMatchObject({ group: "db", volumes: [{ name: "db-1-data", path: "/data" }] });
+  const labels = labelsOf("serf", `e2e-restored-${stack}`);
+  const target = { prefix: prefixOf(stack), labels, provideImage: attributesImage };
+  const { signal } = new AbortController();
+  const restored = await restoreBackup(clientEngine(), file, manifest, target, signal);
+  expect(restored).toEqual([volumeOf(stack)]);
+
+  const container = ["--rm", "--network=none", `--volume=${volumeOf(stack)}:/data`, "-w", "/data"];
+  const runAs = async (user: string, script: string) =>
+    docker(
+      ["run", ...container, `--user=${user}`, await busyboxImage(), "sh", "-c", script],
+      60_000,
+    );
+  expect(await runAs("0", "cat current; readlink current; stat -c '%a %u:%g' rows")).toBe(
+    "first\nrows\n660 70:71\n",
+  );
+  // Only the ACL lets this user read the file.
+  expect(await runAs("72:72", "cat rows || echo refused")).toBe(hasAcl ? "first\n" : "refused\n");
+});

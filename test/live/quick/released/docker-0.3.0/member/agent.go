@@ -1,0 +1,149 @@
+package main
+
+import (
+	"cmp"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// An agent is the Serf process of this container.
+type agent struct {
+	*process
+	// The name of the group's file in the configuration folder.
+	file string
+	// The arguments for Serf that identify the member.
+	arguments []string
+	// The group's configuration as the agent last loaded it.
+	config groupConfig
+	// The addresses of the members that the agent knew before it was restarted.
+	known []string
+	// Whether Serf joins the cluster by itself, as soon as it starts.
+	joinsAtStart bool
+	// The key that keeps the agent out of the cluster; see isolate. Empty if it starts with the cluster's keys.
+	isolationKey string
+}
+
+// start runs Serf with additional environment variables.
+func (a *agent) start(output *os.File, variables ...string) (err error) {
+	os.MkdirAll(dataFolder(), 0o711)
+	// Programs of other users, such as a name server, read the file of the handler "hosts" there.
+	os.Chmod(dataFolder(), 0o711)
+	os.MkdirAll(runFolder(), 0o700)
+	if err := copyKeyring(); err != nil {
+		return err
+	}
+	if a.config, err = readGroupConfig(a.file); err != nil {
+		return err
+	}
+	if err := writeAgentConfig(a.config, a.config.Tags, a.joinsAtStart); err != nil {
+		return err
+	}
+	a.known = prepareSnapshot(a.snapshotPath(), a.joinsAtStart)
+	if !a.joinsAtStart && isReturning(a.known) && isEncrypted() {
+		if a.isolationKey, err = isolate(); err != nil {
+			return err
+		}
+	}
+	common := []string{"agent", "-config-file=" + agentConfigPath(), "-snapshot=" + a.snapshotPath()}
+	command := exec.Command(serfPath, append(common, a.arguments...)...)
+	command.Stdout, command.Stderr = output, output
+	command.Env = append(os.Environ(), variables...)
+	a.process, err = startProcess(command)
+	return err
+}
+
+// awaitTags returns the agent's tags once it answers requests, or false if it has exited.
+func (a *agent) awaitTags() (map[string]string, bool) {
+	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		if _, tags, err := describeAgent(); err == nil {
+			return tags, true
+		}
+		if closesWithin(a.exited, pause) {
+			return nil, false
+		}
+	}
+}
+
+// join makes an agent that has waited for its workload a member.
+func (a *agent) join(config groupConfig) {
+	if a.isolationKey != "" {
+		if err := endIsolation(a.isolationKey); err != nil {
+			logf("ERR", "the agent cannot join: %v", err)
+			a.signal(syscall.SIGKILL)
+			return
+		}
+	}
+	joinCluster(config, a.known, cmp.Or(a.argument("advertise"), a.argument("bind")))
+	a.stayInCluster()
+}
+
+// stayInCluster does what Serf does not do by itself for an agent that may be in the cluster.
+func (a *agent) stayInCluster() {
+	if len(a.known) > 0 {
+		go announceReturn(a.known)
+	}
+	if a.isAdvertised() {
+		a.awaitTags()
+		go followRotations()
+		go keepJoiningPeers(a.file)
+		go greetOthers()
+	}
+}
+
+func (a *agent) isAdvertised() bool { return a.argument("advertise") != "" }
+
+// snapshotPath differs for an advertised agent: without that setting it must not rejoin the members of other machines.
+func (a *agent) snapshotPath() string {
+	if a.isAdvertised() {
+		return filepath.Join(dataFolder(), "advertised-snapshot")
+	}
+	return filepath.Join(dataFolder(), "snapshot")
+}
+
+// reload applies the group's current tags, handlers and log level.
+func (a *agent) reload() error {
+	config, err := readGroupConfig(a.file)
+	if err != nil {
+		return err
+	}
+	tags, isRunning := a.awaitTags()
+	if !isRunning {
+		return nil
+	}
+	if err := writeAgentConfig(config, mergeTags(tags, a.config.Tags, config.Tags), a.joinsAtStart); err != nil {
+		return err
+	}
+	a.config = config
+	a.signal(syscall.SIGHUP)
+	// The handler "hosts" writes its file when members change. If it has just been turned on, that may take days.
+	if slices.ContainsFunc(config.EventHandlers, func(entry string) bool { return strings.Contains(entry, "/handle hosts ") }) {
+		command := exec.Command(ownPath, "handle", "hosts", "5")
+		command.Env = append(os.Environ(), "SERF_EVENT=reload", "SERF_SELF_NAME="+a.argument("node"))
+		_, err = startProcess(command)
+	}
+	return err
+}
+
+// reloadOn reloads once for each request. It may wait for the agent, so it must not hold up other signals.
+func (a *agent) reloadOn(requests <-chan os.Signal) {
+	for range requests {
+		if err := a.reload(); err != nil {
+			logf("ERR", "the configuration was not reloaded: %v", err)
+		}
+	}
+}
+
+// argument returns the value of one of Serf's options.
+func (a *agent) argument(name string) string {
+	for _, argument := range a.arguments {
+		if value, found := strings.CutPrefix(argument, "-"+name+"="); found {
+			return value
+		}
+	}
+	return ""
+}

@@ -1,0 +1,3 @@
+module serf-member
+
+go 1.24

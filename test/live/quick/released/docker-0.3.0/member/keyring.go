@@ -1,0 +1,107 @@
+package main
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+)
+
+// The keys that the deployment has declared, the encrypting one first. The list is empty without encryption.
+const declaredKeyringPath = configFolder + "/keyring"
+
+// keyringPath returns the agent's own keyring, to which it writes when the key rotates.
+func keyringPath() string { return filepath.Join(runFolder(), "keyring") }
+
+func readKeys(path string) (keys []string, err error) {
+	content, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(content, &keys)
+	}
+	return keys, err
+}
+
+func writeKeys(keys []string) error {
+	content, _ := json.Marshal(keys)
+	return replaceFile(keyringPath(), content, 0o600)
+}
+
+func isEncrypted() bool {
+	keys, err := readKeys(declaredKeyringPath)
+	return err != nil || len(keys) > 0
+}
+
+// clusterKeys returns the keys that a starting agent needs.
+func clusterKeys() ([]string, error) {
+	declared, err := readKeys(declaredKeyringPath)
+	if err != nil {
+		return nil, err
+	}
+	return rotatedKeysOr(declared), nil
+}
+
+// copyKeyring gives the agent a keyring of its own.
+func copyKeyring() error {
+	keys, err := clusterKeys()
+	if err != nil {
+		return err
+	}
+	return writeKeys(keys)
+}
+
+// In a cluster across machines, another stack may rotate the key. The declared keys are then out of date until this stack is
+// deployed again, and a member that restarts with them would be locked out. So it saves the keys that Serf has brought it.
+type rotatedKeys struct {
+	// Identifies the declared keys that these replace, and the container. A new container starts with the declared keys.
+	Origin string
+	Keys   []string
+}
+
+func rotatedKeysPath() string { return filepath.Join(dataFolder(), "rotated-keys") }
+
+func originOf(declared []string) string {
+	container, _ := os.Hostname()
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, container, declared)))
+}
+
+// rotatedKeysOr returns the saved keys if they replace the declared ones. Otherwise it removes them.
+func rotatedKeysOr(declared []string) []string {
+	var saved rotatedKeys
+	content, _ := os.ReadFile(rotatedKeysPath())
+	if json.Unmarshal(content, &saved) == nil && saved.Origin == originOf(declared) && len(saved.Keys) > 0 {
+		return saved.Keys
+	}
+	os.Remove(rotatedKeysPath())
+	return declared
+}
+
+// saveRotatedKeys saves the agent's keys if they have changed from the previous ones, and returns the current ones.
+func saveRotatedKeys(previous, declared []string) []string {
+	own, err := readKeys(keyringPath())
+	// Serf does not replace the file in one step.
+	if err != nil || len(own) == 0 {
+		return previous
+	}
+	if slices.Equal(own, declared) {
+		os.Remove(rotatedKeysPath())
+	} else if !slices.Equal(own, previous) {
+		content, _ := json.Marshal(rotatedKeys{originOf(declared), own})
+		if err := replaceFile(rotatedKeysPath(), content, 0o600); err != nil {
+			logf("ERR", "the rotated gossip key will not survive a restart: %v", err)
+		}
+	}
+	return own
+}
+
+// followRotations runs as long as the container.
+func followRotations() {
+	keys, _ := clusterKeys()
+	for range time.Tick(time.Second) {
+		if declared, err := readKeys(declaredKeyringPath); err == nil {
+			keys = saveRotatedKeys(keys, declared)
+		}
+	}
+}

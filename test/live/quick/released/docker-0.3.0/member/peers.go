@@ -1,0 +1,200 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Peers are members of other stacks, or of a cluster that somebody else runs. Serf's retry_join stops at its first success,
+// and Serf looks for members that have failed only for a day, and not for those that have left. So the seed checks its peers
+// for as long as it runs. One join is enough to merge two halves of a cluster.
+
+const (
+	peerInterval = 5 * time.Second
+	dialTimeout  = 2 * time.Second
+	// How long a deployment waits for its peers.
+	peerTimeout = 8 * time.Second
+)
+
+// keepJoiningPeers reads the configuration each time, so that it needs no reload. Each request to the agent leaves a line in
+// its log, so there is none while the peers stay joined, or stay down.
+func keepJoiningPeers(file string) {
+	var departures departureWatch
+	isJoined, lastErrors := map[string]bool{}, map[string]string{}
+	for ; ; time.Sleep(peerInterval) {
+		config, _ := readGroupConfig(file)
+		if len(config.Peers) > 0 && departures.haveHappened() {
+			clear(isJoined)
+		}
+		for _, peer := range config.Peers {
+			if isJoined[peer] || lastErrors[peer] != "" && checkAgent(peer) != nil {
+				continue
+			}
+			err := joinPeer(peer, config.ReplayOnJoin)
+			if err != nil && causeOf(err) != lastErrors[peer] {
+				logf("WARN", "the peer %s cannot be joined: %v", peer, err)
+			}
+			isJoined[peer], lastErrors[peer] = err == nil, causeOf(err)
+		}
+	}
+}
+
+// A departureWatch follows the agent's events about members that fail or leave.
+type departureWatch struct{ events net.Conn }
+
+// haveHappened reports whether a member may have failed or left since the last call.
+func (w *departureWatch) haveHappened() bool {
+	if w.events == nil {
+		if events, err := startRequests([]rpcRequest{{"stream", object{"Type": "member-failed,member-leave"}}}); err == nil {
+			w.events = events
+		}
+		return true
+	}
+	w.events.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
+	size, err := io.Copy(io.Discard, w.events)
+	if !errors.Is(err, os.ErrDeadlineExceeded) {
+		w.events.Close()
+		w.events = nil
+		return true
+	}
+	return size > 0
+}
+
+// causeOf returns the end of an error, without the source port that differs in each attempt.
+func causeOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	parts := strings.Split(err.Error(), ": ")
+	return parts[len(parts)-1]
+}
+
+// reportPeers joins the given peers if necessary, and prints the error for each as JSON: empty if it is a member.
+func reportPeers(peers []string) int {
+	config, err := readGroupConfig("seed.json")
+	if err == nil {
+		_, err = listMembers()
+	}
+	if err != nil {
+		return failure(err)
+	}
+	results := map[string]chan error{}
+	for _, peer := range peers {
+		result := make(chan error, 1)
+		results[peer] = result
+		go func() { result <- joinPeer(peer, config.ReplayOnJoin) }()
+		time.AfterFunc(peerTimeout, func() { result <- errNoAgent })
+	}
+	report := map[string]string{}
+	for peer, result := range results {
+		report[peer] = ""
+		if err := <-result; err != nil {
+			report[peer] = err.Error()
+		}
+	}
+	if err := json.NewEncoder(os.Stdout).Encode(report); err != nil {
+		return failure(err)
+	}
+	return 0
+}
+
+// joinPeer does nothing if a live member has the peer's address.
+func joinPeer(peer string, replays bool) error {
+	addresses, err := resolve(peer)
+	if err != nil {
+		return err
+	}
+	members, err := listMembers()
+	if err != nil {
+		return err
+	}
+	isPeer := func(m member) bool { return m.Status == "alive" && slices.Contains(addresses, m.Addr) }
+	if slices.ContainsFunc(members, isPeer) {
+		return nil
+	}
+	// Only the first join skips past events. A later one would also skip those that are still on their way.
+	replays = replays || len(othersAmong(members, ownSuffix())) > 0
+	for _, address := range addresses {
+		if err = checkAgent(address); err == nil {
+			if err = joinAny([]string{address}, replays); err == nil {
+				break
+			}
+		}
+	}
+	return err
+}
+
+// resolve returns the IPv4 addresses of HOST:PORT, each with the port.
+func resolve(peer string) (addresses []string, err error) {
+	host, port, err := net.SplitHostPort(peer)
+	if err != nil {
+		return nil, err
+	}
+	timeout, cancel := context.WithTimeout(context.Background(), dialTimeout)
+	defer cancel()
+	found, err := net.DefaultResolver.LookupIP(timeout, "ip4", host)
+	if err != nil {
+		return nil, fmt.Errorf("%s: its name does not resolve", host)
+	}
+	for _, address := range found {
+		addresses = append(addresses, net.JoinHostPort(address.String(), port))
+	}
+	return addresses, nil
+}
+
+var errNoAgent = errors.New("it does not answer as a Serf agent")
+
+// checkAgent precedes a join of a member that may be down. Serf would wait 10 s for it, and meanwhile join no other member,
+// not even for a deployment. An agent rejects an unknown type of message at once, whatever its key.
+func checkAgent(address string) error {
+	connection, err := net.DialTimeout("tcp4", address, dialTimeout)
+	if err != nil {
+		return err
+	}
+	defer connection.Close()
+	connection.SetDeadline(time.Now().Add(dialTimeout))
+	const unknownType = 0xff
+	connection.Write([]byte{unknownType})
+	if _, err := connection.Read(make([]byte, 1)); errors.Is(err, os.ErrDeadlineExceeded) {
+		return errNoAgent
+	}
+	return nil
+}
+
+// ownSuffix returns the end of the names of this stack's members; see memberSuffix in lib/naming/names.ts.
+func ownSuffix() string {
+	name, _, _ := describeAgent()
+	return name[max(strings.LastIndexByte(name, '.'), 0):]
+}
+
+// othersAmong returns the addresses of the live members of other stacks.
+func othersAmong(members []member, suffix string) (addresses []string) {
+	for _, member := range members {
+		if member.Status == "alive" && !strings.HasSuffix(member.Name, suffix) {
+			addresses = append(addresses, member.Addr)
+		}
+	}
+	return addresses
+}
+
+// greetOthers makes a new agent exchange its state with a member of another stack. If this stack's members were all replaced at
+// once, only the others remember that its predecessor has left, and they ignore the agent until it has heard of that and objected.
+func greetOthers() {
+	for _, seconds := range []time.Duration{1, 2, 4, 8} {
+		time.Sleep(seconds * time.Second)
+		members, _ := listMembers()
+		for _, address := range sample(othersAmong(members, ownSuffix()), 2) {
+			if checkAgent(address) == nil && joinAny([]string{address}, true) == nil {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,38 @@
+package main
+
+import (
+	"path"
+	"strings"
+)
+
+// pruneMembers is the handler "prune".
+func pruneMembers([]string) int {
+	members, err := listMembers()
+	if err != nil {
+		return failure(err)
+	}
+	for _, name := range replacedMembers(members) {
+		// It fails if the announcement takes long to send, but the announcement is sent all the same.
+		call("force-leave", object{"Node": name, "Prune": true})
+	}
+	return 0
+}
+
+// replacedMembers returns the names of the members that have failed or left, and whose slot a live member has. A slot is
+// a member's name without its last part, the task's ID.
+func replacedMembers(members []member) []string {
+	slotOf := func(m member) string { return strings.TrimSuffix(m.Name, path.Ext(m.Name)) }
+	isTaken := map[string]bool{}
+	for _, member := range members {
+		if member.Status == "alive" {
+			isTaken[slotOf(member)] = true
+		}
+	}
+	var names []string
+	for _, member := range members {
+		if (member.Status == "failed" || member.Status == "left") && isTaken[slotOf(member)] {
+			names = append(names, member.Name)
+		}
+	}
+	return names
+}

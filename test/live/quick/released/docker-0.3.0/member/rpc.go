@@ -1,0 +1,105 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// This program speaks Serf's RPC itself. Serf's command line would have the token in its environment, and keys in its
+// arguments. The protocol: https://github.com/hashicorp/serf/blob/v0.11.0/docs/agent/rpc.html.markdown
+
+// The agent runs one join at a time, and waits 10 s for each address that does not answer.
+const rpcTimeout = 2 * time.Minute
+
+type rpcRequest struct {
+	command string
+	// Nil for a command that takes none.
+	body object
+}
+
+// call runs one command, and returns the body of its response, if the command has one.
+func call(command string, body object) (object, error) {
+	responses, err := sendRequests([]rpcRequest{{command, body}})
+	var result object
+	if err == nil {
+		result, err = resultOf(responses)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("serf %s: %w", command, err)
+	}
+	return result, nil
+}
+
+var errIncomplete = errors.New("the agent's response is incomplete")
+
+// resultOf reads the responses to the handshake, the authentication and one command: three headers, and perhaps a body.
+func resultOf(responses []byte) (object, error) {
+	const headers = 3
+	values, err := unpackAll(responses)
+	if err != nil {
+		return nil, err
+	}
+	for _, value := range values[:min(headers, len(values))] {
+		header, _ := value.(object)
+		if message := field[string](header, "Error"); message != "" {
+			return nil, errors.New(strings.TrimSpace(message))
+		}
+	}
+	if len(values) < headers {
+		return nil, errIncomplete
+	}
+	if len(values) == headers {
+		return nil, nil
+	}
+	body, _ := values[headers].(object)
+	return body, nil
+}
+
+// sendRequests returns all responses when the agent has handled the requests, in order.
+func sendRequests(requests []rpcRequest) ([]byte, error) {
+	connection, err := startRequests(requests)
+	if err != nil {
+		return nil, err
+	}
+	defer connection.Close()
+	connection.SetDeadline(time.Now().Add(rpcTimeout))
+	// The agent closes the connection after the last request.
+	connection.CloseWrite()
+	return io.ReadAll(connection)
+}
+
+// startRequests returns the connection on which the agent answers the requests.
+func startRequests(requests []rpcRequest) (*net.TCPConn, error) {
+	token, err := readToken()
+	if err != nil {
+		return nil, err
+	}
+	opening := []rpcRequest{{"handshake", object{"Version": 1}}, {"auth", object{"AuthKey": token}}}
+	var packed []byte
+	for sequence, request := range slices.Concat(opening, requests) {
+		packed = pack(packed, object{"Command": request.command, "Seq": sequence})
+		if request.body != nil {
+			packed = pack(packed, request.body)
+		}
+	}
+	connection, err := net.Dial("tcp", rpcAddress())
+	if err != nil {
+		return nil, err
+	}
+	if _, err := connection.Write(packed); err != nil {
+		connection.Close()
+		return nil, err
+	}
+	return connection.(*net.TCPConn), nil
+}
+
+func readToken() (string, error) {
+	token, err := os.ReadFile(tokenPath)
+	return strings.TrimSpace(string(token)), err
+}

@@ -1,0 +1,64 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strings"
+)
+
+// The only writable folder of a task. Swarm mounts it with its mode only where the image has no folder.
+const taskFolder = "/serf"
+
+// runTask is runAgent for a task of a Swarm service.
+//
+// SERF_TASK has what only Swarm knows: the task's name, its slot, the name of its node, and its ID. It is one variable
+// because Swarm gets several in random order, so that each update would restart all tasks.
+//
+// The member has the name of the task's container, which is new for each task. The other members would refuse the name of
+// a task that was lost with its node until they forget that task.
+func runTask(arguments []string) int {
+	task := strings.Fields(os.Getenv("SERF_TASK"))
+	if len(arguments) < 3 || len(task) != 4 {
+		return usage("SERF_TASK='NAME SLOT NODE ID' task GROUP SUBNET CPUS [ARGUMENT...]")
+	}
+	name, slot, node, id := task[0], task[1], task[2], task[3]
+	group, cpus := arguments[0], arguments[2]
+	_, subnet, err := net.ParseCIDR(arguments[1])
+	if err != nil {
+		return failure(err)
+	}
+	// A task has one more interface, whose addresses repeat on each node.
+	address, err := ownAddress(subnet.Contains)
+	if err != nil {
+		return failure(fmt.Errorf("%w in %s", err, subnet))
+	}
+	os.Setenv("GOMAXPROCS", cpus)
+	os.Setenv("SERF_RUN", taskFolder)
+	os.Setenv("SERF_DATA", taskFolder+"/data")
+	os.Setenv("TMPDIR", taskFolder)
+	identity := []string{
+		group + ".json", "-config-file=" + configFolder + "/rpc.json", "-node=" + name, "-bind=" + address + ":7946",
+		"-tag", "host=" + node, "-tag", "task=" + id,
+	}
+	// The hosts' agents have no slot: they run once on each node.
+	if group != "host" {
+		identity = append(identity, "-tag", "slot="+slot)
+	}
+	return runAgent(append(identity, arguments[3:]...))
+}
+
+// ownAddress returns the container's first IPv4 address that is wanted.
+func ownAddress(isWanted func(net.IP) bool) (string, error) {
+	addresses, err := net.InterfaceAddrs()
+	if err != nil {
+		return "", err
+	}
+	for _, address := range addresses {
+		if network, ok := address.(*net.IPNet); ok && network.IP.To4() != nil && isWanted(network.IP) {
+			return network.IP.String(), nil
+		}
+	}
+	return "", errors.New("no interface has an address")
+}
