@@ -1,8 +1,10 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { networkInterfaces } from "node:os";
-import { describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
+import { skipFor } from "../support/describeUnless.ts";
+import { whyEngineIsElsewhere, whyPortsAreUnreachable } from "../support/enginePlace.ts";
 import { servedDuring } from "../support/load.ts";
 import { containersWith, remainsOf } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";
@@ -25,7 +27,10 @@ const settings = (count: number, app: object = {}, at = port, address = "127.0.0
   balancer: { port: at, address },
 });
 
-const project = projectWith({ [stack]: settings(1) });
+const skipReason = await whyPortsAreUnreachable();
+beforeEach((context) => skipFor(context, skipReason));
+
+const project = projectWith({ [stack]: settings(1) }, { isUp: skipReason === undefined });
 const configure = (...changes: Parameters<typeof settings>) =>
   project.configure(stack, settings(...changes));
 
@@ -118,7 +123,8 @@ describe("a broken change is not released", () => {
     );
   });
 
-  test("a balancer port that another program is using", async () => {
+  test("a balancer port that another program is using", async (context) => {
+    skipFor(context, await whyEngineIsElsewhere());
     const other = createServer().listen(port + 5, "127.0.0.1");
     await once(other, "listening");
     configure(2, {}, port + 5);

@@ -1,18 +1,25 @@
+import { generateKeyPairSync } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, beforeEach, expect, test } from "vitest";
+import { buildKitClient } from "../../../lib/docker/client.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
-import { run } from "../../../lib/host/run.ts";
 import { buildImage, type ImageBuild, secretVariable } from "../../../lib/docker/images/build.ts";
 import { registryDigest } from "../../../lib/docker/images/registry.ts";
 import { docker } from "../../support/docker.ts";
 import { busyboxImage } from "../support/baseImages.ts";
+import { skipFor } from "../support/describeUnless.ts";
 import { temporaryFolder } from "../support/stack.ts";
 
 // Dockerfiles that need BuildKit, with this machine's client and engine.
 
 const image = "serf-e2e-build:1";
 const [context, keys] = [temporaryFolder(), temporaryFolder()];
+
+const hasBuildKit = (await buildKitClient(clientEngine())) !== undefined;
+beforeEach((context) =>
+  skipFor(context, hasBuildKit ? undefined : "The docker client has no buildx."),
+);
 
 afterAll(() => docker(["rmi", "--force", image]));
 
@@ -50,7 +57,8 @@ test("a secret is there during the build, and not in the image's history", async
 
 test("an SSH key is offered by an agent", async () => {
   const key = join(keys, "key");
-  await run("openssl", ["genrsa", "-traditional", "-out", key], { timeout: 60_000 });
+  const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+  writeFileSync(key, privateKey.export({ type: "pkcs1", format: "pem" }), { mode: 0o600 });
   const steps = `RUN --mount=type=ssh,id=git,required test -S "$SSH_AUTH_SOCK" && ${printing("agent")}`;
   expect(await build(steps, { ssh: [`git=${key}`] })).toBe("agent\n");
 });

@@ -1,9 +1,9 @@
-import { appendFileSync, existsSync, readdirSync } from "node:fs";
+import { appendFileSync, readdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import type { StoredConvergenceInput } from "../../../lib/cluster/membership/convergence.ts";
 import { run } from "../../../lib/host/run.ts";
-import { startTimeOf } from "../../../lib/host/startTime.mjs";
 import { docker } from "../../support/docker.ts";
+import { hostAgentOf } from "../support/hostAgent.ts";
 import type { ExportedResource } from "../support/plainPulumi.ts";
 import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";
@@ -26,6 +26,8 @@ const project = projectWith(
 );
 // The user has chosen another builder, which has none of the engine's images.
 project.variables = { BUILDX_BUILDER: "elsewhere" };
+const hostAgent = await hostAgentOf(project, stack, config.rpcPort);
+const hostContainers = hostAgent.isProcess ? [] : [host];
 let neighbourBefore: Record<string, string>;
 
 beforeAll(async () => {
@@ -46,8 +48,7 @@ const expectNoChange = () => project.expectNoChange(stack);
  */
 async function expectCluster(joiners: number): Promise<void> {
   const expected = cluster(joiners);
-  const seenBy = (name: string) =>
-    name === host ? project.membersOnHost(stack, config.rpcPort) : membersIn(name);
+  const seenBy = (name: string) => (name === host ? hostAgent.members() : membersIn(name));
   for (const name of expected) {
     expect(withStatus(await seenBy(name), "alive").sort(), `seen by ${name}`).toEqual(expected);
     const present = async () => (await seenBy(name)).filter(({ status }) => status !== "left");
@@ -85,9 +86,8 @@ test("in the state the joiners and the host's agent depend on the seed's contain
     .filter(({ dependencies }) => dependencies?.some((urn) => urn.endsWith(":Container::seed")))
     .map(({ urn }) => urn.split(":").slice(-3).join(":"));
   const joiners = [1, 2, 3].map((index) => `Container::joiner-${index}`);
-  expect(dependents).toEqual(
-    expect.arrayContaining([...joiners, "Command::joiners", "Command::host"]),
-  );
+  const ofHost = hostAgent.isProcess ? "Command::host" : "Command::host-config";
+  expect(dependents).toEqual(expect.arrayContaining([...joiners, "Command::joiners", ofHost]));
 });
 
 test("the convergence check reports on timeout which members are missing from which view", async () => {
@@ -111,11 +111,11 @@ test("the convergence check reports on timeout which members are missing from wh
 
 test("a second start changes nothing", async () => {
   const before = await containersOf(stack);
-  const pid = project.hostAgentPid(stack);
+  const agentId = await hostAgent.id();
   const output = await project.succeed("start", "--stack", stack);
   expect(output).toMatch(/Resources:\s+\d+ unchanged/);
   expect(await containersOf(stack)).toEqual(before);
-  expect(project.hostAgentPid(stack)).toBe(pid);
+  expect(await hostAgent.id()).toBe(agentId);
 });
 
 test("the image is small, and its agent is not root", async () => {
@@ -135,11 +135,11 @@ test("the hosts handler, enabled while the members run, lists them immediately",
 
 test("scaling to 5 adds two joiners and touches no other member", async () => {
   const before = await containersOf(stack);
-  const pid = project.hostAgentPid(stack);
+  const agentId = await hostAgent.id();
   await scaleTo(5);
   await expectCluster(5);
   expect(await containersOf(stack)).toMatchObject(before);
-  expect(project.hostAgentPid(stack)).toBe(pid);
+  expect(await hostAgent.id()).toBe(agentId);
 });
 
 test("scaling to 2 makes the last three leave", async () => {
@@ -148,20 +148,20 @@ test("scaling to 2 makes the last three leave", async () => {
   await expectCluster(2);
   expect(withStatus(await membersIn(seed), "left").sort()).toEqual([3, 4, 5].map(joiner));
   const after = await containersOf(stack);
-  expect(Object.keys(after).sort()).toEqual([joiner(1), joiner(2), seed]);
+  expect(Object.keys(after).sort()).toEqual([...hostContainers, joiner(1), joiner(2), seed]);
   expect(before).toMatchObject(after);
   await expectNoChange();
 });
 
 test("only members that were killed, removed or stopped outside Pulumi are recreated", async () => {
   const before = await containersOf(stack);
-  process.kill(project.hostAgentPid(stack)!, "SIGKILL");
+  await hostAgent.kill();
   await docker(["rm", "--force", seed]);
   await docker(["stop", joiner(2)], 20_000);
   const preview = await project.succeed("preview", "--stack", stack);
-  expect(preview).toMatch(/HostAgent +host update \[diff: ~generation\]/);
+  if (hostAgent.isProcess) expect(preview).toMatch(/HostAgent +host update \[diff: ~generation\]/);
   const replaced = [...preview.matchAll(/Container +(\S+) +replace/g)].map(([, found]) => found);
-  expect(replaced.sort()).toEqual(["joiner-2", "seed"]);
+  expect(replaced.sort()).toEqual([...(hostAgent.isProcess ? [] : ["host"]), "joiner-2", "seed"]);
   await project.succeed("start", "--stack", stack);
   await expectCluster(2);
   const after = await containersOf(stack);
@@ -209,13 +209,12 @@ test("the neighbouring stack was never touched", async () => {
 });
 
 test("stop leaves nothing: no container, network, volume, image, process, file, state", async () => {
-  const pid = project.hostAgentPid(stack)!;
+  const agentId = await hostAgent.id();
   project.configure(stack, config);
   const output = await project.succeed("stop", "--stack", stack);
   expect(output).toMatch(/\d+ deleted/);
   expect(await remainsOf(stack)).toEqual([]);
-  expect(startTimeOf(pid)).toBeUndefined();
-  expect(existsSync(project.path(".serf", "host", stack))).toBe(false);
+  expect(await hostAgent.isGone(agentId)).toBe(true);
   expect(await project.succeed("pulumi", "stack", "ls", "--json")).not.toContain('"e2e"');
   expect(readdirSync(project.path(".serf", "unfinished"))).toEqual([]);
   expect(await project.succeed("stop", "--stack", stack)).toContain(

@@ -1,5 +1,7 @@
 import { readFileSync, rmSync } from "node:fs";
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, beforeEach, expect, test } from "vitest";
+import { skipFor } from "../support/describeUnless.ts";
+import { whyPortsAreUnreachable } from "../support/enginePlace.ts";
 import { runIn } from "../support/installedProgram.ts";
 import { containersOf, remainsOf } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";
@@ -8,6 +10,9 @@ import { projectWith } from "../support/stack.ts";
 
 const stack = "e2e-documented";
 const port = 18_095;
+
+const skipReason = await whyPortsAreUnreachable();
+beforeEach((context) => skipFor(context, skipReason));
 
 const project = projectWith({ [stack]: {} }, { isUp: false });
 /** The environment variables of a user who confirms every prompt. */

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { networkInterfaces } from "node:os";
@@ -6,6 +5,8 @@ import { describe, expect, test, vi } from "vitest";
 import { reloadAgent } from "../../../lib/cluster/containers/lifecycle.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 import { docker } from "../../support/docker.ts";
+import { skipFor } from "../support/describeUnless.ts";
+import { whyEngineIsElsewhere } from "../support/enginePlace.ts";
 import { membersIn, withStatus } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";
 
@@ -41,8 +42,7 @@ async function shell(container: string, line: string): Promise<number> {
 
 describe.each(containers)("%s", (container) => {
   test("its processes are not root, have no capabilities and cannot get new privileges", async () => {
-    const { Pid } = (await inspect(container)).State;
-    const status = readFileSync(`/proc/${Pid}/status`, "utf8");
+    const status = await docker(["exec", container, "cat", "/proc/1/status"]);
     const field = (name: string) => new RegExp(`^${name}:\\s+(.*)$`, "m").exec(status)?.[1];
     expect(field("Uid")).toBe("7946\t7946\t7946\t7946");
     expect(field("Gid")).toBe("7946\t7946\t7946\t7946");
@@ -126,6 +126,10 @@ test("only the gossip port is published, and only on the configured address", as
     const { Ports } = (await inspect(container)).NetworkSettings;
     expect(Object.values(Ports).filter((published) => published !== null)).toEqual([]);
   }
+});
+
+test("the gossip port and the host agent's RPC port are open only on loopback", async (context) => {
+  skipFor(context, await whyEngineIsElsewhere());
   expect(await connectionTo("127.0.0.1", config.gossipPort)).toBe("open");
   expect(await connectionTo("127.0.0.1", config.rpcPort)).toBe("open");
   const others = Object.values(networkInterfaces())

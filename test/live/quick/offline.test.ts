@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { docker } from "../../support/docker.ts";
+import { hostAgentOf } from "../support/hostAgent.ts";
 import { containersOf, remainsOf } from "../support/inspect.ts";
 import { silentServer } from "../support/silentServer.ts";
 import { projectWith } from "../support/stack.ts";
@@ -17,15 +18,16 @@ const config = {
 };
 
 const project = projectWith({ [stack]: config });
+const hostAgent = await hostAgentOf(project, stack, config.rpcPort);
 const silent = silentServer();
 
 /** Runs an action while the docker client's variables point to an engine. */
 async function withEngine<T>(host: string, work: () => Promise<T>): Promise<T> {
-  process.env["DOCKER_HOST"] = host;
+  vi.stubEnv("DOCKER_HOST", host);
   try {
     return await work();
   } finally {
-    delete process.env["DOCKER_HOST"];
+    vi.unstubAllEnvs();
   }
 }
 
@@ -117,11 +119,18 @@ describe("a review", () => {
 
   test("says what happens to the members", async () => {
     project.configure(stack, { ...config, joiners: 2, limits: { memory: 96 }, maxUnavailable: 1 });
+    // The limits do not apply to a process.
+    const replaced = hostAgent.isProcess ? 2 : 3;
     expect(await review(0, "--summary")).toMatch(
-      /^1 member joins, 2 members are replaced, .*; at most 1 of 3 is down at a time\.$/m,
+      new RegExp(
+        `^1 member joins, ${replaced} members are replaced, .*; at most 1 of 3 is down at a time\\.$`,
+        "m",
+      ),
     );
     expect(project.read("review.md")).toContain(`| serf-${stack}-joiner-2 | joins | step 1 |`);
-    expect(project.read("review.md")).toContain(`| serf-${stack}-seed | is replaced | step 3 |`);
+    expect(project.read("review.md")).toContain(
+      `| serf-${stack}-seed | is replaced | step ${replaced + 1} |`,
+    );
   });
 
   test("of a preview that fails says why", async () => {

@@ -1,6 +1,6 @@
 import { userInfo } from "node:os";
 import { pathToFileURL } from "node:url";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
 import { containersOf, fieldOf, remainsOf } from "../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../support/stack.ts";
@@ -26,9 +26,8 @@ beforeAll(() => {
   first.variables = { SUDO_USER: owner };
 });
 
-afterAll(() => {
-  second.variables = {};
-});
+/** What the second clone's start has printed while the first had the stack. */
+let refusal: string;
 
 async function identity(): Promise<string> {
   const format = '{{index .Labels "serf.state"}}';
@@ -44,8 +43,8 @@ test("a clone whose start failed removes nothing from the clone that started mea
   const before = await remainsOf(stack);
 
   second.configure(stack, small);
-  for (const command of ["start", "stop"]) {
-    const output = await second.refuse(command, "--stack", stack);
+  refusal = await second.refuse("start", "--stack", stack);
+  for (const output of [refusal, await second.refuse("stop", "--stack", stack)]) {
     expect(output).toContain(`with its state in file://`);
     expect(output).toContain(first.path(".serf", "state"));
   }
@@ -63,9 +62,8 @@ test("a clone whose start failed removes nothing from the clone that started mea
 });
 
 test("another clone can work on the same state, as the error says", async () => {
-  const output = await second.refuse("start", "--stack", stack);
   second.variables = Object.fromEntries(
-    [...output.matchAll(/(PULUMI_\w+)='?([^\s;']+)/g)].map(
+    [...refusal.matchAll(/(PULUMI_\w+)='?([^\s;']+)/g)].map(
       ([, name = "", value = ""]): [string, string] => [name, value],
     ),
   );
@@ -120,7 +118,9 @@ test("retainData applies as soon as it is set", async () => {
 
   first.configure(stack, { ...small, retainData: true });
   const output = await first.succeed("stop", "--stack", stack);
-  const [, removed = ""] = /`docker volume rm ([^`]+)` deletes/.exec(output) ?? [];
+  // The command names the engine unless that is the default one.
+  const [, removed = ""] =
+    /`docker (?:--host \S+ (?:--tls\S+ )*)?volume rm ([^`]+)` deletes/.exec(output) ?? [];
   expect(removed.split(" ").sort()).toEqual([data, appData]);
   expect(await remainsOf(stack)).toEqual([`volume ${data}`, `volume ${appData}`]);
 });

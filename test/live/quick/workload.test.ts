@@ -2,6 +2,8 @@ import { chmodSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../support/docker.ts";
 import { ask } from "../support/ask.ts";
+import { skipFor } from "../support/describeUnless.ts";
+import { whyPortsAreUnreachable } from "../support/enginePlace.ts";
 import { containersOf, fieldOf, membersIn, remainsOf } from "../support/inspect.ts";
 import { projectWith } from "../support/stack.ts";
 
@@ -28,6 +30,7 @@ const config = {
 };
 
 const project = projectWith({ [stack]: config }, { isUp: false });
+const withoutPorts = await whyPortsAreUnreachable();
 
 const tagsOfWeb = async () =>
   (await membersIn(`serf-${stack}-seed`)).find(({ name }) => name === web)?.tags;
@@ -46,7 +49,8 @@ beforeAll(async () => {
   await project.succeed("start", "--stack", stack);
 });
 
-test("a handler writes the workload's files, as its user", async () => {
+test("a handler writes the workload's files, as its user", async (context) => {
+  skipFor(context, withoutPorts);
   await docker(["exec", web, "serf", "event", "publish", "a page"]);
   await expect.poll(async () => (await ask(port)).text, { timeout: 20_000 }).toBe("a page by 1000");
 });
@@ -62,7 +66,8 @@ test("a tag that the workload has set is no drift, and survives a reload", async
   expect(await containersOf(stack)).toEqual(before);
 });
 
-test("the member leaves when its workload exits, and Docker restarts both", async () => {
+test("the member leaves when its workload exits, and Docker restarts both", async (context) => {
+  skipFor(context, withoutPorts);
   await docker(["exec", "--detach", web, "killall", "httpd"]);
   const log = () => docker(["logs", `serf-${stack}-seed`]);
   const leftAndJoined = new RegExp(`EventMemberLeave: ${web} [^]*EventMemberJoin: ${web} `);

@@ -1,7 +1,7 @@
-import { describe } from "vitest";
+import { describe, type TestContext } from "vitest";
 
 /** @throws Error in CI, where nobody would notice that tests are skipped. */
-export function refuseSkipInCi(skipReason: string): void {
+function refuseSkipInCi(skipReason: string): void {
   if (process.env["CI"]) throw new Error(`These tests cannot run, and CI is set. ${skipReason}`);
 }
 
@@ -22,5 +22,12 @@ export function describeUnless(
   refuseSkipInCi(skipReason);
   // The console of tests that have not failed is silent.
   process.stderr.write(`Skipped: ${name}. ${skipReason}\n`);
-  describe.skip(name, tests);
+  describe.skip(`${name} (${skipReason})`, tests);
+}
+
+/** Like {@link describeUnless}, for the running test. */
+export function skipFor({ skip }: Pick<TestContext, "skip">, skipReason: string | undefined): void {
+  if (skipReason === undefined) return;
+  refuseSkipInCi(skipReason);
+  skip(skipReason);
 }
