@@ -17,6 +17,7 @@ import {
   checkOutReleased,
   installReleasedTools,
   installTimeout,
+  releasedWithBackups as commit,
   updateWithImage,
 } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -24,7 +25,6 @@ import { projectWith } from "../../support/stack.ts";
 // The upgrade from 0.2.0, which replaces every member and the group proxies once. The tests run in order.
 
 const [stack, port] = ["e2e-new-image", 18_808];
-const commit = "bf418d41";
 const seed = `serf-${stack}-seed`;
 
 const web = {
