@@ -1,13 +1,14 @@
 import { readFileSync } from "node:fs";
-import { beforeEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { ReadablePayload } from "../../../cli/support/events.ts";
 import type { Member } from "../../../lib/serf/members.ts";
-import type { QueryRecord } from "../../../lib/serf/messages.ts";
 import { connectToHostAgent } from "../../../lib/serf/open.ts";
 import { SerfRpc } from "../../../lib/serf/rpc.ts";
-import { docker } from "../../support/docker.ts";
+import { expectNoTunnels, tunnelsIn } from "../support/agents.ts";
 import type { Result } from "../support/project.ts";
 import { projectWith } from "../support/stack.ts";
+
+// The commands as processes, and declared events. `engine/cluster/events.test.ts` has the rest.
 
 const stack = "e2e-events";
 const config = { subnet: "172.31.162.0/24", gossipPort: 17976, rpcPort: 17403, joiners: 2 };
@@ -17,17 +18,6 @@ const joiner = (index: number) => `serf-e2e-events-joiner-${index}`;
 const containers = [seed, joiner(1), joiner(2)];
 
 const project = projectWith({ [stack]: config });
-
-/** Every test starts when the seed sees all members alive. */
-beforeEach(async () => {
-  const alive = async () => {
-    const args = ["--stack", stack, "--status", "alive", "--json"];
-    const members = JSON.parse(await project.succeed("members", ...args)) as Member[];
-    return members.map(({ name }) => name).sort();
-  };
-  const all = [host, ...containers].sort();
-  await expect.poll(alive, { timeout: 60_000, interval: 500 }).toEqual(all);
-});
 
 interface Line extends Partial<ReadablePayload> {
   readonly time: string;
@@ -84,18 +74,6 @@ class Monitor {
   }
 }
 
-/** The processes that forward RPC in a container. */
-async function tunnelsIn(container: string): Promise<string[]> {
-  const list = await docker(["exec", container, "ps", "-o", "args"]);
-  return list.split("\n").filter((line) => line.includes("serf-member rpc"));
-}
-
-async function expectNoTunnels(): Promise<void> {
-  for (const container of containers) {
-    await expect.poll(() => tunnelsIn(container), { timeout: 5000 }).toEqual([]);
-  }
-}
-
 /** Runs a command with this standard input. */
 function runWith(input: Buffer, name: string, ...args: string[]): Promise<Result> {
   const { child, ended } = project.start(name, ...args);
@@ -131,7 +109,7 @@ test("an event reaches all members; monitor shows it, and exits cleanly on SIGIN
 
   expect(await tunnelsIn(seed)).toHaveLength(1);
   expect(await monitor.stop("SIGINT")).toBe(0);
-  await expectNoTunnels();
+  await expectNoTunnels(containers);
 });
 
 test("a payload of any bytes survives", async () => {
@@ -149,95 +127,10 @@ test("a payload of any bytes survives", async () => {
   expect(await monitor.stop("SIGTERM")).toBe(0);
 });
 
-test("a query is answered by members with a handler, and --expect counts them", async () => {
-  const monitor = await Monitor.start();
-  const { code, output } = await project.run("query", "--stack", stack, "load", "--expect", "3");
+test("a query prints its answers, and fails if there are fewer than expected", async () => {
+  const output = await project.exit(1, "query", "--stack", stack, "load", "--expect", "4");
   for (const name of containers) expect(output).toMatch(new RegExp(`^${name} +load \\d`, "m"));
-  // The host's agent has no handler, so nobody waits for its answer.
-  expect(output).toMatch(/\n3 of 3 members answered in \d\.\d\d s, \d acknowledged\.\n$/);
-  expect(code).toBe(0);
-  await monitor.sees("query", "load");
-  expect(await monitor.stop("SIGINT")).toBe(0);
-
-  const args = ["--stack", stack, "load", "--timeout", "1"];
-  await project.succeed("query", ...args, "--expect", "all");
-  expect(await project.exit(1, "query", ...args, "--expect", "4")).toContain(
-    "error: 3 answered, --expect 4 requires 4",
-  );
-});
-
-test("a query returns when all addressed members have responded", async () => {
-  const args = ["--stack", stack, "load", "--timeout", "30", "--expect", "all", "--json"];
-  const byTag = await project.succeed("query", ...args, "--tag", "role=join.*");
-  const records = byTag
-    .trim()
-    .split("\n")
-    .map((line) => JSON.parse(line) as QueryRecord & { seconds?: number });
-  const answers = records.filter(({ type }) => type === "response");
-  expect(answers.map(({ from }) => from).sort()).toEqual([joiner(1), joiner(2)]);
-  expect(records.at(-1)).toMatchObject({ type: "done", answered: 2, members: 2 });
-  expect(records.at(-1)!.seconds).toBeLessThan(10);
-
-  const byName = await project.succeed("query", ...args, "--node", seed, "--node", joiner(2));
-  expect(byName).toMatch(/"answered":2,"members":2/);
-  expect(await project.exit(1, "query", ...args, "--tag", "role=(")).toMatch(
-    /may not be able to parse a regular expression .*: --tag role=\(/,
-  );
-  await expectNoTunnels();
-});
-
-test("members can be chosen by tag and status", async () => {
-  const output = await project.succeed("members", "--stack", stack, "--tag", "role=seed|host");
-  expect(output.match(/^serf-\S+/gm)).toEqual([host, seed]);
-  const none = await project.succeed("members", "--stack", stack, "--status", "failed", "--json");
-  expect(JSON.parse(none)).toEqual([]);
-});
-
-test.each([
-  ["a long event", "event", ["x", "y".repeat(500)], "The event takes 539 bytes, Serf allows 512: "],
-  ["a long query", "query", ["x", "y".repeat(1000)], "The query takes "],
-  ["half of a tag's value", "query", ["load", "--tag", "role=join"], "No alive member matches "],
-  [
-    "an unknown member",
-    "query",
-    ["load", "--node", "x"],
-    '--node must be the name of a member that is alive, but is "x"',
-  ],
-])("%s is refused with a message", async (_, name, args, beginning) => {
-  const output = await project.exit(1, name, "--stack", stack, ...args);
-  expect(output).toMatch(/^error: .*\.\n$/);
-  expect(output.slice("error: ".length, "error: ".length + beginning.length)).toBe(beginning);
-});
-
-test("Serf accepts the longest event that is allowed", async () => {
-  const output = await project.succeed("event", "--stack", stack, "x", "y".repeat(473));
-  expect(output).toContain("(473 bytes) was sent");
-});
-
-test("monitor sees a member leave, come back and fail", async () => {
-  const monitor = await Monitor.start();
-  await docker(["stop", joiner(2)], 30_000);
-  expect((await monitor.sees("member-leave", joiner(2))).members).toEqual([
-    { name: joiner(2), address: "172.31.162.4", tags: { role: "joiner" } },
-  ]);
-  await docker(["start", joiner(2)]);
-  await monitor.sees("member-join", joiner(2));
-  await docker(["kill", joiner(2)]);
-  await monitor.sees("member-failed", joiner(2));
-  await docker(["start", joiner(2)]);
-  expect(await monitor.stop("SIGINT")).toBe(0);
-});
-
-test("monitor continues with another agent when its own is restarted", async () => {
-  const monitor = await Monitor.start();
-  await docker(["restart", seed], 30_000);
-  await monitor.says(`The agent of ${seed} closed the connection.`);
-  await monitor.says(`Events as ${joiner(1)} sees them:`);
-  await monitor.sees("member-join", seed);
-  await project.succeed("event", "--stack", stack, "--no-coalesce", "afterwards");
-  await monitor.sees("user", "afterwards");
-  expect(await monitor.stop("SIGINT")).toBe(0);
-  await expectNoTunnels();
+  expect(output).toContain("error: 3 answered, --expect 4 requires 4");
 });
 
 test("declared events are sent only when an up has changed the members", async () => {
@@ -255,7 +148,6 @@ test("declared events are sent only when an up has changed the members", async (
   expect(reloads()).toHaveLength(1);
   await startWith({ events, tags: { rack: "a7" } });
   await expect.poll(reloads, { timeout: 10_000 }).toHaveLength(2);
-  await startWith({});
   await monitor.stop("SIGINT");
 });
 

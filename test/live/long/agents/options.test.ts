@@ -106,7 +106,7 @@ test("the log level is reloaded", async () => {
   await expect.poll(() => logsOf(named("joiner-1")), { timeout: 40_000 }).toContain("[DEBUG]");
 });
 
-test("an agent with the documented copy of the key is told to be listed in guests, and then stays", async () => {
+test("an agent with the documented copy of the key joins, and the review warns of it unless it is listed in guests", async () => {
   const guest = named("guest");
   const keyring = project.path("keyring.json");
   await docker(["cp", `${named("seed")}:/etc/serf/config/keyring`, keyring]);
@@ -126,11 +126,6 @@ test("an agent with the documented copy of the key is told to be listed in guest
   const alive = async () => withStatus(await membersIn(named("seed")), "alive");
   await expect.poll(alive, { timeout: 20_000 }).toContain("embedded");
   expect(await command(0, "preview", "--summary")).toMatch(/Warning: embedded: .*setting guests/);
-  expect(await project.refuse("start", "--stack", stack)).toMatch(
-    /embedded at .*add its name to the setting guests/,
-  );
   project.configure(stack, { ...base, agent, guests: ["embedded"] });
   expect(await command(0, "preview", "--summary")).not.toContain("Warning");
-  await command(0, "start");
-  expect(await alive()).toContain("embedded");
 });

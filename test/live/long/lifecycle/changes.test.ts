@@ -30,23 +30,29 @@ test.each<[string, Record<string, unknown>, string[]]>([
   ["another group", { groups: { web: 2 } }, ["web-1", "web-2"]],
   ["the group under another name", { groups: { api: 2 } }, ["api-1", "api-2"]],
   ["joiners beside a group", { joiners: 2, groups: { web: 1 } }, ["joiner-1", "joiner-2", "web-1"]],
-  ["joiners alone", { joiners: 3 }, joiners],
 ])("the members are replaced by %s in one start", async (_, members, names) => {
   const before = await containersOf(stack);
   await start(members);
   await expectCluster(names);
   const after = await containersOf(stack);
   for (const name of Object.keys(after)) expect([undefined, after[name]]).toContain(before[name]);
+});
+
+test("all joiners leave, and so does the host's agent with hostAgent false", async () => {
+  const pid = project.hostAgentPid(stack)!;
+  const { [seed]: before } = await containersOf(stack);
+  await start({ joiners: 0, hostAgent: false });
+  expect(await containersOf(stack)).toEqual({ [seed]: before });
+  const members = await membersIn(seed);
+  expect(withStatus(members, "alive")).toEqual([seed]);
+  expect(withStatus(members, "left")).toEqual(
+    expect.arrayContaining(["host", "web-1", ...joiners].map(named)),
+  );
+  expect(startTimeOf(pid)).toBeUndefined();
   await project.expectNoChange(stack);
 });
 
-test("all joiners leave, and as many come back", async () => {
-  await start({ joiners: 0 });
-  await expectCluster([]);
-  expect(withStatus(await membersIn(seed), "left")).toEqual(
-    expect.arrayContaining(joiners.map(named)),
-  );
-  await project.expectNoChange(stack);
+test("they all come back", async () => {
   await start({ joiners: 3 });
   await expectCluster(joiners);
 });
@@ -61,23 +67,21 @@ test("a removed joiner that cannot announce its leave is listed as left", async 
       expect(withStatus(await membersIn(viewer), "left")).toContain(silent);
     await vi.waitFor(hasLeft, { timeout: 30_000, interval: 500 });
   }
-  await project.expectNoChange(stack);
-  await start({ joiners: 3 });
-  await expectCluster(joiners);
 });
 
 test("a failed joiner that plain Pulumi removes is no longer listed as failed", async () => {
-  const killed = named("joiner-3");
+  const killed = named("joiner-2");
   const failed = async () => withStatus(await membersIn(seed), "failed");
   await docker(["kill", killed]);
   await vi.waitFor(async () => expect(await failed()).toEqual([killed]), {
     timeout: 30_000,
     interval: 500,
   });
-  project.configure(stack, { ...config, joiners: 2 });
+  project.configure(stack, { ...config, joiners: 1 });
   await project.succeed("pulumi", "up", "--stack", stack, "--yes", "--skip-preview");
   expect(await failed()).toEqual([]);
   await project.expectNoChange(stack);
+  // The cluster still lists both removed joiners, and must accept their names again.
   await start({ joiners: 3 });
   await expectCluster(joiners);
 });
@@ -88,7 +92,6 @@ test("a network removed outside Pulumi is recreated with its containers", async 
   await docker(["network", "rm", `serf-${stack}`]);
   await start({ joiners: 3 });
   await expectCluster(joiners);
-  await project.expectNoChange(stack);
 });
 
 test("an untagged image is rebuilt once, and no container is recreated", async () => {
@@ -101,16 +104,6 @@ test("an untagged image is rebuilt once, and no container is recreated", async (
   expect(await docker(["image", "ls", "--format", "{{.Repository}}:{{.Tag}}"])).toContain(name);
   expect(await containersOf(stack)).toEqual(before);
   await project.expectNoChange(stack);
-});
-
-test("with hostAgent false, the host's agent leaves", async () => {
-  const pid = project.hostAgentPid(stack)!;
-  await start({ joiners: 3, hostAgent: false });
-  expect(withStatus(await membersIn(seed), "left")).toContain(named("host"));
-  expect(startTimeOf(pid)).toBeUndefined();
-  await project.expectNoChange(stack);
-  await start({ joiners: 3 });
-  await expectCluster(joiners);
 });
 
 test("a changed profile restarts every agent with it", async () => {

@@ -2,8 +2,8 @@ import { execFileSync, spawn as startProcess } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { afterAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
-import { agentCommand } from "../../support/agents.ts";
-import { agentPid, containersOf, fieldOf, membersIn } from "../../support/inspect.ts";
+import { agentCommand, signalAgent } from "../../support/agents.ts";
+import { containersOf, fieldOf, membersIn } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // The tests run in order. Each changes the cluster, checks what `drift` reports, and lets `start` repair it.
@@ -64,9 +64,11 @@ async function expectNoDrift(): Promise<void> {
   );
 }
 
+const start = () => project.succeed("start", "--stack", stack);
+
 /** Runs start, which repairs everything, and expects no differences after that. */
 async function repair(): Promise<string> {
-  const output = await project.succeed("start", "--stack", stack);
+  const output = await start();
   await expectNoDrift();
   return output;
 }
@@ -133,7 +135,7 @@ test("containers stopped, removed and edited, the host's agent killed, the confi
 test("containers paused, disconnected, hung, and one replaced by another", async () => {
   await docker(["pause", joiner1]);
   await docker(["network", "disconnect", `serf-${stack}`, joiner2]);
-  process.kill(await agentPid(joiner3), "SIGSTOP");
+  await signalAgent(joiner3, "STOP");
   await until(joiner3, "failed");
   const format = "{{range $name, $value := .Config.Labels}}--label={{$name}}={{$value}} {{end}}";
   const labels = await docker(["inspect", "--format", format, seed]);
@@ -182,7 +184,8 @@ test("gossip keys that differ: the cluster's, the file's, one member's", async (
   expect(rotated.output).toMatch(/^another gossip key +on no member +on 5 of 5 +membership$/m);
   // The keys must not appear in the output.
   for (const secret of [declared, other!]) expect(rotated.output).not.toContain(secret);
-  await repair();
+  // Here and below, the next list of differences is complete, and so shows what a start has not repaired.
+  await start();
   expect(await key()).toBe(declared);
 
   const write = `printf '["%s"]' ${third!} > /c/keyring`;
@@ -195,7 +198,7 @@ test("gossip keys that differ: the cluster's, the file's, one member's", async (
     `file keyring in ${named("config")}: changed (engine)`,
     `member ${joiner2}: left (membership)`,
   ]);
-  await repair();
+  await start();
   expect(await key()).toBe(declared);
 });
 
@@ -223,12 +226,16 @@ test("unexpected members: a container is disconnected, one elsewhere is reported
     expect(output).toContain(
       `The container ${foreigner}, which had joined as foreigner but does not belong to this stack, was disconnected`,
     );
-    expect(output).toContain("guest at 172.31.210.1: not part of this stack");
+    expect(output).toMatch(
+      /guest at 172\.31\.210\.1: not part of this stack.*add its name to the setting guests/,
+    );
     expect(output).toContain("Otherwise stop that agent on its host");
 
     project.configure(stack, { ...config, guests: ["gu*"] });
     await repair();
-    expect(await project.succeed("members", "--stack", stack)).toMatch(/guest +172\.31\.210\.1/);
+    expect(await project.succeed("members", "--stack", stack)).toMatch(
+      /guest +172\.31\.210\.1\S* +alive/,
+    );
   } finally {
     guest.kill("SIGKILL");
   }

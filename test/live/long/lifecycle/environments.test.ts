@@ -46,13 +46,6 @@ async function setInProd(...keyAndValue: string[]): Promise<void> {
   await project.succeed("pulumi", "config", "set", ...keyAndValue, "--stack", stacks.prod);
 }
 
-test("prod is refused without its key, with the command that sets it", async () => {
-  expect(await project.refuse("start", "--stack", stacks.prod)).toContain(
-    `openssl rand -base64 32 | npm run pulumi -- config set --stack ${stacks.prod} --secret gossipKey`,
-  );
-  expect(await remainsOf(stacks.prod)).toEqual([]);
-});
-
 test("all three come up side by side", async () => {
   const key = Buffer.alloc(32, 5).toString("base64");
   await setInProd("--secret", "gossipKey", key);

@@ -5,10 +5,13 @@ import { createServer } from "node:net";
 import { expect, test } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
+import { busyboxImage } from "../../support/baseImages.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { containersOf, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
+
+// The tests run in order.
 
 const stack = "e2e-faults";
 const config = { subnet: "172.31.249.0/24", gossipPort: 17966, rpcPort: 17393, joiners: 2 };
@@ -16,13 +19,13 @@ const seed = "serf-e2e-faults-seed";
 
 const project = projectWith({ [stack]: config }, { isUp: false });
 
+const start = () => project.succeed("start", "--stack", stack);
+
 async function expectCluster(): Promise<void> {
-  await project.succeed("start", "--stack", stack);
   const expected = ["host", "joiner-1", "joiner-2", "seed"].map((part) => `serf-${stack}-${part}`);
   expect(withStatus(await membersIn(seed), "alive").sort()).toEqual(expected);
   const seenByHost = await project.membersOnHost(stack, config.rpcPort);
   expect(withStatus(seenByHost, "alive").sort()).toEqual(expected);
-  await project.expectNoChange(stack);
 }
 
 async function expectNothingAfterStop(): Promise<void> {
@@ -68,14 +71,31 @@ test("a failed image build is reported, and the next start repairs it", async ()
   );
   copyFileSync(`${file}.whole`, file);
   rmSync(`${file}.whole`);
+  await start();
   await expectCluster();
+});
+
+test("a start that is killed while it adds joiners does not affect the others", async () => {
+  const before = await containersOf(stack);
+  project.configure(stack, { ...config, joiners: 6 });
+  const running = await startUntil(async () => Object.keys(await containersOf(stack)).length > 3);
+  await killTree(running.child.pid!);
+  await running.ended;
+  project.configure(stack, config);
+  await start();
+  await expectCluster();
+  expect(await containersOf(stack)).toEqual(before);
+});
+
+test("neither of the two leaves a change for the next start, or anything after a stop", async () => {
+  await project.expectNoChange(stack);
   await expectNothingAfterStop();
 });
 
 test("a joiner that cannot be created is reported, and created by the next start", async () => {
   // The name is taken after the preflight check.
   const taken = `serf-${stack}-joiner-2`;
-  const image = (await docker(["image", "ls", "--format", "{{.ID}}"])).split("\n")[0]!;
+  const image = await busyboxImage();
   // A volume comes before any container.
   const volumes = ["volume", "ls", "--quiet", "--filter", `name=serf-${stack}-`];
   const running = await startUntil(async () => (await docker(volumes)) !== "");
@@ -87,33 +107,9 @@ test("a joiner that cannot be created is reported, and created by the next start
   } finally {
     await docker(["rm", taken]);
   }
+  await start();
   await expectCluster();
-  await expectNothingAfterStop();
-});
-
-test("a start that is killed while it adds joiners does not affect the others", async () => {
-  await expectCluster();
-  const before = await containersOf(stack);
-  project.configure(stack, { ...config, joiners: 6 });
-  const running = await startUntil(async () => Object.keys(await containersOf(stack)).length > 3);
-  await killTree(running.child.pid!);
-  await running.ended;
-  project.configure(stack, config);
-  await expectCluster();
-  expect(await containersOf(stack)).toEqual(before);
-  await expectNothingAfterStop();
-});
-
-test("two starts at the same time result in one cluster", async () => {
-  const both = [await startUntilSeed(), project.start("start", "--stack", stack)];
-  const results = await Promise.all(both.map(({ ended }) => ended));
-  expect(results[0]!.code, results[0]!.output).toBe(0);
-  if (results[1]!.code !== 0) {
-    expect(results[1]!.output).toMatch(
-      /error: Another run \(process \d+\) is working on stack e2e-faults\. Wait until it ends/,
-    );
-  }
-  await expectCluster();
+  await project.expectNoChange(stack);
 });
 
 test("stop works when the containers are already gone", async () => {
@@ -131,10 +127,25 @@ describeUnless(skipReason, "a full disk", () => {
     try {
       expect(await project.refuse("start", "--stack", stack)).toMatch(/no space left on device/);
       await run("mount", ["-o", "remount,size=32m", state]);
+      await start();
       await expectCluster();
+      await project.expectNoChange(stack);
       await expectNothingAfterStop();
     } finally {
       await run("umount", ["--lazy", state]);
     }
   });
+});
+
+test("two starts at the same time result in one cluster", async () => {
+  const both = [await startUntilSeed(), project.start("start", "--stack", stack)];
+  const results = await Promise.all(both.map(({ ended }) => ended));
+  expect(results[0]!.code, results[0]!.output).toBe(0);
+  if (results[1]!.code !== 0) {
+    expect(results[1]!.output).toMatch(
+      /error: Another run \(process \d+\) is working on stack e2e-faults\. Wait until it ends/,
+    );
+  }
+  await expectCluster();
+  await project.expectNoChange(stack);
 });

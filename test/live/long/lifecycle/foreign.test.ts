@@ -64,8 +64,22 @@ test("a restored data volume is used on request, is not replaced, and is kept af
   await docker(["volume", "rm", data]);
 });
 
-test("a volume that was replaced by somebody else's is not removed with the stack", async () => {
+test("a container on the network is reported before members are removed, and is otherwise left alone", async () => {
   await project.succeed("start", "--stack", stack);
+  const image = await fieldOf(`${network}-seed`, "Config.Image");
+  const sleep = ["--entrypoint", "sleep", image, "600"];
+  await docker(["run", "--detach", "--name", guest, "--network", network, ...sleep]);
+  project.configure(stack, { ...config, subnet: "172.31.164.0/24" });
+  expect(await project.refuse("start", "--stack", stack)).toContain(
+    `docker network disconnect ${network} ${guest}`,
+  );
+  expect(withStatus(await membersIn(`${network}-seed`), "alive")).toHaveLength(3);
+  project.configure(stack, config);
+  await project.succeed("start", "--stack", stack);
+  await docker(["rm", "--force", guest], 60_000);
+});
+
+test("a volume that was replaced by somebody else's is not removed with the stack", async () => {
   await docker(["rm", "--force", `${network}-seed`, `${network}-joiner-1`], 60_000);
   await docker(["volume", "rm", data]);
   await restore(data);
@@ -74,27 +88,6 @@ test("a volume that was replaced by somebody else's is not removed with the stac
   );
   expect(isKept()).toBe(true);
   await docker(["volume", "rm", data]);
-  await project.succeed("stop", "--stack", stack);
-  expect(await remainsOf(stack)).toEqual([]);
-});
-
-test("a container on the network is reported before members are removed, and is otherwise left alone", async () => {
-  await project.succeed("start", "--stack", stack);
-  const image = await fieldOf(`${network}-seed`, "Config.Image");
-  const sleep = ["--entrypoint", "sleep", image, "600"];
-  await docker(["run", "--detach", "--name", guest, "--network", network, ...sleep]);
-  const expectRefusal = async (command: "start" | "stop") => {
-    expect(await project.refuse(command, "--stack", stack)).toContain(
-      `docker network disconnect ${network} ${guest}`,
-    );
-    expect(withStatus(await membersIn(`${network}-seed`), "alive")).toHaveLength(3);
-  };
-  await expectRefusal("stop");
-  project.configure(stack, { ...config, subnet: "172.31.164.0/24" });
-  await expectRefusal("start");
-  project.configure(stack, config);
-  await project.succeed("start", "--stack", stack);
-  await docker(["rm", "--force", guest], 60_000);
   await project.succeed("stop", "--stack", stack);
   expect(await remainsOf(stack)).toEqual([]);
 });

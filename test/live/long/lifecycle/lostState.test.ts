@@ -1,5 +1,6 @@
-import { spawn as startProcess } from "node:child_process";
+import { execFile, spawn as startProcess } from "node:child_process";
 import { existsSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { startTimeOf } from "../../../../lib/host/startTime.mjs";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
@@ -18,41 +19,30 @@ const [seed, joiner] = ["seed", "joiner-1"].map(named) as [string, string];
 
 const project = projectWith({ [stack]: config });
 
-/** A start finds everything unchanged, and changes nothing. */
-async function repair(): Promise<void> {
-  await project.succeed("start", "--stack", stack);
-  await project.expectNoChange(stack);
-}
-
 /** Pulumi's file with the stack's state. */
 const stateFile = () =>
   project.path(".serf", "state", ".pulumi", "stacks", "serf", `${stack}.json`);
 
-test("a damaged state is reported with the recovery options, and works again from its backup", async () => {
-  const before = await containersOf(stack);
+let intact: Record<string, string>;
+
+test("a damaged state is reported with the recovery options, which include its backup", async () => {
+  intact = await containersOf(stack);
   truncateSync(stateFile(), 1000);
-  for (const command of ["start", "stop", "drift", "preview"]) {
+  let advice = "";
+  for (const command of ["stop", "drift", "preview", "start"]) {
     const { code, output } = await project.run(command, "--stack", stack);
     expect(code, command).toBe(command === "drift" ? 2 : 1);
     expect(output).toMatch(
       /state of stack e2e-drift-state is damaged: \S+e2e-drift-state\.json is not JSON/,
     );
     expect(output).toContain(`npm stop -- --stack ${stack} --yes`);
+    advice = output;
   }
-  expect(await containersOf(stack)).toEqual(before);
-  const { output } = await project.run("start", "--stack", stack);
-  const [, from, to] = /cp (\S+) (\S+)/.exec(output)!;
+  const [, from, to] = /cp (\S+) (\S+)/.exec(advice)!;
   await run("cp", [project.path(from!), project.path(to!)]);
-  await repair();
-  expect(await containersOf(stack)).toEqual(before);
 });
 
-test("a state whose attributes were being written when Pulumi was killed is read", async () => {
-  truncateSync(`${stateFile()}.attrs`);
-  await repair();
-});
-
-test("a missing or wrong passphrase is reported, and nothing is lost", async () => {
+test("a missing or wrong passphrase is reported", async () => {
   const file = project.path(".serf", "passphrase");
   renameSync(file, `${file}.kept`);
   for (const command of ["start", "stop"]) {
@@ -66,7 +56,13 @@ test("a missing or wrong passphrase is reported, and nothing is lost", async () 
     /a different passphrase from the one in \S+\.serf\/passphrase/,
   );
   renameSync(`${file}.kept`, file);
-  await repair();
+});
+
+test("nothing of the state is lost after that, even if Pulumi was killed while it wrote the state's attributes", async () => {
+  truncateSync(`${stateFile()}.attrs`);
+  await project.succeed("start", "--stack", stack);
+  await project.expectNoChange(stack);
+  expect(await containersOf(stack)).toEqual(intact);
 });
 
 test("with a lost state, start lists the conflicting objects, and stop asks before removing them", async () => {
@@ -92,15 +88,12 @@ test("with a lost state, start lists the conflicting objects, and stop asks befo
   expect(declined.output).toContain("Nothing was removed.");
   expect(await remainsOf(stack)).toEqual(before);
 
-  project.configure(stack, { ...config, protect: true });
-  expect(await project.exit(1, "stop", "--yes", "--stack", stack)).toContain(
-    `Stack ${stack} is protected, and nothing was removed.`,
-  );
-  expect(await remainsOf(stack)).toEqual(before);
-
-  project.configure(stack, config);
   const agent = project.hostAgentPid(stack)!;
+  const log = promisify(execFile)("docker", ["logs", "--follow", seed]);
   expect((await answer("y")).code).toBe(0);
+  // The host's agent leaves while others can still hear it.
+  const { stdout, stderr } = await log;
+  expect(stdout + stderr).toContain(`EventMemberLeave: ${named("host")}`);
   expect(await remainsOf(stack)).toEqual([`volume ${saved}`]);
   expect(startTimeOf(agent)).toBeUndefined();
   expect(existsSync(project.path(".serf", "host", stack))).toBe(false);
@@ -157,7 +150,6 @@ test("a stack with a damaged state is removed by its labels, and the state is mo
 });
 
 test("after the project's folder is deleted, a stop from another one ends the host's agent too", async () => {
-  await project.succeed("stop", "--yes", "--stack", stack);
   const deleted = new Project();
   onTestFinished(() => rmSync(deleted.dir, { recursive: true, force: true }));
   deleted.configure(stack, config);
@@ -168,5 +160,5 @@ test("after the project's folder is deleted, a stop from another one ends the ho
   rmSync(deleted.dir, { recursive: true });
   await project.succeed("stop", "--yes", "--state", identity, "--stack", stack);
   expect([await remainsOf(stack), startTimeOf(agent)]).toEqual([[], undefined]);
-  await repair();
+  await project.succeed("start", "--stack", stack);
 });

@@ -58,6 +58,7 @@ async function expectNothingToDo(...args: string[]): Promise<void> {
   expect(await review(...args)).toEqual([]);
 }
 
+// Each snapshot has all steps, so it also shows anything that the previous change has left to do.
 describe("each change is shown member by member, and applied by the saved plan", () => {
   test.each<[string, () => unknown]>([
     ["three to five", () => project.configure(stack, { ...config, joiners: 5 })],
@@ -78,15 +79,17 @@ describe("each change is shown member by member, and applied by the saved plan",
     const steps = await review("--save-plan", plan);
     await expect(`${steps.join("\n")}\n`).toMatchFileSnapshot(`review/${name}.txt`);
     await pulumi("up", "--plan", plan);
-    await expectNothingToDo();
+  });
+
+  test("and together they leave no drift", async () => {
     await project.succeed("drift", "--stack", stack);
   });
 });
 
 test("a refresh finds nothing, before and after", async () => {
+  await expectNothingToDo("--refresh");
   await pulumi("refresh");
   await expectNothingToDo();
-  await expectNothingToDo("--refresh");
   expect(await pulumi("up", "--refresh")).toMatch(/\d+ unchanged/);
 });
 
@@ -138,7 +141,6 @@ test("a joiner missing from the state can be imported; the next start replaces o
   const after = await containersOf(stack);
   expect(after[named("joiner-1")]).toBe(before[named("joiner-1")]);
   expect(after[named("joiner-2")]).not.toBe(before[named("joiner-2")]);
-  await expectNothingToDo();
 });
 
 test("a transform protects one joiner", async () => {

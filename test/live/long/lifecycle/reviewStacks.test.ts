@@ -48,9 +48,6 @@ test("three stacks without files start concurrently, each with its own subnet an
 
 test("a second start changes nothing, and a preview without an engine shows the recorded choice", async () => {
   const before = await Promise.all(stacks.map(containersOf));
-  for (const stack of stacks) {
-    await project.expectNoChange(stack);
-  }
   const refreshed = ["preview", "--expect-no-changes", "--refresh", "--stack", first];
   await project.succeed("pulumi", ...refreshed);
   await project.succeed("start", "--stack", first);
@@ -84,7 +81,7 @@ test("a stack of the same name in another backend is not mistaken for this one",
   );
 });
 
-test("an owner and a ttl replace only the ownership record, whoever brings the stack up", async () => {
+test("an owner and a ttl replace only the ownership record", async () => {
   const before = await containersOf(first);
   project.configure(first, { owner: "anna", ttl: "1m" });
   project.configure(second, { ttl: "1m", protect: true });
@@ -92,9 +89,6 @@ test("an owner and a ttl replace only the ownership record, whoever brings the s
   expect(plan).toMatch(/1 to replace/);
   await project.succeed("start", "--stack", first);
   await project.succeed("start", "--stack", second);
-  project.variables = { GITHUB_ACTOR: "somebody" };
-  await project.expectNoChange(third);
-  project.variables = {};
   expect(await containersOf(first)).toEqual(before);
   // The first tests may have taken less than a minute.
   await expect
@@ -144,10 +138,10 @@ test("stacks past their ttl are destroyed, except protected and foreign ones", a
   }
 });
 
-test("the remaining stacks have no changes, and are removed completely", async () => {
-  for (const stack of [second, third]) {
-    await project.expectNoChange(stack);
-  }
+test("the remaining stacks have no changes, whoever brings them up, and are removed completely", async () => {
+  project.variables = { GITHUB_ACTOR: "somebody" };
+  for (const stack of [second, third]) await project.expectNoChange(stack);
+  project.variables = {};
   await project.succeed("stop", "--stack", third);
   await other.succeed("stop", "--stack", foreign);
   expect(await remainsOf(third)).toEqual([]);

@@ -99,9 +99,6 @@ describe("a destroy leaves nothing of a first `up` that was killed", () => {
     expect((await pulumi.resources()).filter(({ urn }) => urn.endsWith(unrecorded))).toEqual([]);
     await pulumi.succeed("destroy", ...atOnce);
     await expectNothingLeft();
-    await pulumi.succeed("up", ...atOnce);
-    await pulumi.succeed("destroy", ...atOnce);
-    await expectNothingLeft();
   }
 
   test("while it created the network", () =>
@@ -122,4 +119,10 @@ describe("a destroy leaves nothing of a first `up` that was killed", () => {
         await docker(["unpause", seed]);
       },
     ));
+
+  test("and the stack can be brought up and destroyed again", async () => {
+    await pulumi.succeed("up", ...atOnce);
+    await pulumi.succeed("destroy", ...atOnce);
+    await expectNothingLeft();
+  });
 });

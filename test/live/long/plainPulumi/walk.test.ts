@@ -9,6 +9,7 @@ import { atOnce, containerUrn } from "../../support/plainPulumi.ts";
 import { remainsOf } from "../../support/inspect.ts";
 import type { Result } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
+import { walkSteps } from "../../support/walks.ts";
 import { idle, proxyTo, scriptedGroup, ScriptedStack } from "../apps/scripted.ts";
 import { type Group, groups, Site, type Versions } from "./site.ts";
 
@@ -21,7 +22,7 @@ import { type Group, groups, Site, type Versions } from "./site.ts";
 // - the review has not crashed, and has named the apps that the `up` then changed.
 
 const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const steps = Number(process.env["SERF_WALK_STEPS"] ?? 30);
+const steps = walkSteps(5, 30);
 const random = randomNumbers(seed);
 const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)]!;
 

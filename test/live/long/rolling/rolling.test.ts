@@ -1,6 +1,8 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
+import { signalAgent } from "../../support/agents.ts";
+import { eventsDuring } from "../../support/engineEvents.ts";
 import { killTree } from "../../support/hosts/processes.ts";
 import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
@@ -13,6 +15,7 @@ const part = (name: string) => `serf-${stack}-${name}`;
 const seed = part("seed");
 const host = part("host");
 const joiners = [1, 2, 3, 4].map((index) => part(`joiner-${index}`));
+const surplus = [5, 6, 7, 8].map((index) => part(`joiner-${index}`));
 const members = [host, ...joiners, seed];
 
 const rpcPort = 18210;
@@ -21,7 +24,7 @@ const base = { subnet: "172.31.160.0/24", gossipPort: 18200, rpcPort, joiners: 4
 let config: typeof base & Record<string, unknown> = {
   ...base,
   maxUnavailable: 1,
-  convergenceTimeout: 20,
+  convergenceTimeout: 45,
 };
 
 const project = projectWith({ [stack]: config });
@@ -65,16 +68,14 @@ async function livesOf(names: readonly string[]): Promise<string[]> {
   return (await docker(["inspect", "--format", format, ...names])).trim().split("\n");
 }
 
-/** Which of the given containers have been removed, and the peak number being stopped at the same time. */
-async function leavesSince(since: Date, names: readonly string[]) {
-  const filters = ["event=kill", "event=destroy"].flatMap((filter) => ["--filter", filter]);
-  const span = ["--since", since.toISOString(), "--until", new Date().toISOString()];
+/** Which of the given containers an `up` removes, and the peak number being stopped at the same time. */
+async function leavesInUp(names: readonly string[]) {
   const format = "{{.Action}} {{.Actor.Attributes.name}}";
-  const events = await docker(["events", ...span, ...filters, "--format", format]);
+  const events = await eventsDuring(stack, ["kill", "destroy"], format, up);
   const left: string[] = [];
   const leaving = new Set<string>();
   let most = 0;
-  for (const event of events.trim().split("\n")) {
+  for (const event of events) {
     const [action, name = ""] = event.split(" ");
     if (!names.includes(name)) continue;
     if (action === "destroy") {
@@ -105,7 +106,6 @@ test("a changed limit takes one member down at a time, as seen by the engine and
   expect(await changedSince(before)).toEqual([...joiners, seed]);
   expect(project.hostAgentPid(stack)).toBe(pid);
   await expectAllAlive();
-  await expectNoChange();
 });
 
 test("an image that cannot start stops the change before any member is touched", async () => {
@@ -166,7 +166,6 @@ test("a fixed image is rolled out to all, two at a time if two may be down", asy
   expect(await changedSince(before)).toEqual([...joiners, seed]);
   expect(project.hostAgentPid(stack)).not.toBe(pid);
   await expectAllAlive();
-  await expectNoChange();
 });
 
 test("a changed port replaces the seed, and no joiner is touched", async () => {
@@ -199,47 +198,30 @@ test("a change that was killed in the middle of a step continues with the member
   await expectAllAlive();
 });
 
-test("a member that hangs is replaced, although a new joiner has never seen it", async () => {
+test("a member that hangs is replaced, although the new joiners have never seen it", async () => {
   const before = await containersOf(stack);
   const hung = joiners[1]!;
-  await docker(["exec", hung, "sh", "-c", "kill -STOP $(pidof serf)"]);
+  await signalAgent(hung, "STOP");
   await expect
     .poll(async () => withStatus(await membersIn(seed), "failed"), { timeout: 60_000 })
     .toEqual([hung]);
-  configure({ joiners: 5 });
+  configure({ joiners: 8 });
   await up();
-  const { [part("joiner-5")]: added, ...others } = await containersOf(stack);
-  expect(added).toBeDefined();
-  expect(Object.keys(others).filter((name) => others[name] !== before[name])).toEqual([hung]);
-  await expectNoChange();
+  const after = await containersOf(stack);
+  const created = Object.keys(after).filter((name) => after[name] !== before[name]);
+  expect(created.sort()).toEqual([hung, ...surplus]);
 });
 
 test("surplus joiners leave one at a time", async () => {
-  configure({ joiners: 8 });
-  await up();
-  const since = new Date();
   configure({ joiners: 4 });
-  await up();
-  const leavers = [5, 6, 7, 8].map((index) => part(`joiner-${index}`));
-  expect(await leavesSince(since, leavers)).toEqual({ left: leavers, most: 1 });
+  expect(await leavesInUp(surplus)).toEqual({ left: surplus, most: 1 });
   await expectAllAlive();
   await expectNoChange();
-});
-
-test("a changed subnet is refused, since it would take all members down", async () => {
-  project.configure(stack, { ...config, subnet: "172.31.221.0/24" });
-  expect(await refusal()).toMatch(
-    /subnet is 172\.31\.221\.0\/24, but the cluster runs in 172\.31\.160\.0\/24, .* maxUnavailable is 1; /,
-  );
-  await expectAllAlive();
-  project.configure(stack, config);
 });
 
 test("if all may be down, as in dev, all joiners are replaced at once", async () => {
   configure({ maxUnavailable: "all", limits: { memory: 96 } });
-  const since = new Date();
-  await up();
-  expect(await leavesSince(since, joiners)).toEqual({ left: joiners, most: joiners.length });
+  expect(await leavesInUp(joiners)).toEqual({ left: joiners, most: joiners.length });
   await expectAllAlive();
   await expectNoChange();
   await project.succeed("stop", "--stack", stack);

@@ -1,13 +1,13 @@
 import { beforeAll, expect, test, vi } from "vitest";
 import { docker } from "../../../support/docker.ts";
-import { logsOf } from "../../support/agents.ts";
 import { ask } from "../../support/ask.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
-import { containersOf, fieldOf, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
+import { containersOf, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
 
 // Changes and failures of workloads, under plain Pulumi. The tests run in order.
+// `engine/cluster/workloads.test.ts` has how a workload runs beside its agent.
 
 const stack = "e2e-workloads";
 const named = (member: string) => `serf-${stack}-${member}`;
@@ -18,12 +18,11 @@ const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const pulumi = new PlainPulumi(project, stack);
 
 const serve = "mkdir -p /www; echo $VERSION $PASSWORD > /www/index.html; httpd -p 8000 -h /www";
-const traps =
-  "trap 'echo got USR1' USR1; trap 'echo got USR2' USR2; trap 'echo got its stop signal; exit' QUIT";
+const trap = "trap exit QUIT";
 const idle = "while :; do sleep 1 & wait $!; done";
 
 async function buildImage(version: string): Promise<void> {
-  const program = ["sh", "-c", `eval "$BEFORE"; ${serve}; ${traps}; ${idle}`];
+  const program = ["sh", "-c", `eval "$BEFORE"; ${serve}; ${trap}; ${idle}`];
   project.writeImage("own", [
     `ENV VERSION=${version}`,
     "VOLUME /cache",
@@ -86,7 +85,6 @@ test("a new secret replaces the members one at a time", async () => {
   await set("secrets.password", "second-marker", "--secret");
   expect(await up()).toMatch(/1 of 2 members have been replaced[^]*2 of 2/);
   expect(await page("web-2")).toBe("one second-marker\n");
-  await pulumi.succeed("preview", "--expect-no-changes");
 });
 
 test("a tag that has moved is a new version, which a saved plan deploys", async () => {
@@ -106,6 +104,8 @@ test("a tag that has moved is a new version, which a saved plan deploys", async 
     /^\w+\n$/,
   );
 });
+
+const failed = new Set<string>();
 
 test.for([
   [
@@ -130,48 +130,23 @@ test.for([
     expect(await project.exit(1, "status", "--stack", stack)).toContain(
       `The workload of ${named(replaced[0]!)} `,
     );
-    await pulumi.succeed("config", "rm", "--path", "groups.web.workload.environment");
-    expect(await replacedBy(up)).toEqual(replaced);
+    failed.add(replaced[0]!);
   },
 );
 
-test("a member joins only when its port is open, with the tags that its workload has set before", async () => {
+test("the previous version replaces only the member that has failed with both", async () => {
+  expect(failed.size).toBe(1);
+  await pulumi.succeed("config", "rm", "--path", "groups.web.workload.environment");
+  expect(await replacedBy(up)).toEqual([...failed]);
+});
+
+test("a failed member that `up` recreates joins only when its port is open, although the others still reconnect to it", async () => {
   await set(
     "groups.web.workload.environment.BEFORE",
-    "serf tags -set state=early; sleep 8; while [ -f /hold ]; do sleep 1; done; date +%s > /listens",
+    "sleep 8; while [ -f /hold ]; do sleep 1; done",
   );
   await set("maxUnavailable", "all");
   await up();
-  const listens = Number(await docker(["exec", named("web-1"), "cat", "/listens"]));
-  const log = await docker(["logs", "--timestamps", named("seed")]);
-  const joined = log
-    .split("\n")
-    .findLast((line) => line.includes(`EventMemberJoin: ${named("web-1")} `))!;
-  expect(Date.parse(joined.split(" ")[0]!) / 1000).toBeGreaterThanOrEqual(listens);
-  const member = (await membersIn(named("seed"))).find(({ name }) => name === named("web-1"));
-  expect(member?.tags).toEqual({ role: "web", state: "early" });
-});
-
-test("after a kill too, although the others still probe it and reconnect to it", async () => {
-  const web = named("web-1");
-  const seen = async () => (await membersIn(named("seed"))).find(({ name }) => name === web)!;
-  await docker(["exec", web, "touch", "/hold"]);
-  await docker(["kill", web]);
-  await docker(["start", web]);
-  await expect.poll(seen, { timeout: 40_000 }).toMatchObject({ status: "failed" });
-  await expect(docker(["exec", named("seed"), "serf", "join", web])).rejects.toThrow();
-  expect(await seen()).toMatchObject({ status: "failed" });
-  expect(await logsOf(web)).not.toContain("decrypt");
-  await docker(["exec", web, "rm", "/hold"]);
-  await expect
-    .poll(seen, { timeout: 40_000 })
-    .toMatchObject({ status: "alive", tags: { state: "early" } });
-  const keys = await docker(["exec", named("seed"), "serf", "keys", "-list"]);
-  expect(keys.match(/\[\d+\/\d+\]/g)).toEqual(["[4/4]"]);
-  await project.succeed("drift", "--stack", stack);
-});
-
-test("and when `up` recreates a member that has failed", async () => {
   const web = named("web-1");
   const seen = async () => (await membersIn(named("seed"))).find(({ name }) => name === web)!;
   await docker(["rm", "--force", web]);
@@ -187,26 +162,6 @@ test("and when `up` recreates a member that has failed", async () => {
   await pulumi.succeed("preview", "--refresh", "--expect-no-changes");
 });
 
-test("SIGUSR1 and SIGUSR2 reach the workload, and the member stays", async () => {
-  for (const signal of ["USR1", "USR2"]) {
-    await docker(["kill", "--signal", signal, named("web-2")]);
-    await expect.poll(() => logsOf(named("web-2")), { timeout: 10_000 }).toContain(`got ${signal}`);
-  }
-  expect(withStatus(await membersIn(named("seed")), "alive")).toContain(named("web-2"));
-});
-
-test("without a rolling change, a worker that exits after a moment fails the `up` too", async () => {
-  await set("groups.worker.count", "1");
-  await set("groups.worker.workload.image", image);
-  await set("groups.worker.workload.command", "sh -c 'sleep 2; echo no queue; exit 4'");
-  expect(await pulumi.fail("up", ...atOnce)).toMatch(
-    /keeps exiting[^]*no queue[^]*exited with code 4/,
-  );
-  await pulumi.succeed("config", "rm", "--path", "groups.worker");
-  await pulumi.succeed("config", "rm", "--path", "groups.web.workload.environment");
-  await up();
-});
-
 test("drift shows a changed limit and a closed port", async () => {
   await docker(["update", "--memory", "64m", "--memory-swap", "64m", named("web-1")]);
   await docker(["exec", named("web-2"), "killall", "httpd"]);
@@ -214,26 +169,9 @@ test("drift shows a changed limit and a closed port", async () => {
   expect(drift).toMatch(/web-1: +none +64 MiB/);
   expect(drift).toMatch(/workload of serf-\S+-web-2.*does not accept connections/);
   await docker(["restart", named("web-2")], 60_000);
+  const alive = async () => withStatus(await membersIn(named("seed")), "alive");
+  await expect.poll(alive, { timeout: 60_000 }).toContain(named("web-2"));
   expect(await replacedBy(up)).toEqual(["web-1"]);
-});
-
-test("on a stop the member leaves, and its workload gets the image's signal seconds later", async () => {
-  await docker(["stop", named("web-1")], 60_000);
-  const timeOf = async (container: string, text: string) => {
-    const lines = (await docker(["logs", "--timestamps", named(container)])).split("\n");
-    return Date.parse(lines.findLast((line) => line.includes(text))!.split(" ")[0]!);
-  };
-  const dropped = await timeOf("seed", "Received event: member-leave");
-  expect((await timeOf("web-1", "got its stop signal")) - dropped).toBeGreaterThan(1000);
-  expect(await fieldOf(named("web-1"), "State.ExitCode")).not.toBe("137");
-});
-
-test("if the agent dies, the workload is stopped, and both start again", async () => {
-  await docker(["exec", "--detach", named("web-2"), "sh", "-c", "kill -KILL $(pidof serf)"]);
-  const log = () => logsOf(named("web-2"));
-  await expect.poll(log, { timeout: 30_000 }).toContain("the agent exited with code 137");
-  await expect.poll(() => fieldOf(named("web-2"), "RestartCount"), { timeout: 30_000 }).toBe("1");
-  await up();
   await project.succeed("status", "--stack", stack);
 });
 

@@ -145,21 +145,20 @@ test("a service that a handler restarts keeps running", async () => {
 });
 
 test.for([
-  ["handlers.bash needs /bin/bash", { handlers: on("bash") }],
-  ["handlers.plain needs /bin/sh", { handlers: on("plain") }],
   [
-    "groups.static.handlers.python needs /usr/bin/env",
+    ["handlers.bash needs /bin/bash", "handlers.plain needs /bin/sh"],
+    { handlers: on("bash", "plain") },
+  ],
+  [
+    ["groups.static.handlers.python needs /usr/bin/env"],
     { groups: { ...groups, static: { ...groups.static, handlers: on("python") } } },
   ],
-  [
-    "groups.user.handlers.absent has no file /etc/serf/handlers/absent",
-    { groups: { ...groups, user: { ...groups.user, handlers: { absent: "user" } } } },
-  ],
-] as const)("%s, and no member is touched", async ([problem, change]) => {
+] as const)("no member is touched if %s", async ([problems, change]) => {
   const before = await containersOf(stack);
   // The limit alone would replace the members.
   project.configure(stack, { ...config, keyRotation: 1, ...change, limits: { memory: 100 } });
-  expect(await project.refuse("start", "--stack", stack)).toContain(problem);
+  const output = await project.refuse("start", "--stack", stack);
+  for (const problem of problems) expect(output).toContain(problem);
   expect(await containersOf(stack)).toEqual(before);
 });
 

@@ -3,6 +3,7 @@ import { docker } from "../../../support/docker.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { containersOf, membersIn, remainsOf, withStatus } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
+import { walkSteps } from "../../support/walks.ts";
 
 // A seeded random walk that breaks a joiner and then changes the number of joiners. After every `up`:
 // - every container sees exactly the declared members as alive, and none as failed;
@@ -10,7 +11,7 @@ import { projectWith } from "../../support/stack.ts";
 // - a preview shows no changes.
 
 const randomSeed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const steps = Number(process.env["SERF_WALK_STEPS"] ?? 12);
+const steps = walkSteps(3, 12);
 const random = randomNumbers(randomSeed);
 const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)]!;
 

@@ -1,11 +1,12 @@
 import { existsSync, readFileSync, rmSync } from "node:fs";
-import { afterEach, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { thresholdNames, type Thresholds } from "../../../../lib/cluster/neighbourTable/demand.ts";
 import { limits, setLimits } from "../../support/neighbourLimits.ts";
 import { remainsOf } from "../../support/inspect.ts";
+import { removeRemains } from "../../support/project.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// The tests lower the kernel's limits, so that a small stack does not fit.
+// The tests lower the kernel's limits, so that a small stack does not fit. Each leaves both stacks stopped.
 
 const stacks = { one: "e2e-arp-one", two: "e2e-arp-two" };
 const one = { subnet: "172.31.230.0/24", gossipPort: 18300, rpcPort: 18310, joiners: 4 };
@@ -26,8 +27,11 @@ beforeAll(() => {
   before = limits();
 });
 
-afterEach(async () => {
-  for (const stack of Object.values(stacks)) await project.run("stop", "--yes", "--stack", stack);
+afterEach(() => setLimits(before));
+
+// After a failed test, releasing what a stack has claimed would lower the limits again.
+afterAll(async () => {
+  await removeRemains(...Object.values(stacks));
   setLimits(before);
 });
 

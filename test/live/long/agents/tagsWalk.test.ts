@@ -6,10 +6,11 @@ import { busyboxImage } from "../../support/baseImages.ts";
 import { atOnce, PlainPulumi } from "../../support/plainPulumi.ts";
 import { containersOf, membersIn } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
+import { walkSteps } from "../../support/walks.ts";
 
 const stack = "e2e-own-tags";
 const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
-const steps = Number(process.env["SERF_WALK_STEPS"] ?? 6);
+const steps = walkSteps(2, 6);
 
 const project = projectWith({ [stack]: {} }, { isUp: false });
 const pulumi = new PlainPulumi(project, stack);
@@ -37,10 +38,7 @@ test(`the stack owns the tags that it declares, and a member all others (seed ${
       handlers: { hosts: random() < 0.5 },
       agent: { log_level: step % 2 ? "debug" : "info" },
     };
-    const config = { tags, groups: { web: { count: 1, workload } }, ...reloaded };
-    for (const [key, value] of Object.entries(config)) {
-      await pulumi.succeed("config", "set", key, JSON.stringify(value));
-    }
+    project.configure(stack, { tags, groups: { web: { count: 1, workload } }, ...reloaded });
     await pulumi.succeed("up", ...atOnce);
   };
   const seen = async () => {
