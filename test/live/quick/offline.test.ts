@@ -120,17 +120,12 @@ describe("a review", () => {
   test("says what happens to the members", async () => {
     project.configure(stack, { ...config, joiners: 2, limits: { memory: 96 }, maxUnavailable: 1 });
     // The limits do not apply to a process.
-    const replaced = hostAgent.isProcess ? 2 : 3;
+    const replaced = hostAgent.isProcess ? "2 members are replaced, .*" : "3 members are replaced";
     expect(await review(0, "--summary")).toMatch(
-      new RegExp(
-        `^1 member joins, ${replaced} members are replaced, .*; at most 1 of 3 is down at a time\\.$`,
-        "m",
-      ),
+      new RegExp(`^1 member joins, ${replaced}; at most 1 of 3 is down at a time\\.$`, "m"),
     );
     expect(project.read("review.md")).toContain(`| serf-${stack}-joiner-2 | joins | step 1 |`);
-    expect(project.read("review.md")).toContain(
-      `| serf-${stack}-seed | is replaced | step ${replaced + 1} |`,
-    );
+    expect(project.read("review.md")).toContain(`| serf-${stack}-seed | is replaced | step 3 |`);
   });
 
   test("of a preview that fails says why", async () => {
