@@ -3,13 +3,14 @@
  *
  *     SERF_TEST_MACOS=1 npm test -- test/unit
  *
- * `process.platform` is `darwin`, Node.js finds no `/proc`, and `TMPDIR` is a long path behind a symbolic link. The
+ * `process.platform` is `darwin` for the project's code, Node.js finds no `/proc`, and `TMPDIR` is a long path behind a symbolic link. The
  * kernel, the case-sensitive file system, `sh` and the GNU tools are still those of Linux.
  */
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { getCallSites } from "node:util";
 
 function moveTemporaryFolder() {
   const root = join(tmpdir(), `serf-macos-${process.getuid?.() ?? 0}`);
@@ -41,7 +42,11 @@ function hideProc(module) {
 }
 
 if (process.platform !== "darwin") {
-  Object.defineProperty(process, "platform", { value: "darwin" });
+  const { platform } = process;
+  // Packages choose their native code by the platform, and only that for Linux is installed.
+  Object.defineProperty(process, "platform", {
+    get: () => (getCallSites(2)[1]?.scriptName.includes("/node_modules/") ? platform : "darwin"),
+  });
   hideProc(fs);
   hideProc(fs.promises);
   syncBuiltinESMExports();
