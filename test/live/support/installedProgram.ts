@@ -28,18 +28,16 @@ const [npm, ...npmOptions] = npmCommand();
  *
  * @param source the package's folder.
  */
-export async function pack(folder: string, source = "."): Promise<{ size: number; file: string }> {
+export async function pack(folder: string, source: string): Promise<string> {
   const args = ["pack", source, "--json", "--loglevel=error", `--pack-destination=${folder}`];
   const text = await run(npm, [...npmOptions, ...args], { timeout: usualTimeout });
-  const [{ size, filename }] = JSON.parse(text.slice(text.indexOf("[\n"))) as [
-    { size: number; filename: string },
-  ];
-  return { size, file: join(folder, filename) };
+  const [{ filename }] = JSON.parse(text.slice(text.indexOf("[\n"))) as [{ filename: string }];
+  return join(folder, filename);
 }
 
 /** The path of this clone's package. A run packs it only once, since packing compiles into the clone. */
 export async function packedPackage(): Promise<string> {
-  const folder = await madeOnce("package", pack);
+  const folder = await madeOnce("package", (folder) => pack(folder, "."));
   return join(folder, readdirSync(folder)[0]!);
 }
 

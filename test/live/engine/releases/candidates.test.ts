@@ -139,3 +139,15 @@ describe("a worker", () => {
     expect(await bed.running("pulse")).toHaveLength(1);
   });
 });
+
+test("an open port does not make up for a checkCommand that fails", async () => {
+  const store = group(serve(8000), {
+    port: 8000,
+    internal: true,
+    checkCommand: "cat /ready",
+    startTimeout: 5,
+  });
+  expect(await refuse({ web: app("1"), store })).toMatch(
+    /store-1 fails its checkCommand \(.*\/ready/,
+  );
+});

@@ -15,7 +15,7 @@ import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { eventually } from "../../support/hosts/eventually.ts";
-import { pack, programFor } from "../../support/installedProgram.ts";
+import { packedPackage, programFor } from "../../support/installedProgram.ts";
 import { PlainPulumi } from "../../support/plainPulumi.ts";
 import { containersWith, remainsOf } from "../../support/inspect.ts";
 import { projectWith, temporaryFolder } from "../../support/stack.ts";
@@ -134,7 +134,7 @@ async function release(name: string): Promise<string> {
 }
 
 test("in another program the login of its provider is enough", async () => {
-  await program.install((await pack(folder)).file);
+  await program.install(await packedPackage());
   program.declare(`
     import * as docker from "@pulumi/docker";
     import { SerfCluster } from "serf-cluster";

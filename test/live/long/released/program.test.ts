@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { run } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
-import { pack, programFor } from "../../support/installedProgram.ts";
+import { pack, packedPackage, programFor } from "../../support/installedProgram.ts";
 import { releasedWithApps } from "../../support/released.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 
@@ -21,7 +21,7 @@ async function packReleased(): Promise<string> {
   await run("git", ["archive", `--output=${archive}`, releasedWithApps]);
   await run("tar", ["-xf", archive, "-C", source]);
   symlinkSync(resolve("node_modules"), join(source, "node_modules"));
-  return (await pack(folder, source)).file;
+  return await pack(folder, source);
 }
 
 /** The containers of the cluster, by name; those of apps have a new name each time. */
@@ -52,7 +52,7 @@ test("keeps running with the current package, and no app is replaced", async () 
   const before = await containers();
   expect(before).toHaveLength(7);
   rmSync(join(program.folder, "node_modules"), { recursive: true });
-  await program.install((await pack(folder)).file);
+  await program.install(await packedPackage());
   await program.pulumi("up", "--yes", "--skip-preview");
   const apps = (lines: readonly string[]) => lines.filter((line) => line.includes("-app-"));
   const after = await containers();

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { pack, repositoryIn, runIn } from "../../support/installedProgram.ts";
+import { packedPackage, repositoryIn, runIn } from "../../support/installedProgram.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 
 // The installation that docs/repository.md describes, with packages from the registry.
@@ -42,7 +42,7 @@ test.each([10, 11, 12])("npm %i installs the package from a Git repository", asy
 
 test("beside TypeScript 7, `init` prints the commands after which the stack works", async () => {
   const sh = await projectWithNpm("typescript-7", 12);
-  await sh(`npm install --save-dev typescript@7; npm install ${(await pack(folder)).file}`);
+  await sh(`npm install --save-dev typescript@7; npm install ${await packedPackage()}`);
   const refusal = await sh("npx serf-cluster init").catch(String);
   expect(refusal).toMatch(/TypeScript 7\./);
   await sh(refusal.match(/^ +npm .*$/gm)!.join("\n"));

@@ -13,7 +13,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, parseDocument } from "yaml";
 import { findCompose } from "../../../../lib/apps/compose/read.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
-import { pack, runIn } from "../../support/installedProgram.ts";
+import { packedPackage, runIn } from "../../support/installedProgram.ts";
 import { servedDuring } from "../../support/load.ts";
 import { remainsOf } from "../../support/inspect.ts";
 import { removeRemains } from "../../support/project.ts";
@@ -59,7 +59,7 @@ describeUnless(skipReason, "a site's own repository", () => {
       mkdirSync(dirname(path(file)), { recursive: true });
       writeFileSync(path(file), text);
     }
-    const { file } = await pack(packages);
+    const file = await packedPackage();
     await sh(
       `git init --quiet; echo {} > package.json; npm install --ignore-scripts --no-audit --no-fund ${file}`,
     );

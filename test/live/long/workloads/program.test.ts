@@ -1,14 +1,12 @@
 import { beforeAll, expect, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
-import { pack, programFor } from "../../support/installedProgram.ts";
-import { temporaryFolder } from "../../support/stack.ts";
+import { packedPackage, programFor } from "../../support/installedProgram.ts";
 
-const folder = temporaryFolder();
 const program = programFor("workload");
 
 beforeAll(async () => {
-  await program.install((await pack(folder)).file);
+  await program.install(await packedPackage());
   await program.pulumi("stack", "init", "test");
 });
 

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { buildImage } from "../../../../../lib/docker/images/build.ts";
+import { buildImage, secretVariable } from "../../../../../lib/docker/images/build.ts";
 import { onlyEngine } from "../../../support/engines.ts";
 import { fakeClients } from "../../../support/fakeClient.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
@@ -25,6 +25,20 @@ test("the error of a failed build names the setting and ends with the build outp
   await expect(buildImage(onlyEngine, build)).rejects.toThrow(
     /^groups\.web\.app\.build cannot be built\. The output ends:\n  libfoo is missing\s+exit code 4$/,
   );
+});
+
+test("the error of a failed build has none of the build's secrets", async () => {
+  buildWith('echo "using $SERF_BUILD_SECRET_0 and $SERF_BUILD_SECRET_1"; exit 1');
+  process.env[secretVariable(0)] = "first-token";
+  process.env[secretVariable(1)] = "second-token";
+  const build = {
+    image: "a:1",
+    context: "docker",
+    buildArgs: {},
+    labels: {},
+    secrets: ["npm", "git"],
+  };
+  await expect(buildImage(onlyEngine, build)).rejects.toThrow(/using \[secret\] and \[secret\]$/);
 });
 
 test("the image is built on the engine, whatever builder the user has chosen", async () => {
