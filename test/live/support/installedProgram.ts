@@ -5,6 +5,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -74,7 +75,7 @@ export async function runIn(
 }
 
 export class Program {
-  readonly folder = mkdtempSync(join(tmpdir(), "serf-package-"));
+  readonly folder = realpathSync(mkdtempSync(join(tmpdir(), "serf-package-")));
   readonly #name: string;
   readonly #timeout: number;
   #main = "index.ts";

@@ -5,6 +5,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  realpathSync,
   renameSync,
   rmSync,
   symlinkSync,
@@ -40,9 +41,6 @@ export interface Result {
 /** The configuration of a stack. A subnet and ports are chosen if it has none. */
 export type Config = Readonly<Record<string, unknown>>;
 
-/** The name that the recorded stacks have for it. */
-export type AutomaticConfig = Config;
-
 /** The file of a stack. */
 export function configText(config: Config): string {
   const lines = Object.entries(config).map(
@@ -69,7 +67,7 @@ export class Project {
   /** @param timeout milliseconds for each command. */
   constructor(timeout = 280_000) {
     this.#timeout = timeout;
-    this.dir = mkdtempSync(join(tmpdir(), "serf-e2e-"));
+    this.dir = realpathSync(mkdtempSync(join(tmpdir(), "serf-e2e-")));
     this.copyCode();
   }
 

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
@@ -30,7 +30,7 @@ export function projectWith(
 
 /** A folder that exists during the tests of one file or block. */
 export function temporaryFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "serf-e2e-"));
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), "serf-e2e-")));
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
   return folder;
 }

@@ -10,9 +10,9 @@ import { labels } from "../support/cluster.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
 import { stateOf, types } from "../support/mocks.ts";
 
-const found = vi.hoisted(() => ({
-  planned: [] as DriftRow[],
-  observed: {} as Partial<DriftObservation>,
+const found = vi.hoisted((): { planned: DriftRow[]; observed: Partial<DriftObservation> } => ({
+  planned: [],
+  observed: {},
 }));
 
 vi.mock(import("../../../cli/support/drift/rows.ts"), async (original) => ({

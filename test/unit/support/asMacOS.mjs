@@ -27,9 +27,11 @@ function moveTemporaryFolder() {
 
 /** @param {object} module `fs` or `fs.promises`. */
 function hideProc(module) {
-  for (const [name, original] of Object.entries(module)) {
+  for (const name of Object.keys(module)) {
     if (!/^(exists|open|readdir|readFile|readlink|stat)(Sync)?$/.test(name)) continue;
-    const hiding = new Proxy(/** @type {() => unknown} */ (original), {
+    const original = /** @type {Record<string, () => unknown>} */ (module)[name];
+    if (original === undefined) continue;
+    const hiding = new Proxy(original, {
       apply: (target, self, /** @type {unknown[]} */ [path, ...rest]) => {
         const isHidden = typeof path === "string" && /^\/proc(\/|$)/.test(path);
         /** @type {unknown} */

@@ -6,11 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
 import { toolchain } from "../../../../cli/setup/toolchain.ts";
 import { containerArgs, containerLabels } from "../../../../lib/cluster/containers/args.ts";
-import {
-  describeContainer,
-  engineContainer,
-  engineMounts,
-} from "../../../../lib/cluster/containers/description.ts";
+import { describeContainer } from "../../../../lib/cluster/containers/description.ts";
 import {
   type HostAgentInput,
   startHostAgent,
@@ -47,6 +43,7 @@ import { parseSettings } from "../../../../lib/settings/settings.ts";
 import type { Settings } from "../../../../lib/settings/types.ts";
 import { type Config, removeRemains } from "../../support/project.ts";
 import { temporaryFolder } from "../../support/stack.ts";
+import { createContainer } from "../containers.ts";
 
 export class ClusterBed {
   readonly engine = clientEngine();
@@ -213,44 +210,21 @@ export class ClusterBed {
     if ((await listNetworks(engine)).some(({ name }) => name === names.network)) return;
     const { cidr: Subnet, gateway: Gateway, dynamicRange: IPRange } = settings.subnet;
     const IPAM = { Config: [{ Subnet, Gateway, IPRange }] };
-    await this.#post("/networks/create", { Name: names.network, Labels: labels, IPAM });
+    const body = { Name: names.network, Labels: labels, IPAM };
+    await engine.client.request({
+      method: "POST",
+      path: "/networks/create",
+      body,
+      timeout: 60_000,
+    });
   }
 
-  async #create({ name, group, address, container }: PlannedMember): Promise<void> {
-    const { network, volumes } = this.names;
+  async #create({ name, group, container }: PlannedMember): Promise<void> {
     const description = describeContainer(container);
     const marks = { role: group === "seed" ? "seed" : "joiner", group, generation: "1" } as const;
     const labels = containerLabels(this.labels, description, marks);
-    const { hostname, user, groupAdds, restart } = containerArgs(name, description, labels);
-    const { HostConfig, ...config } = engineContainer(description, labels);
-    const isMounted = ({ Target }: { Target: string }) =>
-      description.mounts.some(({ path }) => path === Target);
-    const ports = description.ports.map(
-      ({ internal, protocol, address, port }) =>
-        [`${internal}/${protocol}`, [{ HostIp: address, HostPort: String(port) }]] as const,
-    );
-    await this.#post(`/containers/create?name=${name}`, {
-      ...config,
-      Hostname: hostname,
-      User: user,
-      ExposedPorts: Object.fromEntries(ports.map(([port]) => [port, {}])),
-      HostConfig: {
-        ...HostConfig,
-        GroupAdd: groupAdds,
-        RestartPolicy: { Name: restart },
-        Mounts: engineMounts(volumes).filter(isMounted),
-        PortBindings: Object.fromEntries(ports),
-        NetworkMode: network,
-      },
-      NetworkingConfig: {
-        EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: address } } },
-      },
-    });
-    await this.#post(`/containers/${name}/start`);
-  }
-
-  #post(path: string, body?: object): Promise<unknown> {
-    return this.engine.client.request({ method: "POST", path, body, timeout: 60_000 });
+    const inputs = containerArgs(name, description, labels);
+    await createContainer({ ...inputs, networksAdvanced: inputs.networksAdvanced! });
   }
 }
 

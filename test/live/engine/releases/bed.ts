@@ -20,7 +20,7 @@ import { deploy } from "../../../unit/support/program.ts";
 import { RunningApps, scriptedGroup } from "../../long/apps/scripted.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { removeRemains } from "../../support/project.ts";
-import { createContainer, type Inputs } from "./containers.ts";
+import { createContainer, type Inputs } from "../containers.ts";
 
 /** A group whose app runs a script in the base image, which needs no build. */
 export function group(script: string, app: object = {}, count = 1) {
@@ -113,7 +113,11 @@ export class ReleaseBed extends RunningApps {
       const hasBuild = "build" in app && app.build !== undefined;
       return [name, { count, app: hasBuild ? app : { ...app, image: this.#image } }] as const;
     });
-    const settings = { ...this.#settings, groups: Object.fromEntries(withImages), ...others };
+    const settings: Readonly<Record<string, unknown>> = {
+      ...this.#settings,
+      groups: Object.fromEntries(withImages),
+      ...others,
+    };
     const config = Object.entries(settings).map(
       ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)] as const,
     );

@@ -51,18 +51,13 @@ describeUnless(skipReason, "Docker Desktop", () => {
     await loadWarmImages(docker);
     const forwarder = [join(import.meta.dirname, "forwardPorts.ts"), machine.address];
     laptop.spawn(process.execPath, forwarder, join(folder, "forwarder.log"), env);
-
-    // A run removes the folders of runs whose processes it cannot see, which on the laptop includes this one.
-    for (const shared of [resolve("node_modules/.cache/test-runs"), "/var/lib/serf-test-disks"]) {
-      await laptop.run("mount", ["-t", "tmpfs", "runs", shared]);
-    }
   });
 
   afterAll(() => site?.close());
 
   test("passes the live tests of `npm test`, except for one that needs a local engine", async () => {
     const report = join(folder, "report.json");
-    const [file = "", ...args] = [
+    const [file, ...args] = [
       ...laptop.commandIn(resolve(".")),
       ...[process.execPath, "node_modules/vitest/vitest.mjs", "run", "--project=main"],
       ...["--config=test/vitest.config.ts", "--reporter=default", "--reporter=json"],

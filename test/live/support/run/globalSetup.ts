@@ -1,5 +1,6 @@
 /** Runs before the live tests of a project: compiles the project's images, and provides the folders that files share. */
 import { mkdirSync, readdirSync } from "node:fs";
+import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import type { TestProject } from "vitest/node";
 import { run } from "../../../../lib/host/run.ts";
@@ -30,7 +31,9 @@ export default async function setup(project: TestProject): Promise<() => Promise
 }
 
 /** A folder named after this process, so all projects of a run get the same one. Removes those of killed runs. */
-async function folderOfRun(parent: string): Promise<string> {
+async function folderOfRun(root: string): Promise<string> {
+  // A simulated host sees this machine's files, but not its processes.
+  const parent = join(root, hostname());
   const folder = join(parent, String(process.pid));
   mkdirSync(folder, { recursive: true });
   const hasEnded = (name: string) => /^\d+$/.test(name) && startTimeOf(Number(name)) === undefined;

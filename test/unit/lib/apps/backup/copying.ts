@@ -16,8 +16,10 @@ import { writeArchive } from "../../../support/fakeEngine/archives.ts";
 import { temporaryFolder } from "../../../support/temporaryFolder.ts";
 
 vi.mock(import("../../../../../lib/apps/backup/transfer.ts"), async (original) => {
-  const copy: typeof transfer.copy = (engine, ends, work) =>
-    (engine as CopyingEngine).copy(ends, work);
+  const copy: typeof transfer.copy = (engine, ends, work) => {
+    if (!(engine instanceof CopyingEngine)) throw new Error("Only a CopyingEngine can copy.");
+    return engine.copy(ends, work);
+  };
   return { ...(await original()), copy };
 });
 

@@ -1,8 +1,8 @@
 /** Creates a container from the inputs of its resource, through the Docker engine's API. */
-import { putFiles } from "../../../../lib/docker/archive.ts";
-import { clientEngine } from "../../../../lib/docker/engine.ts";
-import type { ContainerInputs } from "../../../../lib/cluster/containers/args.ts";
-import { labelsIn } from "../../../../lib/naming/labels.ts";
+import { putFiles } from "../../../lib/docker/archive.ts";
+import { clientEngine } from "../../../lib/docker/engine.ts";
+import type { ContainerInputs } from "../../../lib/cluster/containers/args.ts";
+import { labelsIn } from "../../../lib/naming/labels.ts";
 
 /** The inputs of members, and those that proxies and apps have in addition. */
 export interface Inputs extends Partial<
@@ -53,7 +53,7 @@ function specOf(inputs: Omit<Inputs, "networksAdvanced">, network: string) {
   const { image, entrypoints, command, envs, labels, hostname, user, healthcheck, ...host } =
     inputs;
   const { stopTimeout, restart, volumes = [], ports = [], logDriver, logOpts, ...limits } = host;
-  const { readOnly, tmpfs, capabilities, securityOpts, sysctls, ...resources } = limits;
+  const { readOnly, tmpfs, capabilities, securityOpts, groupAdds, sysctls, ...resources } = limits;
   const { memory = 0, memorySwap = 0, cpuPeriod, cpuQuota, ...unknown } = resources;
   const lost = Object.keys(unknown).filter((input) => !ignored.includes(input));
   if (lost.length > 0) throw new Error(`Add these inputs to containers.ts: ${lost.join(", ")}.`);
@@ -91,6 +91,7 @@ function specOf(inputs: Omit<Inputs, "networksAdvanced">, network: string) {
       CapAdd: capabilities?.adds,
       CapDrop: capabilities?.drops,
       SecurityOpt: securityOpts,
+      GroupAdd: groupAdds,
       Sysctls: sysctls,
       Memory: memory * 2 ** 20,
       MemorySwap: memorySwap * 2 ** 20,
