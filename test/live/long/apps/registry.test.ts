@@ -205,8 +205,9 @@ test("a tag that moves to another index with the same image replaces nothing", a
   await project.succeed("pulumi", "up", "--refresh", "--yes", "--skip-preview", "--stack", stack);
   await project.expectNoChange(stack);
   expect(await instances()).toEqual(before);
-  // The tag is still followed.
+  // The tag is still followed, also back to an earlier image.
   await release("other");
+  await release("later");
 });
 
 test("images pulled for older versions are removed, unless the user has also tagged them", async () => {
@@ -221,7 +222,7 @@ test("an image that was removed with its container is pulled again", async () =>
   const ids = new Set((await docker(format)).split("\n").filter(Boolean));
   await docker(["rmi", "--force", ...ids]);
   await project.succeed("start", "--stack", stack);
-  expect(await greeting()).toBe("other\n");
+  expect(await greeting()).toBe("later\n");
 });
 
 /** What a preview and an `up` learn about the tag with a configuration of the client: a warning or an error each. */
@@ -263,7 +264,7 @@ test("one that is unreachable is a warning", async () => {
   expect(await project.succeed("start", "--stack", stack)).toMatch(
     /warning: groups\.greeters\.app\.image is .*connection refused.*may be outdated/,
   );
-  expect(await greeting()).toBe("other\n");
+  expect(await greeting()).toBe("later\n");
 });
 
 test("one that limits the rate is an error", async () => {

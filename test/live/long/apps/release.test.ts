@@ -94,3 +94,8 @@ test("data in a volume that the image declares is preserved", async () => {
   const [id = ""] = await containersWith(stack, { role: "app", group: "db" });
   expect(await docker(["exec", id, "cat", "/data/runs"])).toBe("db 1\ndb 2\n");
 });
+
+test("no request fails while the gossip key rotates", async () => {
+  const rotate = () => project.succeed("rotateKey", "--stack", stack);
+  expect((await servedDuring(url, enough, rotate)).failures).toEqual({});
+});

@@ -12,7 +12,8 @@ const seed = Number(process.env["SERF_RANDOM_SEED"] ?? 1);
 const rounds = walkSteps(1, 2);
 const stack = "e2e-stable-apps";
 const groups = ["a", "b", "c", "d", "e", "f"];
-const firstPort = 18_820;
+/** Each group has four ports. */
+const firstPort = 18_850;
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 const site = new ScriptedStack(project, stack);
 
