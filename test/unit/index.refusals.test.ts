@@ -1,5 +1,7 @@
 // Changes to a cluster that the program refuses before it declares anything.
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { parse } from "yaml";
 import { labelList } from "../../lib/naming/labels.ts";
 import { FakeEngine } from "./support/fakeEngine.ts";
 import { type Declared, stateOf, types } from "./support/mocks.ts";
@@ -12,6 +14,12 @@ test("requireGossipKey refuses a stack without its key, with the command that se
     /requireGossipKey is true.*openssl rand -base64 32 \| .*config set .*--secret gossipKey/,
   );
   expect([declared, engine.changes]).toEqual([[], []]);
+});
+
+test("prod requires its key", () => {
+  expect(parse(readFileSync("Pulumi.prod.yaml", "utf8"))).toMatchObject({
+    config: { "serf:requireGossipKey": true },
+  });
 });
 
 test("a changed subnet is refused in a rolling change, since it would take all members down", async () => {

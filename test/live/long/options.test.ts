@@ -149,7 +149,8 @@ test("--target without the apps' release fails before the old containers are rem
   };
   const serving = async () => {
     const format = "{{.ID}} {{.Command}}";
-    return await docker(["ps", "--no-trunc", "--filter", "name=app-web-1-app", "--format", format]);
+    const filters = ["--filter=label=serf.project=options", "--filter=name=app-web-1-app"];
+    return await docker(["ps", "--no-trunc", ...filters, "--format", format]);
   };
   declareApp("/etc");
   await up();

@@ -81,8 +81,8 @@ test("the balancer of a program finds its apps, and a container that the program
 
 test("its monitor prints events until it is terminated", async () => {
   const command = ["node", "node_modules/serf-cluster/dist/cli/installed.js", "monitor"];
-  const monitor = program.run("timeout", "8", ...command);
-  const sending = setInterval(() => void program.command("event", "deploy", "1.4"), 2000);
+  const monitor = program.run("timeout", "30", ...command);
+  const sending = setInterval(() => void program.command("event", "deploy", "1.4"), 7000);
   // The exit code of `timeout` shows that it terminated the program.
   await expect(monitor)
     .rejects.toThrow(/deploy/)

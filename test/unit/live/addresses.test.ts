@@ -13,7 +13,7 @@ test("no two files of live tests have a port or a subnet in common", () => {
   );
   for (const file of files.filter((file) => file.endsWith(".test.ts"))) {
     const text = readFileSync(file, "utf8");
-    const found = text.matchAll(/\b(?:1[78]_?\d{3}|172\.\d+\.\d+)\b/g);
+    const found = text.matchAll(/\b(?:1[78]_?\d{3}|172\.\d+\.\d+|10\.213\.\d+)\b/g);
     for (const item of new Set([...found].map(([number]) => number.replace("_", "")))) {
       expect(owners.get(item), `${item} in ${file}`).toBeUndefined();
       owners.set(item, file);

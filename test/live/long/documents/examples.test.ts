@@ -1,5 +1,5 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { isMap } from "../../../../lib/host/json.ts";
 import { deadEnd } from "../../support/deadEnd.ts";
@@ -40,9 +40,6 @@ beforeAll(async () => {
   for (const file of ["docker/handlers/deploy", "handlers/other"])
     writeFileSync(project.path(file), "#!/bin/sh\n", { mode: 0o755 });
 });
-
-// The stack is removed with a configuration that names no other engine.
-afterAll(() => project.write(stackFile, stringify(base)));
 
 /** Replaces what an example names outside the copy of the project: other engines and the home folder. */
 async function localize(config: object): Promise<object> {

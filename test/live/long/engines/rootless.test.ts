@@ -16,7 +16,7 @@ import { ScriptedStack, scriptedGroup, serve } from "../apps/scripted.ts";
 // A stack with a job on an engine of the user nobody. The tests run in order.
 
 const stack = "e2e-rootless";
-const network = { name: "serf-user", prefix: "10.213.91" };
+const network = { name: "serf-user", prefix: "10.213.92" };
 const home = join(siteFolder(network), "home");
 const socket = join(home, "docker.sock");
 const nobody = 65_534;

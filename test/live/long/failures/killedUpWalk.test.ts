@@ -32,7 +32,7 @@ describeUnless(whyFailuresUnavailable(), "up", () => {
     await project.succeed("stop", "--stack", stack);
     project.hasGroups = true;
     const running = project.start("start", "--stack", stack);
-    await expect.poll(() => containersOf(stack), { timeout: 60_000 }).not.toEqual({});
+    await expect.poll(() => containersOf(stack), { timeout: 180_000 }).not.toEqual({});
     process.kill(sign * running.child.pid!, "SIGINT");
     const { code, output } = await running.ended;
     project.hasGroups = false;

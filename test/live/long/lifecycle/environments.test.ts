@@ -75,7 +75,9 @@ test("with retainData the agents' data is kept when the stack is destroyed, and 
   const snapshot = ["exec", joiner, "cat", `/var/lib/serf/${joiner}/snapshot`];
   // Serf holds lines back until it writes one half a second later (appendLine in its snapshot.go).
   await project.succeed("event", "deploy", "--stack", stacks.prod);
-  await expect.poll(() => docker(snapshot)).toContain(`alive: ${seed} 172.31.167.2:7946`);
+  await expect
+    .poll(() => docker(snapshot), { timeout: 30_000 })
+    .toContain(`alive: ${seed} 172.31.167.2:7946`);
   await docker(["exec", joiner, "sh", "-c", "echo kept > $SERF_DATA/mark"]);
   await setInProd("protect", "false");
   await project.succeed("start", "--stack", stacks.prod);

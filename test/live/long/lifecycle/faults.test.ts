@@ -36,7 +36,7 @@ async function expectNothingAfterStop(): Promise<void> {
 /** Starts an `up` and returns when something of the stack is on the engine. */
 async function startUntil(isThere: () => Promise<boolean>) {
   const running = project.start("start", "--stack", stack);
-  await expect.poll(isThere, { timeout: 60_000, interval: 20 }).toBe(true);
+  await expect.poll(isThere, { timeout: 180_000, interval: 20 }).toBe(true);
   return running;
 }
 

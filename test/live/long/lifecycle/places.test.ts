@@ -73,10 +73,12 @@ test("an option that npm has consumed is reported, and nothing is done", async (
 test("a moved clone keeps working, also when the key is rotated", async () => {
   const keyring = () => readFileSync(project.path(".serf", "host", stack, "keyring"), "utf8");
   const [pid, before] = [project.hostAgentPid(stack), keyring()];
+  const containers = await containersOf(stack);
   project.moveTo(`${project.dir}-moved`);
   expect(await project.succeed("drift", "--stack", stack)).toContain("nothing differs");
   await project.succeed("rotateKey", "--stack", stack);
   expect(keyring()).not.toBe(before);
+  expect(await containersOf(stack)).toEqual(containers);
   expect(project.hostAgentPid(stack)).toBe(pid);
 });
 

@@ -141,6 +141,7 @@ test("a joiner missing from the state can be imported; the next start replaces o
   const after = await containersOf(stack);
   expect(after[named("joiner-1")]).toBe(before[named("joiner-1")]);
   expect(after[named("joiner-2")]).not.toBe(before[named("joiner-2")]);
+  await expectNothingToDo();
 });
 
 test("a transform protects one joiner", async () => {

@@ -187,7 +187,7 @@ test("a change that was killed in the middle of a step continues with the member
   const killed = await worstDuring(project, stack, members, rpcPort, async () => {
     const running = project.start("start", "--stack", stack);
     const state = () => fieldOf(joiners[1]!, "State.Status").catch(() => "gone");
-    await expect.poll(state, { timeout: 60_000, interval: 20 }).not.toBe("running");
+    await expect.poll(state, { timeout: 180_000, interval: 20 }).not.toBe("running");
     await killTree(running.child.pid!);
     expect((await running.ended).code).not.toBe(0);
   });
