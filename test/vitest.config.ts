@@ -18,7 +18,7 @@ const exclusiveFiles = "test/live/**/*.exclusive.test.ts";
 const soakFiles = "test/live/**/*.soak.test.ts";
 
 /** Random walks, which the soak runs again at their full length. */
-const walkFiles = "test/live/**/*[wW]alk.test.ts";
+const walkFiles = "test/live/**/*[wW]alk{,.exclusive}.test.ts";
 
 /** Without these, a mistake in a unit test would reach the containers of this machine's engine. */
 const noEngine = {

@@ -125,7 +125,7 @@ describe("a broken change is not released", () => {
 
   test("a balancer port that another program is using", async (context) => {
     skipFor(context, await whyEngineIsElsewhere());
-    const other = createServer().listen(port + 5, "127.0.0.1");
+    const other = createServer().listen(port + 3, "127.0.0.1");
     await once(other, "listening");
     configure(2, {}, port + 5);
     const output = await project.refuse("start", "--stack", stack);

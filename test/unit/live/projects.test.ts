@@ -16,7 +16,7 @@ test("every test file is in one project, and a random walk is in the soak as wel
   const files = globSync("test/**/*.test.ts");
   expect(files.length).toBeGreaterThan(400);
   for (const file of files) {
-    const isWalk = /^test\/live\/.*walk\.test\.ts$/i.test(file);
+    const isWalk = /^test\/live\/.*walk(\.exclusive)?\.test\.ts$/i.test(file);
     const expected = [expect.any(String), ...(isWalk ? ["soak"] : [])];
     expect(projectsOf(file), file).toEqual(expected);
   }

@@ -8,9 +8,10 @@ export async function tracesOf({ name, prefix }: NetworkPlan): Promise<string[]>
     run("ip", ["-brief", "link"]),
     run("ip", ["netns", "list"]),
     run("ip", ["route", "show", "table", "all"]),
-    run("iptables", ["--list-rules"]),
-    run("iptables", ["--table", "nat", "--list-rules"]),
-    run("find", ["/sys/fs/cgroup", "-name", `${name}*`]),
+    run("iptables", ["--wait", "--list-rules"]),
+    run("iptables", ["--wait", "--table", "nat", "--list-rules"]),
+    // The control groups of other files' containers come and go.
+    run("find", ["/sys/fs/cgroup", "-ignore_readdir_race", "-name", `${name}*`]),
     run("find", ["/var/lib", "-maxdepth", "1", "-name", `${name}*`]),
   ]);
   // Another site's name may begin with this one's.
