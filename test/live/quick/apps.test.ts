@@ -127,11 +127,11 @@ describe("a broken change is not released", () => {
     skipFor(context, await whyEngineIsElsewhere());
     const other = createServer().listen(port + 3, "127.0.0.1");
     await once(other, "listening");
-    configure(2, {}, port + 5);
+    configure(2, {}, port + 3);
     const output = await project.refuse("start", "--stack", stack);
     other.close();
     expect(output).toContain(
-      `balancer.port is ${port + 5}, but TCP port ${port + 5} on 127.0.0.1 is in use; choose another`,
+      `balancer.port is ${port + 3}, but TCP port ${port + 3} on 127.0.0.1 is in use; choose another`,
     );
   });
 
