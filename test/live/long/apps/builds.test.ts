@@ -28,7 +28,8 @@ const setSecret = (value: string) =>
   site.pulumi.succeed("config", "set", "--secret", "--path", "secrets.npm", value);
 
 async function buildOwnImage(version: string): Promise<void> {
-  site.writeImage("own", `ENV VERSION=${version}`);
+  // Otherwise it could be a step of another file's image, and the provider does not find an untagged image that has a child.
+  site.writeImage("own", `ENV VERSION=${version} STACK=${stack}`);
   const options = ["--quiet", "--tag", own, `--build-arg=RUNTIME_IMAGE=${await busyboxImage()}`];
   ownIds.push((await docker(["build", ...options, project.path("own")], 120_000)).trim());
 }
