@@ -35,7 +35,7 @@ export class FreshRoot {
     try {
       const { program, env } = await debootstrap(root.#folder);
       const args = [...isolation, program, "--variant=minbase", "bookworm", root.dir];
-      await run("unshare", args, { env: { ...process.env, ...env }, timeout: 200_000 });
+      await run("unshare", args, { env: { ...process.env, ...env }, timeout: 900_000 });
     } catch (error) {
       root.remove();
       throw error;
@@ -71,7 +71,7 @@ export class FreshRoot {
       [...isolation, "sh", "-c", enter, this.dir, commands, "sh", ...args],
       {
         env: { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", ...network() },
-        timeout: 280_000,
+        timeout: 900_000,
       },
     );
   }
