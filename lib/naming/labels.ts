@@ -40,8 +40,11 @@ export const schedulerRole = "clock";
 export const portProxyRole = "port";
 export const proxyRole = "proxy";
 
-/** Whether a container with this role runs the user's code, and so may have the user's data. */
-export function isWorkloadRole(role: string | undefined): boolean {
+/**
+ * Whether a container with this role runs an app, one of its jobs or its `release` command, and so may have the app's
+ * data. A workload has the role of its agent, and {@link workloadLabel}.
+ */
+export function isAppRole(role: string | undefined): boolean {
   return role === appRole || role === jobRole || role === releaseRole;
 }
 

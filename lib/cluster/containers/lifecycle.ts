@@ -8,7 +8,7 @@ import { quoted } from "../../host/printable.ts";
 import { forEachParallel, pause } from "../../host/run.ts";
 import {
   isAgentRole,
-  isWorkloadRole,
+  isAppRole,
   type Labels,
   roleLabel,
   workloadLabel,
@@ -65,7 +65,7 @@ export async function removeContainers(
   containers: readonly FoundContainer[],
   mode: StopMode = "leave",
 ): Promise<void> {
-  const apps = containers.filter(({ labels }) => isWorkloadRole(labels[roleLabel]));
+  const apps = containers.filter(({ labels }) => isAppRole(labels[roleLabel]));
   await forEachParallel(apps, fewContainers, ({ id }) => stopContainer(engine, id, longestStop));
   const running = containers.filter((found) => found.isRunning && !apps.includes(found));
   const areMany = running.length > fewContainers;

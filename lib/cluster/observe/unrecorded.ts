@@ -4,7 +4,7 @@ import type { Inventory } from "../../docker/found.ts";
 import type { SwarmObject } from "../../docker/swarm.ts";
 import {
   groupLabel,
-  isWorkloadRole,
+  isAppRole,
   type Labelled,
   type Owner,
   ownerLabel,
@@ -41,10 +41,10 @@ export function findUnrecorded(
     recordedServices.some(
       (service) => service.labels[groupLabel] === labels[groupLabel] && service.created < created,
     );
-  // A workload is started only after the state has recorded it.
+  // An app is started only after the state has recorded it.
   const isSpared = (found: Found) =>
     !isDestroy &&
-    isWorkloadRole(found.labels[roleLabel]) &&
+    isAppRole(found.labels[roleLabel]) &&
     found.state !== "created" &&
     !isNewerThanRecorded(found);
   return selectObjects(

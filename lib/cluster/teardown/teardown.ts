@@ -15,7 +15,7 @@ import { UserError } from "../../host/errors.ts";
 import { printNote } from "../../host/printable.ts";
 import { CommandError, run } from "../../host/run.ts";
 import {
-  isWorkloadRole,
+  isAppRole,
   type Labels,
   projectLabel,
   roleLabel,
@@ -154,7 +154,7 @@ export async function removeUnrecorded({ labels, engines }: TeardownInput): Prom
 /** Removes the state's containers on an engine, except those in which an app has run. */
 async function removeDisposableContainers(engine: Engine, labels: Labels): Promise<void> {
   const isDisposable = ({ labels, state }: FoundContainer) =>
-    state === "created" || !isWorkloadRole(labels[roleLabel]);
+    state === "created" || !isAppRole(labels[roleLabel]);
   const containers = await listOwnContainers(engine, labels);
   await removeContainers(engine, containers.filter(isManagedContainer).filter(isDisposable));
 }
