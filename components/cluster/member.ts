@@ -8,7 +8,6 @@ import {
   type ContainerDescription,
   describeContainer,
 } from "../../lib/cluster/containers/description.ts";
-import { recreatedFile } from "../../lib/cluster/containers/workload.ts";
 import { firstGeneration } from "../../lib/cluster/observe/generations.ts";
 import type { RolloutSlot } from "../stack/rollingChange.ts";
 import { knownValue } from "../stack/outputValues.ts";
@@ -81,9 +80,6 @@ export function declareMember(
     file,
     content: pulumi.secret(text),
   }));
-  if (container.workload !== undefined && generation !== firstGeneration) {
-    uploads.push({ file: recreatedFile, content: pulumi.output(generation) });
-  }
   const args = {
     ...containerArgs(name, description, allLabels, engine.network.networkName),
     ...(uploads.length > 0 && { uploads }),

@@ -44,7 +44,7 @@ func (a *agent) start(output *os.File, variables ...string) (err error) {
 		return err
 	}
 	a.known = prepareSnapshot(a.snapshotPath(), a.joinsAtStart)
-	if !a.joinsAtStart && isReturning(a.known) && isEncrypted() {
+	if !a.joinsAtStart && isEncrypted() {
 		if a.isolationKey, err = isolate(); err != nil {
 			return err
 		}
@@ -72,7 +72,7 @@ func (a *agent) awaitTags() (map[string]string, bool) {
 // join makes an agent that has waited for its workload a member.
 func (a *agent) join(config groupConfig) {
 	if a.isolationKey != "" {
-		if err := endIsolation(a.isolationKey); err != nil {
+		if err := endIsolation(a.isolationKey, a.argument("bind")); err != nil {
 			logf("ERR", "the agent cannot join: %v", err)
 			a.signal(syscall.SIGKILL)
 			return

@@ -2,7 +2,6 @@ package main
 
 import (
 	"maps"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -20,18 +19,21 @@ func (m *testMember) awaitKeys(members int, keys ...string) {
 	})
 }
 
-func TestOthersCannotReachAReturningMemberBeforeItsWorkloadListens(t *testing.T) {
+// currentKeys returns the keys that the agent has recorded, the encrypting one first.
+func (m *testMember) currentKeys() []string {
+	keys, _ := readKeys(m.root + "/run/serf/keyring")
+	return keys
+}
+
+func TestOthersCannotReachAMemberBeforeItsWorkloadListens(t *testing.T) {
 	inSandbox(t)
 	for name, prepare := range map[string]func(web, seed *testMember){
-		"recreated": func(web, _ *testMember) { web.write("/etc/serf/recreated", "", 0o444) },
-		"restarted": func(web, seed *testMember) {
+		// Its predecessor may not have left.
+		"new": func(_, _ *testMember) {},
+		// Serf has not written the other members to its snapshot yet.
+		"restarted soon after its join": func(web, seed *testMember) {
 			listener := web.listen(containerAddress)
 			seed.awaitStatus(web.start(), "alive")
-			// Serf flushes its snapshot only when it adds a line.
-			await(web.t, "the snapshot", func() bool {
-				web.sendEvent("flush")
-				return strings.Contains(web.read("/var/lib/serf/snapshot"), "alive: seed")
-			})
 			web.crash()
 			listener.Close()
 			web.write("/running", "", 0o644)
@@ -56,8 +58,42 @@ func TestOthersCannotReachAReturningMemberBeforeItsWorkloadListens(t *testing.T)
 			web.listen(containerAddress)
 			web.awaitStatus(seed, "alive")
 			seed.awaitKeys(2, keys...)
-			if own, _ := readKeys(web.root + "/run/serf/keyring"); !slices.Equal(own, keys) {
-				t.Errorf("it has the keys %v, want %v", own, keys)
+			expectEqual(t, "its keys", toJSON(web.currentKeys()), toJSON(keys))
+		})
+	}
+}
+
+func TestAMembersStartChangesNoOtherMembersKeys(t *testing.T) {
+	inSandbox(t)
+	oldKey, newKey := gossipKey, otherKey
+	for name, test := range map[string]struct{ cluster, own []string }{
+		"it has missed the removal of a key":  {[]string{newKey}, []string{newKey, oldKey}},
+		"it has missed the change of the key": {[]string{newKey, oldKey}, []string{oldKey, newKey}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inSandbox(t)
+			seed := newMember(t, "seed", nil)
+			others := []*testMember{seed, newMember(t, "first", seed), newMember(t, "second", seed)}
+			for _, other := range others {
+				other.keys = test.cluster
+				other.start().awaitJoin(seed)
+			}
+			web := newMember(t, "web", seed).withWorkload(idle).advertised()
+			web.keys = test.own
+			web.start()
+			for _, other := range others {
+				web.awaitJoin(other)
+			}
+			// Any query that the agent had queued would go out with this one, or before it.
+			await(t, "the keys of all members", func() bool {
+				result, _ := web.request("list-keys", nil)
+				return field[object](result, "Keys")[newKey] == len(others)+1
+			})
+
+			expectEqual(t, "its own keys", toJSON(web.currentKeys()), toJSON(test.own))
+			for _, other := range others {
+				expectEqual(t, "the keys of "+other.name, toJSON(other.currentKeys()), toJSON(test.cluster))
+				expectEqual(t, "a key query in the log of "+other.name, strings.Contains(other.log(), "-key query"), false)
 			}
 		})
 	}
@@ -66,7 +102,6 @@ func TestOthersCannotReachAReturningMemberBeforeItsWorkloadListens(t *testing.T)
 func TestAnAgentThatCannotTakeTheClustersKeysExits(t *testing.T) {
 	inSandbox(t)
 	web := newMember(t, "web", nil).withWorkload("touch /running" + idle).withPort()
-	web.write("/etc/serf/recreated", "", 0o444)
 	web.start().awaitFile("/running")
 	web.write(declaredKeyringPath, `["dG9vIHNob3J0"]`, 0o444)
 	web.listen(containerAddress)

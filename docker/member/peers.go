@@ -53,7 +53,7 @@ type departureWatch struct{ events net.Conn }
 // haveHappened reports whether a member may have failed or left since the last call.
 func (w *departureWatch) haveHappened() bool {
 	if w.events == nil {
-		if events, err := startRequests([]rpcRequest{{"stream", object{"Type": "member-failed,member-leave"}}}); err == nil {
+		if events, err := startRequest(rpcRequest{"stream", object{"Type": "member-failed,member-leave"}}); err == nil {
 			w.events = events
 		}
 		return true

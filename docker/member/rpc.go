@@ -6,7 +6,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"time"
 )
@@ -25,7 +24,7 @@ type rpcRequest struct {
 
 // call runs one command, and returns the body of its response, if the command has one.
 func call(command string, body object) (object, error) {
-	responses, err := sendRequests([]rpcRequest{{command, body}})
+	responses, err := sendRequest(rpcRequest{command, body})
 	var result object
 	if err == nil {
 		result, err = resultOf(responses)
@@ -61,9 +60,9 @@ func resultOf(responses []byte) (object, error) {
 	return body, nil
 }
 
-// sendRequests returns all responses when the agent has handled the requests, in order.
-func sendRequests(requests []rpcRequest) ([]byte, error) {
-	connection, err := startRequests(requests)
+// sendRequest returns all responses when the agent has handled the request.
+func sendRequest(request rpcRequest) ([]byte, error) {
+	connection, err := startRequest(request)
 	if err != nil {
 		return nil, err
 	}
@@ -74,15 +73,15 @@ func sendRequests(requests []rpcRequest) ([]byte, error) {
 	return io.ReadAll(connection)
 }
 
-// startRequests returns the connection on which the agent answers the requests.
-func startRequests(requests []rpcRequest) (*net.TCPConn, error) {
+// startRequest returns the connection on which the agent answers the request.
+func startRequest(request rpcRequest) (*net.TCPConn, error) {
 	token, err := readToken()
 	if err != nil {
 		return nil, err
 	}
 	opening := []rpcRequest{{"handshake", object{"Version": 1}}, {"auth", object{"AuthKey": token}}}
 	var packed []byte
-	for sequence, request := range slices.Concat(opening, requests) {
+	for sequence, request := range append(opening, request) {
 		packed = pack(packed, object{"Command": request.command, "Seq": sequence})
 		if request.body != nil {
 			packed = pack(packed, request.body)

@@ -1,4 +1,4 @@
-/** What a preview does to the workloads in members, and whether it is the upgrade to the image that can run them. */
+/** What a preview does to the workloads in members, and whether it is an upgrade to a new member image. */
 import { groupLabel, labelsIn, workloadLabel } from "../naming/labels.ts";
 import { containerType, imageType, serfImageType } from "../naming/resourceTypes.ts";
 import { isEarlierImage, upgradeNote } from "../serf/image.ts";

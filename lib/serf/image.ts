@@ -45,16 +45,19 @@ export interface FallbackImages {
   readonly runtimeImage?: string | undefined;
 }
 
-/** Recorded with the image since it has docker/member, by which an upgrade from an earlier image is recognized. */
-export const imageLayout = 2;
+/**
+ * Recorded with the image, so that an upgrade from an earlier image is recognized. Raise it with the first change of
+ * `docker/` after a release. Version 0.3.0 has 2, and earlier ones have none.
+ */
+export const imageLayout = 3;
 
 export const upgradeNote =
   "This version has a new member image, so the upgrade replaces every member once, including the balancers. Apps, data, " +
   "keys and addresses stay.";
 
-/** Whether the recorded outputs of an image's component are those of version 0.2 or earlier. */
+/** Whether the recorded outputs of an image's component are those of a version with another image. */
 export function isEarlierImage(outputs: Readonly<Record<string, unknown>> | undefined): boolean {
-  return outputs?.["ref"] !== undefined && outputs["layout"] === undefined;
+  return outputs?.["ref"] !== undefined && outputs["layout"] !== imageLayout;
 }
 
 export type ImageBuilder = "client" | "provider";

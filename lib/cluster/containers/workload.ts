@@ -83,9 +83,6 @@ export function workloadOverrides(
   };
 }
 
-/** Tells a workload's container that it replaces one that may not have left the cluster; see docker/member/isolation.go. */
-export const recreatedFile = "/etc/serf/recreated";
-
 function secretPath(secret: string): string {
   return `${secretsFolder}/${secret}`;
 }

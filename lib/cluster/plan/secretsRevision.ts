@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { secretsRevisionLabel } from "../../naming/labels.ts";
 import { containerType, labelIn, type RecordedResource } from "../../naming/resourceTypes.ts";
-import { recreatedFile } from "../containers/workload.ts";
 
 interface Upload {
   readonly file: string;
@@ -23,9 +22,7 @@ export function secretsRevision(
     {};
   const recorded = labelIn(outputs, secretsRevisionLabel);
   if (recorded === undefined) return "1";
-  const uploads = ((outputs["uploads"] ?? []) as readonly Upload[]).filter(
-    ({ file }) => file !== recreatedFile,
-  );
+  const uploads = (outputs["uploads"] ?? []) as readonly Upload[];
   const isSame = isDeepStrictEqual(
     new Map(uploads.map(({ file, content }) => [file, content])),
     files,

@@ -17,12 +17,13 @@ import {
   checkOutReleased,
   installReleasedTools,
   installTimeout,
-  releasedWithBackups as commit,
+  releasedWithBackups,
+  releasedWithWorkloads,
   updateWithImage,
 } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// The upgrade from 0.2.0, which replaces every member and the group proxies once. The tests run in order.
+// The upgrades that replace every member once; that from 0.2.0 also replaces the group proxies. The tests run in order.
 
 const [stack, port] = ["e2e-new-image", 18_808];
 const seed = `serf-${stack}-seed`;
@@ -59,22 +60,40 @@ async function failuresDuring(work: () => Promise<unknown>): Promise<string[]> {
   return failures;
 }
 
-async function inApp(script: string): Promise<string> {
+async function inApp(stack: string, script: string): Promise<string> {
   const [app = ""] = await containersWith(stack, { role: "app" });
   return await docker(["exec", "--user", "0", app, "sh", "-c", script]);
 }
 
-beforeAll(() => installReleasedTools(commit), installTimeout);
+/** What no upgrade may change. */
+async function keptOf(stack: string) {
+  const seed = `serf-${stack}-seed`;
+  return {
+    app: await containersWith(stack, { role: "app" }),
+    rows: await inApp(stack, "cat /data/table"),
+    keys: await docker(["exec", seed, "cat", "/etc/serf/config/keyring"]),
+    members: (await membersIn(seed)).toSorted((a, b) => a.name.localeCompare(b.name)),
+  };
+}
+
+/** Checks the output of an `up` that has announced the upgrade, and has replaced the members one at a time. */
+function expectRollingUpgrade(output: string, members: number): void {
+  expect(output).toContain("replaces every member once");
+  for (let count = 1; count <= members; count++)
+    expect(output).toContain(`${count} of ${members} members have been replaced`);
+}
 
 describe("a site of 0.2.0", () => {
+  beforeAll(() => installReleasedTools(releasedWithBackups), installTimeout);
+
   const project = projectWith({ [stack]: config }, { isUp: false, timeout: 850_000 });
   const command = (name: string, ...args: string[]) =>
     project.succeed(name, "--stack", stack, ...args);
 
   beforeAll(async () => {
-    await checkOutReleased(project, commit);
+    await checkOutReleased(project, releasedWithBackups);
     await command("start");
-    await inApp("echo rows > /data/table");
+    await inApp(stack, "echo rows > /data/table");
     updateWithImage(project);
   }, 900_000);
 
@@ -89,21 +108,13 @@ describe("a site of 0.2.0", () => {
 
   test("gets new members one at a time, and keeps its app, data, key and addresses", async () => {
     const kept = async () => ({
-      app: await containersWith(stack, { role: "app" }),
-      rows: await inApp("cat /data/table"),
+      ...(await keptOf(stack)),
       portProxy: await fieldOf(portProxy, "Id"),
-      keys: await docker(["exec", seed, "cat", "/etc/serf/config/keyring"]),
-      members: (await membersIn(seed)).toSorted((a, b) => a.name.localeCompare(b.name)),
     });
     const [before, containers] = [await kept(), await containersOf(stack)];
     let output = "";
     expect(await failuresDuring(async () => (output = await command("start")))).toEqual([]);
-    expect(output).toContain("replaces every member once");
-    expect(output.match(/\d of 6 members have been replaced/g)).toEqual(
-      expect.arrayContaining(
-        [1, 2, 3, 4, 5, 6].map((count) => `${count} of 6 members have been replaced`),
-      ),
-    );
+    expectRollingUpgrade(output, 6);
     expect(await kept()).toEqual(before);
     const after = await containersOf(stack);
     for (const name of [seed, `serf-${stack}-web-proxy`])
@@ -145,6 +156,46 @@ describe("a site of 0.2.0", () => {
     await command("start");
     expect(await membersIn(`serf-${stack}-own-1`)).toHaveLength(7);
     expect((await ask(port)).status).toBe(200);
+    await command("stop", "--yes", "--volumes");
+    expect(await remainsOf(stack)).toEqual([]);
+  });
+});
+
+describe("a cluster of 0.3.0 with a workload and an app", () => {
+  beforeAll(() => installReleasedTools(releasedWithWorkloads), installTimeout);
+
+  const stack = "e2e-released-workload";
+  const groups = { web, own: { count: 1, workload: { build: "./examples/web", port: 8000 } } };
+  const project = projectWith(
+    { [stack]: { maxUnavailable: 1, groups } },
+    { isUp: false, timeout: 850_000 },
+  );
+  const command = (name: string, ...args: string[]) =>
+    project.succeed(name, "--stack", stack, ...args);
+
+  beforeAll(async () => {
+    await checkOutReleased(project, releasedWithWorkloads);
+    await command("start");
+    await inApp(stack, "echo rows > /data/table");
+    updateWithImage(project);
+  }, 900_000);
+
+  test("gets new members one at a time, and keeps every other container, its data, key and addresses", async () => {
+    const [kept, before] = [await keptOf(stack), await containersOf(stack)];
+    expectRollingUpgrade(await command("start"), 4);
+    expect(await keptOf(stack)).toEqual(kept);
+    const after = await containersOf(stack);
+    const changed = Object.keys({ ...before, ...after }).filter(
+      (name) => after[name] !== before[name],
+    );
+    expect(changed.toSorted()).toEqual(
+      ["own-1", "seed", "web-1"].map((name) => `serf-${stack}-${name}`),
+    );
+    await project.expectNoChange(stack);
+  });
+
+  test("then rotates its key, and leaves nothing when it is stopped", async () => {
+    expect(await command("rotateKey")).toContain("every member uses the new one");
     await command("stop", "--yes", "--volumes");
     expect(await remainsOf(stack)).toEqual([]);
   });

@@ -5,37 +5,28 @@ import {
   checkOutReleased,
   installReleasedTools,
   installTimeout,
-  releasedFirst,
-  releasedWithWorkloads,
   update,
 } from "../../support/released.ts";
 import { projectWith } from "../../support/stack.ts";
 
-// A stack deployed by a released version keeps working with the current version, in the same clone. quick/released
+// A stack deployed by the first released version keeps working with the current version, in the same clone. quick/released
 // previews a stack for each setting; here the independent settings share stacks. The tests run in order.
 
-const withWorkload = {
-  joiners: 1,
-  maxUnavailable: 1,
-  groups: { web: { count: 1, workload: { build: "./examples/web", port: 8000 } } },
-};
-
 const cases = [
-  ["e2e-released-ip", releasedFirst, onOneEngine["released-groups"]],
-  ["e2e-released-dns", releasedFirst, { ...onOneEngine["released-container"], join: "dns" }],
-  ["e2e-released-gateway", releasedFirst, { ...onOneEngine["released-data"], join: "gateway" }],
-  ["e2e-released-workload", releasedWithWorkloads, withWorkload],
+  ["e2e-released-ip", onOneEngine["released-groups"]],
+  ["e2e-released-dns", { ...onOneEngine["released-container"], join: "dns" }],
+  ["e2e-released-gateway", { ...onOneEngine["released-data"], join: "gateway" }],
 ] as const;
 
-describe.each(cases)("%s of %s", (stack, commit, config) => {
-  beforeAll(() => installReleasedTools(commit), installTimeout);
+describe.each(cases)("%s", (stack, config) => {
+  beforeAll(() => installReleasedTools(), installTimeout);
 
   const project = projectWith({ [stack]: config }, { isUp: false, timeout: 600_000 });
 
   beforeAll(async () => {
-    await checkOutReleased(project, commit);
+    await checkOutReleased(project);
     await project.succeed("start", "--stack", stack);
-    await update(project, commit);
+    await update(project);
   });
 
   /** The IDs of the stack's containers, and the process of its host's agent. */

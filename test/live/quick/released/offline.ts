@@ -15,12 +15,13 @@ export class Offline {
   readonly project = new Project();
   readonly #env: Promise<NodeJS.ProcessEnv>;
 
-  /** @param context the folder beside this file with the image's released build context. */
-  constructor(context = "docker") {
-    // An image's tag is derived from this folder: with the released folder, only the program can change a member.
-    const folder = this.project.path("docker");
-    rmSync(folder, { recursive: true });
-    cpSync(join(import.meta.dirname, context), folder, { recursive: true });
+  /** @param image whose `docker` folder the clone has. An image's tag is derived from that folder. */
+  constructor(image: "first release" | "current" = "first release") {
+    if (image === "first release") {
+      const folder = this.project.path("docker");
+      rmSync(folder, { recursive: true });
+      cpSync(join(import.meta.dirname, "docker"), folder, { recursive: true });
+    }
     mkdirSync(this.project.path(stacksFolder), { recursive: true });
     const backend = pathToFileURL(this.project.path(".serf", "state")).href;
     this.#env = pulumiTools().then(({ env }) => ({

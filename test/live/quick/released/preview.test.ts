@@ -1,21 +1,30 @@
 import { afterAll, test } from "vitest";
-import { changedPaths, partsOf } from "../../../../lib/review/preview.ts";
+import { textReview } from "../../../../lib/review/markdown.ts";
+import { changedPaths, partsOf, type Preview } from "../../../../lib/review/preview.ts";
 import { Offline } from "./offline.ts";
 import { recordedStacks } from "./recorded.ts";
 
 // Stacks deployed by the released version, previewed with the current program. README.md says what to do when one of
 // them changes.
 
-/** The stacks of 0.3.0. Those of earlier versions share the first one's image. */
-const isOf030 = (stack: string) => ["released-workloads", "released-site-030"].includes(stack);
+/**
+ * The stacks of 0.3.0, with the `maxUnavailable` of each and what its review begins with. They get the current image.
+ * Those of earlier versions keep the first one's, so that only the program can change their members.
+ */
+const upgrades: Readonly<Record<string, { maxUnavailable?: number; verdict: string }>> = {
+  "released-workloads": {
+    maxUnavailable: 1,
+    verdict: "5 members are replaced; at most 1 of 5 is down at a time",
+  },
+  "released-site-030": { verdict: "7 members are replaced; at most 7 of 7 are down at a time" },
+};
 
-const [before030, since030] = [new Offline(), new Offline("docker-0.3.0")];
+const [before030, since030] = [new Offline(), new Offline("current")];
 
 afterAll(() => Promise.all([before030.project.remove(), since030.project.remove()]));
 
 /** What a preview does to each resource, such as `replace joiner-1 (memory)`; `same` without the resource. */
-async function changesOf(stack: string): Promise<string[]> {
-  const { steps = [] } = await (isOf030(stack) ? since030 : before030).preview(stack);
+function changesOf({ steps = [] }: Preview): string[] {
   return steps.map((step) =>
     step.op === "same"
       ? step.op
@@ -23,7 +32,24 @@ async function changesOf(stack: string): Promise<string[]> {
   );
 }
 
-/** The changes that a stack's preview shows. No seed, joiner, app, job or port proxy is among them. */
+/** The options that the provider has added to the `build` in the state. */
+const buildDefaults =
+  "build.cpuPeriod, build.cpuQuota, build.cpuShares, build.forceRemove, build.memory, build.memorySwap, " +
+  "build.noCache, build.pullParent, build.shmSize, build.squash, build.suppressOutput";
+
+/** What follows from a new member image in any stack. The commands only get the image's name. */
+const newImage = [
+  `replace image (${buildDefaults}, name)`,
+  "replace image-removal (stdin, triggers[0])",
+  "update convergence (stdin)",
+  "update host ()",
+  "update joiners (environment.SERF_CONFIGURATIONS)",
+  "update process-limits (stdin)",
+  "update seed ()",
+  "update storage (environment.SERF_CONFIGURATIONS)",
+];
+
+/** The changes that a stack's preview shows. No app, job, port proxy, volume, key or address is among them. */
 const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   // The released program shows these offline as well. Each engine's provider would connect if its address were named.
   "released-engines": ["update engine-a (host)", "update engine-b (host)"],
@@ -54,8 +80,7 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "create proxy-check ()",
     "replace api-proxy (destroyGraceSeconds, image, mustRun, networksAdvanced, start)",
     "replace balancer-1 (image, labels[4], labels[5])",
-    "replace balancer-image (build.cpuPeriod, build.cpuQuota, build.cpuShares, build.forceRemove, build.memory, " +
-      "build.memorySwap, build.noCache, build.pullParent, build.shmSize, build.squash, build.suppressOutput, name)",
+    `replace balancer-image (${buildDefaults}, name)`,
     "replace balancer-image-removal (stdin, triggers[0])",
     "replace db-proxy (destroyGraceSeconds, image, mustRun, networksAdvanced, start)",
     "replace group.proxy-image (name)",
@@ -64,6 +89,29 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
     "update convergence (stdin)",
     "update group.proxy-image-build (stdin)",
     "update process-limits (stdin)",
+    "update release (stdin)",
+  ],
+  // Every member is replaced, for its image alone.
+  "released-workloads": [
+    ...newImage,
+    ...["seed", "joiner-1"].map((member) => `replace ${member} (image, labels[5], labels[6])`),
+    ...["api", "web"].flatMap((group) => [
+      `replace ${group}-1 (image, labels[5], labels[7])`,
+      `replace ${group}-workload (name)`,
+      `replace ${group}-workload-removal (stdin, triggers[0])`,
+      `update ${group}-workload-build (stdin)`,
+    ]),
+    "update host (stdin)",
+    "update image-trial (stdin)",
+  ],
+  "released-site-030": [
+    ...newImage,
+    ...["seed", "host", "api-1", "balancer-1", "db-1", "report-1", "web-1"].map(
+      (member) => `replace ${member} (image, labels[4], labels[5])`,
+    ),
+    "replace balancer-image (build.buildArgs.SERF_IMAGE, name)",
+    "replace balancer-image-removal (stdin, triggers[0])",
+    "update host-config (environment.SERF_CONFIGURATIONS)",
     "update release (stdin)",
   ],
 };
@@ -87,12 +135,18 @@ const again = [
   /^delete ([\w-]+-app-(handover|start-\d+)|balancer-config) \(\)$/,
 ];
 
-test.concurrent.for(recordedStacks)("%s does not change", async (stack, { expect }) => {
-  const steps = await changesOf(stack);
+test.concurrent.for(recordedStacks)("%s changes only as listed", async (stack, { expect }) => {
+  const upgrade = upgrades[stack];
+  const preview = await (upgrade ? since030 : before030).preview(stack);
+  const steps = changesOf(preview);
   expect(steps.length).toBeGreaterThan(10);
-  const allowed = isOf030(stack) ? [] : again;
+  const allowed = upgrade ? [] : again;
   const changes = steps
     .filter((step) => step !== "same" && !allowed.some((known) => known.test(step)))
     .toSorted();
-  expect(changes).toEqual(expectedChanges[stack] ?? []);
+  expect(changes).toEqual((expectedChanges[stack] ?? []).toSorted());
+  if (upgrade === undefined) return;
+  const review = textReview(preview, { stack, maxUnavailable: upgrade.maxUnavailable });
+  expect(review).toContain(upgrade.verdict);
+  expect(review).toContain("the upgrade replaces every member once");
 });

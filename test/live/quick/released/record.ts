@@ -31,7 +31,7 @@ project.variables = { PULUMI_CONFIG_PASSPHRASE: passphrase };
 
 const recordings: Readonly<Record<string, () => Promise<void>>> = {
   [releasedFirst]: async () => {
-    saveContext("docker");
+    replaceFolder(join(import.meta.dirname, "docker"), project.path("docker"));
     await recordAll(stacks.onOneEngine);
     const bed = await SwarmBed.start({ engines: 2, managers: 1 });
     await recordAll(stacks.onSwarm(bed)).finally(() => bed.stop());
@@ -40,7 +40,6 @@ const recordings: Readonly<Record<string, () => Promise<void>>> = {
   [releasedWithReleases]: () => recordWithFirstContext(stacks.withReleases),
   [releasedWithBackups]: () => recordWithFirstContext(stacks.withBackups, recordBackup),
   [releasedWithWorkloads]: async () => {
-    saveContext("docker-0.3.0");
     await recordAll(stacks.withWorkloads(await bridgeAddress()));
     await recordAll(stacks.besideWorkloads, recordBackup);
   },
@@ -68,10 +67,6 @@ async function bridgeAddress(): Promise<string> {
 function replaceFolder(folder: string, source: string): void {
   rmSync(folder, { recursive: true, force: true });
   cpSync(source, folder, { recursive: true });
-}
-
-function saveContext(name: string): void {
-  replaceFolder(join(import.meta.dirname, name), project.path("docker"));
 }
 
 /** The versions before 0.3.0 work with the first one's image, so one build context serves their previews. */

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { labelList } from "../../../../lib/naming/labels.ts";
 import { containerType, imageType, serfImageType } from "../../../../lib/naming/resourceTypes.ts";
 import { upgradeNotes, workloadSummary } from "../../../../lib/review/workloads.ts";
+import { imageLayout } from "../../../../lib/serf/image.ts";
 
 function member(op: string, group: string, inputs: object = {}) {
   const labels = labelList({ "serf.group": group, "serf.workload": "nginx" });
@@ -43,6 +44,7 @@ test("the upgrade is announced only when an image of an earlier version is repla
   expect(notes({ ref: "a" }, "replace")).toEqual([
     expect.stringContaining("replaces every member once"),
   ]);
-  expect(notes({ ref: "a", layout: 2 }, "replace")).toEqual([]);
+  expect(notes({ ref: "a", layout: 2 }, "replace")).toHaveLength(1);
+  expect(notes({ ref: "a", layout: imageLayout }, "replace")).toEqual([]);
   expect(notes({ ref: "a" }, "same")).toEqual([]);
 });

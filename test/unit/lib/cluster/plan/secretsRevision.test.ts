@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { recreatedFile } from "../../../../../lib/cluster/containers/workload.ts";
 import { secretsRevision } from "../../../../../lib/cluster/plan/secretsRevision.ts";
 import { labelList, secretsRevisionLabel } from "../../../../../lib/naming/labels.ts";
 import { containerType, volumeType } from "../../../../../lib/naming/resourceTypes.ts";
@@ -33,10 +32,6 @@ test("the same secrets keep the revision, in any order", () => {
   expect(revisionOf(secrets)).toBe("9");
   expect(revisionOf(Object.fromEntries(Object.entries(secrets).reverse()))).toBe("9");
   expect(revisionOf({}, {})).toBe("9");
-});
-
-test("the file that marks a recreated container is no secret", () => {
-  expect(revisionOf(secrets, { ...secrets, [recreatedFile]: "yes" })).toBe("9");
 });
 
 test.each<[string, Files]>([

@@ -1,0 +1,89 @@
+package main
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"encoding/base64"
+	"errors"
+	"net"
+	"strconv"
+	"time"
+)
+
+// Serf changes the keys of a running agent only by queries. Those that its RPC starts go to the whole cluster, even if the
+// agent is alone at the time: they wait in a queue until it has joined. So this program sends its agent the gossip packet
+// of a query itself, with the flag that keeps the receiver from passing it on.
+//
+// Sources: serf/messages.go and serf/internal_query.go in Serf; net.go and security.go in its memberlist library.
+const (
+	encryptionVersion = 1
+	// Marks a packet that memberlist hands to Serf.
+	userMessage       = 8
+	queryMessage      = 4
+	keyRequestMessage = 7
+	noBroadcastFlag   = 2
+
+	keyQueryTimeout = 30 * time.Second
+)
+
+// A keyQuery changes the keys of one agent.
+type keyQuery struct {
+	// install-key, use-key or remove-key.
+	name string
+	key  string
+}
+
+// sendTo returns when this container's agent has handled the query, which it may have refused. The agent gossips at the
+// address, and can decrypt with agentKey.
+func (q keyQuery) sendTo(address, agentKey string) error {
+	// The agent ignores a query whose Lamport time is too far behind its own.
+	stats, err := call("stats", nil)
+	if err != nil {
+		return err
+	}
+	lamportTime, err := strconv.Atoi(field[string](field[object](stats, "serf"), "query_time"))
+	if err != nil {
+		return err
+	}
+	connection, err := net.Dial("udp4", address)
+	if err != nil {
+		return err
+	}
+	defer connection.Close()
+	packet, err := q.packet(lamportTime, connection.LocalAddr().(*net.UDPAddr), agentKey)
+	if err != nil {
+		return err
+	}
+	connection.SetDeadline(time.Now().Add(keyQueryTimeout))
+	if _, err := connection.Write(packet); err != nil {
+		return err
+	}
+	_, err = connection.Read(make([]byte, 1))
+	return err
+}
+
+func (q keyQuery) packet(lamportTime int, respondTo *net.UDPAddr, agentKey string) ([]byte, error) {
+	key, keyErr := base64.StdEncoding.DecodeString(q.key)
+	secret, secretErr := base64.StdEncoding.DecodeString(agentKey)
+	block, cipherErr := aes.NewCipher(secret)
+	if err := errors.Join(keyErr, secretErr, cipherErr); err != nil {
+		return nil, err
+	}
+	gcm, err := cipher.NewGCM(block)
+	if err != nil {
+		return nil, err
+	}
+	message := pack([]byte{userMessage, queryMessage}, object{
+		"Name":    "_serf_" + q.name,
+		"Payload": string(pack([]byte{keyRequestMessage}, object{"Key": string(key)})),
+		"Flags":   noBroadcastFlag,
+		"LTime":   lamportTime,
+		"Addr":    string(respondTo.IP),
+		"Port":    respondTo.Port,
+		"Timeout": int(keyQueryTimeout),
+	})
+	nonce := make([]byte, gcm.NonceSize())
+	rand.Read(nonce)
+	return gcm.Seal(append([]byte{encryptionVersion}, nonce...), nonce, message, nil), nil
+}

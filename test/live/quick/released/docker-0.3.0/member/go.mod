@@ -1,3 +1,0 @@
-module serf-member
-
-go 1.24
