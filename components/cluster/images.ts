@@ -114,13 +114,13 @@ function declareWorkloadImages(
   const { nameOf, settings } = plan;
   return [...plan.workloadImages].map(([group, { base, serfImage, source }]) => {
     const check = handlerCheckOf(plan, [group], `groups.${group}.workload`);
-    const path = settings.groups.find(({ name }) => name === group)!.workload!.environment["PATH"];
+    const { environment, user } = settings.groups.find(({ name }) => name === group)!.workload!;
     const args = {
       base: base.kind === "built" ? planBuild(plan, base.source) : base,
       baseName: nameOf(baseImageResource(group)),
       serfImage: serfImages.get(serfImage)!,
       build: planBuild(plan, source),
-      handlerCheck: check && { ...check, path },
+      handlerCheck: check && { ...check, path: environment["PATH"], user },
     };
     // Only the first engine builds, so the resources are not named after it.
     const engine = { ...plan.engines[0], name: undefined, link: plan.link };

@@ -15,11 +15,11 @@ const linkFolder = "/usr/local/bin"
 // install is the one step of a Dockerfile that turns any image into that of a member. For a workload, the build
 // argument WORKLOAD_PROGRAM has the imageProgram as JSON.
 func install([]string) int {
-	steps := []error{createFolders(), prepareHandlers(), provideShell(), link("serf"), link("member-address")}
+	steps := []error{createFolders(), eachHandlerFile(repairScript), provideShell(), link("serf"), link("member-address")}
 	if program := os.Getenv("WORKLOAD_PROGRAM"); program != "" {
 		steps = append(steps, installWorkload(program))
 	} else {
-		steps = append(steps, link("handle"), link("agent"), link("task"), addUser())
+		steps = append(steps, link("handle"), link("agent"), link("task"), addUser(), eachHandlerFile(makeReadable))
 		steps = append(steps, os.MkdirAll("/tmp", 0o777), os.Chmod("/tmp", 0o777|os.ModeSticky))
 	}
 	if err := errors.Join(steps...); err != nil {
@@ -42,40 +42,64 @@ func installWorkload(program string) error {
 // createFolders gives the agent's group write access, because a workload runs as any user, with that group added.
 func createFolders() error {
 	var steps []error
-	for _, folder := range []string{configFolder, linkFolder, "/var/lib/serf", "/run/serf"} {
+	for _, folder := range []string{configFolder, handlerFolder, linkFolder, "/var/lib/serf", "/run/serf"} {
 		steps = append(steps, os.MkdirAll(folder, 0o755))
 	}
 	for _, folder := range []string{"/var/lib/serf", "/run/serf"} {
 		steps = append(steps, os.Chown(folder, agentID, agentID), os.Chmod(folder, 0o775))
 	}
+	// The image may have these folders already, for its owner alone.
+	for _, folder := range []string{filepath.Dir(handlerFolder), handlerFolder} {
+		if info, err := os.Stat(folder); err == nil {
+			steps = append(steps, os.Chmod(folder, info.Mode()|0o111))
+		}
+	}
 	return errors.Join(steps...)
 }
 
-// prepareHandlers repairs what a checkout does to scripts. With a strict umask only their owner can read them. On Windows
-// their lines may end in CR LF, and the kernel would look for an interpreter whose name ends in CR.
-func prepareHandlers() error {
-	return filepath.WalkDir(filepath.Dir(handlerFolder), func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.Type()&fs.ModeSymlink != 0 {
+// eachHandlerFile visits the handlers' folder and everything in it, except links.
+func eachHandlerFile(visit func(path string, mode fs.FileMode) error) error {
+	return filepath.Walk(handlerFolder, func(path string, info fs.FileInfo, err error) error {
+		if err != nil || info.Mode()&fs.ModeSymlink != 0 {
 			return err
 		}
-		info, err := entry.Info()
-		if err != nil {
-			return err
-		}
-		mode := info.Mode().Perm() | 0o444
-		if mode&0o100 != 0 {
-			mode |= 0o111
-		}
-		if err := os.Chmod(path, mode); err != nil || entry.IsDir() {
-			return err
-		}
-		content, err := os.ReadFile(path)
-		firstLine, _, _ := bytes.Cut(content, []byte("\n"))
-		if bytes.HasPrefix(firstLine, []byte("#!")) && bytes.HasSuffix(firstLine, []byte("\r")) {
-			return os.WriteFile(path, bytes.ReplaceAll(content, []byte("\r\n"), []byte("\n")), mode)
-		}
-		return err
+		return visit(path, info.Mode())
 	})
+}
+
+// makeReadable undoes the strict umask of a checkout. A workload's image gets the stack's handlers with this already
+// done, and its own files keep their mode.
+func makeReadable(path string, mode fs.FileMode) error {
+	if mode&0o100 != 0 {
+		mode |= 0o111
+	}
+	return os.Chmod(path, mode|0o444)
+}
+
+const byteOrderMark = "\ufeff"
+
+// repairScript undoes what editors and checkouts on Windows do to a script. A byte order mark hides its #! from the
+// kernel, and a CR becomes a part of the interpreter's name, or of a command's last word.
+func repairScript(path string, mode fs.FileMode) error {
+	if !mode.IsRegular() {
+		return nil
+	}
+	content, err := os.ReadFile(path)
+	script := bytes.TrimPrefix(content, []byte(byteOrderMark))
+	isScript := mode&0o111 != 0 || bytes.HasPrefix(script, []byte("#!"))
+	if err != nil || !isScript || bytes.IndexByte(script, 0) >= 0 {
+		return err
+	}
+	// A script that has a CR only in between, as in an HTTP request, means it.
+	firstLine, _, _ := bytes.Cut(script, []byte("\n"))
+	wholeLines := script[:bytes.LastIndexByte(script, '\n')+1]
+	if bytes.HasSuffix(firstLine, []byte("\r")) || bytes.HasSuffix(wholeLines, []byte("\r\n")) {
+		script = bytes.ReplaceAll(script, []byte("\r\n"), []byte("\n"))
+	}
+	if len(script) == len(content) {
+		return nil
+	}
+	return os.WriteFile(path, script, mode)
 }
 
 // provideShell lets Serf start handlers in an image without a shell; see runHandlerCommand.

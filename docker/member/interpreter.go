@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 )
 
 // checkHandlers prints a line "NAME PROBLEM" for each of the named handlers that cannot run in this image.
@@ -23,6 +24,9 @@ func checkHandlers(names []string) int {
 	return code
 }
 
+// See access(2).
+const mayExecute = 1
+
 func handlerProblem(path string) string {
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() {
@@ -31,7 +35,15 @@ func handlerProblem(path string) string {
 	if info.Mode()&0o111 == 0 {
 		return "has a file " + path + " that is not executable"
 	}
-	for _, interpreter := range interpretersOf(path) {
+	content, err := os.ReadFile(path)
+	if err != nil || syscall.Access(path, mayExecute) != nil {
+		return fmt.Sprintf("has a file %s that the user %d may not read and run; give it the mode 755", path, os.Getuid())
+	}
+	interpreters, problem := interpretersOf(content)
+	if problem != "" {
+		return "has a file " + path + " that " + problem
+	}
+	for _, interpreter := range interpreters {
 		if !isInstalled(interpreter) {
 			return "needs " + interpreter + ", which the image does not have"
 		}
@@ -39,21 +51,27 @@ func handlerProblem(path string) string {
 	return ""
 }
 
-// interpretersOf returns the programs that running a file needs: for a binary, its dynamic loader.
-func interpretersOf(path string) []string {
-	if binary, err := elf.Open(path); err == nil {
-		defer binary.Close()
+// interpretersOf returns the programs that running a file needs, which for a binary is its dynamic loader, or else why no
+// program can run it.
+func interpretersOf(content []byte) (interpreters []string, problem string) {
+	if binary, err := elf.NewFile(bytes.NewReader(content)); err == nil {
 		for _, segment := range binary.Progs {
 			if segment.Type == elf.PT_INTERP {
 				loader, _ := io.ReadAll(segment.Open())
-				return []string{string(bytes.TrimRight(loader, "\x00"))}
+				return []string{string(bytes.TrimRight(loader, "\x00"))}, ""
 			}
 		}
-		return nil
+		return nil, ""
 	}
-	content, _ := os.ReadFile(path)
-	firstLine, _, _ := bytes.Cut(content, []byte("\n"))
-	return parseShebang(string(firstLine))
+	firstLine, _, _ := strings.Cut(string(content), "\n")
+	switch {
+	case strings.Contains(firstLine, "\x00"):
+		return nil, "is neither a Linux program nor a script in UTF-8"
+	// What repairScript has left, such as the target of a link.
+	case strings.HasPrefix(firstLine, byteOrderMark), strings.Contains(firstLine, "\r"):
+		return nil, "has a byte order mark or a CR in its first line; save it as plain UTF-8 with LF line endings"
+	}
+	return parseShebang(firstLine), ""
 }
 
 // parseShebang returns the program in the first line of a script and, if that is env, the program that env looks up.

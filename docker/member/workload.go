@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 )
@@ -86,7 +85,11 @@ func (w *workload) start(command []string) (err error) {
 	if len(command) == 0 {
 		command = w.Cmd
 	}
-	arguments := slices.Concat(w.Entrypoint, command)
+	arguments := command
+	// Docker takes ENTRYPOINT [""] for none.
+	if !slices.Equal(w.Entrypoint, []string{""}) {
+		arguments = slices.Concat(w.Entrypoint, command)
+	}
 	if len(arguments) == 0 {
 		return errors.New("its image has neither ENTRYPOINT nor CMD; set command")
 	}
@@ -140,21 +143,6 @@ func (w *workload) terminate() int {
 	w.signal(parseSignal(w.StopSignal))
 	closesWithin(w.exited, stopTimeout)
 	return w.stop(syscall.SIGKILL)
-}
-
-// parseSignal reads the value of STOPSIGNAL, which is a number or a name with or without SIG.
-func parseSignal(text string) syscall.Signal {
-	if number, err := strconv.Atoi(text); err == nil {
-		return syscall.Signal(number)
-	}
-	named := map[string]syscall.Signal{
-		"HUP": syscall.SIGHUP, "INT": syscall.SIGINT, "QUIT": syscall.SIGQUIT, "KILL": syscall.SIGKILL,
-		"USR1": syscall.SIGUSR1, "USR2": syscall.SIGUSR2, "WINCH": syscall.SIGWINCH, "PWR": syscall.SIGPWR,
-	}
-	if signal, isKnown := named[strings.TrimPrefix(strings.ToUpper(text), "SIG")]; isKnown {
-		return signal
-	}
-	return syscall.SIGTERM
 }
 
 // reportReadiness prints why the workload is not ready, or nothing if it is.

@@ -192,6 +192,13 @@ func TestACommandReplacesOnlyTheDefaultArguments(t *testing.T) {
 	expectEqual(t, "the arguments", web.read("/arguments"), "[two words][--]")
 }
 
+func TestAnEmptyEntryPointIsNone(t *testing.T) {
+	inSandbox(t)
+	web := newMember(t, "web", nil)
+	web.program = &imageProgram{Entrypoint: []string{""}, Cmd: []string{"sh", "-c", "touch /running" + idle}}
+	web.start().awaitFile("/running")
+}
+
 func TestSecretsReachTheWorkloadAndNotTheLog(t *testing.T) {
 	inSandbox(t)
 	const password = "first line\nof the password"

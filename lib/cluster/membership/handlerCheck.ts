@@ -14,17 +14,20 @@ export interface HandlerCheckInput {
   readonly handlers: Readonly<Record<string, string>>;
   /** The `PATH` of the members' containers. Default: the image's. */
   readonly path?: string | undefined;
+  /** The user of the members' containers. Default: the image's. */
+  readonly user?: string | undefined;
   readonly labels: Labels;
 }
 
-/** @throws Error that names each handler whose script or interpreter the image lacks. */
+/** @throws Error that names each handler that cannot run in the image, and says why. */
 export async function checkHandlers(engine: Engine, input: HandlerCheckInput): Promise<void> {
-  const { image, subject, handlers, path, labels } = input;
+  const { image, subject, handlers, path, user, labels } = input;
   const names = Object.keys(handlers);
   const spec = {
     Image: image,
     Entrypoint: [memberProgram, "check-handlers", ...names],
     Env: path === undefined ? [] : [`PATH=${path}`],
+    User: user,
     Labels: { ...labels, [roleLabel]: "trial" },
     HostConfig: { NetworkMode: "none", LogConfig: { Type: "json-file" } },
   };
@@ -46,6 +49,6 @@ export async function checkHandlers(engine: Engine, input: HandlerCheckInput): P
   });
   throw new Error(
     `Some handlers cannot run in the image of ${subject}, so no member was changed:${problems.join("")}\n` +
-      "Add what is missing to the image, or set the handler only for groups whose image has it.",
+      "Fix the script or the image, or set the handler only for groups whose image can run it.",
   );
 }

@@ -27,6 +27,7 @@ export interface EngineImage {
     readonly Cmd?: readonly string[] | null;
     readonly User?: string;
     readonly StopSignal?: string;
+    readonly OnBuild?: readonly string[] | null;
     readonly Env?: readonly string[] | null;
     readonly Volumes?: object | null;
     readonly Labels?: Readonly<Record<string, string>> | null;

@@ -272,7 +272,7 @@ test("the check of an image names a handler that it lacks, and none that can run
   const handlers = { who: "handlers.who", absent: "groups.user.handlers.absent" };
   const input = { image, subject: "the test", handlers, labels: labelsOf("serf", "e2e-handlers") };
   await expect(checkHandlers(clientEngine(), input)).rejects.toThrow(
-    ":\n  - groups.user.handlers.absent has no file /etc/serf/handlers/absent\nAdd",
+    ":\n  - groups.user.handlers.absent has no file /etc/serf/handlers/absent\nFix",
   );
 });
 
