@@ -3,9 +3,6 @@ package main
 import (
 	"crypto/rand"
 	"encoding/base64"
-	"errors"
-	"os"
-	"slices"
 )
 
 // An agent beside a workload must stay out of the cluster until that workload has started. Not joining is not enough: other
@@ -33,17 +30,10 @@ func endIsolation(ownKey, address string) error {
 		queries = append(queries, keyQuery{"install-key", key})
 	}
 	queries = append(queries, keyQuery{"use-key", keys[0]}, keyQuery{"remove-key", ownKey})
-	// Serf records each change in this file, which is thus the proof of success.
-	if err := os.Remove(keyringPath()); err != nil {
-		return err
-	}
 	for _, query := range queries {
 		if err := query.sendTo(address, ownKey); err != nil {
 			return err
 		}
-	}
-	if installed, err := readKeys(keyringPath()); err != nil || !slices.Equal(installed, keys) {
-		return errors.New("the agent has not taken the cluster's keys")
 	}
 	return nil
 }

@@ -99,6 +99,15 @@ func TestAMembersStartChangesNoOtherMembersKeys(t *testing.T) {
 	}
 }
 
+func TestAnAgentThatCannotRespondToKeyQueriesJoins(t *testing.T) {
+	inSandbox(t)
+	seed := startSeed(t)
+	web := newMember(t, strings.Repeat("long-name", 10), seed).withWorkload(idle)
+	web.config["query_response_size_limit"] = 128
+	seed.awaitJoin(web.start())
+	web.awaitLog("Failed to respond to key query")
+}
+
 func TestAnAgentThatCannotTakeTheClustersKeysExits(t *testing.T) {
 	inSandbox(t)
 	web := newMember(t, "web", nil).withWorkload("touch /running" + idle).withPort()
@@ -106,7 +115,7 @@ func TestAnAgentThatCannotTakeTheClustersKeysExits(t *testing.T) {
 	web.write(declaredKeyringPath, `["dG9vIHNob3J0"]`, 0o444)
 	web.listen(containerAddress)
 	web.expectExit(137)
-	expectText(t, web.log(), "the agent cannot join: the agent has not taken the cluster's keys")
+	expectText(t, web.log(), "the agent cannot join: it has refused install-key")
 }
 
 func TestAKeyThatAnotherStackHasRotatedLastsAsLongAsTheContainer(t *testing.T) {

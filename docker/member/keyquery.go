@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"net"
+	"os"
 	"strconv"
 	"time"
 )
@@ -34,8 +35,7 @@ type keyQuery struct {
 	key  string
 }
 
-// sendTo returns when this container's agent has handled the query, which it may have refused. The agent gossips at the
-// address, and can decrypt with agentKey.
+// sendTo returns when this container's agent has changed its keys. It gossips at the address, and can decrypt with agentKey.
 func (q keyQuery) sendTo(address, agentKey string) error {
 	// The agent ignores a query whose Lamport time is too far behind its own.
 	stats, err := call("stats", nil)
@@ -55,12 +55,25 @@ func (q keyQuery) sendTo(address, agentKey string) error {
 	if err != nil {
 		return err
 	}
-	connection.SetDeadline(time.Now().Add(keyQueryTimeout))
+	// Serf records each change in this file, which is thus the proof of success.
+	if err := os.Remove(keyringPath()); err != nil {
+		return err
+	}
 	if _, err := connection.Write(packet); err != nil {
 		return err
 	}
-	_, err = connection.Read(make([]byte, 1))
-	return err
+	// No response comes if it would exceed the agent's query_response_size_limit.
+	for deadline := time.Now().Add(keyQueryTimeout); time.Now().Before(deadline); {
+		connection.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
+		size, _ := connection.Read(make([]byte, 1))
+		if _, err := readKeys(keyringPath()); err == nil {
+			return nil
+		}
+		if size > 0 {
+			return errors.New("it has refused " + q.name)
+		}
+	}
+	return errors.New("it has not handled " + q.name)
 }
 
 func (q keyQuery) packet(lamportTime int, respondTo *net.UDPAddr, agentKey string) ([]byte, error) {
