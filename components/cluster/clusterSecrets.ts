@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { clusterSecretsType } from "../../lib/naming/resourceTypes.ts";
+import { noKey } from "../../lib/serf/keyring.ts";
 import { runScript, type ScriptOutput } from "../stack/runScript.ts";
 
 export interface ClusterSecretsArgs {
@@ -16,7 +17,9 @@ export class ClusterSecrets extends pulumi.ComponentResource {
 
   constructor(name: string, args: ClusterSecretsArgs, opts?: pulumi.ComponentResourceOptions) {
     const { keyRotation, gossipKey } = args;
-    super(clusterSecretsType, name, { keyRotation }, opts);
+    // For the policy `encrypted-gossip`, which cannot see the key in the preview of a new stack.
+    const inputs = { keyRotation, ...(gossipKey === noKey && { encryptGossip: false }) };
+    super(clusterSecretsType, name, inputs, opts);
 
     const generate = (secretName: string, triggers: unknown[]) => {
       const run = { create: "secrets", triggers, logging: "none" } as const;

@@ -1,5 +1,6 @@
 /** Requires encrypted gossip. Agents in Swarm services get the keys as a file. */
 import {
+  clusterSecretsType,
   commandType,
   containerType,
   hostAgentType,
@@ -30,7 +31,6 @@ export const encryption: StackRule = {
   name: "encrypted-gossip",
   description: "Every agent gets a gossip key.",
   check: (resources) => {
-    const generated = resources.filter(({ secretOutputs }) => secretOutputs.includes("stdout"));
     // This variable lists the configurations that a command writes, or whose agents leave when the command is deleted.
     const writers = resources.filter(
       ({ type, inputs }) =>
@@ -54,12 +54,12 @@ export const encryption: StackRule = {
       ...(hasContainers && writers.length === 0
         ? [{ message: "No command writes a gossip key for the containers." }]
         : []),
-      ...[...writers, ...starters].flatMap((command) => keyViolations(command, "stdin", generated)),
+      ...[...writers, ...starters].flatMap((command) => keyViolations(command, "stdin", resources)),
       ...withoutKeyring.map(({ urn }) => ({
         urn,
         message: `taskSpec.containerSpec.secrets has no docker.Secret of this stack as ${keyringFile}.`,
       })),
-      ...[...keyrings].flatMap((keyring) => keyViolations(keyring, "data", generated)),
+      ...[...keyrings].flatMap((keyring) => keyViolations(keyring, "data", resources)),
     ];
   },
 };
@@ -83,18 +83,27 @@ function keyringsOf(
 function keyViolations(
   resource: StackResource,
   input: "stdin" | "data",
-  generated: readonly StackResource[],
+  resources: readonly StackResource[],
 ): Violation[] {
   const { urn, inputs } = resource;
   const value = inputs[input];
+  const turnedOff = `${input} has no gossipKey: encryptGossip must be true, but is false.`;
   if (value === unknownValue) {
-    if (inputDependsOn(resource, input, generated)) return [];
-    return [{ urn, message: `${input} is not known, and nothing that it is made from is secret.` }];
+    const generated = resources.filter((other) => other.urn.includes(`${clusterSecretsType}$`));
+    if (!inputDependsOn(resource, input, generated)) {
+      return [
+        { urn, message: `${input} is not known, and is not made from the cluster's secrets.` },
+      ];
+    }
+    // The RPC token of a new stack is generated in any case, and hides the key next to it.
+    const isOff = resources.some(
+      (other) =>
+        other.type === clusterSecretsType && (other.inputs["encryptGossip"] ?? true) !== true,
+    );
+    return isOff ? [{ urn, message: turnedOff }] : [];
   }
   const isKeyring = input === "data";
-  if (!isKeyring && jsonIn(value)["gossipKey"] === "") {
-    return [{ urn, message: "stdin has no gossipKey: encryptGossip must be true, but is false." }];
-  }
+  if (!isKeyring && jsonIn(value)["gossipKey"] === "") return [{ urn, message: turnedOff }];
   const keys = isKeyring
     ? parseJson(Buffer.from(String(value), "base64").toString())
     : [jsonIn(value)["gossipKey"] || undefined];

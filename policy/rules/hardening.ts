@@ -73,9 +73,8 @@ export const hardening = [
     // `no-capabilities` covers the capabilities of all other containers.
     container: (inputs, isApp) => {
       const { capabilities, gpus, runtime } = inputs;
-      const adds = typeof capabilities === "symbol" ? capabilities : mapIn(capabilities)["adds"];
       return [
-        ...(isApp ? extraCapabilities("capabilities.adds", adds) : []),
+        ...(isApp ? extraCapabilities("capabilities.adds", mapIn(capabilities)["adds"]) : []),
         ...["devices", "deviceRequests", "deviceCgroupRules"].map((input) =>
           requireEmpty(input, inputs[input]),
         ),

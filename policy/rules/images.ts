@@ -1,4 +1,5 @@
 /** Requires immutable image references. */
+import { isMap } from "../../lib/host/json.ts";
 import {
   commandType,
   containerType,
@@ -28,8 +29,8 @@ const registryDigest = /^[^@]+@sha256:[0-9a-f]{64}$/;
 export const images: StackRule = {
   name: "pinned-images",
   description:
-    "An image is named by its digest or ID, or the stack builds it, or it is an app's. That of a service is named by its " +
-    "digest.",
+    "An image is named by its digest or ID, or the stack builds it, or it is an app's. That of an agent's service is " +
+    "named by its digest.",
   check: (resources) => {
     const built = resources.filter(
       (resource) => resource.type === imageType && isBuilt(resource, resources),
@@ -48,7 +49,7 @@ export const images: StackRule = {
       return [{ urn, message: found(input, image, allowed) }];
     });
     const serviceViolations = resources.flatMap((resource) => {
-      if (resource.type !== serviceType) return [];
+      if (resource.type !== serviceType || belongsToApp(resource)) return [];
       const { image } = containerSpecIn(resource.inputs);
       // An image gets its registry digest only when it is pushed.
       if (image === unknownValue && inputDependsOn(resource, "taskSpec", pushed)) return [];
@@ -81,7 +82,7 @@ function isBuilt(
   { inputs, dependencies }: StackResource,
   resources: readonly StackResource[],
 ): boolean {
-  if (inputs["build"] !== undefined) return true;
+  if (isMap(inputs["build"])) return true;
   return resources.some((resource) => {
     const {
       urn,

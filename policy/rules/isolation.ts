@@ -74,7 +74,7 @@ export const isolation = [
     ],
     service: (spec, { endpointSpec }) => {
       if (isBalancer(spec)) return [];
-      const ports = endpointSpec === unknownValue ? endpointSpec : mapIn(endpointSpec)["ports"];
+      const ports = mapIn(endpointSpec)["ports"];
       const input = "endpointSpec.ports";
       const allowed = "empty, since Swarm publishes a port on all addresses of its nodes";
       return checkEach(input, ports, (port) => [found(input, mapIn(port)["targetPort"], allowed)]);
@@ -99,7 +99,7 @@ export const isolation = [
     service: (_, { taskSpec }) => {
       const networks = mapIn(taskSpec)["networksAdvanceds"];
       // The provider may report the whole list as unknown until the stack's network exists.
-      if (networks === unknownValue) return [];
+      if (networks === unknownValue && taskSpec !== unknownValue) return [];
       return checkEach("taskSpec.networksAdvanceds", networks, checkServiceNetwork);
     },
     // Drivers such as macvlan put containers on the host's own network.
@@ -155,7 +155,7 @@ function checkDriver(input: string, driver: unknown): string | false {
  * the other options, which may hold a password.
  */
 function checkDriverOptions(input: string, options: unknown): string | false {
-  const device = options === unknownValue ? options : mapIn(options)["device"];
+  const device = mapIn(options)["device"];
   const isNfsExport = typeof device === "string" && /^[\w.-]*:\//.test(device);
   const allowed = "unset, tmpfs or an NFS export";
   return !isNfsExport && allowOnly(`${input}.device`, device, [undefined, "tmpfs"], allowed);

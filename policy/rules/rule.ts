@@ -145,12 +145,23 @@ function formatValue(value: unknown): string {
   return text.length > 100 ? `${text.slice(0, 100)}…` : text;
 }
 
+/** An unknown list has an unknown item, so that it does not pass for an empty one. */
 export function listIn(value: unknown): readonly unknown[] {
+  if (value === unknownValue) return [unknownValue];
   return Array.isArray(value) ? value : [];
 }
 
+const unknownMap: Inputs = new Proxy({}, { get: () => unknownValue });
+
+/** Every field of an unknown map is unknown, so that none passes for unset. */
 export function mapIn(value: unknown): Inputs {
+  if (value === unknownValue) return unknownMap;
   return isMap(value) ? value : {};
+}
+
+export function hasUnknown(value: unknown): boolean {
+  if (typeof value === "object" && value !== null) return Object.values(value).some(hasUnknown);
+  return value === unknownValue;
 }
 
 export function jsonIn(text: unknown): Inputs {
@@ -183,8 +194,16 @@ export const labels: ResourceRule = {
   },
 };
 
+/** Also true if the role is not known. */
 export function isAgent(inputs: Inputs): boolean {
-  return isAgentRole(declaredLabels(inputs).get(roleLabel));
+  const role = labelOf(inputs, roleLabel);
+  return role === unknownValue || isAgentRole(role);
+}
+
+/** The value of a label; unknown if it may be a label whose name is not known. */
+export function labelOf(inputs: Inputs, label: string): unknown {
+  const labels = declaredLabels(inputs);
+  return labels.get(label) ?? (labels.has(String(unknownValue)) ? unknownValue : undefined);
 }
 
 /** The labels of a Docker object, of a service's containers, or of an image build. */

@@ -1,5 +1,5 @@
 /** Forbids secrets that anyone who can inspect containers, services or processes could read. */
-import { stateLabel } from "../../lib/naming/labels.ts";
+import { roleLabel, schedulerRole, stateLabel } from "../../lib/naming/labels.ts";
 import {
   commandType,
   containerType,
@@ -10,6 +10,8 @@ import {
 import {
   containerSpecIn,
   type Declared,
+  declaredLabels,
+  hasUnknown,
   inputDependsOn,
   belongsToApp,
   isImageBuild,
@@ -46,13 +48,18 @@ export const plainSecrets: ResourceRule = {
     const inputs = exposed[resource.type]!;
     const allowed = allowedFor(resource.type);
     const marked = resource.secretInputs.filter((path) => inputs.includes(path.split(".")[0]!));
-    return [
+    const violations = [
       ...marked.map((path) => `${path} is a secret, which must be passed as ${allowed}.`),
       ...namedSecrets(resource).map(
         (name) =>
           `${name} has a value and is named like a secret, which must be passed as ${allowed}.`,
       ),
     ];
+    if (violations.length > 0) return violations;
+    return unknownInputs(resource).map(
+      (input) =>
+        `${input} is not known before the change and may hold a secret, which must be passed as ${allowed}.`,
+    );
   },
 };
 
@@ -91,14 +98,14 @@ export const derivedSecrets: StackRule = {
     return resources
       .filter(({ type }) => [containerType, serviceType, serviceConfigType].includes(type))
       .flatMap((resource) => {
-        const { urn, type, inputs } = resource;
+        const { urn, type } = resource;
         const isService = type === serviceType;
         const derivedInputs = exposed[type]!.filter((input) =>
           inputDependsOn(resource, input, isService ? nonDockerSecrets : all),
         );
         const possiblyDerivedInputs =
           isService && derivedInputs.length === 0 && inputDependsOn(resource, "taskSpec", all)
-            ? unknownSpecFields(inputs)
+            ? unknownSpecFields(resource)
             : [];
         return [
           ...derivedInputs.map((input) => `${input} is made from a secret`),
@@ -117,38 +124,55 @@ export const derivedSecrets: StackRule = {
  * The unknown fields of a service's container spec. Pulumi does not say which fields depend on the secrets that the
  * service references.
  */
-function unknownSpecFields(service: Declared["inputs"]): string[] {
-  const spec = containerSpecIn(service);
+function unknownSpecFields(service: Declared): string[] {
+  const spec = containerSpecIn(service.inputs);
   // The identity of a new state is not known yet either, and is no secret.
   const labels = listIn(spec["labels"]).filter((entry) => mapIn(entry)["label"] !== stateLabel);
-  const specFields: Declared["inputs"] = { ...spec, labels };
-  return ["commands", "args", "env", "labels", "healthcheck"]
-    .filter((part) => hasUnknown(specFields[part]))
+  // The arguments of an app with secrets include its image's command, which is not known before the image exists.
+  return ["commands", ...(belongsToApp(service) ? [] : ["args"]), "env", "labels", "healthcheck"]
+    .filter((part) => hasUnknown(part === "labels" ? labels : spec[part]))
     .map((part) => `taskSpec.containerSpec.${part}`);
 }
 
-function hasUnknown(value: unknown): boolean {
-  if (typeof value === "object" && value !== null) return Object.values(value).some(hasUnknown);
-  return value === unknownValue;
+/**
+ * The values in which names are looked for, by input. Apps are exempt: many images accept a password only that way, and
+ * `up` does not reject it.
+ */
+function searchedInputs(resource: Declared): Declared["inputs"] {
+  if (belongsToApp(resource)) return {};
+  const { type, inputs } = resource;
+  const { env, commands, args } = containerSpecIn(inputs);
+  const { envs, command, entrypoints, data, dataRaw } = inputs;
+  const decoded = typeof data === "string" ? Buffer.from(data, "base64").toString() : data;
+  return {
+    [containerType]: { envs, command, entrypoints },
+    [serviceType]: {
+      "taskSpec.containerSpec.env": env,
+      "taskSpec.containerSpec.commands or args": [...listIn(commands), ...listIn(args)],
+    },
+    [serviceConfigType]: { data: decoded, dataRaw },
+    [commandType]: Object.fromEntries(exposed[commandType]!.map((input) => [input, inputs[input]])),
+  }[type]!;
 }
 
 /**
- * The names of variables, options and fields that have a value and are named like a secret. Apps are exempt: many
- * images accept a password only that way, and `up` does not reject it.
+ * The inputs that cannot be searched yet. Exempt are the variables in which the helper scripts and the scheduler get the
+ * stack's labels, since one of those is the identity of a new state.
  */
+function unknownInputs(resource: Declared): string[] {
+  const isScheduler = declaredLabels(resource.inputs).get(roleLabel) === schedulerRole;
+  return Object.entries(searchedInputs(resource)).flatMap(([input, value]) => {
+    if (input === "envs" && isScheduler) return [];
+    if (input !== "environment" || value === unknownValue) return hasUnknown(value) ? [input] : [];
+    return Object.entries(mapIn(value))
+      .filter(([name, text]) => text === unknownValue && !name.startsWith("SERF_"))
+      .map(([name]) => `environment.${name}`);
+  });
+}
+
+/** The names of variables, options and fields that have a value and are named like a secret. */
 function namedSecrets(resource: Declared): string[] {
-  if (belongsToApp(resource)) return [];
-  const { type, inputs } = resource;
-  const { env, commands, args } = containerSpecIn(inputs);
-  const { data, dataRaw } = inputs;
-  const encoded = typeof data === "string" ? data : "";
-  const values: readonly unknown[] = {
-    [containerType]: [inputs["envs"], inputs["command"], inputs["entrypoints"]],
-    [serviceType]: [env, [...listIn(commands), ...listIn(args)]],
-    [serviceConfigType]: [dataRaw ?? Buffer.from(encoded, "base64").toString()],
-    [commandType]: exposed[commandType]!.map((input) => inputs[input]),
-  }[type]!;
-  return values.flatMap((value) => {
+  return Object.values(searchedInputs(resource)).flatMap((value) => {
     const words = typeof value === "string" ? value.split(/\s+/) : listIn(value);
     return [
       ...secretVariables(value),
@@ -199,10 +223,11 @@ function secretOptions(words: readonly unknown[]): string[] {
   });
 }
 
-/** Secret-like names of JSON fields, at any depth. */
+/** Secret-like names of JSON fields, at any depth. Users name their tags freely, and Serf shows them to every member. */
 function secretFields(value: unknown): string[] {
   if (Array.isArray(value)) return value.flatMap(secretFields);
-  return Object.entries(mapIn(value)).flatMap(([name, inner]) =>
+  const fields = Object.entries(mapIn(value)).filter(([name]) => name !== "tags");
+  return fields.flatMap(([name, inner]) =>
     typeof inner === "string" && inner !== "" && isSecretName(name) ? [name] : secretFields(inner),
   );
 }

@@ -8,7 +8,15 @@ import {
 } from "../../lib/naming/resourceTypes.ts";
 import { engineLabel } from "../../lib/naming/labels.ts";
 import { defaultLimits } from "../../lib/cluster/neighbourTable/demand.ts";
-import { isAgent, declaredLabels, mapIn, type StackResource, type StackRule } from "./rule.ts";
+import {
+  isAgent,
+  found,
+  labelOf,
+  mapIn,
+  type StackResource,
+  type StackRule,
+  unknownValue,
+} from "./rule.ts";
 
 /** The settings allow 1000 joiners, a seed and the host's agent, or one on each node of a Swarm. */
 const mostMembers = 1002;
@@ -18,6 +26,11 @@ export const memberLimit: StackRule = {
   description: "A cluster has at most maxMembers members. A service on all nodes counts as one.",
   settings: { maxMembers: mostMembers },
   check: (resources, { maxMembers = mostMembers }) => {
+    const uncounted = resources.filter((resource) => replicasOf(resource) === unknownValue);
+    if (uncounted.length > 0) {
+      const message = found("mode.replicated.replicas", unknownValue, "a number");
+      return uncounted.map(({ urn }) => ({ urn, message }));
+    }
     const counts = resources.map((resource) => (isMember(resource) ? 1 : countTasks(resource)));
     const members = counts.reduce((sum, count) => sum + count, 0);
     if (members <= maxMembers) return [];
@@ -33,7 +46,9 @@ export const neighbourTable: StackRule = {
   settings: { entries: defaultLimits.gc_thresh3 },
   check: (resources, { entries = defaultLimits.gc_thresh3 }) => {
     const members = resources.filter(isMember);
-    const engines = Map.groupBy(members, engineOf);
+    // Members whose engine is not known may all be on the same one.
+    const isPlaced = members.every((member) => engineOf(member) !== unknownValue);
+    const engines = Map.groupBy(members, (member) => (isPlaced ? engineOf(member) : undefined));
     const [fullest] = [...engines].toSorted(([, a], [, b]) => b.length - a.length);
     if (fullest === undefined) return [];
     const [engine, { length: count }] = fullest;
@@ -41,10 +56,11 @@ export const neighbourTable: StackRule = {
     const neededEntries = count * (members.length - 1);
     const requestedSizes = resources
       .filter(({ type }) => type === neighbourTableType)
-      .map(({ inputs }) => Number(inputs["entries"]));
+      .map(({ inputs }) => inputs["entries"])
+      .filter((size) => typeof size === "number");
     if (neededEntries <= Math.max(entries, ...requestedSizes)) return [];
     const [subject, advice] =
-      engine === undefined
+      typeof engine !== "string"
         ? [`The stack has ${count}`, "Set tuneKernel to true, which enlarges it; if it is larger,"]
         : [`The engine ${engine} has ${count} of ${members.length}`, "Enlarge it there, and"];
     return [
@@ -62,15 +78,18 @@ function isMember({ type, inputs }: StackResource): boolean {
 }
 
 /** The name of a member's engine; undefined if the stack has only one. */
-function engineOf({ inputs }: StackResource): string | undefined {
-  const name = declaredLabels(inputs).get(engineLabel);
-  return typeof name === "string" ? name : undefined;
+function engineOf({ inputs }: StackResource): unknown {
+  return labelOf(inputs, engineLabel);
+}
+
+function replicasOf({ type, inputs }: StackResource): unknown {
+  return type === serviceType ? mapIn(mapIn(inputs["mode"])["replicated"])["replicas"] : undefined;
 }
 
 /** The number of members in a service. Counts as one if only the Swarm knows the number. */
-function countTasks({ type, inputs }: StackResource): number {
-  if (type !== serviceType) return 0;
-  const { replicas } = mapIn(mapIn(inputs["mode"])["replicated"]);
+function countTasks(resource: StackResource): number {
+  if (resource.type !== serviceType) return 0;
+  const replicas = replicasOf(resource);
   return typeof replicas === "number" ? replicas : 1;
 }
 

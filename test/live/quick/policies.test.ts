@@ -181,7 +181,8 @@ describe("a stack of services", () => {
 
   test("violates no policy as the program declares it, even with the strictest settings", async () => {
     settle({});
-    project.configure(stack, { ...swarm, protect: true, joiners: 3 });
+    const groups = { site: { count: 1, app: { image: "site:1" }, tags: { auth: "oidc" } } };
+    project.configure(stack, { ...swarm, protect: true, joiners: 3, groups });
     project.write("index.ts", program);
     const output = await preview(0);
     expect(output).toContain("serf@v");

@@ -78,6 +78,8 @@ export interface Mode {
   readonly state?: readonly RecordedResource[];
   /** The outputs that Docker reports for containers, by the names of their resources. Default: none. */
   readonly reports?: Readonly<Record<string, object>> | undefined;
+  /** Returns the outputs, and the `id`, that a created resource gets in place of the mocks' own. Default: none. */
+  readonly outputsOf?: (resource: Declared) => { readonly id?: string } | undefined;
 }
 
 /** The call with which a program reads its own stack's state from Pulumi. */
@@ -92,7 +94,15 @@ const stateCall = "pulumi:pulumi:readStackResourceOutputs";
  */
 export async function declare<T>(
   program: () => T | Promise<T>,
-  { preview = false, stack = "test", config = {}, autonaming, state = [], reports = {} }: Mode = {},
+  {
+    preview = false,
+    stack = "test",
+    config = {},
+    autonaming,
+    state = [],
+    reports = {},
+    outputsOf,
+  }: Mode = {},
   declared: Declared[] = [],
 ): Promise<{ declared: Declared[]; returned: unknown }> {
   await pulumi.runtime.setMocks(
@@ -117,9 +127,9 @@ export async function declare<T>(
           (recorded) => recorded.type === type && recorded.urn.endsWith(`::${name}`),
         );
         const reported = type === types.container ? reports[name] : undefined;
-        return preview && !isRecorded && !args.id
-          ? { id: undefined, state: inputs }
-          : { id: `${name}-id`, state: { ...inputs, ...result(resource), ...reported } };
+        if (preview && !isRecorded && !args.id) return { id: undefined, state: inputs };
+        const { id = `${name}-id`, ...outputs } = outputsOf?.(resource) ?? {};
+        return { id, state: { ...inputs, ...result(resource), ...reported, ...outputs } };
       },
     },
     "serf",

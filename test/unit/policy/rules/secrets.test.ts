@@ -58,9 +58,9 @@ describe("a value that is named like a secret", () => {
     ]);
   });
 
-  test("but not the name of a keyring's file there, nor what a secret of the Swarm has", () => {
+  test("but not the name of a keyring's file or a tag there, nor what a secret of the Swarm has", () => {
     expect(broken(configuration(encoded('{"keyring_file":"/serf/keyring"}')))).toEqual([]);
-    expect(broken(configuration({ data: unknownValue }))).toEqual([]);
+    expect(broken(configuration(encoded('{"tags":{"auth":"oidc"}}')))).toEqual([]);
     expect(broken(keyring(encoded('{"rpc_auth":"hunter2"}'), { secretInputs: ["data"] }))).toEqual(
       [],
     );

@@ -53,14 +53,8 @@ test("of several engines, the one with the most members counts", () => {
   ]);
 });
 
-test("a service has as many members as replicas, one if that is not known", () => {
-  const modes = [
-    { replicated: { replicas: 3 } },
-    { replicated: { replicas: unknownValue } },
-    { replicated: {} },
-    { global: true },
-    undefined,
-  ];
+test("a service has as many members as replicas, one if only the Swarm knows", () => {
+  const modes = [{ replicated: { replicas: 4 } }, { replicated: {} }, { global: true }, undefined];
   const services = modes.map((mode) => service({ mode }));
   expect(memberLimit.check(services, { maxMembers: 7 })).toEqual([]);
   expect(memberLimit.check(services, { maxMembers: 6 })).toEqual([
