@@ -7,6 +7,9 @@ import { ownFolder } from "./ownFolder.ts";
 /** In any project, these hold the state, the passphrase, Pulumi's logins and the agents' files. */
 const secretFolderNames = [ownFolder, ".pulumi"];
 
+/** Each of them may be a link to a place with another name. */
+const secretFolders = [ownFolder, join(ownFolder, "state")];
+
 /** The variables of a process, which may include the passphrase. */
 const processVariables = /^\/proc\/.+\/environ$/;
 
@@ -19,14 +22,8 @@ export function secretFileDetector(
   env: NodeJS.ProcessEnv = process.env,
 ): (path: string) => boolean {
   const project = realPath(".")!;
-  // Each of them may be a link to a place with another name.
-  const folders = [ownFolder, join(ownFolder, "state")].flatMap((folder) => realPath(folder) ?? []);
-  const files = [
-    join(ownFolder, "passphrase"),
-    env["PULUMI_CONFIG_PASSPHRASE_FILE"] ?? [],
-    join(pulumiHome(env), "credentials.json"),
-    others,
-  ].flat();
+  const folders = secretFolders.flatMap((folder) => realPath(folder) ?? []);
+  const files = secretFiles(others, env);
   const identities = new Set(files.flatMap((file) => identityOf(file) ?? []));
   // Relative to the project, so that the project's own location does not matter.
   const hasSecretName = (path: string) =>
@@ -43,6 +40,33 @@ export function secretFileDetector(
       identities.has(identityOf(real) ?? "")
     );
   };
+}
+
+function secretFiles(others: readonly string[], env: NodeJS.ProcessEnv): string[] {
+  return [
+    join(ownFolder, "passphrase"),
+    env["PULUMI_CONFIG_PASSPHRASE_FILE"] ?? [],
+    join(pulumiHome(env), "credentials.json"),
+    others,
+  ].flat();
+}
+
+/**
+ * A place with this deployment's secrets at or below a folder. It does not search the folder, which may be a whole disk,
+ * and so ignores the links in it. The other parameters are those of {@link secretFileDetector}.
+ */
+export function secretPlaceWithin(
+  folder: string,
+  others: readonly string[],
+  env: NodeJS.ProcessEnv = process.env,
+): string | undefined {
+  const root = realPath(folder);
+  if (root === undefined) return undefined;
+  const places = [...secretFiles(others, env), ...secretFolders].flatMap(
+    (path) => realPath(path) ?? [],
+  );
+  // The first deployment creates the project's own folder.
+  return [...places, join(realPath(".")!, ownFolder)].find((place) => isWithin(place, root));
 }
 
 /**

@@ -10,16 +10,20 @@ import { sshSource } from "../docker/images/builder.ts";
 import { expandHome, filesBelow, readText, sizeOf } from "../host/localFiles.ts";
 import { onOneLine } from "../host/printable.ts";
 import { projectFolder } from "../host/projectFiles.ts";
-import { isWithin, realPath, secretFileDetector } from "../host/secretFiles.ts";
+import { isWithin, realPath, secretFileDetector, secretPlaceWithin } from "../host/secretFiles.ts";
 import type { AppGroup } from "./apps/groups.ts";
+import { hostFoldersOf } from "./apps/mounts.ts";
 
 export interface LocalSource {
   /** The setting's full key. */
   readonly setting: string;
   /** As in the setting. */
   readonly path: string;
-  /** `file`: only that file is read. `tree`: a file, or all files below a folder. `context`: what a build gets. */
-  readonly kind: "file" | "tree" | "context";
+  /**
+   * `file`: only that file is read. `tree`: a file, or all files below a folder. `context`: what a build gets. `mount`: a
+   * file or folder in a container, where links lead to the container's own files.
+   */
+  readonly kind: "file" | "tree" | "context" | "mount";
   /** Of a context. Default: `Dockerfile`. */
   readonly dockerfile?: string | undefined;
 }
@@ -46,6 +50,13 @@ function localSources({ handlerFolder, groups }: Reading): LocalSource[] {
   return [...sourcesOf("handlerFolder", "context", [handlerFolder]), ...ofWorkloads, ...ofApps];
 }
 
+function mountSources({ groups }: Reading): LocalSource[] {
+  return groups.flatMap(({ name, app }) => {
+    const paths = (app ? hostFoldersOf(app) : []).map(({ source }) => source);
+    return sourcesOf(`groups.${name}.app.hostFolders`, "mount", paths);
+  });
+}
+
 function buildSources(setting: string, build: ImageSource | undefined): LocalSource[] {
   if (build === undefined) return [];
   const { context: path, dockerfile, ssh = [] } = build;
@@ -68,13 +79,17 @@ const advice = {
   file: "name another file",
   tree: "name a file or folder without it, and put passwords in secrets",
   context: "name a folder without it, or exclude it in the folder's .dockerignore",
+  mount: "mount only the folders that the app needs",
 };
 
+/** @param mountsFromHere whether an engine of the stack takes the paths of mounts for those of this machine. */
 export function secretSourceErrors(
   settings: Reading,
+  mountsFromHere: boolean,
   secretFileIn?: (source: LocalSource) => string | undefined,
 ): string[] {
-  return localSources(settings).flatMap((source) => {
+  const sources = [...localSources(settings), ...(mountsFromHere ? mountSources(settings) : [])];
+  return sources.flatMap((source) => {
     const file = secretFileIn?.(source);
     if (file === undefined) return [];
     const { setting, path, kind } = source;
@@ -89,12 +104,15 @@ export function secretSourceErrors(
 /** What the validation of settings reads from this machine. The parameters are those of {@link secretFileDetector}. */
 export function localFileFacts(otherSecretFiles: readonly string[], env?: NodeJS.ProcessEnv) {
   const isSecretFile = secretFileDetector(otherSecretFiles, env);
+  const findInMount = (path: string) =>
+    isSecretFile(path) ? path : secretPlaceWithin(path, otherSecretFiles, env);
   return {
     sizeOf,
     filesBelow,
     // An error about a secret file's content would take the place of the one that refuses the file.
     readText: (path: string) => (isSecretFile(expandHome(path)) ? "" : readText(path)),
-    secretFileIn: (source: LocalSource) => findSecretFile(source, isSecretFile),
+    secretFileIn: (source: LocalSource) =>
+      source.kind === "mount" ? findInMount(source.path) : findSecretFile(source, isSecretFile),
   };
 }
 

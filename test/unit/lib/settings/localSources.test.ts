@@ -132,6 +132,72 @@ test.each([".serf/passphrase", "./.serf", "web/../.serf/state", "."])(
   },
 );
 
+describe("hostFolders", () => {
+  const mounting = (source: string, others: object = {}) =>
+    valuesOf({ hostFolders: { "/host": `${source}:ro` } }, others);
+  const expectRefused = (source: string, env: NodeJS.ProcessEnv = {}) =>
+    expect(errorsOf(mounting(source), env)).toEqual([
+      expect.stringMatching(`^groups.web.app.hostFolders reads ${source},.* secrets.*; mount only`),
+    ]);
+
+  test.each([
+    "project/.serf/passphrase",
+    "project/.serf/state",
+    "project",
+    "project/web/..",
+    ".",
+    "link",
+  ])("must not have %s", (path) => {
+    symlinkSync("project", "../link");
+    expectRefused(`${parent}/${path}`);
+  });
+
+  test("must not have the root folder, and names what is in it", () => {
+    expect(errorsOf(mounting("/")).join()).toContain(
+      `in which ${parent}/project/.serf/passphrase holds`,
+    );
+  });
+
+  test("must not have the project before its first deployment either", () => {
+    rmSync(".serf", { recursive: true });
+    expectRefused(`${parent}/project`);
+  });
+
+  test("must not have a folder elsewhere with the passphrase or the state", () => {
+    write("../keys/passphrase");
+    expectRefused(`${parent}/keys`, { PULUMI_CONFIG_PASSPHRASE_FILE: "../keys/passphrase" });
+    mkdirSync("../disk");
+    renameSync(".serf/state", "../disk/kept");
+    symlinkSync("../../disk/kept", ".serf/state");
+    expectRefused(`${parent}/disk`);
+  });
+
+  test("may have any other folder, even with a link that only the host could follow", () => {
+    symlinkSync(`${parent}/project/.serf/passphrase`, "web/link");
+    expect(errorsOf(mounting(`${parent}/project/web`))).toEqual([]);
+  });
+
+  test.each([
+    ["unix:///Users/me/.docker/run/docker.sock", true],
+    ["tcp://127.0.0.1:2375", true],
+    ["ssh://me@localhost", true],
+    ["ssh://me@server.example", false],
+  ])("with the engine %s names paths of this machine: %s", (host, isRefused) => {
+    const engines = JSON.stringify([
+      { name: "a", host: "ssh://a.example" },
+      { name: "b", host },
+    ]);
+    const facts = localFileFacts([], {});
+    for (const errors of [
+      errorsOf(mounting("/", { dockerHost: host })),
+      errorsOf(mounting("/", { engines })),
+      settingsErrorsOf(mounting("/"), { ...facts, engine: { host } }),
+    ]) {
+      expect(errors.join().includes("hostFolders reads /,")).toBe(isRefused);
+    }
+  });
+});
+
 test("a review names a folder outside the project once", () => {
   for (const file of ["Dockerfile", "a", "b"]) write(`../shop/${file}`);
   const values = valuesOf({ build: "../shop", files: { "/p": `${parent}/shop` } });
