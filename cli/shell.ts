@@ -7,17 +7,13 @@ import { pack } from "tar-stream";
 import { type Engine, environmentFor } from "../lib/docker/engine.ts";
 import { ownCommand } from "../lib/host/advice.ts";
 import { UserError } from "../lib/host/errors.ts";
-import {
-  programBehind,
-  secretsEntrypointIn,
-  restoreEnvCommand,
-  secretsFolder,
-} from "../lib/apps/entrypoint.ts";
+import { programBehind, secretsEntrypointIn, restoreEnvCommand } from "../lib/apps/entrypoint.ts";
 import { hasWorkload } from "../lib/cluster/containers/readiness.ts";
 import type { FoundContainer } from "../lib/docker/found.ts";
 import { memberProgram } from "../lib/naming/names.ts";
 import { getArchive, putArchive } from "../lib/docker/archive.ts";
 import { inspect } from "../lib/docker/inventory.ts";
+import { secretsFolder } from "../lib/docker/secrets.ts";
 import { stackContainers } from "./support/stack/clusters.ts";
 import { command } from "./support/stack/arguments.ts";
 import { warnIfForeignCluster } from "./support/stack/engineOfStack.ts";

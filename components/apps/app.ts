@@ -13,6 +13,7 @@ import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
 import { declareAppImage, type DeclaredImage } from "./appImages.ts";
 import { declareAppVolume, type MountedVolume, type SharedVolumes } from "./appVolumes.ts";
+import { checkedImage } from "./checkedImage.ts";
 import { settledOptions } from "./containerOptions.ts";
 import type { GroupProxies } from "./groupProxies.ts";
 import { type ContainerContext, imageFactsOf, instanceArgs, releaseArgs } from "./instanceArgs.ts";
@@ -45,6 +46,8 @@ export class App extends pulumi.ComponentResource {
   readonly released: pulumi.Output<Stored<AppRelease>>;
   /** The IDs of the instances' containers. */
   readonly containers: readonly pulumi.Output<string>[];
+  /** Resolves when the image is built or pulled, and has passed `checkStart`. Unlike `prepared`, it needs no network. */
+  readonly imageChecked: Promise<unknown>;
   /** Resolves when the image is built or pulled, and nothing in it keeps the containers from being created. */
   readonly prepared: Promise<unknown>;
   readonly #containerArgs: docker.ContainerArgs[] = [];
@@ -72,10 +75,13 @@ export class App extends pulumi.ComponentResource {
     }));
     const shared = [...owned, ...borrowed];
     const containers = new Map<PlannedContainer, pulumi.Output<string>>();
+    const checkedImages: pulumi.Output<string>[] = [];
     for (const engine of engines) {
       // In a unit test only the name is known.
       const id = isUnitTest() ? pulumi.output(plan.image.ref) : image.idOn(engine.name);
-      const context = { plan, network, image: id, engine, hasProxy: proxies !== undefined };
+      const checked = checkedImage(plan, engine, id);
+      checkedImages.push(checked);
+      const context = { plan, network, image: checked, engine, hasProxy: proxies !== undefined };
       // Only on this engine, so that a lost engine can be dropped from the state without the apps of the others.
       const upstream = args.after.flatMap((other) => other.#containersOn.get(engine) ?? []);
       const stoppedLater = [...upstream, ...(args.proxies ? [args.proxies] : [])];
@@ -90,6 +96,7 @@ export class App extends pulumi.ComponentResource {
     }
 
     this.containers = instances.map((instance) => containers.get(instance)!);
+    this.imageChecked = Promise.all(checkedImages.map((id) => knownValue(id)));
     this.prepared = knownValue(pulumi.output(this.#containerArgs));
     const locate = (planned: PlannedContainer) => ({
       container: containers.get(planned)!,

@@ -2,7 +2,7 @@ import type { local } from "@pulumi/command";
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { imageVolumePaths } from "../../lib/apps/dataFolders.ts";
-import { programBehind, secretsEntrypoint, secretsFolder } from "../../lib/apps/entrypoint.ts";
+import { programBehind, secretsEntrypoint } from "../../lib/apps/entrypoint.ts";
 import { readAppFiles } from "../../lib/apps/files.ts";
 import { checkOf } from "../../lib/apps/instances.ts";
 import type { AppImagePlan } from "../../lib/apps/plan/images.ts";
@@ -10,9 +10,12 @@ import type { PlannedAppService } from "../../lib/apps/plan/services.ts";
 import { describeAppTask } from "../../lib/apps/plan/task.ts";
 import type { ServiceTraffic } from "../../lib/apps/serviceTraffic.ts";
 import { hashOf } from "../../lib/cluster/containers/description.ts";
+import { assignments } from "../../lib/cluster/containers/userContainer.ts";
+import { EngineError } from "../../lib/docker/api.ts";
+import { secretPath } from "../../lib/docker/secrets.ts";
 import { labelList, type Labels, specLabel } from "../../lib/naming/labels.ts";
 import { appServiceType } from "../../lib/naming/resourceTypes.ts";
-import { secretsOf } from "../../lib/settings/apps/app.ts";
+import { secretsOf } from "../../lib/settings/program.ts";
 import type { ImageEngine } from "../cluster/pulledImage.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
@@ -85,7 +88,7 @@ export class AppService extends pulumi.ComponentResource {
     const secrets = secretsOf(app).map((name) => ({
       ...args.secrets.get(name)!,
       ...owner,
-      fileName: `${secretsFolder}/${name}`,
+      fileName: secretPath(name),
       fileMode: 0o444,
     }));
     const spec = pulumi
@@ -99,19 +102,15 @@ export class AppService extends pulumi.ComponentResource {
     const commands = entry ?? task.entrypoint;
     const wrappedCommand = async () => {
       if (isUnitTest()) return [...app.entrypoint, ...task.arguments];
-      const recordedArguments = pulumi.runtime.isDryRun() ? args.recordedArguments : undefined;
-      // The manager also has the image, under its original name.
-      const variables = Object.entries(app.environment).map((variable) => variable.join("="));
-      return [
-        ...(await programBehind(
-          engine,
-          image.ref,
-          task.arguments,
-          variables,
-          recordedArguments,
-          app.entrypoint,
-        )),
-      ];
+      const variables = assignments(app.environment);
+      try {
+        // The manager also has the image, under its original name.
+        return await programBehind(engine, image.ref, task.arguments, variables, app.entrypoint);
+      } catch (error) {
+        const isOffline = pulumi.runtime.isDryRun() && error instanceof EngineError;
+        if (!isOffline || args.recordedArguments === undefined) throw error;
+        return [...args.recordedArguments];
+      }
     };
     const warnOfDataLoss = async () => {
       const [folder] = isUnitTest() ? [] : ((await imageVolumePaths(engine, image.ref)) ?? []);

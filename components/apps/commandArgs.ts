@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import {
+  imageConfig,
   isWaitEntrypoint,
   programBehind,
   secretsEntrypoint,
@@ -7,6 +8,9 @@ import {
 } from "../../lib/apps/entrypoint.ts";
 import type { AppPlan, PlannedContainer } from "../../lib/apps/plan/app.ts";
 import { missingShellError } from "../../lib/apps/shellCheck.ts";
+import { programArgs } from "../../lib/cluster/containers/args.ts";
+import { assignments, commandLine } from "../../lib/cluster/containers/userContainer.ts";
+import { EngineError } from "../../lib/docker/api.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { specLabel } from "../../lib/naming/labels.ts";
 import { orUnknown } from "../../lib/naming/resourceTypes.ts";
@@ -33,21 +37,17 @@ export function commandArgs(
 ) {
   const { image, engine } = context;
   const { group, app } = context.plan;
-  const configuredCommand = command.length > 0 ? [...command] : undefined;
   const hasSecrets = Object.keys(app.secretEnvironment).length > 0;
-  const configuredEntry = app.entrypoint.length > 0 ? [...app.entrypoint] : undefined;
-  if (others.length === 0 && !hasSecrets) {
-    return {
-      ...(configuredEntry && { entrypoints: configuredEntry }),
-      ...(configuredCommand && { command: configuredCommand }),
-    };
-  }
+  const needsImage = app.entrypoint.length === 0 && command.includes("");
+  if (others.length === 0 && !hasSecrets && !needsImage)
+    return programArgs(app.entrypoint, command);
   const hasShell = async (image: string) => {
     const isSame = recorded?.image === image && recorded.labels.get(specLabel) === spec;
     if (isSame) return hasSecrets || isWaitEntrypoint(recorded.entry);
     return await context.hasShell();
   };
-  const entry = image.apply(async (image) => {
+  const wrappersFor = async (image: string) => {
+    if (others.length === 0 && !hasSecrets) return [];
     if (await hasShell(image)) {
       return [
         ...(others.length > 0 ? waitEntrypoint(others) : []),
@@ -56,24 +56,28 @@ export function commandArgs(
     }
     if (!hasSecrets) return [];
     throw runError(missingShellError(group));
+  };
+  /** The whole command line behind the wrappers, since an entrypoint makes Docker ignore the image's. */
+  const programIn = async (image: string, wrappers: readonly string[]) => {
+    if (isUnitTest()) return [...app.entrypoint, ...command];
+    try {
+      return wrappers.length > 0
+        ? await programBehind(engine, image, command, assignments(app.environment), app.entrypoint)
+        : commandLine(await imageConfig(engine, image), command);
+    } catch (error) {
+      if (!pulumi.runtime.isDryRun() || !(error instanceof EngineError)) throw error;
+      // A preview may have no Docker engine.
+      return recorded ? [...recorded.entry.slice(wrappers.length), ...recorded.command] : command;
+    }
+  };
+  const args = image.apply(async (image) => {
+    const wrappers = await wrappersFor(image);
+    return wrappers.length === 0 && !needsImage
+      ? programArgs(app.entrypoint, command)
+      : programArgs(wrappers, (await programIn(image, wrappers)).map(orUnknown));
   });
-  // The fallback for a preview that has no Docker engine to inspect the image.
-  const fallbackCommand = pulumi.runtime.isDryRun() ? (recorded?.command ?? command) : undefined;
-  const variables = Object.entries(app.environment).map(([name, value]) => `${name}=${value}`);
   return {
-    entrypoints: entry.apply((entry) => (entry.length > 0 ? entry : configuredEntry)),
-    command: pulumi.all([image, entry]).apply(async ([image, entry]) => {
-      if (entry.length === 0) return configuredCommand;
-      if (isUnitTest()) return [...app.entrypoint, ...command];
-      const program = await programBehind(
-        engine,
-        image,
-        command,
-        variables,
-        fallbackCommand,
-        app.entrypoint,
-      );
-      return program.map(orUnknown);
-    }),
+    entrypoints: args.apply(({ entrypoints }) => entrypoints),
+    command: args.apply(({ command }) => command),
   };
 }

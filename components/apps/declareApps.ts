@@ -88,6 +88,7 @@ export function declareApps(
   return {
     // Jobs get their new version only if the release succeeds.
     resources: [portProxies, proxies, ...apps, release, ...declareJobs(release)],
+    imagesChecked: Promise.all(apps.map((app) => app.imageChecked)),
     isDone: verifyRelease(engines, release.command, containers),
   };
 }

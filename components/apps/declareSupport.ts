@@ -8,7 +8,6 @@ import { hasGroupAlias } from "../../lib/apps/plan/instanceSpec.ts";
 import { assignAddressesFromEnd } from "../../lib/cluster/plan/members.ts";
 import { engineSocket } from "../../lib/docker/socket.ts";
 import { perEngineName, proxyId, proxyImage, serviceName } from "../../lib/naming/names.ts";
-import { containerType } from "../../lib/naming/resourceTypes.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
 import type { StackEngine, StackEngines } from "../cluster/engines.ts";
 import type { Images } from "../cluster/images.ts";
@@ -58,9 +57,6 @@ export function declareGroupProxies(
     group: groupApp.group,
     network: networkOf(groupApp, engines),
     address: addresses.get(container.name),
-    recordedPorts: recorded.resources.find(
-      ({ type, outputs }) => type === containerType && outputs["name"] === container.name,
-    )?.outputs["ports"],
   }));
   const args = {
     proxies,

@@ -1,9 +1,9 @@
 /** The containers that give each group a stable address; decision 16 in docs/decisions.md says why. */
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { isDeepStrictEqual } from "node:util";
 import { proxyCapability, type ProxyCheckInput } from "../../lib/apps/groupProxy.ts";
 import type { BuiltImagePlan } from "../../lib/apps/plan/images.ts";
+import { portArgs, settledPorts } from "../../lib/cluster/containers/ports.ts";
 import type { NamedEngine } from "../../lib/docker/host.ts";
 import { storedEngine, storedVariables } from "../../lib/docker/storedEngines.ts";
 import { proxyRole } from "../../lib/naming/labels.ts";
@@ -48,8 +48,6 @@ interface PlannedProxy extends SupportContainer {
   readonly alias: string | undefined;
   /** The host ports that lead to the group. */
   readonly ports: readonly AppPort[];
-  /** The output `ports` of the container in the state; undefined if there is none. */
-  readonly recordedPorts: unknown;
 }
 
 /** The group proxies. A new proxy forwards to all running instances, until the release sends it the list of instances. */
@@ -80,8 +78,7 @@ export class GroupProxies extends pulumi.ComponentResource {
           provider: engine.link.providers.docker,
           deleteBeforeReplace: true,
           dependsOn,
-          // The provider reads the ports back in the engine's order, and takes another order for a change.
-          ignoreChanges: keepsPorts(proxy) ? ["ports"] : [],
+          ignoreChanges: settledPorts(proxy.ports.map(portArgs), proxy.recordedPorts),
         },
       );
       containers.push(container);
@@ -109,23 +106,4 @@ function containerArgs(proxy: PlannedProxy, image: pulumi.Input<string>): docker
     networkMode: "bridge",
     networksAdvanced: [{ name: network, aliases, ...(ipv4Address && { ipv4Address }) }],
   };
-}
-
-type PortArgs = ReturnType<typeof portArgs>;
-
-function portArgs({ internal, port: external, address: ip, protocol }: AppPort) {
-  return { internal, external, ip, protocol };
-}
-
-/**
- * Whether the state has exactly the declared ports, in whatever order. A replacement gets the state's value of an ignored
- * input, and a refresh finds no ports on a container that does not run.
- */
-function keepsPorts({ ports, recordedPorts, isRunning }: PlannedProxy): boolean {
-  const asSet = (list: readonly PortArgs[]) =>
-    new Set(
-      list.map(({ ip, external, internal, protocol }) => [ip, external, internal, protocol].join()),
-    );
-  if (!isRunning || !Array.isArray(recordedPorts)) return false;
-  return isDeepStrictEqual(asSet(recordedPorts as PortArgs[]), asSet(ports.map(portArgs)));
 }

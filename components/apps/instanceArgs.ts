@@ -8,8 +8,9 @@ import { readAppFiles } from "../../lib/apps/files.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import { isUnchangedLegacy } from "../../lib/apps/recorded.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
+import { commonArgs } from "../../lib/cluster/containers/args.ts";
+import { describeUserContainer } from "../../lib/cluster/containers/userContainer.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
-import { cpuPeriod, cpuQuota } from "../../lib/docker/limits.ts";
 import { printable } from "../../lib/host/printable.ts";
 import {
   appLabel,
@@ -28,11 +29,10 @@ import {
   stopFirstLabel,
   timeoutLabel,
 } from "../../lib/naming/labels.ts";
-import { orUnknown } from "../../lib/naming/resourceTypes.ts";
-import { logging } from "../../lib/serf/config.ts";
 import type { App } from "../../lib/settings/apps/app.ts";
 import { noCheck } from "../../lib/settings/commands.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
+import { uploadArgs } from "../cluster/userContainer.ts";
 import { runError } from "../stack/inputError.ts";
 import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";
 import type { MountedVolume } from "./appVolumes.ts";
@@ -83,8 +83,7 @@ export function imageFactsOf(context: ContainerContext, instance: PlannedInstanc
 }
 
 /**
- * The container of an app instance. Unset options use Docker's defaults, not the agents' hardening: ordinary images
- * expect to start as root, with a writable root file system.
+ * The container of an app instance.
  *
  * The container is auto-named, so that the old and the new container can coexist. Pulumi does not start it: the release
  * (see `lib/apps/release.ts`) or the scheduler does.
@@ -114,7 +113,7 @@ export function instanceArgs(
       ? stagedPath(file)
       : file;
   return {
-    ...commonArgs(context),
+    ...appArgs(context),
     ...(hasAny(app.files) && {
       uploads: mounts.apply((mounts) => uploadsOf(plan, uploadPath(mounts))),
     }),
@@ -153,7 +152,7 @@ export function releaseArgs(
     shared.some(({ path }) => isInFolder(file, path)) ? stagedPath(file) : file,
   );
   return {
-    ...commonArgs(context),
+    ...appArgs(context),
     ...(uploads.length > 0 && { uploads }),
     ...(shared.length > 0 && {
       volumes: shared.map(({ path, name }) => ({ containerPath: path, volumeName: name })),
@@ -168,32 +167,14 @@ export function releaseArgs(
   };
 }
 
-/** The provider takes an empty string for missing content. Its decoder skips line breaks, so this is an empty file. */
-const emptyInBase64 = "\n";
-
 /** @param pathOf returns the upload path for an entry of the setting `files`. */
 function uploadsOf({ app, secretFiles }: AppPlan, pathOf = (path: string) => path) {
-  return [
-    // Secrets are files, because anyone who can inspect the container can read its environment variables.
-    ...[...secretFiles].map(([file, text]) => ({
-      file,
-      ...(text === ""
-        ? { contentBase64: pulumi.secret(emptyInBase64) }
-        : { content: pulumi.secret(text) }),
-    })),
-    ...readAppFiles(app).map(({ path, content, isExecutable: executable, mode }) => ({
-      file: pathOf(path),
-      contentBase64: content || emptyInBase64,
-      ...(mode === undefined
-        ? executable && { executable }
-        : { permissions: `0${mode.toString(8).padStart(3, "0")}` }),
-    })),
-  ];
+  const files = readAppFiles(app).map((file) => ({ ...file, path: pathOf(file.path) }));
+  return uploadArgs(secretFiles, files);
 }
 
-function commonArgs({ plan, image }: ContainerContext) {
+function appArgs({ plan, image }: ContainerContext) {
   const { app } = plan;
-  const { memory, cpus } = app.limits;
   const uploads = uploadsOf(plan);
   const mounts = hostFoldersOf(app).map(({ path: target, source, isReadOnly: readOnly }) => ({
     type: "bind",
@@ -203,20 +184,10 @@ function commonArgs({ plan, image }: ContainerContext) {
   }));
   return {
     image,
-    ...(hasAny(app.environment) && {
-      envs: Object.entries(app.environment).map(([name, value]) => orUnknown(`${name}=${value}`)),
-    }),
-    ...(app.user !== undefined && { user: app.user }),
+    ...commonArgs(describeUserContainer(app, app.stopTimeout), app.user),
     ...(app.init && { init: true }),
     ...(uploads.length > 0 && { uploads }),
     ...(mounts.length > 0 && { mounts }),
-    ...(memory !== undefined && { memory, memorySwap: memory }),
-    ...(cpus !== undefined && { cpuPeriod, cpuQuota: cpuQuota({ cpus }) }),
-    securityOpts: ["no-new-privileges=true"],
-    logDriver: logging.driver,
-    logOpts: { ...logging.options },
-    stopTimeout: app.stopTimeout,
-    destroyGraceSeconds: app.stopTimeout,
     // If omitted, the provider reads back the network's name and replaces the container.
     networkMode: "bridge",
     ...containerOptionArgs(app.containerOptions),

@@ -1,6 +1,7 @@
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { addressesOf } from "../../lib/apps/balancer/ports.ts";
+import { portArgs, settledPorts } from "../../lib/cluster/containers/ports.ts";
 import { portProxyRole } from "../../lib/naming/labels.ts";
 import { dataFolder } from "../../lib/serf/config.ts";
 import { balancerGroup } from "../../lib/settings/apps/groups.ts";
@@ -32,6 +33,9 @@ export class PortProxies extends pulumi.ComponentResource {
     super("serf:cluster:HeldPorts", name, {}, opts);
 
     for (const proxy of proxies) {
+      const ports = addressesOf(address).map((ip) =>
+        portArgs({ internal: httpPort, port: proxy.port, address: ip, protocol: "tcp" }),
+      );
       new docker.Container(
         proxy.resource,
         {
@@ -42,12 +46,7 @@ export class PortProxies extends pulumi.ComponentResource {
           command: ["-db", "-f", "/etc/port.cfg"],
           envs: [`BALANCER=${balancers}`, `PORT=${proxy.port}`],
           volumes: [{ volumeName: dataVolume, containerPath: dataFolder, readOnly: true }],
-          ports: addressesOf(address).map((ip) => ({
-            internal: httpPort,
-            external: proxy.port,
-            ip,
-            protocol: "tcp",
-          })),
+          ports,
           networkMode: "bridge",
           networksAdvanced: [{ name: network }],
         },
@@ -56,7 +55,10 @@ export class PortProxies extends pulumi.ComponentResource {
           provider: proxy.engine.link.providers.docker,
           deleteBeforeReplace: true,
           // What it uses of the image is in its labels; see `portProxyLabels`.
-          ignoreChanges: proxy.isRunning ? ["image"] : [],
+          ignoreChanges: [
+            ...(proxy.isRunning ? ["image"] : []),
+            ...settledPorts(ports, proxy.recordedPorts),
+          ],
         },
       );
     }

@@ -1,4 +1,5 @@
 /** The containers that support the apps: the scheduler, the group proxies and the port proxies. */
+import { type PortArgs, recordedPortsOf } from "../../lib/cluster/containers/ports.ts";
 import { type ContainerLimits, cpuPeriod, cpuQuota } from "../../lib/docker/limits.ts";
 import {
   generationLabel,
@@ -22,6 +23,8 @@ export interface SupportContainer {
   /** A new generation recreates the container. */
   readonly generation: string;
   readonly isRunning: boolean;
+  /** Its ports in the state. */
+  readonly recordedPorts: readonly PortArgs[];
 }
 
 export function planSupportContainer(
@@ -38,6 +41,7 @@ export function planSupportContainer(
     labels,
     generation,
     isRunning: generations.runs(name),
+    recordedPorts: recordedPortsOf(generations, name),
   };
 }
 

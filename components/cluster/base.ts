@@ -1,7 +1,8 @@
 /** Declares what must exist before the first member, and decides what the members wait for. */
 import type * as pulumi from "@pulumi/pulumi";
+import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
-import { unlessRolling, optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
+import { unlessRolling, type StackPlan } from "../stack/stackPlan.ts";
 import { ClusterNetwork } from "./clusterNetwork.ts";
 import { declareEngines, type StackEngines } from "./engines.ts";
 import { declareHostAgent } from "./hostAgentArgs.ts";
@@ -33,11 +34,9 @@ export function declareBase(plan: StackPlan, images: Images): ClusterBase {
   const ownership = declareOwnership(plan);
   // Before the network, so that a destroy deletes it last. The volumes do not wait: the provider pauses after each deletion.
   const cleanup = declareCleanup(plan);
-  const network = new ClusterNetwork(
-    nameOf("network"),
-    networkArgs(plan),
-    optionsAfter(plan, cleanup),
-  );
+  const dependsOn = beforeReplacing(plan, images).then((needed) => [cleanup, ...needed]);
+  const networkOptions = { ...plan.link, dependsOn };
+  const network = new ClusterNetwork(nameOf("network"), networkArgs(plan), networkOptions);
   const engines = declareEngines(plan, images, secrets, network);
   const base = memberBaseOf(plan, engines);
 
@@ -58,6 +57,23 @@ export function declareBase(plan: StackPlan, images: Images): ClusterBase {
       firstHost ?? declareHostAgent(plan, base, { joinAddress, secrets, joiners }),
     resources: [secrets, ownership, network, ...engines.map(({ storage }) => storage)],
   };
+}
+
+/**
+ * What the network, and so every member, waits for if members are replaced. A failure makes Pulumi stop wherever it is,
+ * which may be between the deletion of a member and the creation of the next. So all images come first.
+ */
+async function beforeReplacing(
+  { agents, generations, layerImages, recorded, settings }: StackPlan,
+  images: Images,
+): Promise<readonly pulumi.Resource[]> {
+  const isReplaced = [...containersOf(agents)].some(([name, container]) =>
+    generations.isReplaced(name, specOf(container)),
+  );
+  if (!isReplaced) return [];
+  await layerImages.promise;
+  // Members wait for their own images anyway, but Pulumi deletes them when it replaces the network.
+  return recorded.allocation.subnet === settings.subnet.cidr ? [] : images.ready;
 }
 
 function memberBaseOf(plan: StackPlan, engines: StackEngines): MemberBase {

@@ -16,7 +16,7 @@ export function declareImageBuild(
   name: string,
   build: PlannedBuild,
   opts: pulumi.CustomResourceOptions,
-  baseImages: readonly pulumi.Resource[] = [],
+  baseImages: readonly pulumi.Input<pulumi.Resource>[] = [],
 ): docker.RemoteImage {
   const { source, generation, builder, isBuilt } = build;
   const { image, context, buildArgs, isCachedByTag = false } = source;

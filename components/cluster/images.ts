@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { planBuild } from "../../lib/cluster/changes/builds.ts";
-import { imageOnEngines } from "../../lib/cluster/plan/agents.ts";
+import { addedFiles } from "../../lib/cluster/containers/workload.ts";
+import { imageOnEngines, specOf } from "../../lib/cluster/plan/agents.ts";
 import { handlerCheckOf } from "../../lib/cluster/plan/handlers.ts";
 import { registryImageName, registryOf } from "../../lib/docker/images/registry.ts";
 import { serfImageType } from "../../lib/naming/resourceTypes.ts";
@@ -111,16 +112,22 @@ function declareWorkloadImages(
   plan: StackPlan,
   serfImages: ReadonlyMap<string, MemberImage>,
 ): WorkloadImage[] {
-  const { nameOf, settings } = plan;
+  const { agents, nameOf, recorded, settings } = plan;
   return [...plan.workloadImages].map(([group, { base, serfImage, source }]) => {
-    const check = handlerCheckOf(plan, [group], `groups.${group}.workload`);
-    const { environment, user } = settings.groups.find(({ name }) => name === group)!.workload!;
+    const setting = `groups.${group}.workload`;
+    const check = handlerCheckOf(plan, [group], setting);
+    const workload = settings.groups.find(({ name }) => name === group)!.workload!;
+    const isChanged = agents.joiners.some(
+      (member) =>
+        member.group === group && recorded.specs.get(member.name) !== specOf(member.container),
+    );
     const args = {
       base: base.kind === "built" ? planBuild(plan, base.source) : base,
       baseName: nameOf(baseImageResource(group)),
       serfImage: serfImages.get(serfImage)!,
       build: planBuild(plan, source),
-      handlerCheck: check && { ...check, path: environment["PATH"], user },
+      handlerCheck: check && { ...check, path: workload.environment["PATH"], user: workload.user },
+      container: isChanged ? { ...workload, setting, files: addedFiles, mounts: [] } : undefined,
     };
     // Only the first engine builds, so the resources are not named after it.
     const engine = { ...plan.engines[0], name: undefined, link: plan.link };

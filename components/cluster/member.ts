@@ -5,13 +5,14 @@ import { agentRoles, type Labels } from "../../lib/naming/labels.ts";
 import { containerArgs, containerLabels } from "../../lib/cluster/containers/args.ts";
 import {
   type AgentContainer,
-  type ContainerDescription,
   describeContainer,
 } from "../../lib/cluster/containers/description.ts";
+import { type PortArgs, settledPorts } from "../../lib/cluster/containers/ports.ts";
 import { firstGeneration } from "../../lib/cluster/observe/generations.ts";
 import type { RolloutSlot } from "../stack/rollingChange.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import type { StackEngine } from "./engines.ts";
+import { uploadArgs } from "./userContainer.ts";
 
 /** One member that runs in a container. */
 export interface MemberArgs extends MemberLifecycle {
@@ -31,8 +32,8 @@ export interface MemberLifecycle {
   readonly generation?: string;
   /** The container's ID in the state. Default: the state has no container for this member. */
   readonly recordedId?: string | undefined;
-  /** Whether the state has the container with this description and generation. Default: false. */
-  readonly isUnchanged?: boolean;
+  /** The container's ports in the state, if it keeps running. Default: none. */
+  readonly recordedPorts?: readonly PortArgs[];
   /** The values of a workload's secrets, by their paths in the container. Default: none. */
   readonly secretFiles?: ReadonlyMap<string, string> | undefined;
   /** The member's slot in a rolling change. Default: it is created or replaced at once. */
@@ -64,8 +65,8 @@ export function declareMember(
     labels,
     generation = firstGeneration,
     recordedId,
-    isUnchanged,
-    secretFiles,
+    recordedPorts,
+    secretFiles = new Map(),
     slot,
   }: MemberArgs,
   opts: pulumi.CustomResourceOptions,
@@ -75,11 +76,7 @@ export function declareMember(
   const role = agentRoles.find((agentRole) => agentRole === group) ?? "joiner";
   const marks = { role, group, generation, engine: engine.name };
   const allLabels = containerLabels(labels, description, marks);
-  // Secrets are files, because anyone who can inspect the container can read its environment variables.
-  const uploads = [...(secretFiles ?? [])].map(([file, text]) => ({
-    file,
-    content: pulumi.secret(text),
-  }));
+  const uploads = uploadArgs(secretFiles);
   const args = {
     ...containerArgs(name, description, allLabels, engine.network.networkName),
     ...(uploads.length > 0 && { uploads }),
@@ -91,21 +88,11 @@ export function declareMember(
     {
       provider: engine.link.providers.docker,
       deletedWith: engine.gracefulLeave,
-      ...(isUnchanged && hasPortPublishedTwice(description) && { ignoreChanges: ["ports"] }),
+      ignoreChanges: settledPorts(args.ports, recordedPorts),
       ...opts,
       deleteBeforeReplace: true,
     },
   );
   slot?.report(knownValue(resource.id).then((currentId) => currentId !== recordedId));
   return { resource, engine, hasWorkload: container.workload !== undefined };
-}
-
-/**
- * An advertised workload's `port` may be in its `ports` too. The provider compares only the first binding of a port, and would replace
- * the container in every `up`.
- */
-function hasPortPublishedTwice({ ports }: ContainerDescription): boolean {
-  return (
-    new Set(ports.map(({ internal, protocol }) => `${internal}/${protocol}`)).size < ports.length
-  );
 }

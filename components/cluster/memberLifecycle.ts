@@ -1,6 +1,7 @@
 /** Derives from the plan how each member is created and replaced, so that the components do not depend on the plan. */
+import { recordedPortsOf } from "../../lib/cluster/containers/ports.ts";
 import type { MemberPreparationInput } from "../../lib/cluster/containers/preparation.ts";
-import { secretFilesOf } from "../../lib/cluster/containers/workload.ts";
+import { secretFilesOf } from "../../lib/cluster/containers/userContainer.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
 import { originLabels } from "../../lib/naming/labels.ts";
 import { preparationName } from "../../lib/naming/names.ts";
@@ -12,15 +13,15 @@ export function memberLifecycle(plan: StackPlan, member: PlannedMember): MemberL
   const { name, container } = member;
   const { recorded } = generations;
   const generation = generations.ofContainer(name);
-  const spec = specOf(container);
+  const isReplaced = generations.isReplaced(name, specOf(container));
   return {
     generation,
     recordedId: recorded.containerIds.get(name),
-    isUnchanged: recorded.containers.get(name) === generation && recorded.specs.get(name) === spec,
+    recordedPorts: isReplaced ? [] : recordedPortsOf(generations, name),
     secretFiles: container.workload && secretFilesOf(container.workload, settings.secrets),
     slot: change?.slotOf(name),
     // Not from `change`, which a preview lacks: a saved plan must have the same dependencies as its `up`.
-    isReplacedLast: settings.maxUnavailable !== undefined && generations.isReplaced(name, spec),
+    isReplacedLast: settings.maxUnavailable !== undefined && isReplaced,
     preparation: preparationOf(plan, member),
   };
 }

@@ -125,6 +125,7 @@ function completeCluster<Plan extends StackPlan>(
   }
   const formed = declareConvergence(plan, engines, seed, joiners, host);
   const layer = declareLayer(plan, images, engines, formed.convergence);
+  plan.layerImages.resolve(layer.imagesChecked);
   declareProtection(plan, [
     ...images.all,
     ...base.resources,

@@ -1,11 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { PlannedBuild } from "../../lib/cluster/changes/builds.ts";
+import type { CheckedContainer } from "../../lib/cluster/containers/startCheck.ts";
 import type { HandlerCheckInput } from "../../lib/cluster/membership/handlerCheck.ts";
 import type { PulledBase } from "../../lib/cluster/workloads/image.ts";
 import { workloadImageType } from "../../lib/naming/resourceTypes.ts";
+import { knownValue } from "../stack/outputValues.ts";
 import { declareImageBuild } from "./imageBuild.ts";
 import { type BuiltImage, declareHandlerCheck } from "./memberImage.ts";
 import { declarePulledImage, type ImageEngine } from "./pulledImage.ts";
+import { checkStart } from "./userContainer.ts";
 
 export interface WorkloadImageArgs {
   /** How the user's image is built or pulled. */
@@ -18,6 +21,8 @@ export interface WorkloadImageArgs {
   readonly build: PlannedBuild;
   /** The user's handlers that must be able to run in the image. Default: there are none. */
   readonly handlerCheck?: Omit<HandlerCheckInput, "image"> | undefined;
+  /** The container that must be able to start in the user's image. Undefined if the group's members stay as they are. */
+  readonly container: CheckedContainer | undefined;
 }
 
 /** The image of a group with a workload: the user's image, with Serf added. */
@@ -27,14 +32,23 @@ export class WorkloadImage extends pulumi.ComponentResource implements BuiltImag
   readonly id: pulumi.Output<string>;
 
   constructor(name: string, args: WorkloadImageArgs, engine: ImageEngine) {
-    const { base, baseName, serfImage, build, handlerCheck } = args;
+    const { base, baseName, serfImage, build, handlerCheck, container } = args;
     super(workloadImageType, name, {}, engine.link);
 
-    const baseImage =
-      "pull" in base
-        ? declarePulledImage(baseName, { ...base, tagOn: () => base.tag }, engine, this).resource
-        : declareImageBuild(baseName, base, { parent: this });
-    const image = declareImageBuild(name, build, { parent: this }, [baseImage, serfImage]);
+    const declareBase = () => {
+      if ("pull" in base)
+        return declarePulledImage(baseName, { ...base, tagOn: () => base.tag }, engine, this);
+      const resource = declareImageBuild(baseName, base, { parent: this });
+      return { resource, id: resource.imageId };
+    };
+    const baseImage = declareBase();
+    // No member is replaced before all images are built.
+    const checked = knownValue(baseImage.id).then(async (id) => {
+      const ref = build.source.workloadImage!;
+      if (container !== undefined) await checkStart(engine, { ref, id }, container, build.labels);
+      return baseImage.resource;
+    });
+    const image = declareImageBuild(name, build, { parent: this }, [checked, serfImage]);
     this.ref = build.source.image;
     this.name = image.name;
     this.id = image.imageId;

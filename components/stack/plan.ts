@@ -159,5 +159,6 @@ function completePlan(
     },
     recordedCommands: new Set([...recorded.commands].map(nameOf)),
     change: topology.planChange(wanted, generations),
+    layerImages: Promise.withResolvers(),
   };
 }

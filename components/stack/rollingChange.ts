@@ -18,10 +18,11 @@ import {
   rolloutSettings,
 } from "../../lib/cluster/changes/rolling.ts";
 import { memberLog } from "../../lib/cluster/containers/lifecycle.ts";
-import { maxRestarts, whyWorkloadIsNotReady } from "../../lib/cluster/containers/readiness.ts";
+import { whyWorkloadIsNotReady } from "../../lib/cluster/containers/readiness.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import { type Engine, engineNamed, listOnEach } from "../../lib/docker/engine.ts";
 import { stateOf } from "../../lib/docker/requests.ts";
+import { keepsExiting } from "../../lib/docker/restarts.ts";
 import { unlistedEngines } from "../../lib/docker/storedEngines.ts";
 
 /** Returns why a member is not ready; undefined if it is. */
@@ -144,7 +145,7 @@ export class RollingChange {
       if (last.failures.size === 0) return last.lost.length === 0 ? last : undefined;
       // A container is on one of the engines; the others do not know it.
       const crashLoops = await listOnEach(engines, (engine) =>
-        Promise.all([...last.failures.keys()].map((name) => isCrashLooping(engine, name))),
+        Promise.all([...last.failures.keys()].map((name) => hasKeptExiting(engine, name))),
       );
       return crashLoops.some(Boolean) ? last : undefined;
     });
@@ -169,9 +170,9 @@ export class RollingChange {
   }
 }
 
-async function isCrashLooping(engine: Engine, name: string): Promise<boolean> {
+async function hasKeptExiting(engine: Engine, name: string): Promise<boolean> {
   const state = await stateOf(engine, name).catch(() => undefined);
-  return (state?.restarts ?? 0) >= maxRestarts;
+  return keepsExiting(state?.restarts ?? 0);
 }
 
 /** The rolling change of a stack; undefined if it replaces all members at once. */

@@ -14,6 +14,8 @@ export interface StackPlan extends DesiredStack, EngineChoice, BuildContext {
   readonly recordedCommands: ReadonlySet<string>;
   /** Replaces members in containers a few at a time; undefined if all are replaced at once. */
   readonly change: RollingChange | undefined;
+  /** Resolves with `DeclaredLayer.imagesChecked`, for what is declared before the layer. */
+  readonly layerImages: PromiseWithResolvers<unknown>;
 }
 
 /** The options of a component on the engine that is created after other resources. */

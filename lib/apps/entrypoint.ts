@@ -2,12 +2,10 @@
  * Entrypoint wrappers that run before the image's own command: a shell that waits for other apps, and a shell that
  * turns secrets into environment variables. Each one replaces itself with the next command.
  */
-import { EngineError } from "../docker/api.ts";
+import { commandLine } from "../cluster/containers/userContainer.ts";
 import type { Engine } from "../docker/engine.ts";
 import type { EngineImage } from "../docker/images/pull.ts";
-import { secretsFolder } from "../docker/secrets.ts";
-
-export { secretsFolder };
+import { secretPath } from "../docker/secrets.ts";
 
 /** The shell that the image must have. */
 export const shell = "/bin/sh";
@@ -56,7 +54,7 @@ export function secretsEntrypoint(variables: Readonly<Record<string, string>>): 
   const lines = Object.entries(variables).map(
     ([name, secret]) =>
       // Without the dot, the shell would strip trailing newlines.
-      `${name}=$(cat ${secretsFolder}/${secret} && echo .) || exit; export ${name}="\${${name}%.}"`,
+      `${name}=$(cat ${secretPath(secret)} && echo .) || exit; export ${name}="\${${name}%.}"`,
   );
   return [shell, "-c", [...lines, 'exec "$@"'].join("\n"), readingName];
 }
@@ -88,7 +86,6 @@ export function isWaitEntrypoint(entry: readonly string[]): boolean {
  *
  * @param command the arguments instead of the image's own; empty if there are none.
  * @param variables the container's environment, as `NAME=value`.
- * @param previous the container's previous command. Without it, a failure to inspect the image is an error.
  * @param entrypoint replaces the image's entrypoint and, as in Docker, its arguments. Default: none.
  */
 export async function programBehind(
@@ -96,19 +93,17 @@ export async function programBehind(
   image: string,
   command: readonly string[],
   variables: readonly string[],
-  previous?: readonly string[],
   entrypoint: readonly string[] = [],
-): Promise<readonly string[]> {
-  try {
-    const found = await engine.client.request({ method: "GET", path: `/images/${image}/json` });
-    const { Entrypoint, Cmd, Env } = (found as EngineImage).Config;
-    const program =
-      entrypoint.length > 0
-        ? [...entrypoint, ...command]
-        : [...(Entrypoint ?? []), ...(command.length > 0 ? command : (Cmd ?? []))];
-    return [...restoreEnvCommand([...(Env ?? []), ...variables]), ...program];
-  } catch (error) {
-    if (previous !== undefined && error instanceof EngineError) return previous;
-    throw error;
-  }
+): Promise<string[]> {
+  const config = await imageConfig(engine, image);
+  return [
+    ...restoreEnvCommand([...(config.Env ?? []), ...variables]),
+    ...commandLine(config, command, entrypoint),
+  ];
+}
+
+/** @throws EngineError if the engine does not have the image. */
+export async function imageConfig(engine: Engine, image: string): Promise<EngineImage["Config"]> {
+  const found = await engine.client.request({ method: "GET", path: `/images/${image}/json` });
+  return (found as EngineImage).Config;
 }

@@ -1,33 +1,22 @@
 /** The files that the containers of an app get in addition to their image. */
 import { constants, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path/posix";
-import { getArchive, putArchive } from "../docker/archive.ts";
+import type { UploadedFile } from "../cluster/containers/userContainer.ts";
+import { getArchive, putArchive, withUnstartedContainer } from "../docker/archive.ts";
 import type { Engine } from "../docker/engine.ts";
 import { expandHome, filesBelow, sizeOf } from "../host/localFiles.ts";
 import { findImage } from "../docker/images/pull.ts";
 import { inspect } from "../docker/inventory.ts";
-import { withContainer } from "../docker/requests.ts";
-import { type Labels, roleLabel } from "../naming/labels.ts";
+import type { Labels } from "../naming/labels.ts";
 import type { App } from "../settings/apps/app.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 import type { Version } from "./versions.ts";
 
-/** A local file that is copied into an app's containers. The state stores its content, not its source path. */
-export interface AppFile {
-  /** In the container. */
-  readonly path: string;
-  /** In base64. */
-  readonly content: string;
-  readonly isExecutable: boolean;
-  /** The permissions of a file in a folder. Default: the entry is a single file, which everybody may read. */
-  readonly mode?: number;
-}
-
 /** Write permissions of group and others depend on the umask of a checkout, which must not cause a release. */
 const keptPermissions = 0o755;
 
-export function readAppFiles({ files }: App): AppFile[] {
-  const read = (path: string, source: string): AppFile => ({
+export function readAppFiles({ files }: App): UploadedFile[] {
+  const read = (path: string, source: string): UploadedFile => ({
     path,
     content: readFileSync(source, "base64"),
     isExecutable: (statSync(source).mode & constants.S_IXUSR) !== 0,
@@ -79,21 +68,4 @@ export function filesIn(
   return withUnstartedContainer(engine, image, labels, (container) =>
     getArchive(engine, container, path),
   );
-}
-
-/** Docker reads the files of an image only through a container. */
-export function withUnstartedContainer<T>(
-  engine: Engine,
-  image: string,
-  labels: Labels,
-  work: (container: string) => Promise<T>,
-): Promise<T> {
-  const body = {
-    Image: image,
-    // Some images have no command. The container is never started.
-    Cmd: ["-"],
-    Labels: { ...labels, [roleLabel]: "writer" },
-    HostConfig: { NetworkMode: "none" },
-  };
-  return withContainer(engine, body, work);
 }

@@ -5,6 +5,7 @@
 import type { Engine } from "../docker/engine.ts";
 import { engineTime } from "../docker/engineInfo.ts";
 import { describeLogTail } from "../docker/logs.ts";
+import { isCrashLooping, keepsExiting } from "../docker/restarts.ts";
 import { poll } from "../host/poll.ts";
 import { healthCommandAdvice, runHealthCommand } from "./healthCommand.ts";
 import {
@@ -53,21 +54,6 @@ export function checkedInstances(app: AppRelease): CheckedInstance[] {
   });
 }
 
-/**
- * Whether Docker keeps restarting a container: after each restart it has to run 10 s longer to count as stable, up to a
- * minute.
- */
-export function isCrashLooping(
-  {
-    isRestarting,
-    restarts,
-    startedAt,
-  }: Pick<InstanceState, "isRestarting" | "restarts" | "startedAt">,
-  now: number,
-): boolean {
-  return isRestarting || (restarts > 0 && now - startedAt < Math.min(restarts, 6) * 10_000);
-}
-
 /** How long an instance has to be healthy before a release accepts it, in milliseconds. */
 export function requiredUptime({ check, minUptime }: CheckedInstance): number {
   return (minUptime ?? (check ? 0 : workerUptime)) * 1000;
@@ -106,8 +92,7 @@ export async function awaitHealthy(
     const isLate = Date.now() > deadline;
     if (!isRunning) return exitFailure(state);
     if (isPaused) return { what: "is paused", hasExited: false };
-    // One more exit is allowed: the app may just have lost its connection to a database that was replaced.
-    if (restarts > initialRestarts + 1 || (isRestarting && isLate)) {
+    if (keepsExiting(restarts, initialRestarts) || (isRestarting && isLate)) {
       return { what: `keeps exiting, and was restarted ${restarts} times`, hasExited: true };
     }
     const failure = isRestarting ? undefined : await checkOnce(instance, state);

@@ -1,6 +1,7 @@
 import type { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { inspect } from "../docker/inventory.ts";
+import type { Restarts } from "../docker/restarts.ts";
 import { requestThroughTunnel, connectFrom, ConnectionError } from "../docker/tunnel.ts";
 import type { App } from "../settings/apps/app.ts";
 import { mainHost } from "../settings/apps/routes.ts";
@@ -33,17 +34,13 @@ export function isAnonymous(volume: string): boolean {
 }
 
 /** The inspected state of an instance's container. */
-export interface InstanceState {
+export interface InstanceState extends Restarts {
   /** Also while it is paused, and while Docker waits to restart it. */
   readonly isRunning: boolean;
   readonly isPaused: boolean;
-  readonly isRestarting: boolean;
-  /** How often Docker has restarted it after it exited by itself. */
-  readonly restarts: number;
   readonly restartsAlways: boolean;
   /** In milliseconds by the Docker host's clock, like `startedAt`. */
   readonly createdAt: number;
-  readonly startedAt: number;
   /** When its last run ended. */
   readonly finishedAt: number;
   /** The exit code of the last run, if the container is not running. */

@@ -1,5 +1,6 @@
 /** What apps had after the last `up`, as the state describes it. */
 import { isDeepStrictEqual } from "node:util";
+import { recordedUploads } from "../cluster/containers/userContainer.ts";
 import { commandInputs } from "../cluster/state/recorded.ts";
 import { type RecordedImage, recordedImage } from "../docker/images/tags.ts";
 import {
@@ -142,9 +143,6 @@ export function recordedInstance(outputs: Readonly<Record<string, unknown>>): Re
     const value = outputs[name];
     return Array.isArray(value) ? (value as readonly Record<string, unknown>[]) : [];
   };
-  // The upload of an empty secret has no `content`.
-  const stringMap = (name: string, key: string, value: string): ReadonlyMap<string, string> =>
-    new Map(list(name).map((item) => [String(item[key]), (item[value] ?? "") as string]));
   return {
     container: String(outputs["id"]),
     image: String(outputs["image"]),
@@ -153,8 +151,13 @@ export function recordedInstance(outputs: Readonly<Record<string, unknown>>): Re
     entry: (outputs["entrypoints"] ?? []) as readonly string[],
     command: (outputs["command"] ?? []) as readonly string[],
     aliases: (list("networksAdvanced")[0]?.["aliases"] ?? []) as readonly string[],
-    files: stringMap("uploads", "file", "content"),
-    volumes: stringMap("volumes", "containerPath", "volumeName"),
+    files: recordedUploads(outputs),
+    volumes: new Map(
+      list("volumes").map((item) => [
+        String(item["containerPath"]),
+        (item["volumeName"] ?? "") as string,
+      ]),
+    ),
     isStartedByPulumi: outputs["start"] !== false,
   };
 }

@@ -1,5 +1,5 @@
 /** `secretEnvironment` needs a shell in the app's image. */
-import { getArchive } from "../docker/archive.ts";
+import { hasFile, withUnstartedContainer } from "../docker/archive.ts";
 import type { Engine } from "../docker/engine.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { currentImage } from "../docker/images/currentImage.ts";
@@ -7,7 +7,6 @@ import { findImage, ignoreEngineError } from "../docker/images/pull.ts";
 import { inspect } from "../docker/inventory.ts";
 import { appLabel, type Labels } from "../naming/labels.ts";
 import { shell } from "./entrypoint.ts";
-import { withUnstartedContainer } from "./files.ts";
 
 export function missingShellError(group: string): string {
   return (
@@ -28,10 +27,10 @@ export async function lacksShell(
   labels: Labels,
 ): Promise<boolean> {
   const isMissingIn = async (container: string) => {
-    const found = await getArchive(engine, container, shell);
+    const hasShell = await hasFile(engine, container, shell);
     // The engine gives the same answer if the container is gone.
     await inspect(engine, container);
-    return found === undefined;
+    return !hasShell;
   };
   const probe = async () => {
     const { Id: id } = (await findImage(engine, image)) ?? {};

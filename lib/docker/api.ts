@@ -21,7 +21,7 @@ export class EngineError extends Error {
 }
 
 export interface EngineRequest {
-  readonly method: "GET" | "POST" | "PUT" | "DELETE";
+  readonly method: "GET" | "HEAD" | "POST" | "PUT" | "DELETE";
   /** With the query, without the API's version, for example `/containers/json?all=1`. */
   readonly path: string;
   /** A value is sent as JSON, a buffer as a tar archive. Default: no body. */

@@ -1,9 +1,10 @@
 /** Reads and writes the files of a container, running or not, including its volumes. */
 import { buffer } from "node:stream/consumers";
 import { extract, pack } from "tar-stream";
+import { type Labels, roleLabel } from "../naming/labels.ts";
 import { query } from "./api.ts";
 import type { Engine } from "./engine.ts";
-import { requestIfExists } from "./requests.ts";
+import { requestIfExists, withContainer } from "./requests.ts";
 
 export interface ArchivedFile {
   readonly path: string;
@@ -26,6 +27,12 @@ export async function getArchive(
   const request = `/containers/${container}/archive?${query({ path })}`;
   return (await requestIfExists(engine, { method: "GET", path: request, timeout })) as
     Buffer | undefined;
+}
+
+/** Whether a container has a file, a folder or a link at a path. */
+export async function hasFile(engine: Engine, container: string, path: string): Promise<boolean> {
+  const request = `/containers/${container}/archive?${query({ path })}`;
+  return (await requestIfExists(engine, { method: "HEAD", path: request })) !== undefined;
 }
 
 /** Unpacks a tar archive into a folder that exists. */
@@ -64,4 +71,21 @@ export async function putFiles(
   for (const { path, content, mode = 0o644 } of files) archive.entry({ name: path, mode }, content);
   archive.finalize();
   await putArchive(engine, container, folder, await buffer(archive));
+}
+
+/** Docker reads the files of an image only through a container. */
+export function withUnstartedContainer<T>(
+  engine: Engine,
+  image: string,
+  labels: Labels,
+  work: (container: string) => Promise<T>,
+): Promise<T> {
+  const body = {
+    Image: image,
+    // Some images have no command. The container is never started.
+    Cmd: ["-"],
+    Labels: { ...labels, [roleLabel]: "writer" },
+    HostConfig: { NetworkMode: "none" },
+  };
+  return withContainer(engine, body, work);
 }

@@ -7,6 +7,10 @@ import type { Engine } from "./engine.ts";
 /** Where the secrets of a container are, as with Docker Compose and Swarm. */
 export const secretsFolder = "/run/secrets";
 
+export function secretPath(name: string): string {
+  return `${secretsFolder}/${name}`;
+}
+
 /** Has the gossip keys and the RPC token in a member's container, where a workload or a handler may print them. */
 const agentFolder = "/etc/serf/config";
 

@@ -64,6 +64,16 @@ export const programSettings = {
 
 export type Program = Values<typeof programSettings>;
 
+/** The settings that name secrets. */
+export type SecretSettings = Pick<Program, "secretEnvironment"> & {
+  readonly secrets?: readonly string[];
+};
+
+/** The entries of the setting `secrets` that a container has as files. */
+export function secretsOf({ secrets = [], secretEnvironment }: SecretSettings): string[] {
+  return [...new Set([...secrets, ...Object.values(secretEnvironment)])];
+}
+
 /** What the settings of a program may refer to. */
 export interface ProgramContext {
   readonly secrets: Readonly<Record<string, string>>;
@@ -72,13 +82,13 @@ export interface ProgramContext {
 }
 
 /**
- * Errors for the files and secrets that a program refers to.
+ * Errors for the files and secrets that a program refers to, and for values that it cannot be started with.
  *
  * @param setting the program's key, for example `groups.web.app`.
  */
 export function programErrors(
   setting: string,
-  program: Pick<Program, "build" | "secretEnvironment"> & { readonly secrets?: readonly string[] },
+  program: Program & SecretSettings & Commands,
   { secrets, sizeOf = () => 0 }: ProgramContext,
 ): string[] {
   const { build } = program;
@@ -107,5 +117,42 @@ export function programErrors(
     ...Object.entries(program.secretEnvironment)
       .filter(([, secret]) => isUnknown(secret))
       .map(([variable]) => notAName(`secretEnvironment.${variable}`)),
+    ...execErrors(setting, program, secrets),
   ];
+}
+
+const commandKeys = ["entrypoint", "command", "release", "checkCommand"] as const;
+
+type Commands = Partial<Record<(typeof commandKeys)[number], readonly string[]>>;
+
+/** The longest argument, or variable with its name. Source: MAX_ARG_STRLEN in `man 2 execve` */
+const maxExecBytes = 128 * 1024 - 1;
+
+/** Errors for arguments and variables that Linux passes to no program. They omit the values, which may be secret. */
+function execErrors(
+  setting: string,
+  program: Program & Commands,
+  secrets: ProgramContext["secrets"],
+): string[] {
+  const strings = [
+    ...commandKeys.flatMap((key) =>
+      (program[key] ?? []).map((text, index) => [`${key}[${index}]`, text] as const),
+    ),
+    ...Object.entries(program.environment).map(
+      ([name, value]) => [`environment.${name}`, `${name}=${value}`] as const,
+    ),
+    ...Object.entries(program.secretEnvironment).map(
+      ([name, secret]) =>
+        [`secretEnvironment.${name}`, `${name}=${secrets[secret] ?? ""}`] as const,
+    ),
+  ];
+  return strings.flatMap(([key, text]) => {
+    const bytes = Buffer.byteLength(text);
+    if (bytes > maxExecBytes) {
+      return `${setting}.${key} takes ${bytes} bytes, but an argument or a variable can have at most ${maxExecBytes}; shorten it, or use a file`;
+    }
+    return text.includes("\0")
+      ? `${setting}.${key} has a null character, which no argument or variable can have; remove it, or encode the value`
+      : [];
+  });
 }

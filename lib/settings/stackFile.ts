@@ -1,9 +1,12 @@
 /** Errors in a stack's configuration file that Pulumi does not report. */
 import { existsSync } from "node:fs";
-import { isPair, parse, parseDocument, visit } from "yaml";
+import { isDeepStrictEqual } from "node:util";
+import { type Document, isPair, parse, parseDocument, visit } from "yaml";
 import { readYaml } from "../host/projectFiles.ts";
 import { isMap } from "../host/json.ts";
 import { table } from "./table.ts";
+import { readAll } from "./values/kinds.ts";
+import { SettingsReader } from "./values/reader.ts";
 
 /** @throws UserError when the file is not in UTF-8. */
 export function stackFileErrors(file: string): string[] {
@@ -29,31 +32,54 @@ export function errorsIn(file: string, text: string): string[] {
   return [...misplaced, ...respellingErrors(text)];
 }
 
-/** Errors for app values that Pulumi would alter, such as 007 to 7. Only the file has the original spelling. */
+/**
+ * Errors for unquoted values that Pulumi would alter, such as 007 to 7. Only the file has the original spelling. The
+ * settings table decides where that matters: wherever it accepts the quoted value too, and reads something else from it.
+ */
 function respellingErrors(text: string): string[] {
-  const errors: string[] = [];
-  visit(parseDocument(text), {
-    Scalar(key, { type, source = "" }, path) {
-      const keys = path.filter(isPair).map((pair) => String(pair.key));
-      const [section, setting = "", , app, kind = ""] = keys;
-      const isText =
-        section === "config" &&
-        setting.replace("serf:", "") === "groups" &&
-        app === "app" &&
-        ["environment", "command"].includes(kind);
-      if (key === "key" || !isText || type !== "PLAIN" || !isRespelled(source)) return;
-      const entry = ["groups", ...keys.slice(2, 6)].join(".");
-      errors.push(
-        `${entry} has ${source}, which YAML takes for a number and spells differently; quote it`,
-      );
+  const document = parseDocument(text, { merge: true });
+  const respelled: { scalar: { value: unknown }; source: string; keys: string[] }[] = [];
+  visit(document, {
+    Scalar(key, scalar, path) {
+      const { type, tag, source = "" } = scalar;
+      const value = key !== "key" && type === "PLAIN" && !tag ? pulumiValue(source) : undefined;
+      if (value === undefined || String(value) === source) return;
+      scalar.value = value;
+      respelled.push({ scalar, source, keys: path.filter(isPair).map(({ key }) => String(key)) });
     },
   });
-  return errors;
+  if (respelled.length === 0) return [];
+  const unquoted = readConfig(document);
+  return respelled.flatMap(({ scalar, source, keys }) => {
+    const { value } = scalar;
+    scalar.value = source;
+    const quoted = readConfig(document);
+    scalar.value = value;
+    const isAccepted = quoted.errors.every((error) => unquoted.errors.includes(error));
+    if (!isAccepted || isDeepStrictEqual(quoted.values, unquoted.values)) return [];
+    const entry = keys.join(".").replace(/^config\.(serf:)?/, "");
+    return `${entry} has ${source}, which YAML turns into ${String(value)}; quote it`;
+  });
 }
 
-/** Whether Go's YAML parser reads a string as an integer that it would print differently. */
-function isRespelled(text: string): boolean {
-  const isNumber =
-    /^[-+]?(0x[\da-f_]+|0o?[0-7_]+|0b[01_]+|\d[\d_]*|\d[\d_]*(\.[\d_]*)?e[-+]?\d+)$/i.test(text);
-  return isNumber && !/^(0|-?[1-9]\d*)$/.test(text);
+function readConfig(document: Document) {
+  const { config } = document.toJS() as { readonly config?: unknown };
+  const entries = Object.entries(isMap(config) ? config : {});
+  const reader = new SettingsReader(
+    Object.fromEntries(entries.map(([key, value]) => [key.replace(/^serf:/, ""), value])),
+  );
+  return { values: readAll(table, reader), errors: reader.errors };
+}
+
+/**
+ * The number or boolean that Pulumi makes of an unquoted value; undefined for a string.
+ *
+ * Source: https://github.com/go-yaml/yaml/blob/v3/resolve.go
+ */
+function pulumiValue(source: string): number | boolean | undefined {
+  if (/^(True|TRUE|False|FALSE)$/.test(source)) return /^t/i.test(source);
+  const [, sign, digits] = /^([-+]?)([\d.].*)$/.exec(source) ?? [];
+  const number = Number(digits?.replaceAll("_", "").replace(/^0(?=[0-7]+$)/, "0o"));
+  if (!Number.isFinite(number)) return undefined;
+  return sign === "-" ? -number : number;
 }

@@ -67,12 +67,6 @@ function combinationErrors(workload: Workload): string[] {
       .filter((name) => managedVariable.test(name))
       .map((name) => `.${key} has ${name}, which the stack sets for the agent; remove it`),
   );
-  // Docker reports the bindings of one port in any order, for which the provider would replace the container.
-  const repeated = ports.find((port, index) =>
-    ports
-      .slice(0, index)
-      .some(({ internal, protocol }) => internal === port.internal && protocol === port.protocol),
-  );
   const agentPorts = [gossipPort, rpcPort];
   const isOfAgent = (number: number | undefined) => agentPorts.includes(number ?? 0);
   const taken = `but the agent has the ports ${agentPorts.join(" and ")} in the same container; choose another`;
@@ -86,8 +80,6 @@ function combinationErrors(workload: Workload): string[] {
     duplicate &&
       `.secretEnvironment has ${duplicate}, and so has environment; remove it from one of them`,
     ...managed,
-    repeated &&
-      `.ports leads to port ${repeated.internal} twice, but each port of a workload can be published only once; remove one entry`,
     isOfAgent(port) && `.port is ${port!}, ${taken}`,
     ...ports.map(
       ({ internal }, index) =>

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import { isRefreshOrDestroy } from "../../components/stack/runMode.ts";
 import { appType, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
 import { labels } from "./support/cluster.ts";
-import { FakeEngine } from "./support/fakeEngine.ts";
+import { FakeEngine, startable } from "./support/fakeEngine.ts";
 import { type Declared, imageId, labelsIn, ofType, stateOf, types } from "./support/mocks.ts";
 import { deploy, type Deployment, deployWatched, downEngine } from "./support/program.ts";
 
@@ -50,7 +50,10 @@ const firstUps = new Map<string, Declared[]>();
 /** A stack whose instances run with their volumes. Their image keeps data in /data. */
 async function running(apps: Apps): Promise<Site> {
   const engine = new FakeEngine();
-  engine.addImage(imageId, { config: { Volumes: { "/data": {} } } });
+  engine.addImage(imageId, {
+    ...startable,
+    config: { ...startable.config, Volumes: { "/data": {} } },
+  });
   const config = configOf(apps);
   const declared =
     firstUps.get(config.groups) ?? (await deploy({ config, engines: [engine] })).declared;

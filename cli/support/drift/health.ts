@@ -1,6 +1,6 @@
 /** Failures of running workloads, apps, balancers and certificates. Both `status` and `drift` report them. */
 import { balancerStatus } from "../../../lib/apps/balancer/control.ts";
-import { isCrashLooping } from "../../../lib/apps/health.ts";
+import { isCrashLooping } from "../../../lib/docker/restarts.ts";
 import { runHealthCommand } from "../../../lib/apps/healthCommand.ts";
 import { instanceState } from "../../../lib/apps/instances.ts";
 import { latestRecord, readRecord } from "../../../lib/apps/releaseRecord.ts";

@@ -2,7 +2,7 @@
 import { basename } from "node:path/posix";
 import { readText, sizeOf } from "../../host/localFiles.ts";
 import { isSecretName } from "../../settings/strings.ts";
-import { secretsFolder } from "../entrypoint.ts";
+import { secretsFolder } from "../../docker/secrets.ts";
 import { type Conversion, isStorable, type Service } from "./conversion.ts";
 import type { ComposeReference } from "./model.ts";
 import { mayCopy } from "./sources.ts";

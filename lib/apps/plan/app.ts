@@ -1,4 +1,5 @@
 /** Plans the containers of one app. */
+import { secretFilesOf } from "../../cluster/containers/userContainer.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { groupLabel, type Labels, originLabels } from "../../naming/labels.ts";
 import { preparationName } from "../../naming/names.ts";
@@ -13,7 +14,6 @@ import { borrowedMounts, instanceData, ownMounts, sharedMounts } from "./instanc
 import {
   instanceSpec,
   appDependencies,
-  secretFiles,
   unchangedContainer,
   withSameSettings,
 } from "./instanceSpec.ts";
@@ -91,7 +91,7 @@ export function planApp(context: AppContext, groupApp: GroupApp): AppPlan {
     image,
     labels,
     volumeLabels: { ...labels, ...originLabels(ownership), [groupLabel]: group },
-    secretFiles: secretFiles(context, app),
+    secretFiles: secretFilesOf(app, context.settings.secrets),
     sharedVolumes: sharedMounts(context, groupApp).map((mount) => planVolume(context, mount)),
     borrowedVolumes: borrowedMounts(context, groupApp),
     instances: instances.map((instance) => planInstance(context, groupApp, instance)),

@@ -2,10 +2,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { readAppFiles } from "../files.ts";
 import { hashOf } from "../../cluster/containers/description.ts";
+import { secretFilesAmong, secretFilesOf } from "../../cluster/containers/userContainer.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { appLabel, engineLabel, generationLabel, specLabel } from "../../naming/labels.ts";
-import { type App, secretsOf } from "../../settings/apps/app.ts";
-import { type AppDependency, secretsFolder } from "../entrypoint.ts";
+import type { AppDependency } from "../entrypoint.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
@@ -68,13 +68,6 @@ export function appDependencies(
   );
 }
 
-/** The values of an app's secrets, by their file paths in the container. */
-export function secretFiles({ settings }: AppContext, app: App): ReadonlyMap<string, string> {
-  return new Map(
-    secretsOf(app).map((name) => [`${secretsFolder}/${name}`, settings.secrets[name]!]),
-  );
-}
-
 /** The state's container of an instance, if it has the settings and the engine that are declared now. */
 export function withSameSettings(
   context: AppContext,
@@ -100,11 +93,13 @@ export function unchangedContainer(
   const recorded = withSameSettings(context, groupApp, instance);
   if (recorded === undefined) return undefined;
   const { labels, files } = recorded;
-  const secrets = [...files].filter(([file]) => file.startsWith(`${secretsFolder}/`));
   const isSame =
     labels.get(appLabel) === imageRefOf(context, groupApp) &&
     labels.get(generationLabel) === context.appState.instanceGeneration(instance.name) &&
-    isDeepStrictEqual(new Map(secrets), secretFiles(context, groupApp.app));
+    isDeepStrictEqual(
+      secretFilesAmong(files),
+      secretFilesOf(groupApp.app, context.settings.secrets),
+    );
   return isSame ? recorded : undefined;
 }
 

@@ -14,8 +14,11 @@ import {
   specLabel,
   workloadLabel,
 } from "../../naming/labels.ts";
+import { memberProgram } from "../../naming/names.ts";
 import { agentUser } from "../../serf/config.ts";
 import { type ContainerDescription, hashOf, hostNetwork } from "./description.ts";
+import { type PortArgs, portArgs } from "./ports.ts";
+import { type CommonDescription, isResetEntrypoint } from "./userContainer.ts";
 
 interface ContainerLabelValues {
   readonly role: AgentRole;
@@ -52,8 +55,10 @@ export function containerLabels(
 export interface ContainerInputs<Network extends pulumi.Input<string> = string> {
   readonly name: string;
   readonly image: string;
-  readonly command: string[];
-  readonly envs: string[];
+  /** See {@link programArgs}. */
+  readonly entrypoints?: string[];
+  readonly command?: string[];
+  readonly envs?: string[];
   readonly volumes: { volumeName: string; containerPath: string; readOnly?: boolean }[];
   readonly labels: { label: string; value: string }[];
   readonly readOnly: boolean;
@@ -75,7 +80,7 @@ export interface ContainerInputs<Network extends pulumi.Input<string> = string> 
   readonly destroyGraceSeconds: number;
   readonly networkMode: string;
   readonly networksAdvanced?: { name: Network | string; ipv4Address?: string }[];
-  readonly ports?: { internal: number; external: number; ip: string; protocol: "tcp" | "udp" }[];
+  readonly ports?: PortArgs[];
 }
 
 /**
@@ -91,7 +96,7 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
   labels: Readonly<Record<string, string>>,
   network: Network | string = description.network.name,
 ): ContainerInputs<Network> {
-  const { droppedCapabilities, memory, cpuQuota, workload } = description;
+  const { command, droppedCapabilities, ports, workload } = description;
   const { address } = description.network;
   const networks: { name: Network | string; ipv4Address?: string }[] = [
     { name: network, ...(address !== undefined && { ipv4Address: address }) },
@@ -100,8 +105,8 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
   return {
     name,
     image: description.image,
-    command: [...description.command],
-    envs: [...description.environment],
+    ...programArgs(command.includes("") ? [memberProgram, "agent"] : [], command),
+    ...commonArgs(description, workload?.user),
     volumes: description.mounts.map(({ volume, path, isReadOnly }) => ({
       volumeName: volume,
       containerPath: path,
@@ -111,27 +116,49 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
     readOnly: description.isRootReadOnly,
     tmpfs: { ...description.tmpfs },
     ...(droppedCapabilities.length > 0 && { capabilities: { drops: [...droppedCapabilities] } }),
+    // The group gives any user access to the agent's files.
+    ...(workload && { hostname: workload.hostname, groupAdds: [String(agentUser)] }),
+    restart: description.restartPolicy,
+    networkMode: description.networkMode,
+    ...(description.network.name !== hostNetwork && { networksAdvanced: networks }),
+    ...(ports.length > 0 && { ports: ports.map(portArgs) }),
+  } satisfies docker.ContainerArgs;
+}
+
+/** @param user default: the image's. */
+export function commonArgs(description: CommonDescription, user: string | undefined) {
+  const { environment, memory, cpuQuota, stopGrace } = description;
+  return {
+    ...(environment.length > 0 && { envs: [...environment] }),
+    ...(user !== undefined && { user }),
     securityOpts: [...description.securityOptions],
     ...(memory > 0 && { memory, memorySwap: description.memoryWithSwap }),
     // Not `cpus`: the provider reads back a different string than it was given, which shows up as a diff.
     ...(cpuQuota > 0 && { cpuPeriod: description.cpuPeriod, cpuQuota }),
-    // The group gives any user access to the agent's files.
-    ...(workload && { hostname: workload.hostname, groupAdds: [String(agentUser)] }),
-    ...(workload?.user !== undefined && { user: workload.user }),
     logDriver: description.logDriver,
     logOpts: { ...description.logOptions },
-    restart: description.restartPolicy,
-    stopTimeout: description.stopGrace,
-    destroyGraceSeconds: description.stopGrace,
-    networkMode: description.networkMode,
-    ...(description.network.name !== hostNetwork && { networksAdvanced: networks }),
-    ...(description.ports.length > 0 && {
-      ports: description.ports.map(({ protocol, internal, address, port }) => ({
-        internal,
-        external: port,
-        ip: address,
-        protocol,
-      })),
-    }),
-  } satisfies docker.ContainerArgs;
+    stopTimeout: stopGrace,
+    destroyGraceSeconds: stopGrace,
+  };
+}
+
+/**
+ * The provider refuses an empty argument in `command`, and only when it creates the container. It accepts one in
+ * `entrypoints`, so the arguments up to the last empty one go there. The engine does not keep the entrypoint `[""]`,
+ * which would show up as a diff, so then all arguments go there.
+ *
+ * @param entrypoint empty for the image's, which needs a command without an empty argument.
+ * @param command empty for the image's.
+ */
+export function programArgs(
+  entrypoint: readonly string[],
+  command: readonly string[],
+): Pick<ContainerInputs, "entrypoints" | "command"> {
+  if (isResetEntrypoint(entrypoint) && command.length > 0) return { entrypoints: [...command] };
+  const moved = command.lastIndexOf("") + 1;
+  const entrypoints = [...entrypoint, ...command.slice(0, moved)];
+  return {
+    ...(entrypoints.length > 0 && { entrypoints }),
+    ...(moved < command.length && { command: command.slice(moved) }),
+  };
 }

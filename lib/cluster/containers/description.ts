@@ -15,6 +15,7 @@ import {
   startArguments,
   stopGrace,
 } from "../../serf/config.ts";
+import type { CommonDescription } from "./userContainer.ts";
 import { type MemberWorkload, workloadOverrides } from "./workload.ts";
 
 /** The maximum number of processes and threads in a container. An agent has about ten. */
@@ -92,12 +93,10 @@ export interface PublishedPort {
   readonly port: number;
 }
 
-export interface ContainerDescription {
+export interface ContainerDescription extends CommonDescription {
   readonly image: string;
   /** The arguments of the image's entry point. */
   readonly command: string[];
-  /** Applies to every process in the container, including handlers and commands that users run. */
-  readonly environment: string[];
   /** The part of the agent's configuration that only a restart can change. */
   readonly configuration: object;
   readonly mounts: AgentMount[];
@@ -105,19 +104,9 @@ export interface ContainerDescription {
   /** The writable folders in addition to the agent's data. */
   readonly tmpfs: Readonly<Record<string, string>>;
   readonly droppedCapabilities: string[];
-  readonly securityOptions: string[];
-  /** MiB. Here and in the other limits, 0 means none. */
-  readonly memory: number;
-  /** MiB of memory and swap together. */
-  readonly memoryWithSwap: number;
-  readonly cpuPeriod: number;
-  readonly cpuQuota: number;
+  /** 0 means no limit. */
   readonly processLimit: number;
-  readonly logDriver: string;
-  readonly logOptions: { readonly "max-size": string; readonly "max-file": string };
   readonly restartPolicy: string;
-  /** Seconds. */
-  readonly stopGrace: number;
   readonly networkMode: string;
   /** A container on the host network has no address of its own. */
   readonly network: { readonly name: string; readonly address?: string };

@@ -22,19 +22,26 @@ export function findContainerDrift(
   const hasAnyAddress = (network: string) =>
     networks.some(({ name, ipv4Address }) => name === network && !ipv4Address);
   const hasWorkload = inputs.groupAdds !== undefined;
-  const { memory = 0, memorySwap = 0, cpuQuota = 0, cpuPeriod = 0 } = inputs;
+  const {
+    command = [],
+    envs = [],
+    memory = 0,
+    memorySwap = 0,
+    cpuQuota = 0,
+    cpuPeriod = 0,
+  } = inputs;
   const nameOf = (variable: string) => variable.split("=")[0]!;
   // The image sets other variables, and that of a workload may declare volumes.
   const isDeclared = (variable: string) =>
-    hasWorkload ? inputs.envs.map(nameOf).includes(nameOf(variable)) : isAgentVariable(variable);
+    hasWorkload ? envs.map(nameOf).includes(nameOf(variable)) : isAgentVariable(variable);
   const mounts = Mounts.filter(
     ({ Type, Name = "" }) => Type !== "tmpfs" && !(hasWorkload && /^[\da-f]{64}$/.test(Name)),
   );
   const bindings = Object.entries(HostConfig.PortBindings ?? {});
   const comparisons: [what: string, expected: string, actual: string][] = [
     ["image", inputs.image, Config.Image],
-    ["command", inputs.command.join(" "), (Config.Cmd ?? []).join(" ")],
-    ["environment", sortedList(inputs.envs), sortedList((Config.Env ?? []).filter(isDeclared))],
+    ["command", command.join(" "), (Config.Cmd ?? []).join(" ")],
+    ["environment", sortedList(envs), sortedList((Config.Env ?? []).filter(isDeclared))],
     ["memory", memoryText(memory * 2 ** 20), memoryText(HostConfig.Memory)],
     ["memory with swap", memoryText(memorySwap * 2 ** 20), memoryText(HostConfig.MemorySwap)],
     ["memory reservation", "none", memoryText(HostConfig.MemoryReservation)],

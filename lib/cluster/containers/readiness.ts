@@ -3,6 +3,7 @@ import { EngineError } from "../../docker/api.ts";
 import { execute } from "../../docker/exec.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { stateOf } from "../../docker/requests.ts";
+import { keepsExiting } from "../../docker/restarts.ts";
 import { poll } from "../../host/poll.ts";
 import { onOneLine, quoted } from "../../host/printable.ts";
 import { forEachParallel } from "../../host/run.ts";
@@ -29,9 +30,6 @@ export async function whyWorkloadIsNotReady({
     return "its workload is not running, or cannot be checked";
   }
 }
-
-/** A container that Docker has restarted this often is considered failed. */
-export const maxRestarts = 3;
 
 const maxParallelChecks = 8;
 
@@ -63,8 +61,8 @@ export async function awaitWorkloads(
       failures.set(container, reason);
       const { restarts } = await stateOf(engine, name);
       if (!initialRestarts.has(name)) initialRestarts.set(name, restarts);
-      const hasKeptExiting = restarts >= maxRestarts && restarts > initialRestarts.get(name)!;
-      if (hasKeptExiting) crashing.set(container, `its container exited ${restarts} times`);
+      if (keepsExiting(restarts, initialRestarts.get(name)))
+        crashing.set(container, `its container exited ${restarts} times`);
     });
     if (crashing.size > 0) throw new Error(`A workload keeps exiting.${await describe(crashing)}`);
     waiting = [...failures.keys()];

@@ -1,7 +1,6 @@
 /** How the container of a member with a workload differs from that of a plain agent. */
-import { cpuQuota } from "../../docker/limits.ts";
-import { secretsFolder } from "../../docker/secrets.ts";
-import { orUnknown } from "../../naming/resourceTypes.ts";
+import { secretPath } from "../../docker/secrets.ts";
+import { memberProgram } from "../../naming/names.ts";
 import {
   type Advertised,
   agentUser,
@@ -12,6 +11,7 @@ import {
   configFolder,
 } from "../../serf/config.ts";
 import type { Workload } from "../../settings/workload.ts";
+import { describeUserContainer } from "./userContainer.ts";
 
 export interface MemberWorkload extends Omit<Workload, "image" | "build"> {
   /** The `image` or the folder of `build`, as the user wrote it. */
@@ -36,8 +36,7 @@ interface Overridable {
 }
 
 /**
- * Like an app, a workload gets Docker's defaults instead of the agents' hardening: ordinary images expect to start as
- * root, with a writable root file system. It does not get the volume with the other members' data.
+ * A workload gets neither the agents' hardening nor the volume with the other members' data.
  *
  * @param agent the description of the same member without a workload.
  */
@@ -48,7 +47,6 @@ export function workloadOverrides(
 ) {
   const { command, environment, secretEnvironment, port, ports, limits, user } = workload;
   const { source, hostname, secretsRevision } = workload;
-  const { memory = 0, cpus = 0 } = limits;
   const secretFiles = Object.entries(secretEnvironment).map(
     ([variable, secret]) => [variable, secretPath(secret)] as const,
   );
@@ -61,20 +59,14 @@ export function workloadOverrides(
     SERF_WORKLOAD: JSON.stringify({ port, secretFiles: Object.fromEntries(secretFiles) }),
   };
   return {
+    ...describeUserContainer({ environment: variables, limits }, workloadStopGrace),
     command: [...agent.command, ...(command.length > 0 ? ["--", ...command] : [])],
-    environment: Object.entries(variables).map(([variable, value]) =>
-      orUnknown(`${variable}=${value}`),
-    ),
     mounts: agent.mounts.filter(({ path }) => path === configFolder),
     isRootReadOnly: false,
     // The agent's keys stay in memory, and out of `docker commit`.
     tmpfs: { [runFolder]: `size=1m,mode=0770,gid=${agentUser},noexec,nosuid,nodev` },
     droppedCapabilities: [],
-    memory,
-    memoryWithSwap: memory,
-    cpuQuota: cpuQuota({ cpus }),
     processLimit: 0,
-    stopGrace: workloadStopGrace,
     // Sorted, so that their order in the settings replaces no member.
     ports: [...agent.ports, ...ports].toSorted(
       (a, b) => a.internal - b.internal || a.protocol.localeCompare(b.protocol),
@@ -83,15 +75,9 @@ export function workloadOverrides(
   };
 }
 
-function secretPath(secret: string): string {
-  return `${secretsFolder}/${secret}`;
-}
-
-/** The values of a workload's secrets, by their paths in its container. */
-export function secretFilesOf(
-  { secretEnvironment }: Pick<Workload, "secretEnvironment">,
-  secrets: Readonly<Record<string, string>>,
-): ReadonlyMap<string, string> {
-  const names = Object.values(secretEnvironment).sort();
-  return new Map(names.map((name) => [secretPath(name), secrets[name]!]));
-}
+/** What docker/workload.Dockerfile adds to a workload's image. */
+export const addedFiles = [
+  memberProgram,
+  ...["serf", "member-address", "handle"].map((link) => `/usr/local/bin/${link}`),
+  "/etc/serf/handlers",
+];

@@ -25,7 +25,8 @@ import {
   hashOf,
   hostNetwork,
 } from "../containers/description.ts";
-import { type MemberWorkload, secretFilesOf } from "../containers/workload.ts";
+import { secretFilesOf } from "../containers/userContainer.ts";
+import type { MemberWorkload } from "../containers/workload.ts";
 import { hostView, type View, containerView } from "../membership/views.ts";
 import { withAdvertising } from "./advertised.ts";
 import type { ClusterExtension, MemberExtension } from "./extension.ts";

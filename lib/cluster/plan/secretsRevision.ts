@@ -1,11 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { secretsRevisionLabel } from "../../naming/labels.ts";
 import { containerType, labelIn, type RecordedResource } from "../../naming/resourceTypes.ts";
-
-interface Upload {
-  readonly file: string;
-  readonly content: string;
-}
+import { recordedUploads, secretFilesAmong } from "../containers/userContainer.ts";
 
 /**
  * The `secretsRevision` of a member's workload: that in the state, or the next one if a secret has another value now.
@@ -22,10 +18,6 @@ export function secretsRevision(
     {};
   const recorded = labelIn(outputs, secretsRevisionLabel);
   if (recorded === undefined) return "1";
-  const uploads = (outputs["uploads"] ?? []) as readonly Upload[];
-  const isSame = isDeepStrictEqual(
-    new Map(uploads.map(({ file, content }) => [file, content])),
-    files,
-  );
+  const isSame = isDeepStrictEqual(secretFilesAmong(recordedUploads(outputs)), files);
   return isSame ? recorded : String(Number(recorded) + 1);
 }

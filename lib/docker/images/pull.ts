@@ -26,6 +26,7 @@ export interface EngineImage {
     readonly Entrypoint?: readonly string[] | null;
     readonly Cmd?: readonly string[] | null;
     readonly User?: string;
+    readonly WorkingDir?: string;
     readonly StopSignal?: string;
     readonly OnBuild?: readonly string[] | null;
     readonly Env?: readonly string[] | null;

@@ -223,11 +223,6 @@ export const appSettings = {
 
 export type App = Values<typeof appSettings>;
 
-/** The entries of the setting `secrets` that an app has as files. */
-export function secretsOf({ secrets, secretEnvironment }: App): string[] {
-  return [...new Set([...secrets, ...Object.values(secretEnvironment)])];
-}
-
 /** Whether the app's containers are managed by the cluster rather than by the user. */
 export function hasInstances({ container }: App): boolean {
   return container === undefined;

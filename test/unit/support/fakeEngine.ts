@@ -61,7 +61,12 @@ export interface FakeImage {
   readonly id: string;
   names: readonly string[];
   readonly config: EngineImage["Config"];
+  /** The contents of its files, by path. Default: none. */
+  readonly files?: Readonly<Record<string, string>>;
 }
+
+/** The fields of an image in which a user's container can start. */
+export const startable = { config: { Cmd: ["serve"] }, files: { "/bin/serve": "" } };
 
 /** A response for {@link FakeEngine.answers} that refuses the request. */
 export function refusal(status: number, reason: string): (request: EngineRequest) => never {
@@ -143,7 +148,7 @@ export class FakeEngine implements Engine {
 
   /** Its changes, which are the requests that do not only read. */
   get changes(): string[] {
-    return this.requests.filter((request) => !/^GET |\/exec\b/.test(request));
+    return this.requests.filter((request) => !/^(GET|HEAD) |\/exec\b/.test(request));
   }
 
   /** Like a real engine's, its JSON does not depend on its objects. */

@@ -9,7 +9,7 @@ import type * as engineInfo from "../../../lib/docker/engineInfo.ts";
 import { labelList } from "../../../lib/naming/labels.ts";
 import type * as settings from "../../../lib/settings/settings.ts";
 import { labels as stackLabels } from "./cluster.ts";
-import { type FakeContainer, FakeEngine } from "./fakeEngine.ts";
+import { type FakeContainer, FakeEngine, startable } from "./fakeEngine.ts";
 import { memberIn, runAgent } from "./fakeMembers.ts";
 import { declare, type Declared, imageId, labelsIn, type Mode, ofType, types } from "./mocks.ts";
 
@@ -108,7 +108,7 @@ function withFakes(
       fake.nodes = [...[...names].map((name) => ({ name })), ...nodesForGroups(config)];
     }
     // Pulumi's mocks claim to have pulled or built it.
-    fake.addImage(imageId);
+    fake.addImage(imageId, startable);
     // The address that keeps the tests from this machine's engine stands for the default one.
     const isDefault = engine.address.host === noEngine;
     return { ...engine, ...(isDefault && { source: undefined }), client: fake.client };

@@ -146,8 +146,8 @@ test("a job whose container is gone is recreated", async () => {
   await until("next run", async () => ((await runs()).length > before ? true : undefined));
 });
 
-test("a job whose executable is missing is reported with Docker's error", async () => {
-  project.writeImage("empty", []);
+test("a job whose program is not executable is reported with Docker's error", async () => {
+  project.writeImage("empty", ["RUN touch /report"]);
   configure(
     { version: 5 },
     { missing: { count: 1, app: { schedule: "@yearly", build: "./empty", command: ["/report"] } } },

@@ -118,7 +118,7 @@ test.each([false, true])(
       const { id } = new docker.Network("other");
       const app = {
         image: pulumi.interpolate`web:${id}`,
-        command: ["--db", id],
+        command: ["serve", "--db", id],
         environment: { DB: pulumi.interpolate`db://${id}`, MODE: "fast" },
         secrets: ["token"],
         port: 80,
@@ -137,7 +137,7 @@ test.each([false, true])(
     const known = (text: string) => (preview ? pulumi.unknown : text);
     expect(images["app-web-app"]!.inputs["name"]).toBe(known("web:other-id"));
     expect(ofType(declared, types.container)["app-web-1-app"]!.inputs).toMatchObject({
-      command: ["--db", known("other-id")],
+      command: ["serve", "--db", known("other-id")],
       envs: [known("DB=db://other-id"), "MODE=fast"],
     });
     const { environment } = commands["app-joiners"]!.inputs;

@@ -10,10 +10,10 @@ import {
   programBehind,
   secretsEntrypoint,
   secretsEntrypointIn,
-  secretsFolder,
   restoreEnvCommand,
   waitEntrypoint,
 } from "../../../../lib/apps/entrypoint.ts";
+import { secretsFolder } from "../../../../lib/docker/secrets.ts";
 import { run as runScript } from "../../../../lib/host/run.ts";
 import { randomNumbers } from "../../../support/random.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
@@ -107,10 +107,6 @@ test("the image's own program is behind it", async () => {
   expect(await programBehind(engine, "known", ["migrate"], ["PLAIN=1"])).toEqual([
     "/entry",
     "migrate",
-  ]);
-  expect(await programBehind(engine, "gone", ["migrate"], [], ["/entry", "serve"])).toEqual([
-    "/entry",
-    "serve",
   ]);
   await expect(programBehind(engine, "gone", [], [])).rejects.toThrow("no such image");
 });

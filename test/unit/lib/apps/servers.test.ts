@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { mergeServers } from "../../../../lib/apps/servers.ts";
+import { isOverdue, mergeServers } from "../../../../lib/apps/servers.ts";
 
 test("an instance's requests are summed across balancers, and it is down if any balancer cannot reach it", () => {
   const server = { backend: "web", member: "web-1", address: "10.0.0.9", port: 80 };
@@ -7,4 +7,18 @@ test("an instance's requests are summed across balancers, and it is down if any 
   const down = { ...up, status: "down", check: "Layer4 timeout" };
   expect(mergeServers([[up], [down]])).toEqual([{ ...down, sessions: 6, rate: 2, failed: 4 }]);
   expect(mergeServers([])).toBeUndefined();
+});
+
+test.each([
+  [90, 20, false],
+  [90, 13, true],
+  [365, 30, false],
+  [6, 1.5, false],
+  [6, 0.5, true],
+  [90, -1, true],
+])("a certificate for %i days with %d left is overdue: %s", (life, left, expected) => {
+  const day = (offset: number) => new Date(offset * 86_400_000).toISOString();
+  expect(isOverdue({ host: "a", fault: "", from: day(left - life), until: day(left) }, 0)).toBe(
+    expected,
+  );
 });

@@ -27,25 +27,58 @@ test.each([
   expect(errorsIn(file, text)).toEqual([]);
 });
 
-test.each(["0123456789", "007", "0x10", "1_000", "1e3", "+5", "0o17", "-0"])(
-  "the string %s of an app would be changed",
-  (text) => {
-    const app = `{ environment: { ID: ${text} }, command: [serve, ${text}] }`;
-    expect(errorsIn(file, `config:\n  serf:groups: { web: { count: 1, app: ${app} } }\n`)).toEqual(
+const errorsOfGroup = (group: string) =>
+  errorsIn(file, `config:\n  serf:groups: { web: { count: 1, ${group} } }\n`);
+
+test.each([
+  ["0022", "18"],
+  ["0123456789", "123456789"],
+  ["0x10", "16"],
+  ["1_000", "1000"],
+  ["1e3", "1000"],
+  ["+5", "5"],
+  ["0o17", "15"],
+  ["-0", "0"],
+  ["3.0", "3"],
+  ["True", "true"],
+])("%s is refused where it is a string, because it would become %s", (text, value) => {
+  const program = `{ environment: { ID: ${text} }, command: [serve, ${text}] }`;
+  for (const kind of ["app", "workload"]) {
+    expect(errorsOfGroup(`${kind}: ${program}`)).toEqual(
       ["environment.ID", "command"].map(
         (entry) =>
-          `groups.web.app.${entry} has ${text}, which YAML takes for a number and spells differently; quote it`,
+          `groups.web.${kind}.${entry} has ${text}, which YAML turns into ${value}; quote it`,
       ),
     );
-  },
-);
+  }
+});
 
-test("other strings and numbers are kept", () => {
-  const app =
-    '{ port: 010, environment: { A: 8080, B: -1, C: 0, D: "007", E: 12ab34, F: true, 007: x } }';
-  expect(errorsIn(file, `config:\n  serf:groups: { web: { count: 1, app: ${app} } }\n`)).toEqual(
-    [],
-  );
+test.each([
+  ["workload: { user: 01000 }", "workload.user"],
+  ["workload: { build: { context: ., args: { A: 007 } } }", "workload.build.args.A"],
+  ["app: { release: [chmod, 0755] }", "app.release"],
+  ["app: { entrypoint: [chmod, 0755] }", "app.entrypoint"],
+  ["app: { checkCommand: [test, 0755] }", "app.checkCommand"],
+  ["app: { aliases: [007] }", "app.aliases"],
+  ["app: { port: 010 }", "app.port"],
+])("%s is refused", (group, entry) => {
+  expect(errorsOfGroup(group)).toEqual([expect.stringContaining(`groups.web.${entry} has 0`)]);
+});
+
+test("so is a setting of the stack, and a value that an anchor provides", () => {
+  const text = `shared: &shared { UMASK: 0022 }\nunused: 0022
+config: { owner: 007, serf:groups: { web: { count: 1, app: { environment: { <<: *shared } } } } }`;
+  expect(errorsIn(file, text).map((error) => error.split(",")[0])).toEqual([
+    "shared.UMASK has 0022",
+    "owner has 007",
+  ]);
+});
+
+test("values that keep their spelling, and numbers that mean what they say, are accepted", () => {
+  const environment =
+    '{ A: 8080, B: -1, C: 0, D: "007", E: 12ab34, F: true, G: !!str 007, H: 1.2.3 }';
+  const numbers = "port: 0x50, startTimeout: 05, init: True, limits: { memory: 1_024, cpus: 1.0 }";
+  expect(errorsOfGroup(`app: { environment: ${environment}, ${numbers} }`)).toEqual([]);
 });
 
 test("a stack needs no file", () => {

@@ -47,7 +47,6 @@ test.for([
   [{ workload: { image, build: "." } }, /workload.image is nginx:1.29, and build is \./],
   [{ workload: { image }, app: { image } }, /groups.web has both workload and app/],
   [{ workload: { image }, port: 80 }, /groups.web.port .* below `workload`/],
-  [{ workload: { image, ports: ["81:80", "82:80"] } }, /workload.ports leads to port 80 twice/],
   [{ workload: { image, port: 7946 } }, /workload.port is 7946/],
   [{ workload: { image, ports: ["9000:7373"] } }, /workload.ports\[0\] leads to port 7373/],
   [

@@ -104,7 +104,7 @@ function routesOf(
       engine.containers.filter(isListed).map((found) => forms.listedContainer(engine, found)),
     "GET /containers/ID/json": (id) => forms.inspectedContainer(engine, container(id)),
     "GET /containers/ID/logs": (id) => frame(1, Buffer.from(container(id).log)),
-    "GET /containers/ID/archive": (id) =>
+    "(?:GET|HEAD) /containers/ID/archive": (id) =>
       readArchive(engine, container(id), parameters.get("path")!) ?? refuse(404, "no such file"),
     "PUT /containers/ID/archive": (id) =>
       writeArchive(engine, container(id), parameters.get("path")!, request.body as Buffer),

@@ -1,19 +1,21 @@
-/** The files of a fake container. It has only those in its volumes. */
+/** The files of a fake container. It has those of its image, and those in its volumes. */
 import { basename, join, relative } from "node:path/posix";
 import { buffer, text } from "node:stream/consumers";
 import { extract, pack } from "tar-stream";
 import type { FakeContainer, FakeEngine } from "../fakeEngine.ts";
 
-/** @returns undefined unless the path is a volume's mount point. */
+/** @returns undefined unless the path is a file of the image, or a volume's mount point. */
 export function readArchive(
   engine: FakeEngine,
-  { volumes }: FakeContainer,
+  { image, volumes }: FakeContainer,
   path: string,
 ): Promise<Buffer> | undefined {
   const volume = volumes[path];
-  if (volume === undefined) return undefined;
+  const file = engine.images.find(({ id }) => id === image)?.files?.[path];
+  if (volume === undefined && file === undefined) return undefined;
   const archive = pack();
-  for (const [name, { content }] of engine.addVolume(volume).files) {
+  if (file !== undefined) archive.entry({ name: basename(path) }, file);
+  for (const [name, { content }] of volume === undefined ? [] : engine.addVolume(volume).files) {
     archive.entry({ name: join(basename(path), name) }, content);
   }
   archive.finalize();

@@ -7,14 +7,14 @@ import type {
 } from "../../../../../components/package/serfCluster.ts";
 import type { EngineClient } from "../../../../../lib/docker/api.ts";
 import { clientEngine } from "../../../../../lib/docker/engine.ts";
-import { FakeEngine } from "../../../support/fakeEngine.ts";
+import { FakeEngine, startable } from "../../../support/fakeEngine.ts";
 import { declare, type Declared, imageId } from "../../../support/mocks.ts";
 import "../../../support/program.ts";
 
 /** A cluster in a user's program selects its engines itself, so the fake answers in place of every HTTP client. */
 export function answerWith(fake: FakeEngine): void {
   vi.stubEnv("DOCKER_HOST", "");
-  fake.addImage(imageId);
+  fake.addImage(imageId, startable);
   const httpClients = Object.getPrototypeOf(clientEngine().client) as EngineClient;
   const spies = [
     vi.spyOn(httpClients, "request").mockImplementation((request) => fake.client.request(request)),

@@ -1,0 +1,108 @@
+/**
+ * What the settings of a user's container mean, whether it is a workload, an app instance, a job or a `release` command.
+ * `args.ts` turns the description into the provider's inputs, and `startCheck.ts` checks it against the image.
+ */
+import type { EngineImage } from "../../docker/images/pull.ts";
+import { cpuPeriod, cpuQuota } from "../../docker/limits.ts";
+import { secretPath, secretsFolder } from "../../docker/secrets.ts";
+import { orUnknown, type Outputs } from "../../naming/resourceTypes.ts";
+import { logging } from "../../serf/config.ts";
+import { type Program, type SecretSettings, secretsOf } from "../../settings/program.ts";
+
+/** The part of a description that users' containers and agents' containers have in common. */
+export interface CommonDescription {
+  /** Applies to every process in the container, including handlers and commands that users run. */
+  readonly environment: string[];
+  readonly securityOptions: string[];
+  /** MiB. Here and in the other limits, 0 means none. */
+  readonly memory: number;
+  /** MiB of memory and swap together. */
+  readonly memoryWithSwap: number;
+  readonly cpuPeriod: number;
+  readonly cpuQuota: number;
+  readonly logDriver: string;
+  readonly logOptions: { readonly "max-size": string; readonly "max-file": string };
+  /** Seconds. */
+  readonly stopGrace: number;
+}
+
+/** A file that is copied into a container. The state stores its content, not its source path. */
+export interface UploadedFile {
+  /** In the container. */
+  readonly path: string;
+  /** In base64. */
+  readonly content: string;
+  readonly isExecutable: boolean;
+  /** The permissions of a file in a folder. Default: the entry is a single file, which everybody may read. */
+  readonly mode?: number;
+}
+
+/** Everything else has Docker's defaults: ordinary images expect to start as root, with a writable root file system. */
+export function describeUserContainer(
+  { environment, limits: { memory = 0, cpus = 0 } }: Pick<Program, "environment" | "limits">,
+  stopGrace: number,
+): CommonDescription {
+  return {
+    environment: assignments(environment).map(orUnknown),
+    securityOptions: ["no-new-privileges=true"],
+    memory,
+    memoryWithSwap: memory,
+    cpuPeriod,
+    cpuQuota: cpuQuota({ cpus }),
+    logDriver: logging.driver,
+    logOptions: logging.options,
+    stopGrace,
+  };
+}
+
+/** Variables as `NAME=value`. */
+export function assignments(environment: Program["environment"]): string[] {
+  return Object.entries(environment).map(([name, value]) => `${name}=${value}`);
+}
+
+/** Whether an entrypoint is Docker's way to say that there is none. */
+export function isResetEntrypoint(entrypoint: readonly string[]): boolean {
+  return entrypoint.length === 1 && entrypoint[0] === "";
+}
+
+/**
+ * The program and the arguments that Docker runs.
+ *
+ * @param command replaces the image's arguments, unless it is empty.
+ * @param entrypoint replaces the image's entrypoint and arguments, unless it is empty.
+ */
+export function commandLine(
+  { Entrypoint, Cmd }: EngineImage["Config"],
+  command: readonly string[],
+  entrypoint: readonly string[] = [],
+): string[] {
+  const first = entrypoint.length > 0 ? entrypoint : (Entrypoint ?? []);
+  const rest = entrypoint.length > 0 || command.length > 0 ? command : (Cmd ?? []);
+  return [...(isResetEntrypoint(first) ? [] : first), ...rest];
+}
+
+/**
+ * The values of a container's secrets, by their paths in it. They are files, because anyone who can inspect a container
+ * can read its environment variables.
+ */
+export function secretFilesOf(
+  settings: SecretSettings,
+  secrets: Readonly<Record<string, string>>,
+): ReadonlyMap<string, string> {
+  return new Map(secretsOf(settings).map((name) => [secretPath(name), secrets[name]!]));
+}
+
+/** The paths of the uploads in a container's outputs, each with its content if that is a secret. */
+export function recordedUploads({ uploads }: Outputs): ReadonlyMap<string, string> {
+  // Commands read the state without its passphrase, so a secret list is a single string to them.
+  const list = (Array.isArray(uploads) ? uploads : []) as { file: string; content?: string }[];
+  // The upload of an empty secret has no `content`.
+  return new Map(list.map(({ file, content }) => [file, content ?? ""]));
+}
+
+/** The part of {@link recordedUploads} that {@link secretFilesOf} has declared. */
+export function secretFilesAmong(
+  uploads: ReadonlyMap<string, string>,
+): ReadonlyMap<string, string> {
+  return new Map([...uploads].filter(([file]) => file.startsWith(`${secretsFolder}/`)));
+}

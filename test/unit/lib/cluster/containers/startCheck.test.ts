@@ -1,0 +1,79 @@
+import { expect, test } from "vitest";
+import {
+  type CheckedContainer,
+  findStartErrors,
+} from "../../../../../lib/cluster/containers/startCheck.ts";
+import type { EngineImage } from "../../../../../lib/docker/images/pull.ts";
+import { labels } from "../../../support/cluster.ts";
+import { FakeEngine, refusal } from "../../../support/fakeEngine.ts";
+
+const files = {
+  "/etc/passwd": "root:x:0:0::/:/bin/sh\nwww-data:x:33:33::/:/bin/sh\n",
+  "/etc/group": "staff:x:50:\n",
+  "/bin/serve": "",
+  "/app/bin/work": "",
+};
+
+const plain = {
+  setting: "web",
+  user: undefined,
+  command: [],
+  environment: {},
+  files: [],
+  mounts: [],
+};
+
+type Case = [container: Partial<CheckedContainer>, config: EngineImage["Config"]];
+
+async function errorsOf([container, config]: Case, engine = new FakeEngine()): Promise<string[]> {
+  engine.addImage("image", { config: { Cmd: ["serve"], ...config }, files });
+  const errors = await findStartErrors(engine, "image", { ...plain, ...container }, labels);
+  expect(engine.containers).toEqual([]);
+  return errors;
+}
+
+test.for<Case>([
+  [{ user: "www-data:staff" }, {}],
+  [{ user: "77777:77777" }, { User: "absent" }],
+  [{ user: "added", files: ["/etc/passwd"] }, {}],
+  [{ command: ["argument"] }, { Entrypoint: ["serve"] }],
+  [{}, { Entrypoint: [""] }],
+  [{ entrypoint: [""], command: ["serve"] }, { Entrypoint: ["absent"] }],
+  [{ command: ["bin/work"] }, { WorkingDir: "/app" }],
+  [{ command: ["./work"], workingDir: "/app/bin" }, {}],
+  [{ command: ["work"] }, { Env: ["PATH=/app/bin"] }],
+  [{ command: ["work"], environment: { PATH: "/app/bin" } }, {}],
+  [{ command: ["added"], files: ["/usr/bin/added"] }, {}],
+  [{ command: ["/added/start"], files: ["/added"] }, {}],
+  [{ command: ["/link/start"], mounts: ["/data"] }, {}],
+  [{ command: ["start"], mounts: ["/usr/local"] }, {}],
+])("%j passes", async (given) => {
+  expect(await errorsOf(given)).toEqual([]);
+});
+
+test.for<[Case, string]>([
+  [[{ user: "www" }, {}], 'web.user is "www", but the image has no such user in /etc/passwd'],
+  [[{ user: "0:root" }, {}], "no such group in /etc/group"],
+  [[{ user: "2147483648" }, {}], "an ID must be from 0 to 2147483647"],
+  [[{ user: "-1" }, {}], "an ID must be from 0"],
+  [[{}, { User: "app" }], 'web.user is not set, and the image\'s USER is "app", but'],
+  [[{}, { Cmd: null }], "web.command is not set, and there is no entrypoint"],
+  [[{ entrypoint: [""] }, {}], "web.command is not set"],
+  [[{ command: [""] }, {}], 'web runs ""'],
+  [
+    [{ command: ["work"], mounts: ["/data"] }, {}],
+    'runs "work", but the image has no such file in its PATH',
+  ],
+  [[{ entrypoint: ["/serve"] }, {}], 'runs "/serve", but the image has no such file;'],
+  [[{ command: ["serve --fast"] }, {}], "each argument must be an item of its own"],
+])("%j is refused", async ([given, error]) => {
+  expect(await errorsOf(given)).toEqual([expect.stringContaining(error)]);
+});
+
+test("a container that someone removes meanwhile proves nothing", async () => {
+  const engine = new FakeEngine();
+  engine.answers["POST /containers/create"] = () => ({ Id: "removed" });
+  await expect(errorsOf([{}, {}], engine)).rejects.toThrow("no such object");
+  engine.answers["POST /containers/create"] = refusal(500, "no space left");
+  await expect(errorsOf([{}, {}], engine)).rejects.toThrow("no space left");
+});
