@@ -68,6 +68,7 @@ test("after a kill too, although the others still probe it and reconnect to it",
     .toMatchObject({ status: "alive", tags: { state: "early" } });
   const keys = await docker(["exec", seed, "serf", "keys", "-list"]);
   expect(keys.match(/\[\d+\/\d+\]/g)).toEqual(["[4/4]"]);
+  expect(await logsOf(seed)).not.toContain("-key query");
   expect(await bed.drifted()).toEqual([]);
 });
 
