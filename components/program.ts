@@ -10,6 +10,7 @@ import {
   type DeclaredMembers,
   type DeclareOnContainers,
 } from "./cluster/topology.ts";
+import { allOrNothing } from "./stack/allOrNothing.ts";
 import { type Cluster, stackCluster } from "./stack/cluster.ts";
 import { explicitAddress, linkEngine } from "./stack/engineLink.ts";
 import { resolveOwner, readClusterState } from "./stack/identity.ts";
@@ -52,8 +53,9 @@ export function stackProgram<Plan extends StackPlan>(
       ? serviceTopology(layer.declareOnServices)
       : containerTopology(settings, declareMembers, layer.declareOnContainers);
   const declare: DeclareCluster<Plan> = async (cluster) => {
-    const { plan, topology } = await planStack(cluster, layer.create, chooseTopology);
-    return { ...topology.declare(plan), plan };
+    const atomic = allOrNothing(cluster);
+    const { plan, topology } = await planStack(atomic.cluster, layer.create, chooseTopology);
+    return { ...atomic.declare(() => topology.declare(plan)), plan };
   };
   return Object.assign(() => runStack(declare, chooseTopology), { declare });
 }

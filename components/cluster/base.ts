@@ -1,6 +1,7 @@
 /** Declares what must exist before the first member, and decides what the members wait for. */
 import type * as pulumi from "@pulumi/pulumi";
 import { containersOf, specOf } from "../../lib/cluster/plan/agents.ts";
+import { checkExtraJoiners, extraGroupSettings } from "../../lib/cluster/plan/extraJoiners.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { unlessRolling, type StackPlan } from "../stack/stackPlan.ts";
 import { ClusterNetwork } from "./clusterNetwork.ts";
@@ -87,7 +88,9 @@ function memberBaseOf(plan: StackPlan, engines: StackEngines): MemberBase {
     subnet: settings.subnet,
     limits: settings.limits,
     profile: settings.profile,
-    groupSettings: agents.joinerGroups,
+    groupSettings: (name) =>
+      agents.joinerGroups.find(({ group }) => group === name) ?? extraGroupSettings(settings, name),
+    checkCount: (group) => checkExtraJoiners(settings, group),
     planned: new Map(members.map((member) => [member.name, member])),
     lifecycleOf: (member) => memberLifecycle(plan, member),
   };

@@ -44,6 +44,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     const groups = [{ name: defaultGroup, count, image }, ...(args.groups ?? [])].filter(
       ({ count }) => count > 0,
     );
+    for (const group of groups) base.checkCount?.(group);
     const members = describeJoiners(base, groups);
     const addresses = members.map(({ container }) => ({
       name: container.name,

@@ -1,5 +1,5 @@
 /** What `Seed` and `Joiners` are built on, and how they turn their arguments into members. */
-import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
+import type { PlannedMember, SizedGroup } from "../../lib/cluster/plan/agents.ts";
 import type { PlacedMember } from "../../lib/cluster/plan/members.ts";
 import { type ContainerDefaults, plainContainer } from "../../lib/cluster/plan/plainContainer.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
@@ -21,8 +21,10 @@ export interface MemberBase extends ContainerDefaults {
   readonly engines: StackEngines;
   /** Returns the name of a member's resource, for example of `joiner-2`. Default: that name. */
   readonly nameOf?: (resource: string) => string;
-  /** The tags and event handlers of groups. Default: a group has only the tag `role`. */
-  readonly groupSettings?: readonly GroupSettings[];
+  /** Returns the tags and event handlers of a group. Default: a group has only the tag `role`. */
+  readonly groupSettings?: (group: string) => GroupSettings;
+  /** Throws if a group cannot have that many members. Default: it can have any number. */
+  readonly checkCount?: (group: SizedGroup) => void;
   /**
    * The members that have a place already, or more than an agent, by name. Default: a member gets the lowest free
    * address on the first engine, and a plain container.
@@ -49,9 +51,8 @@ export function describeMember(
   return { ...member, tags, container: plainContainer(base, member, image) };
 }
 
-export function settingsOfGroup({ groupSettings = [] }: MemberBase, group: string): GroupSettings {
-  const found = groupSettings.find((settings) => settings.group === group);
-  return found ?? { group, tags: memberTags(group, {}), eventHandlers: [] };
+export function settingsOfGroup({ groupSettings }: MemberBase, group: string): GroupSettings {
+  return groupSettings?.(group) ?? { group, tags: memberTags(group, {}), eventHandlers: [] };
 }
 
 export function memberArgs(base: MemberBase, member: PlannedMember): MemberArgs {

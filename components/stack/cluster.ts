@@ -24,6 +24,7 @@ export interface Cluster {
     readonly parent?: pulumi.Resource;
     readonly protect?: boolean;
     readonly transforms?: pulumi.ResourceTransform[];
+    readonly transformations?: pulumi.ResourceTransformation[];
   };
   /** The provider that the program has chosen for the cluster's resources. Default: the cluster declares its own. */
   readonly provider?: docker.Provider | undefined;

@@ -13,6 +13,19 @@ export function recordingFile(commit: string): string {
   return join(import.meta.dirname, "released", `${commit}.txt`);
 }
 
+/** The releases whose `index.ts` must keep working. */
+export const releasesWithProgram = releases.slice(releases.indexOf("9ef7bd76"));
+
+export function programFile(commit: string): string {
+  return join(import.meta.dirname, "released", `${commit}.index.ts`);
+}
+
+/** A release's `index.ts`, with imports that lead from {@link programFile} to today's components. */
+export async function extractProgram(commit: string): Promise<string> {
+  const source = await run("git", ["-C", root, "show", `${commit}:index.ts`]);
+  return source.replaceAll('from "./', 'from "../../../');
+}
+
 export function readRecording(commit: string): string[] {
   return readFileSync(recordingFile(commit), "utf8").trimEnd().split(/\r?\n/);
 }

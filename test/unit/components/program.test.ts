@@ -1,7 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
+import { setTimeout } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
-import { declare, told } from "../support/mocks.ts";
-import { deployProgram, joinersIn } from "../support/program.ts";
+import { declare, type Declared, told } from "../support/mocks.ts";
+import { deploy, deployProgram, joinersIn } from "../support/program.ts";
+import released from "../../interface/released/9ef7bd76.index.ts";
 import { appsLayer } from "../../../components/apps/appsLayer.ts";
 import { declareBase } from "../../../components/cluster/base.ts";
 import { declareImages } from "../../../components/cluster/images.ts";
@@ -35,6 +37,63 @@ test("the count in a program decides how many joiners are declared, waited for a
   expect(expected.map(({ name }) => name).filter((name) => name.includes("joiner"))).toEqual(names);
   expect(outputs["joiners"]).toMatchObject(names.map((name) => ({ name })));
 });
+
+const sorted = (declared: readonly Declared[]) =>
+  declared.toSorted((a, b) => `${a.type} ${a.name}`.localeCompare(`${b.type} ${b.name}`));
+
+const engines = {
+  engines: JSON.stringify(["a", "b"].map((name) => ({ name, host: `tcp://${name}.example:2375` }))),
+  registry: "registry.example:5000/serf",
+  gossipPort: "auto",
+  rpcPort: "auto",
+};
+
+test.each([
+  { joiners: "3" },
+  { joiners: "0", tags: '{"site": "lab"}', handlers: '{"hosts": true}' },
+  { joiners: "1", profile: "wan", limits: '{"memory": 96}', retainData: "true" },
+])("joiners beyond the setting are declared like the others with %o", async (config) => {
+  const { declared } = await deployProgram(fiveJoiners, { config });
+  const planned = await deploy({ config: { ...config, joiners: "5" } });
+  expect(sorted(declared)).toEqual(sorted(planned.declared));
+});
+
+test.each([
+  ["maxUnavailable", { maxUnavailable: "1" }],
+  ["advertise", { advertise: "192.0.2.1", encryptGossip: "false" }],
+  ["agent", { agent: '{"log_level": "debug"}' }],
+  ["engines", engines],
+])("joiners that would ignore %s are refused before any resource", async (setting, config) => {
+  const declared: Declared[] = [];
+  await expect(
+    deployProgram(fiveJoiners, { config: { joiners: "3", ...config } }, declared),
+  ).rejects.toThrow(
+    `index.ts gives Joiners a count of 5, but joiners is 3, and the additional members would ignore ${setting}; ` +
+      "run `pulumi config set joiners 5`.",
+  );
+  // The SDK registers resources in the background.
+  await setTimeout(100);
+  expect(declared.map(({ name }) => name)).toEqual(["default-engine"]);
+});
+
+test("a count that the setting covers is not refused", async () => {
+  const config = { joiners: "5", agent: '{"log_level": "debug"}' };
+  expect(joinersIn((await deployProgram(fiveJoiners, { config })).declared)).toHaveLength(5);
+});
+
+const groups = JSON.stringify({
+  web: { count: 1, app: { image: "nginx:1.29", port: 80 } },
+  cache: { count: 1, workload: { image: "redis:8" } },
+});
+
+test.each([{}, { join: "gateway" }, { groups, balancer: '{"port": 8080}' }])(
+  "the index.ts of 0.3.0 declares what today's does with %o",
+  async (config) => {
+    const [before, today] = [await deployProgram(released, { config }), await deploy({ config })];
+    expect(sorted(before.declared)).toEqual(sorted(today.declared));
+    expect(before.outputs).toEqual(today.outputs);
+  },
+);
 
 test("as a stack, a program returns its outputs, and its errors have no stack trace", async () => {
   vi.stubEnv("SERF_OFFLINE", "true");

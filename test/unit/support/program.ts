@@ -61,13 +61,17 @@ export async function deploy(deployment: Deployment = {}, declared: Declared[] =
 export async function deployWatched(
   spy: pulumi.ResourceTransformation,
   deployment: Deployment,
-): Promise<void> {
-  await run(deployment, { transformations: [spy] } as object, []);
+): Promise<Declared[]> {
+  return (await run(deployment, { transformations: [spy] }, [])).declared;
 }
 
 /** Deploys another program than index.ts. */
-export async function deployProgram(program: Program<unknown>, deployment: Deployment = {}) {
-  const { declared, returned } = await run(deployment, {}, [], program);
+export async function deployProgram(
+  program: Program<unknown>,
+  deployment: Deployment = {},
+  declared: Declared[] = [],
+) {
+  const { returned } = await run(deployment, {}, declared, program);
   return { declared, outputs: returned as Record<string, unknown> };
 }
 

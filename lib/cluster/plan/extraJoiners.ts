@@ -1,0 +1,39 @@
+/** Joiners that `index.ts` declares beyond the settings. The plan is made before that, so they get plain containers. */
+import { setAdvice } from "../../host/advice.ts";
+import { UserError } from "../../host/errors.ts";
+import { type GroupSettings, memberTags } from "../../serf/config.ts";
+import { hasEngineList } from "../../settings/engines.ts";
+import { agentOptionsOf, defaultGroup, handlersOf } from "../../settings/groups.ts";
+import { eventHandlers } from "../../settings/handlers.ts";
+import type { ClusterSettings } from "../../settings/types.ts";
+import type { SizedGroup } from "./agents.ts";
+
+/** @throws UserError if a group has extra joiners, and they would not be members like the others. */
+export function checkExtraJoiners(settings: ClusterSettings, { name, count }: SizedGroup): void {
+  const group = settings.groups.find((group) => group.name === name);
+  const planned = group?.count ?? 0;
+  if (count <= planned) return;
+  const ignored = [
+    settings.maxUnavailable !== undefined && "maxUnavailable",
+    settings.advertise !== undefined && "advertise",
+    agentOptionsOf(settings, name) !== undefined && "agent",
+    hasEngineList(settings) && "engines",
+    settings.tuneKernel && "tuneKernel",
+    group !== undefined && name !== defaultGroup && `groups.${name}`,
+  ].filter((setting) => setting !== false);
+  if (ignored.length === 0) return;
+  const key = name === defaultGroup ? "joiners" : `groups.${name}.count`;
+  throw new UserError(
+    `index.ts gives Joiners a count of ${count}, but ${key} is ${planned}, and the additional members would ignore ` +
+      `${new Intl.ListFormat("en-GB").format(ignored)}; ${setAdvice(key, count)}.`,
+  );
+}
+
+/** The configuration of a group that has only extra joiners. */
+export function extraGroupSettings(settings: ClusterSettings, group: string): GroupSettings {
+  return {
+    group,
+    tags: memberTags(group, settings.tags),
+    eventHandlers: eventHandlers(handlersOf(settings, group)),
+  };
+}
