@@ -30,7 +30,7 @@ import { backendToRecord, resolveOwner, readClusterState } from "./identity.ts";
 import type { Layer, LayerFactory, LayerInput } from "./layer.ts";
 import { loadSettings } from "./loadSettings.ts";
 import { claimGossipPort, claimPorts } from "./portClaims.ts";
-import { checkEngines, checkSharedCluster } from "./preflight.ts";
+import { checkEngines, checkReplacements, checkSharedCluster } from "./preflight.ts";
 import { reconcile, reserveAddresses } from "./reconcile.ts";
 import type { StackPlan } from "./stackPlan.ts";
 import type { Topology } from "./topology.ts";
@@ -49,6 +49,7 @@ export async function planStack<Plan, Chosen extends Topology>(
 ): Promise<{ readonly plan: Plan; readonly topology: Chosen }> {
   const { engines } = cluster;
   const recorded = await readClusterState(cluster);
+  await checkReplacements(cluster);
 
   const source = await loadSettings(cluster, recorded);
   const settings = await reserveAddresses(engines[0], source, recordedOwner(cluster, recorded));

@@ -2,10 +2,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import { sharedClusterErrors } from "../../lib/cluster/preflight/advertised.ts";
+import { replacementError } from "../../lib/cluster/preflight/replacements.ts";
 import {
   describePreflightErrors,
   type DesiredStack,
 } from "../../lib/cluster/preflight/singleEngine.ts";
+import { clusterType } from "../../lib/cluster/state/ownResources.ts";
 import { engineProvider } from "../../lib/cluster/state/recorded.ts";
 import { clientError } from "../../lib/docker/client.ts";
 import { type Engine, pingEngine } from "../../lib/docker/engine.ts";
@@ -13,12 +15,34 @@ import { answerTime } from "../../lib/docker/inventory.ts";
 import { removedEngines, storedEngine } from "../../lib/docker/storedEngines.ts";
 import { byUsage, scriptLine } from "../../lib/host/advice.ts";
 import { printable } from "../../lib/host/printable.ts";
+import { matchesUrn } from "../../lib/host/pulumiCommand.ts";
 import { dockerProviderType } from "../../lib/naming/resourceTypes.ts";
 import type { ImageBuilder } from "../../lib/serf/image.ts";
 import type { Cluster } from "./cluster.ts";
 import { readResources } from "./identity.ts";
 import type { Layer } from "./layer.ts";
+import { knownValue } from "./outputValues.ts";
+import { pulumiCommand } from "./pulumiInternals.ts";
 import { isRefreshOrDestroy } from "./runMode.ts";
+
+/** Refuses a `--replace` that would damage the cluster. No resource option forbids a replacement but allows a destroy. */
+export async function checkReplacements({ ownResources, provider }: Cluster): Promise<void> {
+  const { replaced } = pulumiCommand();
+  if (replaced.length === 0 || isRefreshOrDestroy()) return;
+  const isReplaced = (urn: string) => replaced.some((pattern) => matchesUrn(pattern, urn));
+  const resources = await readResources();
+  // `ownResources` shortens the URNs, and needs the other clusters to tell their resources from this one's.
+  const own = ownResources(
+    resources.filter(({ urn, type }) => isReplaced(urn) || type === clusterType),
+  );
+  const providerUrn = provider && (await knownValue(provider.urn));
+  const isDeployed = ownResources(resources).length > 0;
+  const error = replacementError(
+    own,
+    isDeployed && providerUrn !== undefined && isReplaced(providerUrn) ? providerUrn : undefined,
+  );
+  if (error !== undefined) throw new pulumi.RunError(error);
+}
 
 /** Refuses what the docker client or the engines cannot do at all. It runs before `reconcile`, which needs both. */
 export async function checkEngines(

@@ -15,6 +15,7 @@ import {
   parsePulumiArguments,
   planVariable,
   type PulumiCommand,
+  replaceVariables,
 } from "../../lib/host/pulumiCommand.ts";
 import type { RecordedResource } from "../../lib/naming/resourceTypes.ts";
 
@@ -213,6 +214,11 @@ export function pulumiCommand(): PulumiCommand {
   if (command !== undefined) return command;
   const { args = [], folder = "." } =
     (isStartedByPulumi() && findAncestor("pulumi", maxAncestors)) || {};
-  const { operation, planFile = process.env[planVariable] } = parsePulumiArguments(args);
-  return (command = { operation, planFile: planFile ? resolve(folder, planFile) : undefined });
+  const { operation, planFile = process.env[planVariable], replaced } = parsePulumiArguments(args);
+  const fromVariables = replaceVariables.flatMap((name) => process.env[name]?.split(",") ?? []);
+  return (command = {
+    operation,
+    planFile: planFile ? resolve(folder, planFile) : undefined,
+    replaced: [...replaced, ...fromVariables],
+  });
 }

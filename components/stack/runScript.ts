@@ -43,7 +43,11 @@ export function runScript(
       ...(input !== undefined && { stdin: toJson(input) }),
       addPreviousOutputInEnv: remembers,
     },
-    opts,
+    // Pulumi deletes the old command last by default, and its script would then remove what the new one stands for.
+    // With `triggers` the two stand for different things, and the old one is needed until the end.
+    remove !== undefined && args.triggers === undefined
+      ? { ...opts, deleteBeforeReplace: true }
+      : opts,
   );
   if (create !== undefined && args.logging === undefined) showNotes(name, command);
   return command;

@@ -5,10 +5,15 @@ export interface PulumiCommand {
   readonly operation: "refresh" | "destroy" | undefined;
   /** The file of the saved plan that an `up` applies. */
   readonly planFile: string | undefined;
+  /** The URNs and patterns of `--replace` and `--target-replace`. */
+  readonly replaced: readonly string[];
 }
 
 /** Pulumi's own variable for the option `--plan`. */
 export const planVariable = "PULUMI_OPTION_PLAN";
+
+/** Pulumi's own variables for `--replace` and `--target-replace`, each a list with commas. */
+export const replaceVariables = ["PULUMI_OPTION_REPLACE", "PULUMI_OPTION_TARGET_REPLACE"];
 
 const operations: ReadonlyMap<string, PulumiCommand["operation"]> = new Map([
   ["refresh", "refresh"],
@@ -24,8 +29,22 @@ const operations: ReadonlyMap<string, PulumiCommand["operation"]> = new Map([
 export function parsePulumiArguments(args: readonly string[]): PulumiCommand {
   const mayBeUp = args.some((word) => ["up", "update", "watch", "preview"].includes(word));
   const operation = mayBeUp ? undefined : args.map((word) => operations.get(word)).find(Boolean);
-  const plans = args.flatMap((word, index) =>
-    word === "--plan" ? args.slice(index + 1, index + 2) : (/^--plan=(.*)$/s.exec(word)?.[1] ?? []),
-  );
-  return { operation, planFile: plans.at(-1) };
+  const valuesOf = (option: string) =>
+    args.flatMap((word, index) => {
+      if (word === option) return args.slice(index + 1, index + 2);
+      return word.startsWith(`${option}=`) ? word.slice(option.length + 1) : [];
+    });
+  const replaced = [...valuesOf("--replace"), ...valuesOf("--target-replace")];
+  return { operation, planFile: valuesOf("--plan").at(-1), replaced };
+}
+
+/**
+ * Whether a URN matches a pattern, in which `**` stands for anything, and `*` for anything without a colon.
+ *
+ * Source: `UrnTargets` in https://github.com/pulumi/pulumi/blob/v3.276.0/pkg/resource/deploy/deployment.go
+ */
+export function matchesUrn(pattern: string, urn: string): boolean {
+  const wildcards: Readonly<Record<string, string>> = { "**": ".*", "*": "[^:]*" };
+  const source = pattern.replace(/\*\*|\W/g, (token) => wildcards[token] ?? `\\${token}`);
+  return new RegExp(`^${source}$`).test(urn);
 }

@@ -105,7 +105,7 @@ export function testPulumiContract(
   test("the preview of a new stack has no state, and knows values only in part", async () => {
     expect(await answersIn("preview", "--save-plan=plan.json")).toEqual({
       ...inEveryRun,
-      command: {},
+      command: { replaced: [] },
       state: [],
       isKnown: { constant: true, id: false, nested: false },
       values: { id: "unknown", nested: { plain: 1, list: ["first", "unknown"] } },
@@ -123,7 +123,10 @@ export function testPulumiContract(
       "--plan",
       "plan.json",
     );
-    expect(answers).toEqual({ ...withKnownId, command: { planFile: join(folder, "plan.json") } });
+    expect(answers).toEqual({
+      ...withKnownId,
+      command: { planFile: join(folder, "plan.json"), replaced: [] },
+    });
     // Pulumi may have stored its own resources already.
     expect(
       state.filter(({ type }) => !/^pulumi:(pulumi:Stack|providers:pulumi)$/.test(type)),
@@ -136,9 +139,9 @@ export function testPulumiContract(
   });
 
   test("the preview of a deployed stack has its state, and children inherit options", async () => {
-    expect(await answersIn("preview")).toEqual({
+    expect(await answersIn("preview", "--replace", "**::nothing")).toEqual({
       ...withKnownId,
-      command: {},
+      command: { replaced: ["**::nothing"] },
       state: deployedState,
       bareProvider: { logins: [], sshOptions: [] },
       inherited: {
@@ -151,7 +154,7 @@ export function testPulumiContract(
   test.each(["refresh", "destroy"])("%s --run-program is recognized", async (operation) => {
     expect(await answersIn(operation, "--run-program", "--yes", "--skip-preview")).toEqual({
       ...withKnownId,
-      command: { operation },
+      command: { operation, replaced: [] },
       state: deployedState,
     });
   });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parsePulumiArguments } from "../../../../lib/host/pulumiCommand.ts";
+import { matchesUrn, parsePulumiArguments } from "../../../../lib/host/pulumiCommand.ts";
 import { randomNumbers } from "../../../support/random.ts";
 
 test.each([
@@ -13,7 +13,7 @@ test.each([
   ["preview --save-plan plan.json", undefined, undefined],
   ["up --plan", undefined, undefined],
 ])("pulumi %s", (line, operation, planFile) => {
-  expect(parsePulumiArguments(line.split(" "))).toEqual({ operation, planFile });
+  expect(parsePulumiArguments(line.split(" "))).toEqual({ operation, planFile, replaced: [] });
 });
 
 test("an `up` is never mistaken for a refresh or a destroy, whatever its options are called", () => {
@@ -24,4 +24,27 @@ test("an `up` is never mistaken for a refresh or a destroy, whatever its options
     args.splice(Math.floor(random() * 6), 0, "up");
     expect(parsePulumiArguments(args).operation, args.join(" ")).toBeUndefined();
   }
+});
+
+test("every form of --replace is found", () => {
+  const line = "up --replace a --target b --replace=c --target-replace d --target-replace=e";
+  expect(parsePulumiArguments(line.split(" ")).replaced).toEqual(["a", "c", "d", "e"]);
+});
+
+const urn = "urn:pulumi:dev::serf::serf:cluster:Seed$docker:index/container:Container::seed";
+
+test.each([
+  [urn, true],
+  ["**", true],
+  ["**::seed", true],
+  ["**Seed$docker**", true],
+  ["**:Container::*", true],
+  ["*", false],
+  ["*::seed", false],
+  ["**::see", false],
+  ["**::s..d", false],
+  ["seed", false],
+  ["(", false],
+])("the pattern %s matches the seed: %s", (pattern, matches) => {
+  expect(matchesUrn(pattern, urn)).toBe(matches);
 });

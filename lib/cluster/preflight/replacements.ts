@@ -1,0 +1,85 @@
+/** Finds the resources that Pulumi's option `--replace` must leave alone. */
+import { destroyCommand } from "../../host/advice.ts";
+import { appRole, roleLabel } from "../../naming/labels.ts";
+import {
+  commandType,
+  containerType,
+  dockerProviderType,
+  imageType,
+  labelIn,
+  nameFromUrn,
+  networkType,
+  type RecordedResource,
+  volumeType,
+} from "../../naming/resourceTypes.ts";
+import { summarizeNames } from "../membership/rollout.ts";
+import { defaultProvider, engineProvider } from "../state/recorded.ts";
+
+/** The command line of a helper script, in a clone or in the installed package; see `scriptCommand`. */
+const helperScript = /\bprograms\/|serf-cluster\/run/;
+
+/** The delete commands that remove only one member, which Pulumi creates again because it is `deletedWith` them. */
+const memberRemoval = /\b(hostAgent(\.ts)? stop|converge(\.ts)? leave)$/;
+
+const providerReason = "all Docker objects, including the volumes, belong to their provider";
+
+/** Why a replacement would damage the cluster; undefined if it is safe, or if the user has added the resource. */
+function whyIrreplaceable({ urn, type, outputs = {} }: RecordedResource): string | undefined {
+  const name = nameFromUrn(urn);
+  const isInComponent = /(::|\$)serf:\w+:\w+\$/.test(urn);
+  switch (type) {
+    case commandType: {
+      if (name === "secrets-rpc-token") return "the running agents accept only their RPC token";
+      const { delete: line } = outputs;
+      const isTeardown =
+        typeof line === "string" && helperScript.test(line) && !memberRemoval.test(line);
+      return isTeardown ? "a step of the destroy would run on the live cluster" : undefined;
+    }
+    case volumeType:
+    case networkType:
+      return isInComponent
+        ? "networks and volumes are in use, and a new volume is empty"
+        : undefined;
+    case imageType:
+      // The provider removes such an image by its name, which the replacement has too.
+      return !outputs["keepLocally"] && (isInComponent || name.startsWith("image-"))
+        ? "an image would be removed while containers use it"
+        : undefined;
+    case containerType:
+      // Pulumi itself starts an instance that predates releases, and would do so beside the old one.
+      return labelIn(outputs, roleLabel) === appRole && outputs["start"] === true
+        ? "an app of an early version is only released safely after a change of its settings"
+        : undefined;
+    case dockerProviderType:
+      return name === defaultProvider || name.startsWith(engineProvider)
+        ? providerReason
+        : undefined;
+    default:
+      return undefined;
+  }
+}
+
+/**
+ * The error for a replacement of these resources; undefined if all of them can be replaced.
+ *
+ * @param provider the URN of the provider that another program has given the cluster, if that is replaced too.
+ */
+export function replacementError(
+  replaced: readonly RecordedResource[],
+  provider?: string,
+): string | undefined {
+  const refused = replaced.flatMap((resource) => {
+    const reason = whyIrreplaceable(resource);
+    return reason === undefined ? [] : [{ urn: resource.urn, reason }];
+  });
+  if (provider !== undefined) refused.push({ urn: provider, reason: providerReason });
+  if (refused.length === 0) return undefined;
+  const lines = [...Map.groupBy(refused, ({ reason }) => reason)].map(
+    ([reason, all]) => `  - ${summarizeNames(all.map(({ urn }) => nameFromUrn(urn)))}: ${reason}\n`,
+  );
+  return (
+    `--replace matches resources that cannot be replaced in a running cluster:\n${lines.sort().join("")}` +
+    "Replace containers or services instead, for example all containers with `--replace '**:Container::*'`. " +
+    `To create everything anew, run ${destroyCommand()} first.`
+  );
+}
