@@ -15,9 +15,11 @@ import { UserError } from "../../host/errors.ts";
 import { printNote } from "../../host/printable.ts";
 import { CommandError, run } from "../../host/run.ts";
 import {
+  appRole,
   isAppRole,
   type Labels,
   projectLabel,
+  proxyRole,
   roleLabel,
   stackLabel,
   stateLabel,
@@ -122,7 +124,13 @@ export async function removeAgentsUsingVolume(
   // A killed agent may not have written its snapshot, from which the next one with that data starts.
   const mode = retainData || (listeners?.exist ?? true) ? "leave" : "kill";
   await removeMembers(engine, leaving, { host, mode, witnesses: listeners?.witnesses ?? [] });
-  if (isDestroy) await removeDisposableContainers(engine, labels);
+  if (!isDestroy) return;
+  const remaining = await listOwnContainers(engine, labels);
+  const runs = (role: string) =>
+    remaining.some(({ isRunning, labels }) => isRunning && labels[roleLabel] === role);
+  // A destroy deletes the apps and their proxies before the members. If both run, Pulumi is replacing this step.
+  if (!runs(appRole) || !runs(proxyRole))
+    await removeContainers(engine, disposableAmong(remaining));
 }
 
 /** Like {@link removeAgentsUsingVolume}, on all engines. Only called by states of formats 1 and 2. */
@@ -146,17 +154,20 @@ export async function removeUnrecorded({ labels, engines }: TeardownInput): Prom
   const agents = await listOnEach(engines, (engine) => agentContainers(engine, labels));
   // An `up` deletes this step as well, if the members become services or an older version of the program runs.
   if (agents.some(({ isRunning }) => isRunning)) return;
-  await Promise.all(engines.map((engine) => removeDisposableContainers(engine, labels)));
+  await Promise.all(
+    engines.map(async (engine) =>
+      removeContainers(engine, disposableAmong(await listOwnContainers(engine, labels))),
+    ),
+  );
   for (const { id } of filterOwned(await listNetworks(engines[0]), labels))
     await removeIfExists(engines[0], `/networks/${id}`);
 }
 
-/** Removes the state's containers on an engine, except those in which an app has run. */
-async function removeDisposableContainers(engine: Engine, labels: Labels): Promise<void> {
+/** The containers that Pulumi creates, except those in which an app has run. */
+function disposableAmong(containers: readonly FoundContainer[]): FoundContainer[] {
   const isDisposable = ({ labels, state }: FoundContainer) =>
     state === "created" || !isAppRole(labels[roleLabel]);
-  const containers = await listOwnContainers(engine, labels);
-  await removeContainers(engine, containers.filter(isManagedContainer).filter(isDisposable));
+  return containers.filter(isManagedContainer).filter(isDisposable);
 }
 
 function filterOwned<T extends FoundVolume>(objects: readonly T[], labels: Labels): T[] {

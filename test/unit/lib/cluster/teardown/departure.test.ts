@@ -39,3 +39,18 @@ test("given a volume, only the members that read it leave", async () => {
   await removeAgentsUsingVolume(engine, { labels, volume: "serf-test-config-b" }, prepareDestroy);
   expect(remaining()).toEqual(["joiner-2", "a guest"]);
 });
+
+test.each([
+  [["proxy"], []],
+  [
+    ["app", "proxy"],
+    ["app", "proxy"],
+  ],
+])("of the running containers %j, %j outlive the members", async (roles, kept) => {
+  engine.containers.shift();
+  for (const role of roles) engine.addContainer(role, { labels: { ...labels, "serf.role": role } });
+  await removeAgentsUsingVolume(engine, { labels, volume: "serf-test-config" }, () =>
+    Promise.resolve(),
+  );
+  expect(remaining()).toEqual(kept);
+});
