@@ -24,7 +24,7 @@ import { agentsAmong, type FoundLabels } from "../../lib/docker/found.ts";
 import { listContainers, listNetworks, listVolumes } from "../../lib/docker/inventory.ts";
 import { UserError } from "../../lib/host/errors.ts";
 import { foreground } from "../../lib/host/foreground.mjs";
-import { print } from "../../lib/host/printable.ts";
+import { onOneLine, print } from "../../lib/host/printable.ts";
 import { forEachParallel } from "../../lib/host/run.ts";
 import { formatTable } from "../../lib/host/table.ts";
 import { readRecordedState } from "../../lib/cluster/state/recorded.ts";
@@ -207,7 +207,7 @@ export function planPruning(stacks: readonly ListedStack[]) {
 /** Describes a stack's age and TTL, without a final period. */
 export function describeExpiry({ name, owner, age, ttl }: ListedStack): string {
   const ownerText = owner === null ? "" : ` of ${owner}`;
-  return `Stack ${name}${ownerText} is ${ageText(age)} old, and its ttl is ${ttl!}`;
+  return onOneLine(`Stack ${name}${ownerText} is ${ageText(age)} old, and its ttl is ${ttl!}`);
 }
 
 /** Returns exit code 1 if an expired stack could not be destroyed. */

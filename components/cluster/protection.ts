@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { StoredTeardownInput } from "../../lib/cluster/teardown/teardown.ts";
 import { packagesCommand } from "../../lib/host/packageFolder.ts";
 import { protectionType } from "../../lib/naming/resourceTypes.ts";
+import type { SettingsRecord } from "../../lib/review/settings.ts";
 import { toJson } from "../stack/runScript.ts";
 
 export interface ProtectionArgs {
@@ -10,6 +11,8 @@ export interface ProtectionArgs {
   readonly teardown: StoredTeardownInput;
   /** The name of that step's resource. */
   readonly commandName: string;
+  /** The settings with which the next review compares. Default: none are recorded. */
+  readonly settings?: SettingsRecord | undefined;
 }
 
 /**
@@ -19,6 +22,9 @@ export interface ProtectionArgs {
  *
  * Its command is the first step of a destroy: it checks that the packages are installed and that no other container
  * blocks the destroy, and it saves data that Docker would delete.
+ *
+ * Only an `up` that has deployed everything else gets this far, so this is where the state records the settings. As an
+ * output they are no change of a resource. They are a secret, because they have hashes of secrets.
  */
 export class Protection extends pulumi.ComponentResource {
   constructor(name: string, args: ProtectionArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -28,6 +34,6 @@ export class Protection extends pulumi.ComponentResource {
     const stdin = toJson(args.teardown);
     const command = { delete: line, environment, stdin, logging: "stderr" } as const;
     new local.Command(args.commandName, command, { parent: this });
-    this.registerOutputs();
+    this.registerOutputs(args.settings && { settings: pulumi.secret(args.settings) });
   }
 }

@@ -5,6 +5,7 @@ import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { qualifiedStackName } from "../stack/identity.ts";
+import { settingsToRecord } from "../stack/review.ts";
 import { runScript } from "../stack/runScript.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import type { ClusterNetworkArgs } from "./clusterNetwork.ts";
@@ -50,7 +51,11 @@ export function declareProtection(
   parts: readonly (pulumi.Resource | undefined)[],
 ): Protection {
   const { cluster, nameOf, settings } = plan;
-  const args = { teardown: teardownInput(plan), commandName: nameOf("packages") };
+  const args = {
+    teardown: teardownInput(plan),
+    commandName: nameOf("packages"),
+    settings: settingsToRecord(plan),
+  };
   const protect = settings.protect || cluster.isProtected;
   return new Protection(nameOf("protection"), args, { ...optionsAfter(plan, ...parts), protect });
 }

@@ -32,6 +32,7 @@ import { loadSettings } from "./loadSettings.ts";
 import { claimGossipPort, claimPorts } from "./portClaims.ts";
 import { checkEngines, checkReplacements, checkSharedCluster } from "./preflight.ts";
 import { reconcile, reserveAddresses } from "./reconcile.ts";
+import { describeChange } from "./review.ts";
 import type { StackPlan } from "./stackPlan.ts";
 import type { Topology } from "./topology.ts";
 import { planWorkloadImages } from "./workloadImages.ts";
@@ -92,6 +93,7 @@ export async function planStack<Plan, Chosen extends Topology>(
     : undefined;
 
   const plan = completePlan(cluster, wanted, choice, observed, topology);
+  describeChange(plan);
   return { plan: layer.plan(plan, observed), topology };
 }
 

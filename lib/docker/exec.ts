@@ -1,4 +1,5 @@
 import { Duplex } from "node:stream";
+import { onOneLine } from "../host/printable.ts";
 import { EngineError, type EngineRequest } from "./api.ts";
 import type { Engine } from "./engine.ts";
 import { frameReader, type Streams } from "./frames.ts";
@@ -81,7 +82,7 @@ export async function containerStream(
   socket.once("error", (error) => stream.destroy(error));
   socket.once("end", () => {
     if (errorOutput === "") stream.push(null);
-    else stream.destroy(new Error(errorOutput.trim()));
+    else stream.destroy(new Error(onOneLine(errorOutput.trim())));
   });
   socket.once("close", () => stream.push(null));
   return stream;

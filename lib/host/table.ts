@@ -19,11 +19,11 @@ function escapeCell(text: string): string {
   return onOneLine(text).replaceAll(/(?<=\S {1,1000}) /g, "\\u0020");
 }
 
-/** Breaks each cell that is wider than `width` into several rows, at spaces where possible. */
+/** Breaks each cell that is wider than `width` into several rows, at spaces where possible. Line breaks are escaped. */
 export function wrapCells(rows: readonly (readonly string[])[], width: number): string[][] {
   const line = new RegExp(`\\S.{0,${width - 1}}(?!\\S)|\\S{${width}}`, "g");
   return rows.flatMap((row) => {
-    const cells = row.map((cell) => cell.match(line) ?? []);
+    const cells = row.map((cell) => onOneLine(cell).match(line) ?? []);
     const height = Math.max(...cells.map(({ length }) => length));
     return Array.from({ length: height }, (_, index) => cells.map((lines) => lines[index] ?? ""));
   });

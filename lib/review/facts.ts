@@ -4,6 +4,7 @@
  */
 import { appendFileSync } from "node:fs";
 import type { Edit } from "../cluster/containers/edits.ts";
+import type { SettingChange } from "./settings.ts";
 
 export const factsVariable = "SERF_REVIEW_FACTS";
 
@@ -18,9 +19,19 @@ interface Facts {
   };
   /** A setting that reads a file or folder outside the project. */
   readonly outsideSource: { readonly note: string };
+  /** Of a deployed stack: the settings that have changed. Default: the state has no record of them. */
+  readonly settings: { readonly changes?: readonly SettingChange[] | undefined };
+  /** In an offline preview: a Docker engine has another address than the state records. */
+  readonly engineAddress: SettingChange;
+  /** Gossip is encrypted where it was not, or the reverse. A new stack counts as encrypted. */
+  readonly encryption: { readonly isOn: boolean; readonly isDeployed: boolean };
 }
 
 export type Fact = { [Kind in keyof Facts]: { readonly kind: Kind } & Facts[Kind] }[keyof Facts];
+
+export function isReviewed(): boolean {
+  return Boolean(process.env[factsVariable]);
+}
 
 /** Does nothing unless a review is being made. */
 export function recordFact(fact: Fact): void {
@@ -40,4 +51,11 @@ export function factsOf<Kind extends Fact["kind"]>(
   kind: Kind,
 ): Extract<Fact, { kind: Kind }>[] {
   return facts.filter((fact): fact is Extract<Fact, { kind: Kind }> => fact.kind === kind);
+}
+
+/** Empty also if they are not known. */
+export function changedSettings(preview: {
+  readonly facts?: readonly Fact[];
+}): readonly SettingChange[] {
+  return factsOf(preview, "settings")[0]?.changes ?? [];
 }

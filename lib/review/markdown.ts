@@ -2,10 +2,11 @@
 import { ownCommand } from "../host/advice.ts";
 import { unknownString } from "../naming/resourceTypes.ts";
 import { codeBlock, inertLine } from "../host/inert.ts";
-import { onOneLine } from "../host/printable.ts";
+import { onOneLine, shortened } from "../host/printable.ts";
 import { formatTable, markdownTable, wrapCells } from "../host/table.ts";
 import { appReviewNotes, siteWarnings, stepsSinceRelease } from "./apps.ts";
-import { factsOf } from "./facts.ts";
+import { cautionsOf } from "./cautions.ts";
+import { changedSettings, factsOf } from "./facts.ts";
 import {
   policySentences,
   type PolicyViolation,
@@ -21,7 +22,7 @@ import {
   warningsOf,
 } from "./preview.ts";
 import { serviceSummary } from "./services.ts";
-import { memberSummary } from "./verdict.ts";
+import { memberSummary, withHeading } from "./verdict.ts";
 
 interface ReviewedStack {
   readonly stack: string;
@@ -38,13 +39,13 @@ export const maxCharacters = 60_000;
 
 /** The review as Markdown, never longer than {@link maxCharacters}. */
 export function markdownReview(preview: Preview, reviewed: ReviewedStack): string {
-  const { verdict, warnings, notes, table, counts, lines } = reviewOf(preview, reviewed);
+  const { verdict, warnings, notes, tables, counts, lines } = reviewOf(preview, reviewed);
   const head = [
     `### Stack \`${reviewed.stack}\``,
     `**${inertLine(verdict)}**`,
     ...warnings.map((text) => `> [!CAUTION]\n> ${inertLine(text)}`),
     ...notes.map(inertLine),
-    ...(table.length === 1 ? [] : [markdownTable(table)]),
+    ...tables.map(markdownTable),
     counts,
   ].join("\n\n");
   if (lines.length === 0) return `${head}\n`;
@@ -59,14 +60,12 @@ export function markdownReview(preview: Preview, reviewed: ReviewedStack): strin
 
 /** The review for a terminal, without the list of all changes. */
 export function textReview(preview: Preview, reviewed: ReviewedStack): string {
-  const { verdict, warnings, notes, table, counts } = reviewOf(preview, reviewed);
-  const [heading = [], ...rows] = table;
-  const capitals = heading.map((title) => title.toUpperCase());
+  const { verdict, warnings, notes, tables, counts } = reviewOf(preview, reviewed);
   return [
-    verdict,
-    ...warnings.map((text) => `CAUTION: ${text}`),
-    ...notes,
-    ...(rows.length === 0 ? [] : [formatTable(wrapCells([capitals, ...rows], 60))]),
+    ...[verdict, ...warnings.map((text) => `CAUTION: ${text}`), ...notes].map(onOneLine),
+    ...tables.map(([heading = [], ...rows]) =>
+      formatTable(wrapCells([heading.map((title) => title.toUpperCase()), ...rows], 60)),
+    ),
     counts,
   ].join("\n");
 }
@@ -81,26 +80,47 @@ export function failedReview(preview: Preview | undefined, output: string, stack
   ].join("\n\n");
 }
 
+const unknownSettings =
+  "Changed settings are not listed, because no `up` has recorded the previous ones yet.";
+
+/** Longer values are shortened, or left out of the list of all changes. */
+const maxValueLength = 80;
+
 function reviewOf(
   preview: Preview,
   { maxUnavailable, isUnderMaintenance, violations = [] }: ReviewedStack,
 ) {
   const { steps = [] } = preview;
-  const summary = serviceSummary(steps) ?? memberSummary(preview, maxUnavailable);
+  const settings = changedSettings(preview);
+  const summary = serviceSummary(steps, settings) ?? memberSummary(preview, maxUnavailable);
   const siteSteps = stepsSinceRelease(preview);
   const refused = policySentences(violations.filter(({ isMandatory }) => isMandatory));
   const advised = policySentences(violations.filter(({ isMandatory }) => !isMandatory));
+  const verdict =
+    factsOf(preview, "engineAddress").length === 0
+      ? summary.verdict
+      : `If the new address is that of the same Docker engine or Swarm: ${summary.verdict}`;
+  const settingRows = settings.map(({ setting, before, after }) =>
+    [setting, before, after].map((text) => shortened(onOneLine(text), maxValueLength)),
+  );
+  const tables = [summary.table, withHeading(["setting", "before", "after"], settingRows)];
   return {
-    verdict: refusal(violations) + summary.verdict,
-    warnings: [...refused, ...summary.warnings, ...siteWarnings(siteSteps, isUnderMaintenance)],
+    verdict: refusal(violations) + verdict,
+    warnings: [
+      ...refused,
+      ...cautionsOf(preview),
+      ...summary.warnings,
+      ...siteWarnings(siteSteps, isUnderMaintenance),
+    ],
     notes: [
       ...summary.notes,
       ...appReviewNotes(siteSteps),
       ...new Set(factsOf(preview, "outsideSource").map(({ note }) => note)),
+      ...factsOf(preview, "settings").flatMap(({ changes }) => (changes ? [] : unknownSettings)),
       ...warningsOf(preview).map((warning) => `Warning: ${warning}`),
       ...advised.map((sentence) => `Advised by policy: ${sentence}`),
     ],
-    table: summary.table,
+    tables: tables.filter(({ length }) => length > 1),
     counts: countsOf(steps),
     lines: linesOf(steps).map(onOneLine),
   };
@@ -150,5 +170,7 @@ function valueChange({ oldState, newState }: PreviewStep, property: string): str
 /** Whether a value is short enough to read at a glance and is not a secret, which Pulumi prints as `[secret]`. */
 function isReadable(value: unknown): boolean {
   const isPlain = ["string", "number", "boolean"].includes(typeof value);
-  return isPlain && String(value).length <= 80 && !/\[secret\]|[\n`]/.test(String(value));
+  return (
+    isPlain && String(value).length <= maxValueLength && !/\[secret\]|[\n`]/.test(String(value))
+  );
 }

@@ -14,6 +14,8 @@ import {
   partsOf,
   type PreviewStep,
 } from "./preview.ts";
+import { lifecycleInputs, otherReason, reasonsOf } from "./reasons.ts";
+import type { SettingChange } from "./settings.ts";
 
 /**
  * `returns`: the member is down and is recreated. `reloads`: its agent applies new tags, handlers or join addresses.
@@ -24,25 +26,40 @@ export interface MemberChange {
   readonly name: string;
   readonly role: "seed" | "joiner" | "host";
   readonly outcome: MemberOutcome;
-  /** The properties and the drift that cause the replacement; empty if the member is not replaced. */
+  /** The settings and the drift that cause the change; empty only if the member stays. */
   readonly reasons: readonly string[];
   /** Whether the member is a balancer that is replaced only after another balancer serves again. Default: false. */
   readonly isNext?: boolean;
+}
+
+/** A change before its reasons are known. */
+interface FoundChange extends Pick<MemberChange, "name" | "role" | "outcome"> {
+  readonly group: string;
+  /** What differs, as {@link reasonsOf} takes it. */
+  readonly inputs: readonly string[];
 }
 
 /** @param drift how running members have drifted, by name. */
 export function memberChanges(
   steps: readonly PreviewStep[],
   drift: ReadonlyMap<string, string>,
+  settings: readonly SettingChange[],
 ): MemberChange[] {
   const reloaded = reloadedGroups(steps);
   const startStep = steps.find(({ urn }) => urn.endsWith(`${hostAgentType}$${commandType}::host`));
   const isProcessChanged = startStep === undefined || actionOf(startStep) !== "same";
   const found = steps.flatMap((step) => {
     const change = hostProcessChange(step, isProcessChanged) ?? memberChange(step, reloaded);
-    return change === undefined ? [] : [withDrift(change, step, drift)];
+    if (change === undefined) return [];
+    const { group, inputs, ...member } = change;
+    const reasons = reasonsOf(inputs, group, settings);
+    return [withDrift({ ...member, reasons }, step, drift)];
   });
-  const changes = withHostMoves(found);
+  const changes = withHostMoves(found).map((change) =>
+    change.outcome === "stays" || change.reasons.length > 0
+      ? change
+      : { ...change, reasons: [otherReason] },
+  );
   const ranks = ["seed", "joiner", "host"];
   changes.sort(
     (a, b) => ranks.indexOf(a.role) - ranks.indexOf(b.role) || compareNames(a.name, b.name),
@@ -60,7 +77,7 @@ function withHostMoves(changes: readonly MemberChange[]): MemberChange[] {
     const outcomes = same.map(({ outcome }) => outcome);
     const isMoved =
       same[0]!.role === "host" && outcomes.includes("joins") && outcomes.includes("leaves");
-    const reasons = ["moves between a process and a container"];
+    const reasons = ["hostAgentIn: it moves between a process and a container"];
     return isMoved ? { ...same[0]!, outcome: "restarts", reasons } : same;
   });
 }
@@ -70,14 +87,35 @@ function balancerIn(step: PreviewStep): string[] {
   return group === balancerGroup ? [dockerNameOf(step)] : [];
 }
 
-function memberChange(step: PreviewStep, reloaded: ReadonlySet<string>): MemberChange | undefined {
+function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange | undefined {
   if (partsOf(step.urn).type !== containerType) return undefined;
   const labels = labelsIn(inputsOf(step)["labels"]);
   const role = labels.get(roleLabel);
   if (role !== "seed" && role !== "joiner" && role !== "host") return undefined;
-  const outcome = outcomeOf(step, reloaded.has(labels.get(groupLabel) ?? "") ? "reloads" : "stays");
-  const reasons = outcome === "restarts" ? changedProperties(step) : [];
-  return outcome && { name: dockerNameOf(step), role, outcome, reasons };
+  const group = labels.get(groupLabel) ?? "";
+  const outcome = outcomeOf(step, reloaded.has(group) ? "reloads" : "stays");
+  const differing = outcome === "restarts" ? changedInputs(step) : (reloaded.get(group) ?? []);
+  const inputs = lifecycleInputs(step) ?? differing;
+  return outcome && { name: dockerNameOf(step), role, group, outcome, inputs };
+}
+
+/** Also the labels that differ, and the inputs that are removed, of which the provider does not report all. */
+function changedInputs(step: PreviewStep): string[] {
+  const [before, after] = [step.oldState?.inputs ?? {}, inputsOf(step)];
+  const labelsOf = ({ labels }: typeof before) => Object.fromEntries(labelsIn(labels));
+  return [
+    ...changedProperties(step),
+    ...Object.keys(before).filter((input) => !(input in after)),
+    ...differingKeys(labelsOf(before), labelsOf(after)),
+  ];
+}
+
+type Values = Readonly<Record<string, unknown>>;
+
+function differingKeys(before: Values, after: Values): string[] {
+  return Object.keys({ ...before, ...after }).filter(
+    (key) => JSON.stringify(before[key]) !== JSON.stringify(after[key]),
+  );
 }
 
 function outcomeOf(step: PreviewStep, inPlaceOutcome: MemberOutcome): MemberOutcome | undefined {
@@ -101,18 +139,14 @@ function withDrift(
   const driftReason = drift.get(change.name) ?? "not running";
   const isDown =
     driftReason === "not running" || driftReason === describeEdits([agentDrift.silent]);
-  // These two properties hold the generation.
-  const otherReasons = change.reasons.filter(
-    (reason) => reason !== "labels" && reason !== "generation",
-  );
   return {
     ...change,
     outcome: isDown ? "returns" : "restarts",
-    reasons: [...otherReasons, driftReason],
+    reasons: [...change.reasons, driftReason],
   };
 }
 
-function generationIn(inputs: Readonly<Record<string, unknown>> = {}): unknown {
+function generationIn(inputs: Values = {}): unknown {
   return inputs["generation"] ?? labelsIn(inputs["labels"]).get(generationLabel);
 }
 
@@ -123,46 +157,41 @@ const reloadableInputs = ["tags", "agent", "join", "isFirst", "labels", "timeout
  * The component has the inputs in plain text, but after a failed `up` the process may not have received them. The step
  * of the command that starts the process shows whether anything changes.
  */
-function hostProcessChange(step: PreviewStep, isProcessChanged: boolean): MemberChange | undefined {
+function hostProcessChange(step: PreviewStep, isProcessChanged: boolean): FoundChange | undefined {
   if (partsOf(step.urn).type !== hostAgentType) return undefined;
   const before = step.oldState?.inputs ?? {};
-  const inputs = step.newState?.inputs ?? before;
-  const differing = Object.keys({ ...before, ...inputs }).filter(
-    (key) => JSON.stringify(before[key]) !== JSON.stringify(inputs[key]),
-  );
+  const differing = differingKeys(before, step.newState?.inputs ?? before);
   const isChanged = isProcessChanged && actionOf(step) === "update" && differing.length > 0;
-  const reasons = isChanged ? differing.filter((key) => !reloadableInputs.includes(key)) : [];
-  const outcomeWithoutRestart = isChanged ? "reloads" : "stays";
-  const inPlaceOutcome = reasons.length > 0 ? "restarts" : outcomeWithoutRestart;
-  const outcome = outcomeOf(step, inPlaceOutcome);
-  return outcome && { name: dockerNameOf(step), role: "host", outcome, reasons: reasons.sort() };
+  const fixed = differing.filter((key) => !reloadableInputs.includes(key));
+  const changedOutcome = fixed.length > 0 ? "restarts" : "reloads";
+  const outcome = outcomeOf(step, isChanged ? changedOutcome : "stays");
+  const inputs = lifecycleInputs(step) ?? (fixed.length > 0 ? fixed : differing);
+  return outcome && { name: dockerNameOf(step), role: "host", group: "host", outcome, inputs };
 }
 
-/** The groups of container agents whose configuration is rewritten with different content. */
-function reloadedGroups(steps: readonly PreviewStep[]): ReadonlySet<string> {
+/** The groups of container agents whose configuration is rewritten with different content, with the keys that differ. */
+type ReloadedGroups = ReadonlyMap<string, readonly string[]>;
+
+function reloadedGroups(steps: readonly PreviewStep[]): ReloadedGroups {
   const groups = steps.flatMap((step) => {
     if (actionOf(step) !== "update") return [];
     const previous = groupConfigsIn(step.oldState?.inputs);
-    const groupConfigs = [...groupConfigsIn(step.newState?.inputs)];
-    const changed = groupConfigs.filter(
-      ([group, config]) => ![undefined, config].includes(previous.get(group)),
+    return [...groupConfigsIn(step.newState?.inputs)].map(
+      ([group, config]) => [group, differingKeys(previous.get(group) ?? config, config)] as const,
     );
-    return changed.map(([group]) => group);
   });
-  return new Set(groups);
+  return new Map(groups.filter(([, keys]) => keys.length > 0));
 }
 
 /** The configurations that a command writes, by group; empty for any other resource. */
-function groupConfigsIn(
-  inputs: Readonly<Record<string, unknown>> = {},
-): ReadonlyMap<string, string> {
-  const environment = inputs["environment"] as Readonly<Record<string, unknown>> | undefined;
+function groupConfigsIn(inputs: Values = {}): ReadonlyMap<string, Values> {
+  const environment = inputs["environment"] as Values | undefined;
   // In a preview it may be a secret, or unknown.
   const configurations = parseJson(String(environment?.["SERF_CONFIGURATIONS"]));
   const { fleets: groupConfigs = [] } = (configurations ?? {}) as {
     readonly fleets?: { group: string }[];
   };
-  return new Map(groupConfigs.map((config) => [config.group, JSON.stringify(config)]));
+  return new Map(groupConfigs.map((config) => [config.group, config]));
 }
 
 /**

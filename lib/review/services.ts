@@ -10,6 +10,8 @@ import {
   partsOf,
   type PreviewStep,
 } from "./preview.ts";
+import { lifecycleInputs, otherReason, reasonsOf } from "./reasons.ts";
+import type { SettingChange } from "./settings.ts";
 import { receivesNewKeys, dataLossWarnings, type Summary, withHeading } from "./verdict.ts";
 import { upgradeNotes } from "./workloads.ts";
 
@@ -30,8 +32,11 @@ interface ServiceChange {
 }
 
 /** The change to each member service, sorted by name; empty if the members are not run by Swarm. */
-export function serviceChanges(steps: readonly PreviewStep[]): ServiceChange[] {
-  const changes = steps.flatMap((step) => serviceChange(step) ?? []);
+export function serviceChanges(
+  steps: readonly PreviewStep[],
+  settings: readonly SettingChange[] = [],
+): ServiceChange[] {
+  const changes = steps.flatMap((step) => serviceChange(step, settings) ?? []);
   return changes.sort((a, b) => compareNames(a.name, b.name));
 }
 
@@ -40,7 +45,10 @@ function isScaled({ outcome, before, after }: ServiceChange): boolean {
 }
 
 /** The change to a member service; undefined for any other resource. */
-function serviceChange(step: PreviewStep): ServiceChange | undefined {
+function serviceChange(
+  step: PreviewStep,
+  settings: readonly SettingChange[],
+): ServiceChange | undefined {
   const action = actionOf(step);
   if (partsOf(step.urn).type !== serviceType || action === undefined) return undefined;
   const after = step.newState && inputsOf(step);
@@ -58,6 +66,12 @@ function serviceChange(step: PreviewStep): ServiceChange | undefined {
     update: causes.length > 0 ? "restarted" : "updated",
     same: "untouched",
   } as const;
+  // A service's resource is named after its group.
+  const reasons = reasonsOf(
+    lifecycleInputs(step) ?? inputsAt(paths),
+    partsOf(step.urn).name,
+    settings,
+  );
   return {
     name: dockerNameOf(step),
     before: memberCountOf(before),
@@ -65,7 +79,7 @@ function serviceChange(step: PreviewStep): ServiceChange | undefined {
     outcome: outcomes[action],
     // To Swarm, 0 means no limit.
     parallelism: (typeof parallelism === "number" && parallelism) || undefined,
-    reasons: reasonsOf(causes.length > 0 ? causes : paths),
+    reasons: reasons.length > 0 ? reasons : [otherReason],
   };
 }
 
@@ -80,17 +94,19 @@ export function memberCountOf(inputs: Readonly<Record<string, unknown>> | undefi
 const wrappers = ["taskSpec", "containerSpec", "resources", "mode", "replicated"];
 
 /** For example `image` for `taskSpec.containerSpec.image`. */
-function reasonsOf(paths: readonly string[]): string[] {
-  const names = paths.map((path) => {
+function inputsAt(paths: readonly string[]): string[] {
+  return paths.map((path) => {
     const parts = path.replace(/\[.*/s, "").split(".");
     return parts.find((part) => !wrappers.includes(part)) ?? parts.at(-1)!;
   });
-  return [...new Set(names)].sort();
 }
 
 /** Undefined if the stack has no services. */
-export function serviceSummary(steps: readonly PreviewStep[]): Summary | undefined {
-  const changes = serviceChanges(steps);
+export function serviceSummary(
+  steps: readonly PreviewStep[],
+  settings: readonly SettingChange[] = [],
+): Summary | undefined {
+  const changes = serviceChanges(steps, settings);
   if (changes.length === 0) return undefined;
   const rows = changes.flatMap((change) => {
     const { name, before, after, outcome, reasons } = change;

@@ -1,8 +1,7 @@
 /** The summary at the top of a review, most severe first, and its wording for members in containers. */
 import { describeEdits } from "../cluster/observe/observedCluster.ts";
-import { onOneLine } from "../host/printable.ts";
 import { commandType, networkType, volumeType } from "../naming/resourceTypes.ts";
-import { factsOf } from "./facts.ts";
+import { changedSettings, factsOf } from "./facts.ts";
 import { type MemberChange, memberChanges, rolloutSteps } from "./members.ts";
 import {
   actionOf,
@@ -46,17 +45,16 @@ const outcomePhrases: Readonly<
 export function memberSummary(preview: Preview, maxUnavailable: number | undefined): Summary {
   const { steps = [] } = preview;
   const drift = new Map(
-    factsOf(preview, "recreated").map(({ member, reasons }) => [
-      member,
-      onOneLine(describeEdits(reasons)),
-    ]),
+    factsOf(preview, "recreated").map(({ member, reasons }) => [member, describeEdits(reasons)]),
   );
-  const changes = memberChanges(steps, drift);
+  const changes = memberChanges(steps, drift, changedSettings(preview));
   const rollout = rolloutSteps(changes, maxUnavailable);
-  const row = ({ name, outcome, reasons }: MemberChange, when: string) => {
-    const why = reasons.filter((reason) => reason !== "labels");
-    return [name, outcomePhrases[outcome][0], when, why.join(", ")];
-  };
+  const row = ({ name, outcome, reasons }: MemberChange, when: string) => [
+    name,
+    outcomePhrases[outcome][0],
+    when,
+    reasons.join(", "),
+  ];
   const rows = [
     ...rollout.flatMap((members, index) =>
       members.map((member) => row(member, rollout.length > 1 ? `step ${index + 1}` : "at once")),
@@ -65,11 +63,13 @@ export function memberSummary(preview: Preview, maxUnavailable: number | undefin
       .filter(({ outcome }) => outcome === "reloads")
       .map((change) => row(change, "as it runs")),
   ];
-  const rotates = steps.some(
-    (step) =>
-      receivesNewKeys(step, "storage") ||
-      (isCommand(step, "secrets-gossip-key") && actionOf(step) === "replace"),
-  );
+  const rotates =
+    factsOf(preview, "encryption").length === 0 &&
+    steps.some(
+      (step) =>
+        receivesNewKeys(step, "storage") ||
+        (isCommand(step, "secrets-gossip-key") && actionOf(step) === "replace"),
+    );
   const workloads = workloadSummary(steps, maxUnavailable);
   return {
     verdict: verdict(changes, maxUnavailable),

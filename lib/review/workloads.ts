@@ -2,7 +2,7 @@
 import { groupLabel, labelsIn, workloadLabel } from "../naming/labels.ts";
 import { containerType, imageType, serfImageType } from "../naming/resourceTypes.ts";
 import { isEarlierImage, upgradeNote } from "../serf/image.ts";
-import { actionOf, partsOf, type PreviewStep } from "./preview.ts";
+import { actionOf, inputsOf, partsOf, type PreviewStep } from "./preview.ts";
 
 export function upgradeNotes(steps: readonly PreviewStep[]): string[] {
   const hadEarlierImage = steps.some(
@@ -16,7 +16,7 @@ export function upgradeNotes(steps: readonly PreviewStep[]): string[] {
 
 /**
  * A warning for each group whose running workloads are all down at the same time, and a note for any other group in
- * which some stop.
+ * which some are replaced or removed.
  *
  * @param maxUnavailable how many members a change may take down at once; undefined: all.
  */
@@ -31,6 +31,11 @@ export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: n
   const [warnings, notes] = [[] as string[], [] as string[]];
   for (const [group, members] of Map.groupBy(running, (step) => labelsOf(step).get(groupLabel)!)) {
     const replaced = members.filter((step) => actionOf(step) === "replace");
+    const removed = members.filter((step) => actionOf(step) === "delete");
+    if (removed.length > 0)
+      notes.push(
+        `The workload of ${group} is removed with ${removed.length} of ${members.length} members, and loses its files there.`,
+      );
     if (replaced.length === 0) continue;
     const isAllDown =
       replaced.length === members.length && replaced.length <= (maxUnavailable ?? Infinity);
@@ -38,8 +43,11 @@ export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: n
       ({ oldState }) => (oldState?.inputs?.["ports"] ?? []) as { external: number }[],
     );
     const closed = [...new Set(ports.map(({ external }) => external))].join(", ");
-    const restarts = `The workload of ${group} restarts in ${replaced.length} of ${members.length} members, and loses its files there.`;
-    if (isAllDown)
+    const staysWorkload = replaced.some((step) =>
+      labelsIn(inputsOf(step)["labels"]).has(workloadLabel),
+    );
+    const restarts = `The workload of ${group} ${staysWorkload ? "restarts" : "ends"} in ${replaced.length} of ${members.length} members, and loses its files there.`;
+    if (isAllDown && staysWorkload)
       warnings.push(
         `${restarts} It is down meanwhile${closed && `, with the host's port ${closed}`}.`,
       );

@@ -1,6 +1,7 @@
 /** Sends requests to Serf's RPC and receives the answers over one connection; rpc.ts has the commands. */
 import { EventEmitter, on } from "node:events";
 import type { Duplex } from "node:stream";
+import { onOneLine } from "../host/printable.ts";
 import { decodeValues, encodeRequest, headerFrom } from "./messages.ts";
 
 /** An agent refused a request, did not answer in time, or closed the connection. The message is a sentence. */
@@ -137,7 +138,7 @@ export class RpcConnection {
     const { answer, body, isAnswered, records } = exchange;
     if (error !== "" && body !== "always") {
       this.#exchanges.delete(seq);
-      answer.reject(new RpcError(`The ${this.who} refused: ${error}.`));
+      answer.reject(new RpcError(`The ${this.who} refused: ${onOneLine(error)}.`));
       return;
     }
     const { value, done } = body || isAnswered ? await values.next() : { value: undefined };

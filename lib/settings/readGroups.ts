@@ -13,7 +13,7 @@ import { readGiven, wholeNumber } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
 import { readWorkload, workloadSettings } from "./workload.ts";
 
-const groupKeys = [
+export const groupKeys = [
   "count",
   "tags",
   "handlers",

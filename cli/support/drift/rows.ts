@@ -15,6 +15,7 @@ import {
   type SwarmComparison,
   type DeclaredService,
 } from "../../../lib/cluster/swarm/members.ts";
+import { runningAgentContainers } from "../../../lib/docker/found.ts";
 import { UserError } from "../../../lib/host/errors.ts";
 import { CommandError } from "../../../lib/host/run.ts";
 import { offlineVariable } from "../../../lib/cluster/preflight/offline.ts";
@@ -141,10 +142,18 @@ export function membershipRows(
   const others = findUnexpectedMembers(members, expected).filter(
     ({ name, status }) => !(ownNames.has(name) && status === "alive"),
   );
+  const unjoined = runningAgentContainers(inventory.containers).filter(({ name }) =>
+    [...expected, ...members].every((member) => member.name !== name),
+  );
   return [
     ...differences.map(({ name, address, problem }) =>
-      membershipRow(`member ${name}`, `alive at ${address}`, problem),
+      membershipRow(
+        `member ${name}`,
+        problem === "wrong tags" ? "as declared" : `alive at ${address}`,
+        problem,
+      ),
     ),
+    ...unjoined.map(({ name }) => membershipRow(`member ${name}`, "alive", "missing")),
     ...others.map(({ name, address, status }) =>
       ownNames.has(name)
         ? membershipRow(`member ${name}`, `alive at ${address}`, status)

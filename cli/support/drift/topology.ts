@@ -22,7 +22,7 @@ export interface DeployedTopology {
   /** Whether an `up` has completed. */
   readonly isComplete: boolean;
   /**
-   * Compares a complete stack with its state.
+   * Compares the stack with its state. Members are compared only if it is complete.
    *
    * @param comparesKeys whether the gossip keys of members in containers are compared as well. Default: false.
    */
@@ -62,7 +62,10 @@ function containers(target: Stack, { declared }: RecordedState): DeployedTopolog
 function services({ engine }: Stack, { formation, resources }: RecordedState): DeployedTopology {
   return {
     isComplete: formation !== undefined,
-    inspect: () => inspectServices(engine, formation!, recordedApps(resources).appServices),
+    inspect: async () =>
+      formation === undefined
+        ? { expected: [], members: undefined, containers: [], views: [], balancers: [], faults: [] }
+        : await inspectServices(engine, formation, recordedApps(resources).appServices),
     // Releases do not mark Swarm tasks.
     readReleases: () => Promise.resolve({ unfinished: [], unreleased: [] }),
     listVolumes: () => Promise.resolve(undefined),

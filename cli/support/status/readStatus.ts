@@ -27,11 +27,14 @@ export async function readStatus(target: Stack): Promise<Status> {
     const volumes = await topology.listVolumes();
     return { ...status, ...(volumes && { volumes }) };
   }
-  const [otherState] = (await unrecorded(target)).others;
+  const {
+    rows,
+    others: [otherState],
+  } = await unrecorded(target);
   if (otherState === undefined) {
-    throw readRecordedState(target.resources).hasResources
-      ? incompleteError(stack)
-      : notUpError(stack);
+    // A killed `up` may have created more than it has recorded.
+    const hasBegun = readRecordedState(target.resources).hasResources || rows.length > 0;
+    throw hasBegun ? incompleteError(stack) : notUpError(stack);
   }
   throw new UserError(
     `The engine has ${describeOwner(stack, otherState)}, which is not the current state. ${ownCommand("drift")} lists what it has.`,

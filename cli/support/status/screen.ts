@@ -6,6 +6,7 @@ import type {
 import { isOverdue } from "../../../lib/apps/servers.ts";
 import { peerNotes, type PeerStatus } from "../../../lib/cluster/membership/peers.ts";
 import { ownCommand, stackTitle, upCommand } from "../../../lib/host/advice.ts";
+import { onOneLine } from "../../../lib/host/printable.ts";
 import { formatTable } from "../../../lib/host/table.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import type { RestartedInstance, UnhealthyInstance } from "../drift/health.ts";
@@ -188,7 +189,7 @@ export function formatStatus(stack: string, status: Status, isUnderMaintenance =
   if (volumes.length > 0) parts.push(formatTable(volumeRows(volumes)));
   if (jobs.length > 0) parts.push(formatTable(jobRows(jobs)));
   for (const { text, rows } of statusNotes(status, isUnderMaintenance)) {
-    parts.push(text);
+    parts.push(onOneLine(text));
     if (rows.length > 0)
       parts.push(formatTable(rows.map(([first = "", ...rest]) => [`  ${first}`, ...rest])));
   }

@@ -120,6 +120,7 @@ function parseManifest(json: string): Manifest {
     );
   const isValid =
     format === 1 &&
+    /^[\w-]+$/.test(String(group)) &&
     isText(engine) &&
     isListOf(volumes, isVolume) &&
     (volumes as unknown[]).length > 0 &&

@@ -9,7 +9,7 @@ import { findContainers, listVolumes } from "../../docker/inventory.ts";
 import { createVolume, removeIfExists } from "../../docker/requests.ts";
 import { destroyCommand } from "../../host/advice.ts";
 import { UserError } from "../../host/errors.ts";
-import { printNote } from "../../host/printable.ts";
+import { onOneLine, printNote } from "../../host/printable.ts";
 import {
   hasLabels,
   groupLabel,
@@ -77,7 +77,7 @@ export async function restoreBackup(
       `${(error as Error).message}. These volumes may now have a part of the data; remove them before the app starts: ${incomplete.join(" ")}`,
     );
   }
-  for (const omission of manifest.omissions ?? [olderOmission]) printNote(omission);
+  for (const omission of manifest.omissions ?? [olderOmission]) printNote(onOneLine(omission));
   return [...volumes.values()];
 }
 

@@ -12,6 +12,7 @@ import { isManagedContainer, listAll, listNetworks, stackImage } from "../../doc
 import { removeIfExists } from "../../docker/requests.ts";
 import type { SwarmObject } from "../../docker/swarm.ts";
 import { backendAddress } from "../../host/backend.ts";
+import { onOneLine } from "../../host/printable.ts";
 import {
   backendLabel,
   hasLabels,
@@ -160,7 +161,9 @@ export function describeOwner(stack: string, { owner, backend, since }: FoundSta
           `created ${new Date(since).toISOString().slice(0, lengthToMinute).replace("T", " ")} UTC`,
         ]),
     ...(backend === undefined ? [] : [`with its state in ${backendAddress(backend)}`]),
-  ].join(", ");
+  ]
+    .map(onOneLine)
+    .join(", ");
 }
 
 // The volumes of apps. Their data outlives the app and the stack, until somebody removes it by name.

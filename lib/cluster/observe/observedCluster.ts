@@ -1,4 +1,5 @@
 import { basename } from "node:path";
+import { onOneLine } from "../../host/printable.ts";
 import { keyringPath, tokenPath } from "../../serf/config.ts";
 import { keyringFile } from "../../serf/keyring.ts";
 import type { Member } from "../../serf/members.ts";
@@ -43,7 +44,7 @@ export const agentDrift = {
 /** The differences as the rest of a sentence. */
 export function describeEdits(edits: readonly Edit[]): string {
   return edits
-    .map(({ what, expected, found }) => `${what} is ${found} instead of ${expected}`)
+    .map(({ what, expected, found }) => onOneLine(`${what} is ${found} instead of ${expected}`))
     .join("; ");
 }
 

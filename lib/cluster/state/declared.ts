@@ -17,6 +17,8 @@ import {
   type RecordedResource,
   volumeType,
 } from "../../naming/resourceTypes.ts";
+import { endpointTag, roleTag } from "../../serf/config.ts";
+import type { ExpectedMember } from "../../serf/members.ts";
 import type { ContainerInputs } from "../containers/args.ts";
 import type { HostAgentInput } from "../hostAgent/hostAgent.ts";
 import type { ConfigurationsInput, Secrets } from "../membership/configurations.ts";
@@ -72,6 +74,12 @@ export function declaredIn(resources: readonly RecordedResource[]): DeclaredStat
   // All Docker engines have the same files, so only those of the first are compared.
   const [firstEngine] = convergence?.engines ?? [];
   const storageConfig = configurations(perEngineName({ name: firstEngine?.name }, "storage"));
+  const fleets = ["storage", "joiners", "host-config", "hosts-config"].flatMap(
+    (name) => configurations(perEngineName({ name: firstEngine?.name }, name))?.fleets ?? [],
+  );
+  const tags = new Map(fleets.map(({ group, tags }) => [group, tags]));
+  const hostProcess = stdinOf("host") as HostAgentInput | undefined;
+  if (hostProcess !== undefined) tags.set("host", hostProcess.tags);
   return {
     containers: containers.filter(({ role }) => ![undefined, releaseRole].includes(role)),
     networks: resourcesOfType(networkType).map(({ id, name, inputs }) => {
@@ -92,16 +100,32 @@ export function declaredIn(resources: readonly RecordedResource[]): DeclaredStat
     host: componentInputs(hostAgentType) as
       Pick<HostAgentInput, "name" | "generation" | "rpcPort"> | undefined,
     keyRotation: Number(componentInputs(clusterSecretsType)?.["keyRotation"] ?? 0),
-    expected: convergence?.expected,
+    expected: convergence?.expected.map((member) => withWrittenTags(member, tags)),
     guests: convergence?.guests,
     storage: storageConfig && {
       ...storageConfig,
-      fleets: ["storage", "joiners", "host-config", "hosts-config"].flatMap(
-        (name) => configurations(perEngineName({ name: firstEngine?.name }, name))?.fleets ?? [],
-      ),
+      fleets,
       ...(stdinOf(perEngineName({ name: firstEngine?.name }, "storage")) as Secrets),
     },
   };
+}
+
+/**
+ * Pulumi records the convergence check only if it passes. So after a failed `up` the check has the previous tags, while
+ * the member was told to take new ones.
+ *
+ * @param written the tags in the agents' configurations, by group.
+ */
+function withWrittenTags(
+  member: ExpectedMember,
+  written: ReadonlyMap<string | undefined, ExpectedMember["tags"]>,
+): ExpectedMember {
+  const { [roleTag]: group, [endpointTag]: endpoint } = member.tags;
+  const tags = written.get(group);
+  if (tags === undefined) return member;
+  // An advertised member gets that tag as an argument.
+  const hasEndpoint = member.memberName !== undefined && endpoint !== undefined;
+  return { ...member, tags: { ...(hasEndpoint && { [endpointTag]: endpoint }), ...tags } };
 }
 
 function parseIfString(text: unknown): unknown {

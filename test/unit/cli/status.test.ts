@@ -9,6 +9,7 @@ import { workloadLabel } from "../../../lib/naming/labels.ts";
 import { labels } from "../support/cluster.ts";
 import { resources } from "../support/deployed.ts";
 import { FakeEngine } from "../support/fakeEngine.ts";
+import { stateOf, types } from "../support/mocks.ts";
 
 const stack = vi.hoisted(() => ({ isComplete: true, observed: {} }));
 
@@ -62,4 +63,13 @@ test("a workload that is not ready makes it unhealthy", async () => {
 test("a stack whose first `up` has not completed has no status", async () => {
   stack.isComplete = false;
   await expect(statusWith({})).rejects.toThrow("The first `up` of stack test has not completed");
+});
+
+test("a stack is not up only if a killed first `up` has left nothing on the engine", async () => {
+  stack.isComplete = false;
+  const [provider] = stateOf([[types.provider, "default-engine", {}]]);
+  const given = { engines: [engine], resources: [{ ...provider!, id: "own" }] } as const;
+  await expect(invoke("status", [], given)).rejects.toThrow("Stack test is not up");
+  engine.addContainer("seed", { labels: { ...labels, "serf.state": "own", "serf.role": "seed" } });
+  await expect(invoke("status", [], given)).rejects.toThrow("has not completed");
 });

@@ -1,12 +1,15 @@
 import * as markdown from "prettier/plugins/markdown";
 import { describe, expect, test } from "vitest";
 import { eventLine } from "../../../../cli/support/events.ts";
-import { formatStatus } from "../../../../cli/support/status/screen.ts";
+import { describeExpiry } from "../../../../cli/support/stacks.ts";
+import { formatStatus, noStatus } from "../../../../cli/support/status/screen.ts";
 import { driftBody } from "../../../../github/support/drift.ts";
 import { commentOf, parseReview } from "../../../../github/support/review.ts";
+import { describeOwner } from "../../../../lib/cluster/observe/leftovers.ts";
+import { describeEdits } from "../../../../lib/cluster/observe/observedCluster.ts";
 import { onOneLine, printable, quoted } from "../../../../lib/host/printable.ts";
-import { markdownTable } from "../../../../lib/host/table.ts";
-import { failedReview } from "../../../../lib/review/markdown.ts";
+import { formatTable, markdownTable, wrapCells } from "../../../../lib/host/table.ts";
+import { failedReview, textReview } from "../../../../lib/review/markdown.ts";
 import { formatMembers } from "../../../../lib/serf/members.ts";
 import { randomNumbers } from "../../../support/random.ts";
 
@@ -156,6 +159,50 @@ describe("whatever others write", () => {
           waiting: [{ ...waiting[0]!, member: "m", check: "c" }],
         }).split("\n").length,
       );
+    }
+  });
+
+  const stack = { name: "dev", members: 1, running: 1, created: null, age: 1, ttl: "1m" };
+  const job = { group: "report", isRunning: false, exitCode: 1, next: "" };
+  test.for(
+    Object.entries<(text: string) => string>({
+      "a wrapped table, as in drift": (text) => formatTable(wrapCells([[text, "engine"]], 1000)),
+      "a note of the status": (text) =>
+        formatStatus("dev", {
+          ...noStatus,
+          schedulerErrors: [text],
+          jobs: [{ ...job, error: text }],
+        }),
+      "a review": (text) =>
+        textReview(
+          {
+            facts: [
+              { kind: "outsideSource", note: text },
+              {
+                kind: "settings",
+                changes: [{ setting: "a", before: text.slice(0, 5), after: "b" }],
+              },
+            ],
+          },
+          {
+            stack: "dev",
+            maxUnavailable: 1,
+            violations: [{ policy: "p", isMandatory: true, resource: "r", message: text }],
+          },
+        ),
+      "the drift of a container": (found) =>
+        describeEdits([{ what: "user", expected: "a", found }]),
+      "another state": (text) =>
+        describeOwner("dev", { identity: "a", owner: text, backend: text, since: 0 }),
+      "an expired stack": (owner) =>
+        describeExpiry({ ...stack, owner, hasEnded: true, state: "here" }),
+    }),
+  )("%s gets no extra line", ([, format]) => {
+    const { length } = format("a").split("\n");
+    for (const seed of seeds) {
+      const text = format(`a${textsOf(seed)()}`);
+      expectHarmless(text);
+      expect(text.split("\n"), `seed ${seed}`).toHaveLength(length);
     }
   });
 

@@ -101,6 +101,6 @@ test("a host agent that moves from a container to a process is one member that i
     { op: "delete", urn: container, oldState: oldState! },
   ];
   expect(textReview({ steps }, { stack: "test", maxUnavailable: undefined })).toMatch(
-    /^1 member is replaced;[^]*\nhost +is replaced +at once +moves between a process and a container\n/,
+    /^1 member is replaced;[^]*\nhost +is replaced +at once +hostAgentIn: it moves between a process and a container\n/,
   );
 });

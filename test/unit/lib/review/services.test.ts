@@ -36,15 +36,15 @@ const summary = (...steps: PreviewStep[]) => serviceSummary(steps)!;
 
 describe("a change of a property", () => {
   test.each([
-    ["labels[0].value", "updated", "labels"],
-    ["updateConfig.parallelism", "updated", "updateConfig"],
-    ["auth", "updated", "auth"],
-    ["mode.replicated.replicas", "updated", "replicas"],
-    ["taskSpec.containerSpec.image", "restarted", "image"],
-    ["taskSpec.containerSpec.labels[2].value", "restarted", "labels"],
-    ["taskSpec.resources.limits.memoryBytes", "restarted", "limits"],
-    ["taskSpec", "restarted", "taskSpec"],
-    ["endpointSpec.mode", "restarted", "endpointSpec"],
+    ["labels[0].value", "updated", "a new configuration"],
+    ["updateConfig.parallelism", "updated", "a new configuration"],
+    ["auth", "updated", "another registry login"],
+    ["mode.replicated.replicas", "updated", "another count"],
+    ["taskSpec.containerSpec.image", "restarted", "a new image"],
+    ["taskSpec.containerSpec.labels[2].value", "restarted", "a new configuration"],
+    ["taskSpec.resources.limits.memoryBytes", "restarted", "other limits"],
+    ["taskSpec", "restarted", "a new configuration"],
+    ["endpointSpec.mode", "restarted", "other ports"],
   ])("%s: the service is %s for %s", (path, outcome, reason) => {
     expect(serviceChanges([service("web", update(path))])).toMatchObject([
       { outcome, reasons: [reason] },
@@ -54,7 +54,7 @@ describe("a change of a property", () => {
   test("is found where Pulumi gives no details", () => {
     const step = { op: "update", detailedDiff: null, diffReasons: ["labels", "taskSpec"] };
     expect(serviceChanges([service("web", step)])).toMatchObject([
-      { outcome: "restarted", reasons: ["taskSpec"] },
+      { outcome: "restarted", reasons: ["a new configuration"] },
     ]);
   });
 });

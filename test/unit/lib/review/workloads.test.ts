@@ -27,7 +27,7 @@ test("a review warns if all of a workload is down at once, and names its ports",
   expect(workloadSummary(steps, 1)).toEqual({ warnings: [lb], notes: [web] });
   expect(workloadSummary([member("same", "web"), member("delete", "web")], 1)).toEqual({
     warnings: [],
-    notes: [],
+    notes: [expect.stringContaining("removed with 1 of 2 members")],
   });
 });
 

@@ -125,6 +125,13 @@ test("members and keys that differ are rows, without the keys themselves", () =>
   ]);
 });
 
+test("a member of a failed `up` that runs, but has never joined, is drift", () => {
+  const containers = found.containers.map((one) => ({ ...one, labels: { "serf.role": "joiner" } }));
+  expect(membershipRows(declared, { ...whole, inventory: { ...found, containers } })).toMatchObject(
+    [{ what: "member serf-test-joiner-1", found: "missing" }],
+  );
+});
+
 test("members created by an `up` that failed its convergence check belong to the stack", () => {
   const [first] = whole.members!;
   const seen = (name: string, status: "alive" | "failed") => ({ ...first!, name, status });

@@ -55,6 +55,7 @@ test.each([
   [{ ...manifest, volumes: [{ name: "config", group: "db" }] }, undefined],
   [{ ...manifest, volumes: [{ name: "db-1-data", group: "web" }] }, undefined],
   [{ ...manifest, omissions: "none" }, undefined],
+  [{ ...manifest, group: "a\nb", volumes: [{ name: "db-1-data", group: "a\nb" }] }, undefined],
   [{ ...manifest, idMaps: { uid: [[0, 1]], gid: [] } }, undefined],
   [manifest, "backup/volumes/db-1-data/../../../etc/passwd"],
   [manifest, "backup/volumes/web-1-data/rows"],

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
+import { commandType } from "../../../../../lib/naming/resourceTypes.ts";
 import { resources, volumes } from "../../../support/deployed.ts";
 
 test("the last `up` is read from the state's containers, files and members", () => {
@@ -42,4 +43,29 @@ test("an empty state has no last `up`", () => {
     expected: undefined,
     storage: undefined,
   });
+});
+
+test("after a failed convergence check, members are expected to have the tags that were written", () => {
+  const command = (name: string, inputs: object) => ({
+    urn: `urn:pulumi:test::serf::${commandType}::${name}`,
+    type: commandType,
+    inputs: { ...inputs },
+  });
+  const web = {
+    name: "web-1",
+    memberName: "web-1.s1",
+    tags: { role: "web", a: "1", endpoint: "e" },
+  };
+  const others = ["host", "removed"].map((role) => ({ name: role, tags: { role } }));
+  const fleets = [{ group: "web", tags: { role: "web", b: "2" } }];
+  const { expected } = readRecordedState([
+    command("convergence", { stdin: JSON.stringify({ expected: [web, ...others] }) }),
+    command("joiners", { environment: { SERF_CONFIGURATIONS: JSON.stringify({ fleets }) } }),
+    command("host", { stdin: JSON.stringify({ tags: { role: "host", b: "2" } }) }),
+  ]).declared;
+  expect(expected?.map(({ tags }) => tags)).toEqual([
+    { role: "web", b: "2", endpoint: "e" },
+    { role: "host", b: "2" },
+    { role: "removed" },
+  ]);
 });

@@ -1,0 +1,107 @@
+/** What the program contributes to a review, and to a preview without one. */
+import * as pulumi from "@pulumi/pulumi";
+import type { Secrets } from "../../lib/cluster/membership/configurations.ts";
+import { specOf } from "../../lib/cluster/plan/agents.ts";
+import { commandInputs } from "../../lib/cluster/state/recorded.ts";
+import { labelList, workloadLabel } from "../../lib/naming/labels.ts";
+import { containerType } from "../../lib/naming/resourceTypes.ts";
+import { isReviewed, recordFact } from "../../lib/review/facts.ts";
+import type { PreviewStep } from "../../lib/review/preview.ts";
+import {
+  hiddenValue,
+  recordedSettings,
+  type SettingChange,
+  settingChanges,
+  settingsRecord,
+  type SettingsRecord,
+} from "../../lib/review/settings.ts";
+import { workloadSummary } from "../../lib/review/workloads.ts";
+import { noKey } from "../../lib/serf/keyring.ts";
+import { warn } from "./preflight.ts";
+import { isRefreshOrDestroy } from "./runMode.ts";
+import type { StackPlan } from "./stackPlan.ts";
+
+/** Undefined for a cluster in another program: it has no review, and Pulumi shows how its arguments change. */
+export function settingsToRecord({ cluster, recorded }: StackPlan): SettingsRecord | undefined {
+  if (cluster.resourcePrefix !== "") return undefined;
+  const { values, isSecret } = cluster.configuration;
+  return isRefreshOrDestroy()
+    ? recordedSettings(recorded.resources)
+    : settingsRecord(values, isSecret);
+}
+
+export function describeChange(plan: StackPlan): void {
+  if (!pulumi.runtime.isDryRun() || isRefreshOrDestroy()) return;
+  if (isReviewed()) {
+    recordFacts(plan);
+    return;
+  }
+  // A review says the same, from Pulumi's own steps.
+  const { warnings, notes } = workloadSummary(expectedSteps(plan), plan.settings.maxUnavailable);
+  warn([...warnings, ...notes]);
+}
+
+function recordFacts(plan: StackPlan): void {
+  const { recorded, settings, generations } = plan;
+  const [before, after] = [recordedSettings(recorded.resources), settingsToRecord(plan)];
+  const changes = before && after && settingChanges(before, after);
+  if (recorded.hasResources) recordFact({ kind: "settings", changes });
+
+  const [keys] = commandInputs(recorded.resources, /:Command::storage$/) as Secrets[];
+  if (settings.encryptGossip !== (keys?.gossipKey !== noKey))
+    recordFact({
+      kind: "encryption",
+      isOn: settings.encryptGossip,
+      isDeployed: keys !== undefined,
+    });
+
+  // Otherwise the preflight has compared the engines.
+  if (!generations.isOffline || !recorded.hasResources) return;
+  for (const change of addressChanges(plan, changes)) {
+    const isSecret = plan.cluster.configuration.isSecret(change.setting.replace(/\[.*/, ""));
+    const hidden = isSecret && { before: hiddenValue, after: hiddenValue };
+    recordFact({ kind: "engineAddress", ...change, ...hidden });
+  }
+}
+
+function addressChanges(
+  { recorded, settings }: StackPlan,
+  changes: readonly SettingChange[] = [],
+): SettingChange[] {
+  const listed = settings.engines.map(({ name, host }, index) => ({
+    setting: `engines[${index}].host`,
+    before: recorded.engineHosts.find((engine) => engine.name === name)?.host ?? host,
+    after: host,
+  }));
+  // The docker client's engine differs between machines, so it counts only if the setting was removed.
+  const isRemoved = listed.length === 0 && changes.some(({ setting }) => setting === "dockerHost");
+  const after = settings.dockerHost ?? (isRemoved ? "the docker client's engine" : undefined);
+  const before = recorded.engineHost?.host;
+  const single = before && after ? [{ setting: "dockerHost", before, after }] : [];
+  return [...single, ...listed].filter((change) => change.before !== change.after);
+}
+
+/** The steps that Pulumi is going to plan for the recorded containers, as far as they are those of joiners. */
+function expectedSteps({ recorded, agents, generations }: StackPlan): PreviewStep[] {
+  const planned = new Map(agents.joiners.map((member) => [member.name, member]));
+  const containers = recorded.resources.filter(({ type }) => type === containerType);
+  return containers.map(({ urn, type, outputs }) => {
+    const oldState = { type, inputs: outputs };
+    const member = planned.get(String(outputs["name"]));
+    if (member === undefined) return { op: "delete", urn, oldState };
+    const { name, container, engine } = member;
+    const isSame =
+      recorded.specs.get(name) === specOf(container) &&
+      recorded.containers.get(name) === generations.ofContainer(name) &&
+      recorded.engines.get(name)?.name === engine;
+    const labels = labelList(
+      container.workload ? { [workloadLabel]: container.workload.source } : {},
+    );
+    return {
+      op: isSame ? "same" : "replace",
+      urn,
+      oldState,
+      newState: { type, inputs: { labels } },
+    };
+  });
+}

@@ -1,0 +1,74 @@
+/**
+ * Which settings have changed since the last `up` that completed. The state records them for that purpose, because the
+ * inputs of resources show only some settings, under other names.
+ */
+import { hashOf } from "../cluster/containers/description.ts";
+import { isMap, parseJson } from "../host/json.ts";
+import { protectionType, type RecordedResource } from "../naming/resourceTypes.ts";
+import { compareNames } from "../serf/members.ts";
+import { table } from "../settings/table.ts";
+import type { Setting } from "../settings/values/kinds.ts";
+
+/** The values by path, such as `groups.web.count`. Of a value that no review may show, only a hash. */
+export type SettingsRecord = Readonly<Record<string, string | { readonly hash: string }>>;
+
+export interface SettingChange {
+  readonly setting: string;
+  /** Like `after`, as a review shows it. */
+  readonly before: string;
+  readonly after: string;
+}
+
+/** Stands for a value that a review must not show. */
+export const hiddenValue = "(hidden)";
+
+/** Free text, in which people also put passwords. A review is published where the stack's file may not be. */
+const freeText =
+  /\.(environment|args)\.|\.(command|entrypoint|release|checkCommand|haproxy)$|^events$/;
+
+/** @param values the valid configuration, as Pulumi passes it to a program. */
+export function settingsRecord(
+  values: Readonly<Record<string, string>>,
+  isSecret: (key: string) => boolean,
+): SettingsRecord {
+  const entries = Object.entries<Setting<unknown>>(table).flatMap(([key, setting]) => {
+    const text = values[key] || setting.default;
+    if (text === setting.default) return [];
+    const isHidden = (path: string) => isSecret(key) || freeText.test(path);
+    return leavesOf(key, setting.type === "string" ? text : parseJson(text)).map(
+      ([path, value]) => [path, isHidden(path) ? { hash: hashOf([value]) } : value] as const,
+    );
+  });
+  return Object.fromEntries(entries);
+}
+
+/** A list is one value. */
+function leavesOf(path: string, value: unknown): [path: string, value: string][] {
+  if (isMap(value))
+    return Object.entries(value).flatMap(([key, part]) => leavesOf(`${path}.${key}`, part));
+  // A group may be written as its count.
+  const fullPath = path.replace(/^groups\.[^.]+$/, "$&.count");
+  return [[fullPath, typeof value === "string" ? value : JSON.stringify(value)]];
+}
+
+/** Undefined until an `up` of this version has completed. */
+export function recordedSettings(
+  resources: readonly RecordedResource[],
+): SettingsRecord | undefined {
+  const { outputs } = resources.find(({ type }) => type === protectionType) ?? {};
+  return outputs?.["settings"] as SettingsRecord | undefined;
+}
+
+export function settingChanges(before: SettingsRecord, after: SettingsRecord): SettingChange[] {
+  return Object.keys({ ...before, ...after })
+    .filter((path) => JSON.stringify(before[path]) !== JSON.stringify(after[path]))
+    .sort(compareNames)
+    .map((path) => ({ setting: path, before: shown(before, path), after: shown(after, path) }));
+}
+
+function shown(record: SettingsRecord, path: string): string {
+  const value = record[path];
+  if (value !== undefined) return typeof value === "string" ? value || '""' : hiddenValue;
+  const settings: Readonly<Record<string, Setting<unknown>>> = table;
+  return settings[path]?.type === "string" ? settings[path].default || "(not set)" : "(not set)";
+}

@@ -1,0 +1,111 @@
+import * as pulumi from "@pulumi/pulumi";
+import { afterEach, expect, test, vi } from "vitest";
+import { protectionType } from "../../../../lib/naming/resourceTypes.ts";
+import { textReview } from "../../../../lib/review/markdown.ts";
+import { type Config, deployed, plainPreview, previewOf } from "../../support/review.ts";
+
+afterEach(() => vi.restoreAllMocks());
+
+/** The review of a stack of an earlier version, whose state has no settings: no caution may depend on them. */
+async function review(config: Config, changes: Config): Promise<string> {
+  const { declared, state } = await deployed(config);
+  const earlier = { declared, state: state.filter(({ type }) => type !== protectionType) };
+  const preview = await previewOf(earlier, { ...config, ...changes });
+  return textReview(preview, { stack: "test", maxUnavailable: 1 });
+}
+
+const cautionsIn = (text: string) => text.match(/(?<=^CAUTION: ).*/gm) ?? [];
+
+const groups = (kind: string, more: object = {}, count = 2) => ({
+  groups: { web: { count, [kind]: { image: "web:1", ...more } } },
+});
+
+const advertised = { joiners: 1, gossipPort: "auto", advertise: "192.0.2.10" };
+
+test("a stack that does not change has no caution, and the review says what it cannot know", async () => {
+  const config = { ...advertised, ...groups("workload", { user: "root" }), encryptGossip: false };
+  const text = await review({ ...config, dockerHost: "ssh://a.example" }, {});
+  expect(text).toMatch(/^No member is touched\.\nChanged settings are not listed/);
+});
+
+test("without the previous settings, a reason still names no input of the provider", async () => {
+  const text = await review({ joiners: 0 }, { limits: { memory: 64 } });
+  expect(text).toMatch(/-seed +is replaced +at once +other limits\n/);
+});
+
+test("an offline review of another engine names both addresses, and its verdict is conditional", async () => {
+  const text = await review({ dockerHost: "ssh://a.example" }, { dockerHost: "ssh://b.example" });
+  expect(text).toMatch(/^If the new address is that of the same Docker engine/);
+  expect(text).toContain("CAUTION: dockerHost changes from ssh://a.example to ssh://b.example,");
+});
+
+test("so does that of an entry of engines", async () => {
+  const at = (host: string) => ({ engines: [{ name: "a", host }] });
+  const config = { gossipPort: "auto", rpcPort: "auto", registry: "registry.example/serf" };
+  expect(await review({ ...config, ...at("ssh://a.example") }, at("ssh://b.example"))).toContain(
+    "CAUTION: engines[0].host changes from ssh://a.example to ssh://b.example,",
+  );
+});
+
+test.for(["workload", "app"])("a %s that becomes root is a caution", async (kind) => {
+  const cautions = async (user: string | undefined) =>
+    cautionsIn(await review(groups(kind, { user: "101" }), groups(kind, { user })));
+  expect(await cautions(undefined)).toEqual([
+    `groups.web.${kind}.user is removed: instead of 101, the ${kind} runs as root, unless its image names another user.`,
+  ]);
+  expect(await cautions("0:0")).toEqual([
+    `groups.web.${kind}.user becomes 0:0: the ${kind} runs as root.`,
+  ]);
+  expect(await cautions("102")).toEqual([]);
+});
+
+test.for(["process", "container"])(
+  "advertise opens ports and renames members, also a host agent in a %s",
+  async (hostAgentIn) => {
+    const text = await review({ joiners: 1, gossipPort: "auto", hostAgentIn }, advertised);
+    expect(cautionsIn(text)).toEqual([
+      "Other machines can newly reach the host's ports 25000, 25001, 25002 at 192.0.2.10.",
+      expect.stringMatching(/^3 members get another name .*: (serf-test-\S+) becomes \1\.s\w+\.$/),
+    ]);
+  },
+);
+
+test("any port beyond loopback is a caution", async () => {
+  const publishing = (port: string) => groups("workload", { ports: [port] }, 1);
+  const text = await review(publishing("8081:80"), publishing("0.0.0.0:8081:80"));
+  expect(text).toContain(
+    "CAUTION: Other machines can newly reach the host's port 8081 at 0.0.0.0.",
+  );
+});
+
+test.for([false, true])("encryptGossip: %s is no rotation of the key", async (encryptGossip) => {
+  const text = await review({ ...advertised, encryptGossip: !encryptGossip }, { encryptGossip });
+  const effect = encryptGossip ? "without the gossip key are cut off" : "gossip is not encrypted";
+  expect(cautionsIn(text)).toEqual([expect.stringMatching(`${effect}.*refuses that change`)]);
+  expect(text).not.toContain("rotates");
+});
+
+test("a plain preview warns when a workload loses its files, and a review says that only once", async () => {
+  const stack = await deployed(groups("workload"));
+  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+  const warningsOf = async (
+    config: Config,
+    preview = plainPreview as typeof previewOf | typeof plainPreview,
+  ) => {
+    warn.mockClear();
+    await preview(stack, config);
+    return warn.mock.calls.map(([text]) => text);
+  };
+  expect(await warningsOf({ ...groups("workload"), tags: { zone: "a" } })).toEqual([]);
+  const changed = groups("workload", { port: 80 });
+  expect(await warningsOf(changed)).toEqual([
+    "The workload of web restarts in 2 of 2 members, and loses its files there. It is down meanwhile.",
+  ]);
+  expect(await warningsOf(groups("workload", {}, 1))).toEqual([
+    "The workload of web is removed with 1 of 2 members, and loses its files there.",
+  ]);
+  expect(await warningsOf({ groups: { web: 2 } })).toEqual([
+    "The workload of web ends in 2 of 2 members, and loses its files there.",
+  ]);
+  expect(await warningsOf(changed, previewOf)).toEqual([]);
+});

@@ -1,0 +1,34 @@
+import { expect, test } from "vitest";
+import { settingChanges, settingsRecord } from "../../../../lib/review/settings.ts";
+
+type Values = Readonly<Record<string, string>>;
+
+function changes(before: Values, after: Values, secretKey = "secrets"): string[] {
+  const recordOf = (values: Values) => settingsRecord(values, (key) => key === secretKey);
+  return settingChanges(recordOf(before), recordOf(after)).map(
+    (change) => `${change.setting}: ${change.before} → ${change.after}`,
+  );
+}
+
+test("another spelling of the same configuration is no change", () => {
+  const before = { profile: "lan", tags: "{}", groups: '{"web": 2, "db": {"count": "1"}}' };
+  expect(changes(before, { owner: "", groups: '{"db": 1, "web": {"count": 2}}' })).toEqual([]);
+});
+
+test("each changed value is named by its path, with the default where there is one", () => {
+  const after = { profile: "wan", tags: '{"zone": ""}', guests: '["a"]' };
+  expect(changes({ ttl: "8h" }, after)).toEqual([
+    'guests: (not set) → ["a"]',
+    "profile: lan → wan",
+    'tags.zone: (not set) → ""',
+    "ttl: 8h → (not set)",
+  ]);
+});
+
+test("a setting that is stored as a secret is named, and its value is not even recorded", () => {
+  const values = { dockerHost: "ssh://b.example" };
+  expect(changes({ dockerHost: "ssh://a.example" }, values, "dockerHost")).toEqual([
+    "dockerHost: (hidden) → (hidden)",
+  ]);
+  expect(JSON.stringify(settingsRecord(values, () => true))).not.toContain("example");
+});

@@ -1,0 +1,125 @@
+/** Previews and reviews a change of the configuration: the whole program on Pulumi's mocks, without an engine. */
+import * as pulumi from "@pulumi/pulumi";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { vi } from "vitest";
+import { offlineVariable } from "../../../lib/cluster/preflight/offline.ts";
+import { isMap } from "../../../lib/host/json.ts";
+import {
+  hostAgentType,
+  protectionType,
+  type RecordedResource,
+} from "../../../lib/naming/resourceTypes.ts";
+import { factsVariable, parseFacts } from "../../../lib/review/facts.ts";
+import type { Preview, PreviewStep } from "../../../lib/review/preview.ts";
+import { secretArguments } from "../../../lib/settings/arguments.ts";
+import { type Declared, revealSecret, types } from "./mocks.ts";
+import { deploy } from "./program.ts";
+import { temporaryFolder } from "./temporaryFolder.ts";
+
+/** Settings as in a stack's file. */
+export type Config = Readonly<Record<string, unknown>>;
+
+export interface DeployedStack {
+  readonly declared: readonly Declared[];
+  readonly state: readonly RecordedResource[];
+}
+
+export async function deployed(config: Config): Promise<DeployedStack> {
+  vi.stubEnv(offlineVariable, undefined);
+  stubSecretKeys();
+  // The mocks do not report the outputs of components.
+  const component = pulumi.ComponentResource.prototype as unknown as {
+    registerOutputs: (outputs?: { settings?: pulumi.Output<unknown> }) => void;
+  };
+  let settings: unknown;
+  const spy = vi.spyOn(component, "registerOutputs").mockImplementation((outputs) => {
+    outputs?.settings?.apply((value) => (settings = value));
+  });
+  const { declared } = await deploy({ config: asText(config) }).finally(() => spy.mockRestore());
+  const state = declared.map((resource) => ({
+    urn: urnOf(resource),
+    type: resource.type,
+    id: `${resource.name}-id`,
+    outputs: resource.type === protectionType ? { settings } : revealed(resource.inputs),
+  }));
+  return { declared, state };
+}
+
+/** Runs the program as a plain offline preview does. */
+export async function plainPreview({ state }: DeployedStack, config: Config): Promise<Declared[]> {
+  vi.stubEnv(offlineVariable, "true");
+  stubSecretKeys();
+  return (await deploy({ preview: true, state, config: asText(config) })).declared;
+}
+
+/** What `npm run preview -- --offline` reviews. */
+export async function previewOf(before: DeployedStack, config: Config): Promise<Preview> {
+  const file = join(temporaryFolder(), "facts");
+  writeFileSync(file, "");
+  vi.stubEnv(factsVariable, file);
+  const after = await plainPreview(before, config);
+  vi.stubEnv(factsVariable, undefined);
+  return { steps: stepsOf(before.declared, after), facts: parseFacts(readFileSync(file, "utf8")) };
+}
+
+function stubSecretKeys(): void {
+  vi.stubEnv(
+    "PULUMI_CONFIG_SECRET_KEYS",
+    JSON.stringify(secretArguments.map((key) => `serf:${key}`)),
+  );
+}
+
+function stepsOf(before: readonly Declared[], after: readonly Declared[]): PreviewStep[] {
+  const [olds, news] = [before, after].map((all) => new Map(all.map((one) => [urnOf(one), one])));
+  // The mocks keep the ID of a resource that is replaced.
+  const replacedIds = after
+    .filter(({ type }) => type === types.serviceConfig || type === types.secret)
+    .filter((one) => !isDeepStrictEqual(one.inputs, olds!.get(urnOf(one))?.inputs))
+    .map(({ name }) => `${name}-id`);
+  const withNewIds = (inputs: object) =>
+    JSON.parse(JSON.stringify(inputs), (_, value: unknown) =>
+      replacedIds.includes(value as string) ? "another-id" : value,
+    ) as Declared["inputs"];
+  return [...new Set([...olds!.keys(), ...news!.keys()])].map((urn) => {
+    const [old, next] = [olds!.get(urn), news!.get(urn)];
+    const { type } = (old ?? next)!;
+    const oldState = { type, inputs: old?.inputs ?? {} };
+    if (next === undefined) return { op: "delete", urn, oldState };
+    const newState = { type, inputs: withNewIds(next.inputs) };
+    if (old === undefined) return { op: "create", urn, newState };
+    const paths = differingPaths(oldState.inputs, newState.inputs);
+    const change = type === types.container ? "replace" : "update";
+    const detailedDiff = Object.fromEntries(paths.map((path) => [path, {}]));
+    return { op: paths.length > 0 ? change : "same", urn, oldState, newState, detailedDiff };
+  });
+}
+
+function differingPaths(before: unknown, after: unknown, path: readonly string[] = []): string[] {
+  if (!isMap(before) || !isMap(after))
+    return isDeepStrictEqual(before, after) ? [] : [path.join(".")];
+  return Object.keys({ ...before, ...after }).flatMap((key) =>
+    differingPaths(before[key], after[key], [...path, key]),
+  );
+}
+
+/** With the only parent that a review looks for. */
+function urnOf({ type, name }: Declared): string {
+  const parent = type === types.command && name === "host" ? `${hostAgentType}$` : "";
+  return `urn:pulumi:test::serf::${parent}${type}::${name}`;
+}
+
+/** A program reads its state with the secrets in plain text. */
+function revealed(inputs: Declared["inputs"]): Declared["inputs"] {
+  return JSON.parse(JSON.stringify(inputs), (_, value: unknown) =>
+    isMap(value) && "4dabf18193072939515e22adb298388d" in value ? revealSecret(value) : value,
+  ) as Declared["inputs"];
+}
+
+function asText(config: Config): Record<string, string> {
+  const given = Object.entries(config).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(
+    given.map(([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)]),
+  );
+}
