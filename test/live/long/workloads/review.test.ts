@@ -1,4 +1,4 @@
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { membersIn, withStatus } from "../../support/inspect.ts";
@@ -18,17 +18,10 @@ const set = (...args: string[]) => pulumi.succeed("config", "set", "--path", ...
 const command = (code: number, ...args: [string, ...string[]]) =>
   project.exit(code, ...args, "--stack", stack);
 
-/** Changes the stack's file for one step. */
-async function withChanges(changes: () => Promise<void>): Promise<void> {
-  const file = `Pulumi.${stack}.yaml`;
-  const text = project.read(file);
-  await changes().finally(() => project.write(file, text));
-}
-
 beforeAll(async () => {
   const workload = {
     image: await busyboxImage(),
-    command: ["httpd", "-f", "-p", "8000"],
+    command: ["sh", "-c", "exec httpd -f -p 8000"],
     port: 8001,
     user: "101",
     secretEnvironment: { PASSWORD: "password" },
@@ -48,42 +41,50 @@ test("after a failed first `up`, status does not say that the stack is not up", 
   await pulumi.succeed("up", ...atOnce);
 });
 
-test("a review names the settings, and a plain preview warns of the workload's files", () =>
-  withChanges(async () => {
-    await pulumi.succeed("config", "rm", "--path", "groups.web.workload.user");
-    await set("agent.reconnect_timeout", "1h");
-    await set("--secret", "secrets.password", "second-marker");
-    const review = await command(0, "preview", "--summary");
-    expect(review).toMatch(/-seed +is replaced +at once +agent\n/);
-    expect(review).toMatch(
-      /-web-1 +is replaced +at once +agent, groups.web.workload.user, secrets\n/,
-    );
-    expect(review).toContain("CAUTION: groups.web.workload.user is removed: instead of 101");
-    expect(review).toMatch(/\nagent.reconnect_timeout +\(not set\) +1h\n/);
-    expect(review).toMatch(/\nsecrets.password +\(hidden\) +\(hidden\)\n/);
-    expect(review.match(/loses its files/g)).toHaveLength(1);
-    expect(await pulumi.succeed("preview")).toMatch(
-      /warning: The workload of web .* loses its files/,
-    );
-    console.log(review);
-  }));
+test("a review names the settings, and a plain preview warns of the workload's files", async () => {
+  await pulumi.succeed("config", "rm", "--path", "groups.web.workload.user");
+  await set("agent.reconnect_timeout", "1h");
+  await set("--secret", "secrets.password", "second-marker");
+  const plan = project.path("plan.json");
+  const review = await command(0, "preview", "--summary");
+  expect(review).toMatch(/-seed +is replaced +at once +agent\n/);
+  expect(review).toMatch(
+    /-web-1 +is replaced +at once +agent, groups.web.workload.user, secrets\n/,
+  );
+  expect(review).toContain("CAUTION: groups.web.workload.user is removed: instead of 101");
+  expect(review).toMatch(/\nagent.reconnect_timeout +\(not set\) +1h\n/);
+  expect(review).toMatch(/\nsecrets.password +\(hidden\) +\(hidden\)\n/);
+  expect(review.match(/loses its files/g)).toHaveLength(1);
+  expect(await pulumi.succeed("preview", "--save-plan", plan)).toMatch(
+    /warning: The workload of web .* loses its files/,
+  );
+  console.log(review);
+  await pulumi.succeed("up", ...atOnce, "--plan", plan);
+  expect(await command(0, "preview", "--offline", "--summary")).toMatch(
+    /No member is touched.\n(Advised.*\n)*Resources/,
+  );
+  await pulumi.succeed("preview", "--expect-no-changes", "--save-plan", plan); // TMP
+  await pulumi.succeed("up", ...atOnce, "--plan", plan); // TMP
+});
 
-test("an offline review says what another engine, advertise and encryptGossip do", () =>
-  withChanges(async () => {
-    const other = `unix://${project.path("other.sock")}`;
-    const values = { dockerHost: other, advertise: "192.0.2.10", encryptGossip: "false" };
-    await pulumi.succeed(
-      "config",
-      "set-all",
-      ...Object.entries(values).flatMap((pair) => ["--plaintext", pair.join("=")]),
-    );
-    const review = await command(1, "preview", "--offline", "--summary");
-    expect(review).toMatch(new RegExp(`CAUTION: dockerHost changes from \\S+ to ${other},`));
-    expect(review).toContain("gossip is not encrypted");
-    expect(review).toContain("reach the host's ports 25000, 25002, 25003 at 192.0.2.10.");
-    expect(review).toContain("2 members get another name in Serf");
-    console.log(review);
-  }));
+test("an offline review says what another engine, advertise and encryptGossip do", async () => {
+  const file = `Pulumi.${stack}.yaml`;
+  const text = project.read(file);
+  onTestFinished(() => project.write(file, text));
+  const other = `unix://${project.path("other.sock")}`;
+  const values = { dockerHost: other, advertise: "192.0.2.10", encryptGossip: "false" };
+  await pulumi.succeed(
+    "config",
+    "set-all",
+    ...Object.entries(values).flatMap((pair) => ["--plaintext", pair.join("=")]),
+  );
+  const review = await command(1, "preview", "--offline", "--summary");
+  expect(review).toMatch(new RegExp(`CAUTION: dockerHost changes from \\S+ to ${other},`));
+  expect(review).toContain("gossip is not encrypted");
+  expect(review).toContain("reach the host's ports 25000, 25002, 25003 at 192.0.2.10.");
+  expect(review).toContain("2 members get another name in Serf");
+  console.log(review);
+});
 
 test("after an `up` that failed on tags the stack is unhealthy, and the review still lists the change", async () => {
   await docker(["exec", web, "serf", "tags", "-set", `own=${"x".repeat(450)}`]);
