@@ -63,7 +63,7 @@ const preview = (code: number, ...options: string[]) =>
 
 /** The policy violations that a preview reports: `policy (resources): message`. */
 const refusedIn = (output: string) =>
-  [...output.matchAll(/^CAUTION: (.*)$/gm)].map(([, text]) => text!);
+  [...output.matchAll(/^CAUTION: ([a-z-]+(?: \(.*?\))?: .*)$/gm)].map(([, text]) => text!);
 const advisedIn = (output: string) =>
   [...output.matchAll(/^Advised by policy: (.*)$/gm)].map(([, text]) => text!);
 

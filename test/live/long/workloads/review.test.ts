@@ -58,13 +58,10 @@ test("a review names the settings, and a plain preview warns of the workload's f
   expect(await pulumi.succeed("preview", "--save-plan", plan)).toMatch(
     /warning: The workload of web .* loses its files/,
   );
-  console.log(review);
   await pulumi.succeed("up", ...atOnce, "--plan", plan);
   expect(await command(0, "preview", "--offline", "--summary")).toMatch(
     /No member is touched.\n(Advised.*\n)*Resources/,
   );
-  await pulumi.succeed("preview", "--expect-no-changes", "--save-plan", plan); // TMP
-  await pulumi.succeed("up", ...atOnce, "--plan", plan); // TMP
 });
 
 test("an offline review says what another engine, advertise and encryptGossip do", async () => {
@@ -83,7 +80,6 @@ test("an offline review says what another engine, advertise and encryptGossip do
   expect(review).toContain("gossip is not encrypted");
   expect(review).toContain("reach the host's ports 25000, 25002, 25003 at 192.0.2.10.");
   expect(review).toContain("2 members get another name in Serf");
-  console.log(review);
 });
 
 test("after an `up` that failed on tags the stack is unhealthy, and the review still lists the change", async () => {
@@ -108,6 +104,5 @@ test("a line break in a member's name adds no row to drift", async () => {
   const alive = async () => withStatus(await membersIn(web), "alive");
   await expect.poll(alive, { timeout: 20_000 }).toContain(name);
   const drift = await command(1, "drift");
-  console.log(drift);
   expect(drift).toMatch(/^member guest\\ncontainer x +not of this stack/m);
 });
