@@ -214,10 +214,10 @@ export function pulumiCommand(): PulumiCommand {
   if (command !== undefined) return command;
   const { args = [], folder = "." } =
     (isStartedByPulumi() && findAncestor("pulumi", maxAncestors)) || {};
-  const { operation, planFile = process.env[planVariable], replaced } = parsePulumiArguments(args);
+  const { planFile = process.env[planVariable], replaced, ...others } = parsePulumiArguments(args);
   const fromVariables = replaceVariables.flatMap((name) => process.env[name]?.split(",") ?? []);
   return (command = {
-    operation,
+    ...others,
     planFile: planFile ? resolve(folder, planFile) : undefined,
     replaced: [...replaced, ...fromVariables],
   });

@@ -18,6 +18,7 @@ import {
 import { workloadSummary } from "../../lib/review/workloads.ts";
 import { noKey } from "../../lib/serf/keyring.ts";
 import { warn } from "./preflight.ts";
+import { pulumiCommand } from "./pulumiInternals.ts";
 import { isRefreshOrDestroy } from "./runMode.ts";
 import type { StackPlan } from "./stackPlan.ts";
 
@@ -25,7 +26,8 @@ import type { StackPlan } from "./stackPlan.ts";
 export function settingsToRecord({ cluster, recorded }: StackPlan): SettingsRecord | undefined {
   if (cluster.resourcePrefix !== "") return undefined;
   const { values, isSecret } = cluster.configuration;
-  return isRefreshOrDestroy()
+  // Such a run does not apply all settings, but Pulumi records the outputs of every component.
+  return isRefreshOrDestroy() || pulumiCommand().isTargeted
     ? recordedSettings(recorded.resources)
     : settingsRecord(values, isSecret);
 }

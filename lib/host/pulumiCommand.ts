@@ -7,6 +7,8 @@ export interface PulumiCommand {
   readonly planFile: string | undefined;
   /** The URNs and patterns of `--replace` and `--target-replace`. */
   readonly replaced: readonly string[];
+  /** Whether it works on only some of the resources. Default: false. */
+  readonly isTargeted?: boolean;
 }
 
 /** Pulumi's own variable for the option `--plan`. */
@@ -35,7 +37,14 @@ export function parsePulumiArguments(args: readonly string[]): PulumiCommand {
       return word.startsWith(`${option}=`) ? word.slice(option.length + 1) : [];
     });
   const replaced = [...valuesOf("--replace"), ...valuesOf("--target-replace")];
-  return { operation, planFile: valuesOf("--plan").at(-1), replaced };
+  const isTargeted =
+    ["-t", "--target", "--target-replace", "--exclude"].flatMap(valuesOf).length > 0;
+  return {
+    operation,
+    planFile: valuesOf("--plan").at(-1),
+    replaced,
+    ...(isTargeted && { isTargeted }),
+  };
 }
 
 /**

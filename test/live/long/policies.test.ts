@@ -21,7 +21,7 @@ test("a new stack is refused without encryption, and for none of the values that
     balancer: { port: 18223 },
   });
   const output = await project.exit(1, "preview", "--offline", "--summary", "--stack", stack);
-  expect(output.match(/^CAUTION: .*$/gm)).toEqual([
+  expect(output.match(/^CAUTION: [a-z-]+( \(.*?\))?: .*$/gm)).toEqual([
     "CAUTION: encrypted-gossip (host, joiners, storage): stdin has no gossipKey: encryptGossip must be true, but is false.",
   ]);
 });

@@ -48,3 +48,13 @@ test.each([
 ])("the pattern %s matches the seed: %s", (pattern, matches) => {
   expect(matchesUrn(pattern, urn)).toBe(matches);
 });
+
+test.for([
+  ["up --target URN", true],
+  ["up -t URN", true],
+  ["up --exclude=URN", true],
+  ["up --target-dependents --replace URN", undefined],
+  ["destroy --exclude-protected", undefined],
+] as const)("%s is targeted: %s", ([line, isTargeted]) => {
+  expect(parsePulumiArguments(line.split(" ")).isTargeted).toBe(isTargeted);
+});

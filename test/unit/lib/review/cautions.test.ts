@@ -23,7 +23,7 @@ const groups = (kind: string, more: object = {}, count = 2) => ({
 const advertised = { joiners: 1, gossipPort: "auto", advertise: "192.0.2.10" };
 
 test("a stack that does not change has no caution, and the review says what it cannot know", async () => {
-  const config = { ...advertised, ...groups("workload", { user: "root" }), encryptGossip: false };
+  const config = { ...advertised, ...groups("workload", { user: "0" }), encryptGossip: false };
   const text = await review({ ...config, dockerHost: "ssh://a.example" }, {});
   expect(text).toMatch(/^No member is touched\.\nChanged settings are not listed/);
 });
@@ -44,6 +44,15 @@ test("so does that of an entry of engines", async () => {
   const config = { gossipPort: "auto", rpcPort: "auto", registry: "registry.example/serf" };
   expect(await review({ ...config, ...at("ssh://a.example") }, at("ssh://b.example"))).toContain(
     "CAUTION: engines[0].host changes from ssh://a.example to ssh://b.example,",
+  );
+});
+
+test("a move to a Swarm is a caution", async () => {
+  const config = { gossipPort: "auto", rpcPort: "auto" };
+  const services = { ...config, swarm: "services", registry: "registry.example/serf" };
+  const preview = await previewOf(await deployed(config), services);
+  expect(textReview(preview, { stack: "test", maxUnavailable: 1 })).toMatch(
+    /^CAUTION: swarm changes: .*destroy the stack first/m,
   );
 });
 
