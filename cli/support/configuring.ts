@@ -19,8 +19,8 @@ export async function createToConfigure(
 }
 
 /**
- * Refuses to run Pulumi on a stack whose file has settings in the wrong place: Pulumi ignores them, and leaves them
- * out when it writes the file.
+ * Refuses to run Pulumi on a stack whose file it would damage when it writes it: Pulumi leaves out settings that are in
+ * the wrong place, and respells unquoted values.
  */
 export async function refuseMisplaced(
   args: readonly string[],

@@ -15,6 +15,7 @@ import { CommandError, runWithErrorOutput } from "../../../../lib/host/run.ts";
 import { appLabel, labelsIn } from "../../../../lib/naming/labels.ts";
 import { proxyImage } from "../../../../lib/naming/names.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
+import { FakeEngine } from "../../../unit/support/fakeEngine.ts";
 import { type Declared, imageId, ofType, stateOf, types } from "../../../unit/support/mocks.ts";
 import { deploy } from "../../../unit/support/program.ts";
 import { RunningApps, scriptedGroup } from "../../long/apps/scripted.ts";
@@ -130,8 +131,10 @@ export class ReleaseBed extends RunningApps {
         ] as const,
     );
     const state = stateOf(addresses);
-    return (await deploy({ stack: this.stack, config: Object.fromEntries(config), state }))
-      .declared;
+    const engine = new FakeEngine();
+    engine.addImage(imageId, { files: { "/bin/sh": "" } });
+    const deployment = { stack: this.stack, config: Object.fromEntries(config), state };
+    return (await deploy({ ...deployment, engines: [engine] })).declared;
   }
 
   /** A resource's inputs as JSON, with plain secrets, and without the IDs that Pulumi's mocks have made up. */
