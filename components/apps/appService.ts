@@ -104,8 +104,16 @@ export class AppService extends pulumi.ComponentResource {
       if (isUnitTest()) return [...app.entrypoint, ...task.arguments];
       const variables = assignments(app.environment);
       try {
-        // The manager also has the image, under its original name.
-        return await programBehind(engine, image.ref, task.arguments, variables, app.entrypoint);
+        // The manager also has the image, under its original name unless its tag has moved since a plan was saved.
+        const reviewed =
+          args.image.kind === "pulled" ? args.image.tagOn(engine.name).reviewed : undefined;
+        return await programBehind(
+          engine,
+          reviewed?.id ?? image.ref,
+          task.arguments,
+          variables,
+          app.entrypoint,
+        );
       } catch (error) {
         const isOffline = pulumi.runtime.isDryRun() && error instanceof EngineError;
         if (!isOffline || args.recordedArguments === undefined) throw error;

@@ -16,8 +16,11 @@ export function containerOptionArgs({
  * The inputs that the provider must not compare. It reads them back as the engine has completed or rewritten them, and
  * would replace the container in every `up`. A real change of the options changes the container's spec.
  */
-export function settledOptions({ app }: AppPlan, { spec, recorded }: PlannedContainer): string[] {
-  if (recorded?.labels.get(specLabel) !== spec) return [];
+export function settledOptions(
+  { app }: AppPlan,
+  { spec, generation, recorded }: PlannedContainer,
+): string[] {
+  if (recorded?.labels.get(specLabel) !== spec || recorded.generation !== generation) return [];
   const names = Object.keys(app.containerOptions);
   // The engine adds a security option for `privileged`, and for a namespace of the host.
   return names.length > 0 ? [...new Set([...names, "securityOpts"])] : [];

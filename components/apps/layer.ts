@@ -28,7 +28,7 @@ import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImage } from "../stack/baseImages.ts";
 import type { Layer, LayerInput } from "../stack/layer.ts";
 import { claimPorts } from "../stack/portClaims.ts";
-import { isReadOnlyRun, isRefreshOrDestroy } from "../stack/runMode.ts";
+import { isReadOnlyRun, isRefreshOrDestroy, savedPlan } from "../stack/runMode.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
 import { refreshTags } from "./refreshTags.ts";
 import {
@@ -110,6 +110,7 @@ class AppsLayer implements Layer<AppsPlan> {
       appState: new AppState(this.#recordedApps, cluster.generations, observed),
       balancer: this.#balancer,
       tags: this.#tags,
+      savedPlan: savedPlan(),
     };
     if (this.#balancer !== undefined) {
       claimPorts(

@@ -14,7 +14,7 @@ import { type ProgramArgs, runScript } from "../stack/runScript.ts";
 /** Declares an image that is built on the engine, and removed with the stack. */
 export function declareImageBuild(
   name: string,
-  build: PlannedBuild,
+  build: PlannedBuild & { readonly workloadImageId?: pulumi.Input<string> },
   opts: pulumi.CustomResourceOptions,
   baseImages: readonly pulumi.Input<pulumi.Resource>[] = [],
 ): docker.RemoteImage {
@@ -44,7 +44,7 @@ export function declareImageBuild(
   // (https://github.com/kreuzwerker/terraform-provider-docker/blob/96d331c98ff4/internal/provider/docker_cli.go).
   // So the docker client builds the image on other engines, and the provider finds it there; see `imageBuilder`.
   const ignoreChanges = isCached ? ["stdin", "environment"] : [];
-  const command = runScript(`${name}-build`, clientBuild(source, labels), {
+  const command = runScript(`${name}-build`, clientBuild(source, labels, build.workloadImageId), {
     ...opts,
     dependsOn: [...baseImages],
     ignoreChanges,
@@ -56,7 +56,11 @@ export function declareImageBuild(
   );
 }
 
-function clientBuild(source: BuildSource, labels: ImageBuild["labels"]): ProgramArgs {
+function clientBuild(
+  source: BuildSource,
+  labels: ImageBuild["labels"],
+  workloadImageId: pulumi.Input<string> | undefined,
+): ProgramArgs {
   const { image, context, buildArgs, setting, handlerFolder, dockerfile, target, secrets, ssh } =
     source;
   // Existing states have the keys in this order.
@@ -76,7 +80,11 @@ function clientBuild(source: BuildSource, labels: ImageBuild["labels"]): Program
   const variables = source.secretValues?.map(
     (value, index) => [secretVariable(index), pulumi.secret(orUnknown(value))] as const,
   );
-  return { create: "imageBuild", input, environment: variables && Object.fromEntries(variables) };
+  return {
+    create: "imageBuild",
+    input: { ...input, workloadImageId },
+    environment: variables && Object.fromEntries(variables),
+  };
 }
 
 export function declareImageRemoval(

@@ -36,8 +36,15 @@ export class WorkloadImage extends pulumi.ComponentResource implements BuiltImag
     super(workloadImageType, name, {}, engine.link);
 
     const declareBase = () => {
-      if ("pull" in base)
-        return declarePulledImage(baseName, { ...base, tagOn: () => base.tag }, engine, this);
+      if ("pull" in base) {
+        const { resource, id } = declarePulledImage(
+          baseName,
+          { ...base, tagOn: () => base.tag },
+          engine,
+          this,
+        );
+        return { resource, id: base.keptId === undefined ? id : pulumi.output(base.keptId) };
+      }
       const resource = declareImageBuild(baseName, base, { parent: this });
       return { resource, id: resource.imageId };
     };
@@ -48,7 +55,12 @@ export class WorkloadImage extends pulumi.ComponentResource implements BuiltImag
       if (container !== undefined) await checkStart(engine, { ref, id }, container, build.labels);
       return baseImage.resource;
     });
-    const image = declareImageBuild(name, build, { parent: this }, [checked, serfImage]);
+    const image = declareImageBuild(
+      name,
+      { ...build, workloadImageId: baseImage.id },
+      { parent: this },
+      [checked, serfImage],
+    );
     this.ref = build.source.image;
     this.name = image.name;
     this.id = image.imageId;

@@ -33,6 +33,7 @@ import { claimGossipPort, claimPorts } from "./portClaims.ts";
 import { checkEngines, checkReplacements, checkSharedCluster } from "./preflight.ts";
 import { reconcile, reserveAddresses } from "./reconcile.ts";
 import { describeChange } from "./review.ts";
+import { savedPlan } from "./runMode.ts";
 import type { StackPlan } from "./stackPlan.ts";
 import type { Topology } from "./topology.ts";
 import { planWorkloadImages } from "./workloadImages.ts";
@@ -107,7 +108,7 @@ function planMembers(
   const planInput = { settings, engines: input.engines, names, nameOf, fallbacks, ...additions };
   const withData = enginesWithData(volumes, names.prefix, cluster.resourcePrefix);
   const engines = new Map([...withData, ...recorded.engines]);
-  const agents = planAgents(planInput, { ...recorded, engines });
+  const agents = planAgents(planInput, { ...recorded, engines, savedPlan: savedPlan() });
   // The seed and the agent of the only engine's host always have the same addresses.
   const assigned = [...agents.joiners, ...(hasEngineList(settings) ? agents.hosts : [])];
   const error =

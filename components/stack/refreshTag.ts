@@ -1,16 +1,16 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
 import type { Engine } from "../../lib/docker/engine.ts";
-import { plannedTriggers, readSavedPlan } from "../../lib/docker/images/savedPlan.ts";
+import { hasUnknownName, plannedTriggers } from "../../lib/docker/images/savedPlan.ts";
 import {
+  otherThan,
   pulledMark,
   type ResolvedTag,
   resolveTag,
   type TagLookup,
 } from "../../lib/docker/images/tags.ts";
 import { throwInputError } from "./inputError.ts";
-import { pulumiCommand } from "./pulumiInternals.ts";
-import { isRefreshOrDestroy } from "./runMode.ts";
+import { isRefreshOrDestroy, savedPlan } from "./runMode.ts";
 
 /**
  * Resolves the tag of an image that the state has. Only the pulled image shows whether a moved tag names another image
@@ -25,9 +25,8 @@ export async function refreshTag(
   lookup: Omit<TagLookup, "planned">,
 ): Promise<ResolvedTag> {
   const { image, recorded, mayPull } = lookup;
-  const { planFile } = pulumiCommand();
-  const savedPlan = planFile === undefined ? undefined : readSavedPlan(planFile);
-  const planned = plannedTriggers(savedPlan, resource, recorded.triggers);
+  const plan = savedPlan();
+  const planned = plannedTriggers(plan, resource, recorded.triggers);
   // A refresh or a destroy deploys nothing, so a registry that refuses must not stop it.
   const followsTag = lookup.followsTag && !isRefreshOrDestroy();
   const tag = await resolveTag(engine, { ...lookup, followsTag, planned }).catch(throwInputError);
@@ -36,5 +35,6 @@ export async function refreshTag(
     tag.triggers.includes(pulledMark) && !isDeepStrictEqual(tag.triggers, recorded.triggers);
   if (hasMoved && !mayPull)
     void pulumi.log.info(`The tag ${image} has moved. The next \`up\` pulls it.`);
-  return tag;
+  const mustChange = image === recorded.name && hasUnknownName(plan, resource);
+  return mustChange ? { ...tag, triggers: otherThan(recorded.triggers, tag.triggers) } : tag;
 }

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { readSavedPlan } from "../../lib/docker/images/savedPlan.ts";
 import { hasMocks, pulumiCommand } from "./pulumiInternals.ts";
 
 /**
@@ -17,4 +18,10 @@ export function isReadOnlyRun(): boolean {
 /** Whether the program runs for a refresh or a destroy, which apply nothing that it declares. */
 export function isRefreshOrDestroy(): boolean {
   return pulumiCommand().operation !== undefined;
+}
+
+/** The content of the saved plan that this run applies; undefined without one. */
+export function savedPlan(): unknown {
+  const { planFile } = pulumiCommand();
+  return planFile === undefined ? undefined : readSavedPlan(planFile);
 }

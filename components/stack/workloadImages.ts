@@ -1,12 +1,20 @@
+import { isDeepStrictEqual } from "node:util";
 import type { RecordedState } from "../../lib/cluster/state/recorded.ts";
+import type { UsedImage } from "../../lib/cluster/workloads/build.ts";
 import {
   planWorkloadImage,
   type PulledBase,
   type WorkloadImage,
 } from "../../lib/cluster/workloads/image.ts";
 import { loginFor } from "../../lib/docker/images/logins.ts";
-import { recordedImage } from "../../lib/docker/images/tags.ts";
-import { imageType, nameFromUrn, workloadImageType } from "../../lib/naming/resourceTypes.ts";
+import { type RecordedImage, recordedImage } from "../../lib/docker/images/tags.ts";
+import { parseJson } from "../../lib/host/json.ts";
+import {
+  commandType,
+  imageType,
+  nameFromUrn,
+  workloadImageType,
+} from "../../lib/naming/resourceTypes.ts";
 import type { LayerInput } from "./layer.ts";
 import { refreshTag } from "./refreshTag.ts";
 import { isReadOnlyRun } from "./runMode.ts";
@@ -35,7 +43,7 @@ async function planPull(input: LayerInput, group: string, image: string): Promis
   const resource = baseImageResource(group);
   const pull = { image, setting: `groups.${group}.workload.image` };
   const login = loginFor(image, cluster.logins ?? []);
-  const recorded = findRecordedImage(input.recorded, resource);
+  const recorded = findRecordedImage(input.recorded, group);
   // A new image is pulled by its resource.
   const tag =
     recorded === undefined || !isReachable
@@ -47,13 +55,26 @@ async function planPull(input: LayerInput, group: string, image: string): Promis
           followsTag: true,
           mayPull: !isReadOnlyRun(),
         });
-  return { kind: "pulled", pull, login, tag };
+  const isKept = image === recorded?.name && isDeepStrictEqual(tag.triggers, recorded.triggers);
+  return { kind: "pulled", pull, login, tag, keptId: isKept ? recorded.id : undefined };
 }
 
-function findRecordedImage({ resources }: RecordedState, resource: string) {
-  const found = resources.find(
-    ({ type, urn }) =>
-      type === imageType && urn.includes(`${workloadImageType}$`) && nameFromUrn(urn) === resource,
-  );
-  return found && recordedImage(found.outputs);
+/**
+ * The image that a workload has. After a refresh or a saved plan its resource may have a later image of the same tag, so
+ * the build has the last word, unless it is that of an older version, which printed nothing.
+ */
+function findRecordedImage({ resources }: RecordedState, group: string): RecordedImage | undefined {
+  const outputsOf = (wanted: string, resource: string) =>
+    resources.find(
+      ({ type, urn }) =>
+        type === wanted && urn.includes(`${workloadImageType}$`) && nameFromUrn(urn) === resource,
+    )?.outputs;
+  const pulled = outputsOf(imageType, baseImageResource(group));
+  if (pulled === undefined) return undefined;
+  const recorded = recordedImage(pulled);
+  const printed = outputsOf(commandType, `${group}-workload-build`)?.["stdout"];
+  const used = (typeof printed === "string" ? parseJson(printed) : undefined) as
+    UsedImage | undefined;
+  if (used?.name !== recorded.name || used.id === recorded.id) return recorded;
+  return { ...recorded, id: used.id, digest: undefined };
 }

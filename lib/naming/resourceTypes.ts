@@ -63,6 +63,11 @@ export function labelIn({ labels }: Outputs, label: string): string | undefined 
  */
 export const unknownString = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
+/** Whether any string in a JSON value is, or contains, {@link unknownString}. */
+export function containsUnknown(value: object): boolean {
+  return JSON.stringify(value).includes(unknownString);
+}
+
 /** Marks a composed string as unknown if any of its parts is unknown. */
 export function orUnknown(text: string): string {
   return text.includes(unknownString) ? unknownString : text;

@@ -14,6 +14,8 @@ import { borrowedMounts, instanceData, ownMounts, sharedMounts } from "./instanc
 import {
   instanceSpec,
   appDependencies,
+  containerGeneration,
+  instanceGeneration,
   unchangedContainer,
   withSameSettings,
 } from "./instanceSpec.ts";
@@ -113,7 +115,7 @@ function planInstance(
     hostname: id,
     engine,
     spec: instanceSpec(groupApp, id, recorded, others),
-    generation: context.appState.instanceGeneration(member),
+    generation: instanceGeneration(context, groupApp.app, instance),
     recorded,
     others,
     member,
@@ -124,20 +126,21 @@ function planInstance(
   };
 }
 
-function planReleaseCommand(
-  { appState, nameOf, recordedApps }: AppContext,
-  groupApp: GroupApp,
-): PlannedContainer {
-  const { group, instances } = groupApp;
+function planReleaseCommand(context: AppContext, groupApp: GroupApp): PlannedContainer {
+  const { appState, nameOf, recordedApps } = context;
+  const { group, app, instances } = groupApp;
   const recorded = recordedApps.releases.get(group);
   const id = `${group}-release`;
-  const members = instances.map(({ name }) => name);
+  const observed = appState.releaseCommandGeneration(
+    group,
+    instances.map(({ name }) => name),
+  );
   return {
     resource: nameOf(id),
     hostname: id,
     engine: instances[0]!.engine,
     spec: instanceSpec(groupApp, id, recorded),
-    generation: appState.releaseCommandGeneration(group, members),
+    generation: containerGeneration(context, app, nameOf(id), recorded, observed),
     recorded,
     others: [],
   };

@@ -29,6 +29,8 @@ export interface AppContext extends ImageContext, BuildContext {
   readonly ownership: OwnershipRecord;
   /** The tags of pulled images as `reconcile` resolved them, by resource name without the cluster's prefix. */
   readonly tags: ReadonlyMap<string, ResolvedTag>;
+  /** The content of the saved plan that is being applied; undefined without one. */
+  readonly savedPlan: unknown;
   /** The names in the Pulumi stack of the command resources that the state has. */
   readonly recordedCommands: ReadonlySet<string>;
 }

@@ -4,7 +4,10 @@ import { readAppFiles } from "../files.ts";
 import { hashOf } from "../../cluster/containers/description.ts";
 import { secretFilesAmong, secretFilesOf } from "../../cluster/containers/userContainer.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
+import { hasUnknownLabel } from "../../docker/images/savedPlan.ts";
 import { appLabel, engineLabel, generationLabel, specLabel } from "../../naming/labels.ts";
+import { containsUnknown, unknownString } from "../../naming/resourceTypes.ts";
+import type { App } from "../../settings/apps/app.ts";
 import type { AppDependency } from "../entrypoint.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import type { AppContext } from "./context.ts";
@@ -68,6 +71,42 @@ export function appDependencies(
   );
 }
 
+/**
+ * The generation of a container that the state has. It is unknown while one of the app's settings is, and a saved plan
+ * then replaces the container even if the setting turns out to be the same.
+ *
+ * @param observed the generation that the state and the engine call for.
+ */
+export function containerGeneration(
+  { settings, savedPlan }: AppContext,
+  app: App,
+  resource: string,
+  recorded: RecordedInstance | undefined,
+  observed: string,
+): string {
+  if (recorded === undefined) return observed;
+  if (containsUnknown([app, ...secretFilesOf(app, settings.secrets).values()]))
+    return unknownString;
+  return hasUnknownLabel(savedPlan, resource, generationLabel)
+    ? String(Number(recorded.generation) + 1)
+    : observed;
+}
+
+export function instanceGeneration(
+  context: AppContext,
+  app: App,
+  { id, name }: PlacedMember,
+): string {
+  const recorded = context.recordedApps.apps.get(name);
+  return containerGeneration(
+    context,
+    app,
+    `${id}-app`,
+    recorded,
+    context.appState.instanceGeneration(name),
+  );
+}
+
 /** The state's container of an instance, if it has the settings and the engine that are declared now. */
 export function withSameSettings(
   context: AppContext,
@@ -95,7 +134,7 @@ export function unchangedContainer(
   const { labels, files } = recorded;
   const isSame =
     labels.get(appLabel) === imageRefOf(context, groupApp) &&
-    labels.get(generationLabel) === context.appState.instanceGeneration(instance.name) &&
+    labels.get(generationLabel) === instanceGeneration(context, groupApp.app, instance) &&
     isDeepStrictEqual(
       secretFilesAmong(files),
       secretFilesOf(groupApp.app, context.settings.secrets),

@@ -19,7 +19,7 @@ export interface MemberWorkload extends Omit<Workload, "image" | "build"> {
   readonly hostname: string;
   /**
    * Counts the changes of the values in `secretEnvironment`, which must replace the container. A hash of the values
-   * would be in a label, where anybody could try to guess them.
+   * would be in a label, where anybody could try to guess them. A saved plan may also increase it.
    */
   readonly secretsRevision: string;
 }

@@ -2,7 +2,7 @@
 import { engineNamed, type Engines } from "../../docker/engine.ts";
 import { registryImageName, registryOf } from "../../docker/images/registry.ts";
 import type { Names } from "../../naming/names.ts";
-import { orUnknown, type RecordedResource } from "../../naming/resourceTypes.ts";
+import { orUnknown } from "../../naming/resourceTypes.ts";
 import {
   advertisedEndpoint,
   advertisedTags,
@@ -25,14 +25,12 @@ import {
   hashOf,
   hostNetwork,
 } from "../containers/description.ts";
-import { secretFilesOf } from "../containers/userContainer.ts";
-import type { MemberWorkload } from "../containers/workload.ts";
 import { hostView, type View, containerView } from "../membership/views.ts";
 import { withAdvertising } from "./advertised.ts";
 import type { ClusterExtension, MemberExtension } from "./extension.ts";
 import { type PlacedMember, placeMembers, type RecordedPlacement } from "./members.ts";
 import { plainContainer } from "./plainContainer.ts";
-import { secretsRevision } from "./secretsRevision.ts";
+import { planWorkload, type RecordedWorkloads } from "./workload.ts";
 
 export interface PlannedMember
   extends PlacedMember, Partial<Pick<MemberExtension, "displaces" | "whyNotReady">> {
@@ -91,10 +89,10 @@ export interface MemberPlanInput {
   readonly workloadImages: ReadonlyMap<string, { readonly ref: string }>;
 }
 
-/** What the state says about the members. Without `resources`, it has no workloads. */
-type RecordedMembers = RecordedPlacement & { readonly resources?: readonly RecordedResource[] };
-
-export function planAgents(input: MemberPlanInput, recorded: RecordedMembers): Agents {
+export function planAgents(
+  input: MemberPlanInput,
+  recorded: RecordedPlacement & RecordedWorkloads,
+): Agents {
   const { settings, engines, names, nameOf, extension } = input;
   const placed = placeMembers(settings, names, recorded, nameOf);
   const hasSeveralEngines = hasEngineList(settings);
@@ -182,22 +180,6 @@ function expectedMember({ name, address, tags, container }: PlannedMember): Expe
 }
 
 /** Undefined if the member's group has no workload. */
-function planWorkload(
-  { groups, secrets }: ClusterSettings,
-  { name, id, group }: PlacedMember,
-  { resources = [] }: RecordedMembers,
-): MemberWorkload | undefined {
-  const workload = groups.find((candidate) => candidate.name === group)?.workload;
-  if (workload === undefined) return undefined;
-  const { image, build, ...rest } = workload;
-  return {
-    ...rest,
-    source: image ?? build!.context,
-    hostname: id,
-    secretsRevision: secretsRevision(name, secretFilesOf(workload, secrets), resources),
-  };
-}
-
 /** Several engines pull the images from the registry. */
 export function imageOnEngines(settings: ClusterSettings, ref: string): string {
   return hasEngineList(settings) ? orUnknown(registryImageName(registryOf(settings), ref)) : ref;

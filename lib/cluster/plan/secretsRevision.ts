@@ -7,11 +7,13 @@ import { recordedUploads, secretFilesAmong } from "../containers/userContainer.t
  * The `secretsRevision` of a member's workload: that in the state, or the next one if a secret has another value now.
  *
  * @param resources with their secrets in plain text.
+ * @param isPlanned whether a saved plan replaces the member in any case, because it did not know a value.
  */
 export function secretsRevision(
   member: string,
   files: ReadonlyMap<string, string>,
   resources: readonly RecordedResource[],
+  isPlanned = false,
 ): string {
   const { outputs = {} } =
     resources.find(({ type, outputs }) => type === containerType && outputs?.["name"] === member) ??
@@ -19,5 +21,5 @@ export function secretsRevision(
   const recorded = labelIn(outputs, secretsRevisionLabel);
   if (recorded === undefined) return "1";
   const isSame = isDeepStrictEqual(secretFilesAmong(recordedUploads(outputs)), files);
-  return isSame ? recorded : String(Number(recorded) + 1);
+  return isSame && !isPlanned ? recorded : String(Number(recorded) + 1);
 }

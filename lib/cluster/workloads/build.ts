@@ -9,18 +9,27 @@ import { memberProgram } from "../../naming/names.ts";
 export interface MemberImageBuild extends ImageBuild {
   /** The user's image, to which the build adds Serf. Default: the build is not that of a workload's members. */
   readonly workloadImage?: string | undefined;
+  /** Its ID, since its tag may have moved. Default: the name counts, as it does if the engine lacks this ID. */
+  readonly workloadImageId?: string | undefined;
+}
+
+/** The user's image from which the members' image was built. The next `up` reads it from the state. */
+export interface UsedImage {
+  readonly name: string;
+  readonly id: string;
 }
 
 /** Builds any image. A Dockerfile cannot read what its base image runs, so that of a workload is told. */
 export async function buildMemberImage(
   engine: Engine,
-  { workloadImage, ...build }: MemberImageBuild,
-): Promise<void> {
+  { workloadImage, workloadImageId: id, ...build }: MemberImageBuild,
+): Promise<UsedImage | undefined> {
   if (workloadImage === undefined) {
     await buildImage(engine, build);
-    return;
+    return undefined;
   }
-  const image = await findImage(engine, workloadImage);
+  const named = await findImage(engine, workloadImage);
+  const image = (id === undefined ? undefined : await findImage(engine, id)) ?? named;
   if (image === undefined) {
     throw new Error(
       `${build.setting!} needs the image ${workloadImage}, which was just removed; run \`up\` again.`,
@@ -36,21 +45,24 @@ export async function buildMemberImage(
     };
     return buildImage(engine, { ...build, buildArgs });
   };
-  if (OnBuild?.length) await withoutTriggers(engine, image.Id, build, buildFrom);
+  if (OnBuild?.length || image.Id !== named?.Id) await withCopy(engine, image.Id, build, buildFrom);
   else await buildFrom(workloadImage);
   const volumes = Object.keys(Volumes ?? {});
-  if (volumes.length === 0) return;
-  printNote(
-    `The image of ${build.setting!} keeps data in ${onOneLine(volumes.join(", "))}, but a workload loses all its files ` +
-      "when its member is replaced. If that data matters, use `app`, which has volumes.",
-  );
+  if (volumes.length > 0) {
+    printNote(
+      `The image of ${build.setting!} keeps data in ${onOneLine(volumes.join(", "))}, but a workload loses all its files ` +
+        "when its member is replaced. If that data matters, use `app`, which has volumes.",
+    );
+  }
+  return { name: workloadImage, id: image.Id };
 }
 
 /**
- * Runs `work` with a temporary copy of an image that lacks its `ONBUILD` lines. `FROM` would run those on the project's
- * folder, and no builder has an option against that. An image that is committed from a container does not inherit them.
+ * Runs `work` with a temporary copy of an image. The copy has a name, which BuildKit's `FROM` needs. It also lacks the
+ * `ONBUILD` lines: `FROM` would run those on the project's folder, and no builder has an option against that. An image
+ * that is committed from a container does not inherit them.
  */
-async function withoutTriggers(
+async function withCopy(
   engine: Engine,
   image: string,
   { image: built, labels }: ImageBuild,
@@ -67,6 +79,7 @@ async function withoutTriggers(
   try {
     await work(copy);
   } finally {
-    await requestIgnoringGone(engine, { method: "DELETE", path: `/images/${copy}` });
+    // Docker would also remove the user's image if that has no tag.
+    await requestIgnoringGone(engine, { method: "DELETE", path: `/images/${copy}?noprune=1` });
   }
 }

@@ -27,6 +27,8 @@ export interface PulledBase {
   /** Undefined if the docker client's login is used. */
   readonly login: RegistryLogin | undefined;
   readonly tag: ResolvedTag;
+  /** The ID of the image that the workload has, if it keeps that image. Default: the image's resource finds one. */
+  readonly keptId?: string | undefined;
 }
 
 /** @param pulled the user's image, if the workload has `image` instead of `build`. */
@@ -54,14 +56,12 @@ export function planWorkloadImage(
   const ref = orUnknown(
     imageName(names.prefix, `${tags.member}-${hashOf([serfImage, ...version])}`),
   );
-  const baseImage =
-    base.kind === "built" ? base.source.image : (base.tag.reviewed?.repoDigest ?? base.pull.image);
   const source = {
     image: ref,
     context: buildContext,
     dockerfile: "workload.Dockerfile",
     buildArgs: { SERF_IMAGE: serfImage },
-    workloadImage: baseImage,
+    workloadImage: base.kind === "built" ? base.source.image : base.pull.image,
     setting,
     // Only the client's build can inspect the user's image first.
     needsClient: true,

@@ -1,12 +1,14 @@
 /**
  * An image that no registry has gets a second tag, for as long as a rollback may need it. A later build can take its
  * first tag, even a build of the stack's own, when a folder returns to earlier content. containerd's image store then
- * deletes the image at once, and `removeImage` deletes the stack's untagged images in any store.
+ * deletes the image at once, and `removeImage` deletes the stack's untagged images in any store. The classic store keeps
+ * a user's untagged image, but does not list it if another was built on it without BuildKit, so the provider misses it.
  */
 import { type Labels, projectLabel, stackLabel, stateLabel } from "../../naming/labels.ts";
 import { imageName, namesOf } from "../../naming/names.ts";
 import { query } from "../api.ts";
 import type { Engine } from "../engine.ts";
+import { listImages } from "../inventory.ts";
 import { requestIgnoringGone } from "../requests.ts";
 import { imageNames } from "./fallbackImages.ts";
 import { type EngineImage, findImage } from "./pull.ts";
@@ -26,7 +28,11 @@ function isDeletedWhenUntagged({ Descriptor, Config }: EngineImage): boolean {
   return isInContainerdStore || Config.Labels?.[stackLabel] !== undefined;
 }
 
-/** Tags the images that would otherwise be deleted. */
+async function isUnlisted(engine: Engine, { Id, RepoTags }: EngineImage): Promise<boolean> {
+  return !RepoTags?.length && (await listImages(engine, {})).every(({ id }) => id !== Id);
+}
+
+/** Tags the images that a rollback would otherwise not find. */
 export async function addKeptTags(
   engine: Engine,
   labels: Labels,
@@ -34,7 +40,8 @@ export async function addKeptTags(
 ): Promise<void> {
   for (const id of ids) {
     const image = await findImage(engine, id);
-    if (image === undefined || !isDeletedWhenUntagged(image)) continue;
+    if (image === undefined) continue;
+    if (!isDeletedWhenUntagged(image) && !(await isUnlisted(engine, image))) continue;
     const [repo, tag] = nameFor(labels, id).split(":");
     await engine.client.request({
       method: "POST",

@@ -1,6 +1,9 @@
-/** What a saved plan says about the images of apps and workloads, whose tags may have moved since it was reviewed. */
+/**
+ * What a saved plan says about apps and workloads. Their tags may have moved since it was reviewed, and the settings
+ * that other resources provide were not known then.
+ */
 import { readFileSync } from "node:fs";
-import { imageType, unknownString } from "../../naming/resourceTypes.ts";
+import { containerType, imageType, unknownString } from "../../naming/resourceTypes.ts";
 import { isMap, parseJson } from "../../host/json.ts";
 
 /** Source: https://github.com/pulumi/pulumi/blob/v3.276.0/sdk/go/common/apitype/plan.go */
@@ -30,13 +33,37 @@ export function plannedTriggers(
   resource: string,
   recorded: readonly string[],
 ): readonly string[] | undefined {
-  const plans = isMap(plan) && isMap(plan["resourcePlans"]) ? plan["resourcePlans"] : {};
-  const [, found] =
-    Object.entries(plans).find(([urn]) => urn.endsWith(`$${imageType}::${resource}`)) ?? [];
-  if (!isMap(found) || !isMap(found["goal"])) return undefined;
-  const { adds, updates, deletes }: InputDiff = found["goal"]["inputDiff"] ?? {};
+  const diff = inputDiffOf(plan, imageType, resource);
+  if (diff === undefined) return undefined;
+  const { adds, updates, deletes } = diff;
   if (Array.isArray(deletes) && deletes.includes("pullTriggers")) return [];
   const triggers = adds?.["pullTriggers"] ?? updates?.["pullTriggers"] ?? recorded;
   const isKnown = (value: unknown) => typeof value === "string" && value !== unknownString;
   return Array.isArray(triggers) && triggers.every(isKnown) ? (triggers as string[]) : undefined;
+}
+
+/**
+ * Whether a plan replaces an image because it does not know its name. Pulumi fails if a planned replacement does not
+ * happen, so the program has to cause it even if the name turns out to be the same.
+ */
+export function hasUnknownName(plan: unknown, resource: string): boolean {
+  return inputDiffOf(plan, imageType, resource)?.updates?.["name"] === unknownString;
+}
+
+/** As {@link hasUnknownName}, for a container whose label is unknown because one of its settings is. */
+export function hasUnknownLabel(plan: unknown, resource: string, label: string): boolean {
+  const labels = inputDiffOf(plan, containerType, resource)?.updates?.["labels"];
+  return (
+    Array.isArray(labels) &&
+    labels.some((item) => isMap(item) && item["label"] === label && item["value"] === unknownString)
+  );
+}
+
+/** Undefined if the plan does not have the resource. */
+function inputDiffOf(plan: unknown, type: string, resource: string): InputDiff | undefined {
+  const plans = isMap(plan) && isMap(plan["resourcePlans"]) ? plan["resourcePlans"] : {};
+  const [, found] =
+    Object.entries(plans).find(([urn]) => urn.endsWith(`$${type}::${resource}`)) ?? [];
+  if (!isMap(found) || !isMap(found["goal"])) return undefined;
+  return found["goal"]["inputDiff"] ?? {};
 }

@@ -81,19 +81,35 @@ async function pullAsPlanned(
   const { image, recorded, login } = lookup;
   // New triggers begin with the digest, or the ID, that the tag had when the plan was saved.
   const digest = isDeepStrictEqual(triggers, recorded.triggers) ? undefined : triggers[0];
-  if (digest === undefined && image === recorded.name) return { triggers };
+  if (digest === undefined && image === recorded.name) {
+    // Without a container that uses it, an image may disappear as soon as its tag moves.
+    if ((await findImage(engine, recorded.id)) === undefined)
+      await pullReviewed(engine, lookup, recorded.digest);
+    return { triggers };
+  }
   // The resource records what the tag names now, so that the next `up` without a plan follows it.
   const current = await currentImage(engine, image, true, login);
   if (digest === undefined || digest === current?.id) return { triggers };
   const repoDigest = `${repositoryOf(image)}@${digest}`;
   const local = await findImage(engine, digest);
-  if (local === undefined) {
-    await pullImage(engine, { ...lookup, image: repoDigest }, login).catch((error: unknown) => {
-      throw new UserError(`The image of the saved plan is gone. ${(error as Error).message}`);
-    });
-  }
+  if (local === undefined) await pullReviewed(engine, lookup, digest);
   const { Id: id } = local ?? (await findImage(engine, repoDigest))!;
   return { triggers, reviewed: { id, repoDigest } };
+}
+
+/** @param digest undefined if no registry is known to have the image. */
+async function pullReviewed(
+  engine: Engine,
+  { image, setting, login }: TagLookup,
+  digest: string | undefined,
+): Promise<void> {
+  const gone = (reason: string) => new UserError(`The image of the saved plan is gone. ${reason}`);
+  if (digest === undefined)
+    throw gone(`${setting} is ${image}, which names another image now; preview again.`);
+  const pull = { image: `${repositoryOf(image)}@${digest}`, setting };
+  await pullImage(engine, pull, login).catch((error: unknown) => {
+    throw gone((error as Error).message);
+  });
 }
 
 export interface RecordedImage {
@@ -129,7 +145,15 @@ export function pullTriggers(
   if (isSame) return previous.triggers;
   const triggers = [current.id, ...(current.isPulled ? [pulledMark] : [])];
   // After a saved plan the triggers may name an image that the tag had left by then, and to which it has returned.
-  return isDeepStrictEqual(triggers, previous.triggers) ? [...triggers, "again"] : triggers;
+  return otherThan(previous.triggers, triggers);
+}
+
+/** The wanted triggers, with a mark if they would not replace the image's resource otherwise. */
+export function otherThan(
+  recorded: readonly string[],
+  wanted: readonly string[],
+): readonly string[] {
+  return isDeepStrictEqual(wanted, recorded) ? [...wanted, "again"] : wanted;
 }
 
 /** A trigger that marks an image that the cluster pulled after its tag had moved. */

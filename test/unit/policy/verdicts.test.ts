@@ -8,7 +8,7 @@ import { noted, noteInputs } from "../../../policy/pack.ts";
 import { stackRules } from "../../../policy/rules/all.ts";
 import type { StackResource } from "../../../policy/rules/rule.ts";
 import { randomNumbers } from "../../support/random.ts";
-import { FakeEngine } from "../support/fakeEngine.ts";
+import { FakeEngine, startable } from "../support/fakeEngine.ts";
 import { type Declared, types } from "../support/mocks.ts";
 import { deploy } from "../support/program.ts";
 import { broken } from "../support/resources.ts";
@@ -68,8 +68,8 @@ function realisticOutputs({ type, name, inputs }: Declared, fakes: readonly Fake
   if (type === types.network) return { id: "n".repeat(25) };
   if (type === registryImageType) return { sha256Digest: digest };
   if (type !== types.image) return name === "secrets-gossip-key" ? { stdout: gossipKey } : {};
-  const image = { names: [String(inputs["name"])], config: { Cmd: ["serve"] } };
-  for (const fake of fakes) fake.addImage(digest, image);
+  for (const fake of fakes)
+    fake.addImage(digest, { ...startable, names: [String(inputs["name"])] });
   return { imageId: digest };
 }
 
@@ -150,7 +150,7 @@ function randomSettings(topology: Topology, seed: number): object {
       files: { "/etc/password": "examples/web/Dockerfile" },
       ...(hasContainers && {
         volumes: { data: "/data" },
-        release: ["migrate"],
+        release: ["serve", "--migrate"],
         containerOptions: someOf({ privileged: true, pidMode: "host", ipcMode: "private" }),
       }),
       ...(isSingle && { ports: [`${address()}:8001:8000`], hostFolders: { "/srv": "/srv" } }),

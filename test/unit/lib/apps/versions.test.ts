@@ -119,3 +119,12 @@ test("an old pulled image is removed on each engine, unless a kept version or a 
     ["kept", "used"],
   ]);
 });
+
+test("a user's untagged image gets a tag only if the engine does not list it, since the provider would miss it", async () => {
+  const engine = new FakeEngine();
+  for (const id of ["listed", "parent"]) engine.addImage(id);
+  engine.answers["GET /images/json"] = () => [{ Id: "listed", RepoTags: [] }];
+  const kept = ["listed", "parent"].map((id) => ({ web: image(id) }));
+  await removeOldImages(labels, [engine], kept, kept);
+  expect(engine.images.map(({ names }) => names.length)).toEqual([0, 1]);
+});

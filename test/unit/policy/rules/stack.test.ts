@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { hostAgentType } from "../../../../lib/naming/resourceTypes.ts";
-import { unknownValue } from "../../../../policy/rules/rule.ts";
 import { memberLimit, neighbourTable, protection } from "../../../../policy/rules/stack.ts";
 import { container, labelled, resource, service } from "../../support/resources.ts";
 
