@@ -179,7 +179,6 @@ function expectedMember({ name, address, tags, container }: PlannedMember): Expe
   };
 }
 
-/** Undefined if the member's group has no workload. */
 /** Several engines pull the images from the registry. */
 export function imageOnEngines(settings: ClusterSettings, ref: string): string {
   return hasEngineList(settings) ? orUnknown(registryImageName(registryOf(settings), ref)) : ref;
