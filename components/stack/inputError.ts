@@ -11,7 +11,10 @@ export function runError(text: string): pulumi.RunError {
   if (!errors.has(message)) {
     // The SDK would put `error serializing property` before the message.
     const fixed = { get: () => message, set: () => undefined };
-    errors.set(message, Object.defineProperty(new pulumi.RunError(message), "message", fixed));
+    const error = Object.defineProperty(new pulumi.RunError(message), "message", fixed);
+    // Once the program has returned, the SDK prints the stack of any error.
+    error.stack = message;
+    errors.set(message, error);
   }
   return errors.get(message)!;
 }

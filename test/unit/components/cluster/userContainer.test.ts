@@ -21,7 +21,10 @@ test("the first preview refuses a container if the engine has its image already"
   const engine = new FakeEngine();
   await check(engine, true);
   engine.addImage(imageId, { ...startable, names: ["web:1"] });
-  await expect(check(engine, true)).rejects.toThrow('web.user is "absent"');
+  // An app's check may end after the program, and then the SDK prints the stack.
+  await expect(check(engine, true)).rejects.toMatchObject({
+    stack: expect.stringMatching(/^web.user is "absent".*$/) as string,
+  });
 });
 
 test("a check that fails stops an `up`, but not a preview without an engine", async () => {
