@@ -9,6 +9,7 @@ import {
 import { engineLabel } from "../../lib/naming/labels.ts";
 import { defaultLimits } from "../../lib/cluster/neighbourTable/demand.ts";
 import {
+  belongsToApp,
   isAgent,
   found,
   labelOf,
@@ -25,7 +26,10 @@ export const memberLimit: StackRule = {
   name: "member-limit",
   description: "A cluster has at most maxMembers members. A service on all nodes counts as one.",
   settings: { maxMembers: mostMembers },
-  check: (resources, { maxMembers = mostMembers }) => {
+  check: (all, { maxMembers = mostMembers }) => {
+    const resources = all.filter(
+      (resource) => resource.type !== serviceType || !belongsToApp(resource),
+    );
     const uncounted = resources.filter((resource) => replicasOf(resource) === unknownValue);
     if (uncounted.length > 0) {
       const message = found("mode.replicated.replicas", unknownValue, "a number");

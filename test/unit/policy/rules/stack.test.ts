@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { hostAgentType } from "../../../../lib/naming/resourceTypes.ts";
 import { memberLimit, neighbourTable, protection } from "../../../../policy/rules/stack.ts";
-import { container, labelled, resource, service } from "../../support/resources.ts";
+import { appService, container, labelled, resource, service } from "../../support/resources.ts";
 
 /** A stack with the host's agent as a process and others in containers. */
 function members(count: number) {
@@ -59,6 +59,12 @@ test("a service has as many members as replicas, one if only the Swarm knows", (
   expect(memberLimit.check(services, { maxMembers: 6 })).toEqual([
     { message: "The stack must have at most 6 members, but has 7." },
   ]);
+});
+
+test("the tasks of an app's service are no members", () => {
+  const mode = { replicated: { replicas: 4 } };
+  const services = [service({ mode }), appService({ mode })];
+  expect(memberLimit.check(services, { maxMembers: 4 })).toEqual([]);
 });
 
 test("the neighbour tables of Swarm nodes are not checked", () => {
