@@ -45,7 +45,7 @@ const causes: readonly Cause[] = [
     phrase: "other limits",
   },
   {
-    inputs: "command args profile",
+    inputs: "command entrypoints args profile",
     settings: `profile subnet hostAgentPort workload.command ${advertised}`,
     phrase: "other arguments",
   },

@@ -248,6 +248,11 @@ describe("a review lists a changed setting, and gives it as the only reason for 
     await expectNamed(path, value, { ...(needsSite && site), ...stack }, also);
   });
 
+  test("an empty argument, which the provider takes as another input", () =>
+    expectNamed("groups.work.workload.command", ["serve", "", "a"], {
+      "groups.work.workload.command": ["serve", "b", "", "a"],
+    }));
+
   const variants = {
     services: [
       services,
