@@ -4,6 +4,7 @@ import { argumentList } from "./commands.ts";
 import { limits } from "./parts.ts";
 import { portsSetting } from "./publishedPorts.ts";
 import { isSecretName, newInstances, setSecret, stringMap } from "./strings.ts";
+import type { SecretSettings } from "./usedSecrets.ts";
 import { inputMap, optionalText, readGiven, type Values, wholeNumber } from "./values/kinds.ts";
 import { matching } from "./values/reader.ts";
 
@@ -63,16 +64,6 @@ export const programSettings = {
 };
 
 export type Program = Values<typeof programSettings>;
-
-/** The settings that name secrets. */
-export type SecretSettings = Pick<Program, "secretEnvironment"> & {
-  readonly secrets?: readonly string[];
-};
-
-/** The entries of the setting `secrets` that a container has as files. */
-export function secretsOf({ secrets = [], secretEnvironment }: SecretSettings): string[] {
-  return [...new Set([...secrets, ...Object.values(secretEnvironment)])];
-}
 
 /** What the settings of a program may refer to. */
 export interface ProgramContext {

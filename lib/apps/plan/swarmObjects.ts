@@ -1,7 +1,7 @@
 import type { SwarmObject } from "../../cluster/swarm/nameLimits.ts";
 import { appServiceName, type Names } from "../../naming/names.ts";
 import { secretType, serviceConfigType, serviceType } from "../../naming/resourceTypes.ts";
-import { secretsOf } from "../../settings/program.ts";
+import { secretsOf } from "../../settings/usedSecrets.ts";
 import type { Settings } from "../../settings/types.ts";
 import { readAppFiles } from "../files.ts";
 import { planAppServices, type PlannedAppService } from "./services.ts";

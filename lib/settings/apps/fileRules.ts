@@ -3,7 +3,7 @@ import { join, normalize } from "node:path/posix";
 import { secretsFolder } from "../../docker/secrets.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
 import { type App, filesLimit, maxFolderFiles } from "./app.ts";
-import { secretsOf } from "../program.ts";
+import { secretsOf } from "../usedSecrets.ts";
 import { type AppGroup, isAtOrBelow } from "./groups.ts";
 
 type LocalFiles = Pick<DeploymentFacts, "sizeOf" | "filesBelow">;
