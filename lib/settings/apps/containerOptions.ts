@@ -15,6 +15,18 @@ const cpuList: OptionType = {
   allowed: 'a string with numbers of CPUs, for example "0-2,4"',
   accepts: (value) => typeof value === "string" && /^\d+([,-]\d+)*$/.test(value),
 };
+/** Those of Linux, whatever this machine runs. Source: https://github.com/moby/sys/blob/main/signal/signal_linux.go */
+const signalNames =
+  "ABRT ALRM BUS CHLD CLD CONT FPE HUP ILL INT IO IOT KILL PIPE POLL PROF PWR QUIT SEGV STKFLT STOP SYS TERM TRAP TSTP TTIN " +
+  "TTOU URG USR1 USR2 VTALRM WINCH XCPU XFSZ RTMIN(\\+([1-9]|1[0-5]))? RTMAX(-([1-9]|1[0-4]))?";
+const signalPattern = new RegExp(
+  `^(|0*[1-9]\\d*|(SIG)?(${signalNames.replaceAll(" ", "|")}))$`,
+  "i",
+);
+const signal: OptionType = {
+  allowed: 'a string with the name or number of a signal, for example "SIGINT"',
+  accepts: (value) => typeof value === "string" && signalPattern.test(value),
+};
 const integer: OptionType = { allowed: "a whole number", accepts: Number.isSafeInteger };
 const flag: OptionType = {
   allowed: "true or false",
@@ -67,7 +79,7 @@ const optionTypes = {
   runtime: text,
   securityOpts: texts,
   shmSize: integer,
-  stopSignal: text,
+  stopSignal: signal,
   sysctls: textMap,
   tmpfs: textMap,
   ulimits: listOf(mapWith({ name: text, soft: integer, hard: integer })),

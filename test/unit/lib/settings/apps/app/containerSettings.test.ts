@@ -209,6 +209,8 @@ test.each([
     { containerOptions: { cpuSet: "all" } },
     'cpuSet must be a string with numbers of CPUs, for example "0-2,4", but is "all"',
   ],
+  [{ containerOptions: { stopSignal: "SIGFOO" } }, 'for example "SIGINT", but is "SIGFOO"'],
+  [{ containerOptions: { stopSignal: "0" } }, "the name or number of a signal"],
   [{ hostFolders: { "/srv": "./srv" } }, "must be an absolute path on the Docker host"],
   [{ hostFolders: { "/srv": "/srv" }, files: { "/srv/a": "a" } }, "would be written to the host"],
   [{ hostFolders: { "/srv": "/srv" }, volumes: { a: "/srv" } }, "/srv twice"],
