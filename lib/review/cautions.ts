@@ -126,7 +126,7 @@ function memberNameIn({ advertised, labels }: Inputs): string | undefined {
 /** The provider does not report a `user` that is removed. */
 function rootUser({ before, after }: Change): string[] {
   const [from, to] = [before["user"], after["user"]];
-  const isRoot = (user: unknown) => typeof user === "string" && /^(root|0)(:|$)/.test(user);
+  const isRoot = (user: unknown) => typeof user === "string" && /^(root|[+-]?0+)(:|$)/.test(user);
   const labels = labelsIn(after["labels"]);
   const isOfWorkload = labels.has(workloadLabel);
   if (before["labels"] === undefined || !(isOfWorkload || isAppRole(labels.get(roleLabel))))

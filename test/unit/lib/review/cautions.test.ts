@@ -65,6 +65,7 @@ test.for(["workload", "app"])("a %s that becomes root is a caution", async (kind
   expect(await cautions("0:0")).toEqual([
     `groups.web.${kind}.user becomes 0:0: the ${kind} runs as root.`,
   ]);
+  expect(await cautions("00")).toHaveLength(1);
   expect(await cautions("102")).toEqual([]);
 });
 
