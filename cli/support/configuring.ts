@@ -31,8 +31,17 @@ export async function refuseMisplaced(
     yamlText(file) === undefined || stackFileErrors(file).length > 0;
   if (!configFiles().some(hasErrors)) return;
   const selected = () => runPulumi(["stack", "--show-name"], env).catch(() => "");
-  const errors = stackFileErrors(stackFileOf(parse(args).stack ?? (await selected()).trim()));
+  const file = stackFileOf(parse(args).stack ?? (await selected()).trim());
+  const errors = stackFileErrors(file).filter((error) => !isOverwritten(error, args));
   if (errors.length > 0) throw new SettingsError(errors);
+}
+
+/** Whether an error is about the value that the command sets or removes, which is how a user corrects it. */
+export function isOverwritten(error: string, args: readonly string[]): boolean {
+  const { command, key } = parse(args);
+  if (key === undefined || !["config set", "config rm"].includes(command)) return false;
+  const setting = key.replace(/^serf:/, "");
+  return error.startsWith(`${setting} has `) || error.startsWith(`${setting}.`);
 }
 
 /** Parses the Pulumi arguments that matter to this project. */

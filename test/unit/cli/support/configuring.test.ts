@@ -1,10 +1,12 @@
 import { expect, test } from "vitest";
 import {
   flagsFor,
+  isOverwritten,
   parse,
   secretArgumentWarnings,
   takesValueFromInput,
 } from "../../../../cli/support/configuring.ts";
+import { errorsIn } from "../../../../lib/settings/stackFile.ts";
 
 test.each([
   ["config set --stack edge joiners 5", "edge"],
@@ -59,4 +61,16 @@ test("a file of several lines keeps its last newline, and a word loses it", () =
   expect(flags("-----BEGIN KEY-----\nAA==\n-----END KEY-----\n")).toEqual(["--raw"]);
   expect(flags("word\n")).toEqual([]);
   expect(flags("")).toEqual([]);
+});
+
+test.each([
+  ["config set --stack dev --type string --path tags.id 9007199254740993", true],
+  ["config rm --path serf:tags.id", true],
+  ["config rm tags", true],
+  ["config set --path tags.i 1", false],
+  ["config set joiners 1", false],
+  ["config get --path tags.id", false],
+])("whether `%s` may run on a file with an unquoted tag", (command, mayRun) => {
+  const [error] = errorsIn("file", "config:\n  serf:tags: { id: 9007199254740993 }\n");
+  expect(isOverwritten(error!, command.split(" "))).toBe(mayRun);
 });
