@@ -47,25 +47,44 @@ export async function writeMarks(
   });
 }
 
-/** The groups whose release is in progress or was killed: a container runs unreleased, or beside its successor. */
-export async function unfinishedGroups(containers: readonly FoundContainer[]): Promise<string[]> {
-  const marks = await readMarks(containers);
-  const running = containers.filter(({ id, isRunning }) => isRunning && marks.has(id));
-  const byMember = Map.groupBy(running, ({ labels }) => labels[memberLabel]);
-  const unfinished = running.filter(
-    ({ id, labels }) => !marks.get(id) || byMember.get(labels[memberLabel])!.length > 1,
-  );
-  return [...new Set(unfinished.map(({ labels }) => labels[groupLabel]!))].sort();
+/** The names of the groups whose release has not succeeded. */
+export interface OpenReleases {
+  /** Their release is in progress or was killed: a container runs unreleased, or beside its successor. */
+  readonly unfinished: readonly string[];
+  /** They have containers, of which no release has accepted any. */
+  readonly unreleased: readonly string[];
+  /** They still run the previous version, beside a newer container that is stopped. */
+  readonly rejected: readonly string[];
 }
 
-/** The groups that have containers, of which no release has accepted any. */
-export async function unreleasedGroups(containers: readonly FoundContainer[]): Promise<string[]> {
-  const marks = await readMarks(containers);
+/** @param marks as {@link readMarks} returns them for these containers. */
+export function openReleases(
+  containers: readonly FoundContainer[],
+  marks: ReleaseMarks,
+): OpenReleases {
   const instances = containers.filter(({ id }) => marks.has(id));
-  const byGroup = Map.groupBy(instances, ({ labels }) => labels[groupLabel]!);
-  return [...byGroup]
-    .flatMap(([group, found]) => (found.some(({ id }) => marks.get(id)) ? [] : group))
-    .sort();
+  const groupsWhere = (holds: (instance: FoundContainer) => boolean) =>
+    [...new Set(instances.filter(holds).map(({ labels }) => labels[groupLabel]!))].sort();
+  const runningBeside = ({ id, labels }: FoundContainer) =>
+    instances.filter(
+      (other) =>
+        other.isRunning && other.id !== id && other.labels[memberLabel] === labels[memberLabel],
+    );
+  const released = groupsWhere(({ id }) => marks.get(id)!);
+  const unfinished = groupsWhere(
+    (instance) =>
+      instance.isRunning && (!marks.get(instance.id) || runningBeside(instance).length > 0),
+  );
+  const rejected = groupsWhere(
+    (instance) =>
+      !marks.get(instance.id) &&
+      runningBeside(instance).some(({ created = 0 }) => created < (instance.created ?? 0)),
+  );
+  return {
+    unfinished,
+    unreleased: groupsWhere(({ labels }) => !released.includes(labels[groupLabel]!)),
+    rejected: rejected.filter((group) => !unfinished.includes(group)),
+  };
 }
 
 /** A file that is missing or damaged has no marks. */

@@ -3,7 +3,7 @@
  * have changed since. The program's `Topology` is separate, because loading Pulumi's SDK would slow down every command.
  */
 import { recordedApps } from "../../../lib/apps/recorded.ts";
-import { unfinishedGroups, unreleasedGroups } from "../../../lib/apps/releaseMarks.ts";
+import { type OpenReleases, openReleases, readMarks } from "../../../lib/apps/releaseMarks.ts";
 import { readRecordedState, type RecordedState } from "../../../lib/cluster/state/recorded.ts";
 import type { FoundContainer } from "../../../lib/docker/found.ts";
 import { ignoreEngineError } from "../../../lib/docker/images/pull.ts";
@@ -27,10 +27,8 @@ export interface DeployedTopology {
    * @param comparesKeys whether the gossip keys of members in containers are compared as well. Default: false.
    */
   inspect(comparesKeys?: boolean): Promise<DriftObservation>;
-  /** The groups whose release has not finished, and those that no release has accepted. */
-  readReleases(
-    containers: readonly FoundContainer[],
-  ): Promise<Record<"unfinished" | "unreleased", readonly string[] | undefined>>;
+  /** Undefined if the containers do not answer. */
+  readReleases(containers: readonly FoundContainer[]): Promise<OpenReleases | undefined>;
   /** The volumes that apps use; undefined if they cannot have any. */
   listVolumes(): Promise<VolumeStatus[] | undefined>;
 }
@@ -46,11 +44,8 @@ function containers(target: Stack, { declared }: RecordedState): DeployedTopolog
     inspect: (comparesKeys = false) => inspectContainers(target, declared, comparesKeys),
     async readReleases(found) {
       // A container that an `up` removes meanwhile is not an error.
-      const [unfinished, unreleased] = await Promise.all([
-        unfinishedGroups(found).catch(ignoreEngineError),
-        unreleasedGroups(found).catch(ignoreEngineError),
-      ]);
-      return { unfinished, unreleased };
+      const marks = await readMarks(found).catch(ignoreEngineError);
+      return marks && openReleases(found, marks);
     },
     async listVolumes() {
       const mounted = (await stackData(target)).filter(({ isMounted }) => isMounted);
@@ -67,7 +62,7 @@ function services({ engine }: Stack, { formation, resources }: RecordedState): D
         ? { expected: [], members: undefined, containers: [], views: [], balancers: [], faults: [] }
         : await inspectServices(engine, formation, recordedApps(resources).appServices),
     // Releases do not mark Swarm tasks.
-    readReleases: () => Promise.resolve({ unfinished: [], unreleased: [] }),
+    readReleases: () => Promise.resolve({ unfinished: [], unreleased: [], rejected: [] }),
     listVolumes: () => Promise.resolve(undefined),
   };
 }

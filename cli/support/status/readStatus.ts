@@ -60,7 +60,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     restarted,
     unhealthy,
     unready,
-    { unfinished, unreleased },
+    releases,
   ] = await Promise.all([
     readBalancers(balancers),
     measureReachability(members, views),
@@ -80,8 +80,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     restarted,
     unhealthy,
     unready,
-    unfinished,
-    unreleased,
+    ...releases,
     silent,
     unconfigured,
     faults,

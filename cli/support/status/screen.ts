@@ -3,6 +3,7 @@ import type {
   HostCertificate,
   OpenConnections,
 } from "../../../lib/apps/balancer/control.ts";
+import type { OpenReleases } from "../../../lib/apps/releaseMarks.ts";
 import { isOverdue } from "../../../lib/apps/servers.ts";
 import { peerNotes, type PeerStatus } from "../../../lib/cluster/membership/peers.ts";
 import { ownCommand, stackTitle, upCommand } from "../../../lib/host/advice.ts";
@@ -16,7 +17,7 @@ import { jobNotes, jobRows, type JobStatus } from "./jobs.ts";
 import { groupRows, type GroupStatus, type MemberStatus, otherMemberRows } from "./members.ts";
 
 /** What `npm run status` shows, and prints as JSON. */
-export interface Status {
+export interface Status extends Partial<OpenReleases> {
   readonly groups: readonly GroupStatus[];
   readonly members: readonly MemberStatus[];
   /** The members with which the stack shares its cluster. Default: it is not advertised. */
@@ -35,10 +36,6 @@ export interface Status {
   readonly unhealthy?: readonly UnhealthyInstance[];
   /** The members whose workload is not ready. Default: none. */
   readonly unready?: readonly UnhealthyInstance[];
-  /** The groups whose release is in progress or was killed. Default: none. */
-  readonly unfinished?: readonly string[] | undefined;
-  /** The groups of which no version has been released. Default: none. */
-  readonly unreleased?: readonly string[] | undefined;
   /** The balancers that run, but in which HAProxy does not answer. Default: none. */
   readonly silent?: readonly string[];
   /** Those of them that wait for their first release. Default: none. */
@@ -82,7 +79,7 @@ export interface Note {
 /** @param isUnderMaintenance whether the balancer answers every request with its maintenance page. */
 export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[] {
   const { groups, jobs = [], waiting, connections, certificates = [], faults } = status;
-  const { unfinished = [], unreleased = [], unconfigured = [] } = status;
+  const { unfinished = [], unreleased = [], rejected = [], unconfigured = [] } = status;
   const notes: Note[] = [];
   const addNote = (text: string, rows: Note["rows"] = []) => notes.push({ text, rows });
   if (isUnderMaintenance) {
@@ -117,6 +114,12 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
     addNote(
       `The release of ${unfinished.join(", ")} has not finished. Unless an \`up\` is still running, ${upCommand()} brings ` +
         "it to an end: it completes the release or rolls it back.",
+    );
+  }
+  if (rejected.length > 0) {
+    addNote(
+      `The new version of ${rejected.join(", ")} has not been released, and the previous one still runs. Unless an \`up\` is ` +
+        `still running, fix the error that it reported or restore the settings, and then run ${upCommand()}.`,
     );
   }
   for (const { member, restarts, isCrashLooping } of status.restarted ?? []) {

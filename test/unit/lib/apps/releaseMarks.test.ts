@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { parseMarks } from "../../../../lib/apps/releaseMarks.ts";
+import { openReleases, parseMarks } from "../../../../lib/apps/releaseMarks.ts";
+import { FakeEngine } from "../../support/fakeEngine.ts";
 
 const file = JSON.stringify({ first: true, second: false });
 
@@ -15,4 +16,32 @@ test("a missing, truncated or malformed file has no marks", () => {
   for (const text of [undefined, ...cutOff, "null", "true", '"text"', '{"first":"true"}']) {
     expect(parseMarks(text).size, text).toBe(0);
   }
+});
+
+test.for([
+  ["running released", undefined],
+  ["stopped released", undefined],
+  ["stopped, running released", undefined],
+  ["stopped", "unreleased"],
+  ["running released, running", "unfinished"],
+  ["running released, running released", "unfinished"],
+  ["running released, stopped", "rejected"],
+] as const)("a member's containers, oldest first, are: %s", ([description, expected]) => {
+  const states = description.split(", ");
+  const containers = states.map((state, index) => ({
+    id: String(index),
+    name: String(index),
+    labels: { "serf.group": "web", "serf.member": "web-1" },
+    created: index + 1,
+    isRunning: state.startsWith("running"),
+    published: [],
+    engine: new FakeEngine(),
+  }));
+  const marks = new Map(states.map((state, index) => [String(index), state.endsWith("released")]));
+  expect(openReleases(containers, marks)).toEqual({
+    unfinished: [],
+    unreleased: [],
+    rejected: [],
+    ...(expected && { [expected]: ["web"] }),
+  });
 });

@@ -125,6 +125,12 @@ test("after a failed first release nothing is said to have stopped answering", (
   expect(screen).not.toMatch(/does not answer|brings it back/);
 });
 
+test("after a failed release the user is told to fix the error first", () => {
+  expect(formatStatus("dev", { ...noStatus, rejected: ["db"] })).toMatch(
+    /is unhealthy[^]*new version of db has not been released.*fix the error/,
+  );
+});
+
 test("after a failed rename the previous group is shown, and no requests are said to fail", () => {
   const renamed = [{ ...member("site-1", "site"), tags: { role: "site", app: "80" } }];
   const candidate = instance("site-1", "nginx:2", false);
