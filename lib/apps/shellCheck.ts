@@ -1,5 +1,5 @@
 /** `secretEnvironment` needs a shell in the app's image. */
-import { hasFile, withUnstartedContainer } from "../docker/archive.ts";
+import { statPath, withUnstartedContainer } from "../docker/archive.ts";
 import type { Engine } from "../docker/engine.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import { currentImage } from "../docker/images/currentImage.ts";
@@ -27,7 +27,7 @@ export async function lacksShell(
   labels: Labels,
 ): Promise<boolean> {
   const isMissingIn = async (container: string) => {
-    const hasShell = await hasFile(engine, container, shell);
+    const hasShell = (await statPath(engine, container, shell)) !== undefined;
     // The engine gives the same answer if the container is gone.
     await inspect(engine, container);
     return !hasShell;

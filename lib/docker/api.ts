@@ -35,7 +35,7 @@ export interface EngineRequest {
 
 export interface EngineClient {
   /**
-   * @returns the parsed JSON of the response; any other content as a buffer.
+   * @returns the parsed JSON of the response; any other content as a buffer; for `HEAD`, the headers.
    * @throws EngineError when the engine refuses the request, cannot be reached or does not answer in time.
    */
   request(request: EngineRequest): Promise<unknown>;
@@ -114,6 +114,7 @@ class HttpClient implements EngineClient {
       if (status >= 400 || (upgradeHeaders && stream === undefined)) {
         throw new EngineError(name, parseErrorMessage(data, status), status);
       }
+      if (method === "HEAD") return { found: response.headers, stream };
       const isJson = response.headers["content-type"]?.startsWith("application/json") ?? false;
       const result = isJson && data.length > 0 ? (JSON.parse(data.toString()) as unknown) : data;
       return { found: result, stream };

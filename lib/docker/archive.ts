@@ -29,10 +29,26 @@ export async function getArchive(
     Buffer | undefined;
 }
 
-/** Whether a container has a file, a folder or a link at a path. */
-export async function hasFile(engine: Engine, container: string, path: string): Promise<boolean> {
+export interface PathStat {
+  readonly size: number;
+  /** The permissions, and Go's flags for the type above them. */
+  readonly mode: number;
+  /** The absolute path to which a link leads in the end; empty for anything else. */
+  readonly linkTarget: string;
+}
+
+/** Undefined unless the container has a file, a folder or a link at the path. */
+export async function statPath(
+  engine: Engine,
+  container: string,
+  path: string,
+): Promise<PathStat | undefined> {
   const request = `/containers/${container}/archive?${query({ path })}`;
-  return (await requestIfExists(engine, { method: "HEAD", path: request })) !== undefined;
+  const headers = (await requestIfExists(engine, { method: "HEAD", path: request })) as
+    { readonly "x-docker-container-path-stat": string } | undefined;
+  if (headers === undefined) return undefined;
+  const json = Buffer.from(headers["x-docker-container-path-stat"], "base64").toString();
+  return JSON.parse(json) as PathStat;
 }
 
 /** Unpacks a tar archive into a folder that exists. */

@@ -6,7 +6,8 @@ import { basename, resolve } from "node:path/posix";
 import {
   filesOfArchive,
   getArchive,
-  hasFile,
+  type PathStat,
+  statPath,
   withUnstartedContainer,
 } from "../../docker/archive.ts";
 import type { Engine } from "../../docker/engine.ts";
@@ -31,6 +32,11 @@ export interface CheckedContainer extends Pick<Program, "user" | "command" | "en
   readonly mounts: readonly string[];
 }
 
+interface ImageFiles {
+  readonly stat: (path: string) => Promise<PathStat | undefined>;
+  readonly archive: (path: string) => Promise<Buffer | undefined>;
+}
+
 /** @returns sentences that name the setting; none if the engine does not have the image. */
 export async function findStartErrors(
   engine: Engine,
@@ -41,9 +47,13 @@ export async function findStartErrors(
   const found = await findImage(engine, image);
   if (found === undefined) return [];
   return await withUnstartedContainer(engine, found.Id, labels, async (id) => {
+    const imageFiles: ImageFiles = {
+      stat: (path) => statPath(engine, id, path),
+      archive: (path) => getArchive(engine, id, path),
+    };
     const errors = [
-      await userError(container, found.Config, (path) => getArchive(engine, id, path)),
-      await programError(container, found.Config, (path) => hasFile(engine, id, path)),
+      await userError(container, found.Config, imageFiles),
+      await programError(container, found.Config, imageFiles),
     ].filter((error) => error !== undefined);
     // A container that someone has removed has no files either.
     if (errors.length > 0) await inspect(engine, id);
@@ -57,7 +67,7 @@ const maxId = 2 ** 31 - 1;
 async function userError(
   { setting, user, files }: CheckedContainer,
   { User = "" }: EngineImage["Config"],
-  read: (path: string) => Promise<Buffer | undefined>,
+  imageFiles: ImageFiles,
 ): Promise<string | undefined> {
   const [name = "", group = ""] = (user ?? User).split(":");
   const subject =
@@ -73,7 +83,7 @@ async function userError(
       if (Number(value) >= 0 && Number(value) <= maxId) continue;
       return `${subject}, but an ID must be from 0 to ${maxId}`;
     }
-    const archive = await read(path);
+    const archive = await imageFiles.archive(path);
     const [file] = await filesOfArchive(archive);
     const isLink = archive !== undefined && file === undefined;
     const lines = (file?.content.toString() ?? "").split("\n");
@@ -90,7 +100,7 @@ const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 async function programError(
   container: CheckedContainer,
   config: EngineImage["Config"],
-  exists: (path: string) => Promise<boolean>,
+  imageFiles: ImageFiles,
 ): Promise<string | undefined> {
   const { setting, command, entrypoint = [], environment, files, mounts } = container;
   const [program] = commandLine(config, command, entrypoint);
@@ -108,11 +118,51 @@ async function programError(
     files.some((file) => basename(file) === basename(program) || program.startsWith(`${file}/`)) ||
     mounts.some((mount) => isPath || [...candidates].some((file) => file.startsWith(mount)));
   if (mayBeAdded || [program, path].includes(unknownString)) return undefined;
+  let problem: string | undefined;
   for (const candidate of program === "" ? [] : candidates) {
-    if (await exists(candidate)) return undefined;
+    const stat = await imageFiles.stat(candidate);
+    if (stat === undefined) continue;
+    const found = await whyNotRunnable(stat.linkTarget || candidate, container, imageFiles);
+    if (found === undefined) return undefined;
+    problem ??= found;
   }
+  if (problem !== undefined) return `${setting} runs ${quote(program)}, but ${problem}`;
   const advice = /\s/.test(program)
     ? "each argument must be an item of its own"
     : "name a program that it has, or add this one";
   return `${setting} runs ${quote(program)}, but the image has no such file${isPath ? "" : " in its PATH"}; ${advice}`;
+}
+
+/** Source: https://pkg.go.dev/io/fs#ModeDir */
+const folderFlag = 2 ** 31;
+
+/** A larger file is not fetched to see whether it is a script. */
+const maxScriptBytes = 256 * 1024;
+
+/** @param path of a file in the image, or where a link leads. */
+async function whyNotRunnable(
+  path: string,
+  { files, mounts }: CheckedContainer,
+  imageFiles: ImageFiles,
+): Promise<string | undefined> {
+  const stat = await imageFiles.stat(path);
+  if (stat === undefined || [...files, ...mounts].some((added) => path.startsWith(added)))
+    return undefined;
+  if (stat.mode >= folderFlag) return `${quote(path)} is a folder; name a program`;
+  if ((stat.mode & 0o111) === 0)
+    return `${quote(path)} is not executable; give it the mode 755 in the image`;
+  if (stat.size > maxScriptBytes) return undefined;
+
+  const [file] = await filesOfArchive(await imageFiles.archive(path));
+  const [, interpreter, firstArgument = ""] =
+    /^#![ \t]*(\/[^ \t\n]*)[ \t]*([^ \t\n]*)/.exec(file?.content.toString() ?? "") ?? [];
+  if (interpreter === undefined) return undefined;
+  // Linux takes the CR for a part of the name. Some interpreters ignore it after an option.
+  if ((basename(interpreter) === "env" ? firstArgument : interpreter).endsWith("\r"))
+    return `${quote(path)} has CRLF line endings; save it with LF line endings`;
+  const mayBeAdded =
+    files.some((added) => basename(added) === basename(interpreter)) ||
+    mounts.some((mount) => interpreter.startsWith(mount));
+  if (mayBeAdded || (await imageFiles.stat(interpreter)) !== undefined) return undefined;
+  return `${quote(path)} needs ${quote(interpreter)}, which the image does not have; install it, or change the script's first line`;
 }

@@ -7,6 +7,7 @@ import type { Duplex } from "node:stream";
 import { type EngineClient, EngineError, type EngineRequest } from "../../../lib/docker/api.ts";
 import type { Engine } from "../../../lib/docker/engine.ts";
 import type { FoundLabels } from "../../../lib/docker/found.ts";
+import type { PathStat } from "../../../lib/docker/archive.ts";
 import type { EngineImage } from "../../../lib/docker/images/pull.ts";
 import { listedEngine } from "../../../lib/docker/storedEngines.ts";
 import { onlyEngine } from "./engines.ts";
@@ -63,6 +64,8 @@ export interface FakeImage {
   readonly config: EngineImage["Config"];
   /** The contents of its files, by path. Default: none. */
   readonly files?: Readonly<Record<string, string>>;
+  /** What the engine reports for some of them. Default: each is an executable file. */
+  readonly stats?: Readonly<Record<string, Partial<PathStat>>>;
 }
 
 /** The fields of an image in which a user's container can start. */

@@ -146,12 +146,16 @@ test("a job whose container is gone is recreated", async () => {
   await until("next run", async () => ((await runs()).length > before ? true : undefined));
 });
 
-test("a job whose program is not executable is reported with Docker's error", async () => {
-  project.writeImage("empty", ["RUN touch /report"]);
-  configure(
-    { version: 5 },
-    { missing: { count: 1, app: { schedule: "@yearly", build: "./empty", command: ["/report"] } } },
-  );
+test("a job whose executable is missing is reported with Docker's error", async () => {
+  project.writeImage("empty", []);
+  // The program might be in the volume, so nothing refuses the job before it starts.
+  const app = {
+    schedule: "@yearly",
+    build: "./empty",
+    command: ["/report"],
+    volumes: { bin: "/opt" },
+  };
+  configure({ version: 5 }, { missing: { count: 1, app } });
   await start();
   await project.refuse("shell", "--stack", stack, "clock", "run", "missing");
   expect(await project.exit(1, "status", "--stack", stack)).toMatch(

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { type EngineClient, EngineError, type EngineRequest } from "../../../../lib/docker/api.ts";
 import type { FoundLabels } from "../../../../lib/docker/found.ts";
 import type { FakeContainer, FakeEngine } from "../fakeEngine.ts";
-import { readArchive, writeArchive } from "./archives.ts";
+import { readArchive, statHeaders, writeArchive } from "./archives.ts";
 import { Execs, frame } from "./execs.ts";
 import * as forms from "./forms.ts";
 
@@ -104,7 +104,9 @@ function routesOf(
       engine.containers.filter(isListed).map((found) => forms.listedContainer(engine, found)),
     "GET /containers/ID/json": (id) => forms.inspectedContainer(engine, container(id)),
     "GET /containers/ID/logs": (id) => frame(1, Buffer.from(container(id).log)),
-    "(?:GET|HEAD) /containers/ID/archive": (id) =>
+    "HEAD /containers/ID/archive": (id) =>
+      statHeaders(engine, container(id), parameters.get("path")!) ?? refuse(404, "no such file"),
+    "GET /containers/ID/archive": (id) =>
       readArchive(engine, container(id), parameters.get("path")!) ?? refuse(404, "no such file"),
     "PUT /containers/ID/archive": (id) =>
       writeArchive(engine, container(id), parameters.get("path")!, request.body as Buffer),

@@ -22,6 +22,19 @@ export function readArchive(
   return buffer(archive);
 }
 
+/** @returns undefined unless the path is a file of the image. */
+export function statHeaders(
+  engine: FakeEngine,
+  container: FakeContainer,
+  path: string,
+): Record<string, string> | undefined {
+  const image = engine.images.find(({ id }) => id === container.image);
+  const file = image?.files?.[path];
+  if (file === undefined) return undefined;
+  const stat = { size: file.length, mode: 0o755, linkTarget: "", ...image?.stats?.[path] };
+  return { "x-docker-container-path-stat": Buffer.from(JSON.stringify(stat)).toString("base64") };
+}
+
 export async function writeArchive(
   engine: FakeEngine,
   { volumes }: FakeContainer,

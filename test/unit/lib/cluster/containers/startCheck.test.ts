@@ -12,6 +12,23 @@ const files = {
   "/etc/group": "staff:x:50:\n",
   "/bin/serve": "",
   "/app/bin/work": "",
+  "/usr/bin/env": "",
+  "/usr/bin/serve": "",
+  "/bin/script": "#! /bin/serve -w\r\n",
+  "/bin/crlf": "#!/bin/serve\r\n",
+  "/bin/env-crlf": "#!/usr/bin/env serve\r\n",
+  "/bin/bash-script": "#!/bin/bash\n",
+  "/bin/link": "",
+  "/bin/dangling": "",
+  "/srv": "",
+};
+
+const stats = {
+  // Docker skips this file on its way to /bin/serve.
+  "/usr/bin/serve": { mode: 0o644 },
+  "/bin/link": { linkTarget: "/usr/bin/serve" },
+  "/bin/dangling": { linkTarget: "/data/start" },
+  "/srv": { mode: 2 ** 31 + 0o755 },
 };
 
 const plain = {
@@ -26,7 +43,7 @@ const plain = {
 type Case = [container: Partial<CheckedContainer>, config: EngineImage["Config"]];
 
 async function errorsOf([container, config]: Case, engine = new FakeEngine()): Promise<string[]> {
-  engine.addImage("image", { config: { Cmd: ["serve"], ...config }, files });
+  engine.addImage("image", { config: { Cmd: ["serve"], ...config }, files, stats });
   const errors = await findStartErrors(engine, "image", { ...plain, ...container }, labels);
   expect(engine.containers).toEqual([]);
   return errors;
@@ -47,6 +64,10 @@ test.for<Case>([
   [{ command: ["/added/start"], files: ["/added"] }, {}],
   [{ command: ["/link/start"], mounts: ["/data"] }, {}],
   [{ command: ["start"], mounts: ["/usr/local"] }, {}],
+  [{ command: ["script"] }, {}],
+  [{ command: ["dangling"], mounts: ["/data"] }, {}],
+  [{ command: ["link"], files: ["/usr/bin/serve"] }, {}],
+  [{ command: ["bash-script"], files: ["/usr/bin/bash"] }, {}],
 ])("%j passes", async (given) => {
   expect(await errorsOf(given)).toEqual([]);
 });
@@ -66,6 +87,12 @@ test.for<[Case, string]>([
   ],
   [[{ entrypoint: ["/serve"] }, {}], 'runs "/serve", but the image has no such file;'],
   [[{ command: ["serve --fast"] }, {}], "each argument must be an item of its own"],
+  [[{ command: ["/usr/bin/serve"] }, {}], '"/usr/bin/serve" is not executable'],
+  [[{ command: ["link"] }, {}], 'runs "link", but "/usr/bin/serve" is not executable'],
+  [[{ command: ["/srv"] }, {}], '"/srv" is a folder'],
+  [[{ command: ["crlf"], mounts: ["/data"] }, {}], '"/bin/crlf" has CRLF line endings'],
+  [[{ command: ["env-crlf"] }, {}], "has CRLF line endings"],
+  [[{ command: ["bash-script"] }, {}], 'needs "/bin/bash", which the image does not have'],
 ])("%j is refused", async ([given, error]) => {
   expect(await errorsOf(given)).toEqual([expect.stringContaining(error)]);
 });
