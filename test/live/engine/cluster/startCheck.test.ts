@@ -15,9 +15,13 @@ const files = String.raw`
   ln -s $(which env) env
   script by-env '#!/srv/env sh\ntrue\n'
   script env-crlf '#!/srv/env sh\r\ntrue\r\n'
+  script option-crlf '#!/bin/sh -e\r\ntrue\r\n'
+  script nested '#!/srv/good\n'
+  script no-python '#!/srv/env python9\n'
+  script by-plain '#!/srv/plain\n'
   script no-interpreter '#!/bin/absent\n'
   cp good plain; cp good first/good; chmod 644 plain first/good
-  ln -s good link; ln -s ../srv/plain plain-link; ln -s plain-link second-link`;
+  ln -s good link; ln -s absent dangling; ln -s ../srv/plain plain-link; ln -s plain-link second-link`;
 
 beforeAll(async () => {
   await docker(["rm", "--force", image]);
@@ -31,8 +35,10 @@ afterAll(async () => {
 });
 
 test.for([
-  ...["true", "good", "spaced", "by-env", "link"].map((program) => [program, true] as const),
-  ..."absent /srv/folder plain second-link crlf env-crlf no-interpreter"
+  ...["true", "good", "spaced", "by-env", "nested", "link"].map(
+    (program) => [program, true] as const,
+  ),
+  ..."absent /srv/folder plain second-link crlf env-crlf no-interpreter option-crlf no-python by-plain dangling"
     .split(" ")
     .map((program) => [program, false] as const),
 ])("%s passes the check if and only if Docker runs it", async ([program, runs]) => {

@@ -18,6 +18,8 @@ const files = {
   "/bin/crlf": "#!/bin/serve\r\n",
   "/bin/env-crlf": "#!/usr/bin/env serve\r\n",
   "/bin/bash-script": "#!/bin/bash\n",
+  "/bin/python-script": "#!/usr/bin/env python3\n",
+  "/bin/loop": "#!/bin/loop\n",
   "/bin/link": "",
   "/bin/dangling": "",
   "/srv": "",
@@ -68,6 +70,8 @@ test.for<Case>([
   [{ command: ["dangling"], mounts: ["/data"] }, {}],
   [{ command: ["link"], files: ["/usr/bin/serve"] }, {}],
   [{ command: ["bash-script"], files: ["/usr/bin/bash"] }, {}],
+  [{ command: ["python-script"], files: ["/usr/bin/python3"] }, {}],
+  [{ command: ["loop"] }, {}],
 ])("%j passes", async (given) => {
   expect(await errorsOf(given)).toEqual([]);
 });
@@ -93,6 +97,8 @@ test.for<[Case, string]>([
   [[{ command: ["crlf"], mounts: ["/data"] }, {}], '"/bin/crlf" has CRLF line endings'],
   [[{ command: ["env-crlf"] }, {}], "has CRLF line endings"],
   [[{ command: ["bash-script"] }, {}], 'needs "/bin/bash", which the image does not have'],
+  [[{ command: ["python-script"] }, {}], 'needs "python3", which the image does not have'],
+  [[{ command: ["dangling"] }, {}], "the image has no such file"],
 ])("%j is refused", async ([given, error]) => {
   expect(await errorsOf(given)).toEqual([expect.stringContaining(error)]);
 });
