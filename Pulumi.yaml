@@ -39,7 +39,7 @@ config:
     description: "Members of other stacks or of an existing cluster, which this stack joins: a list of HOST:PORT with an IPv4 address or a name, not loopback, for example 192.0.2.11:25000."
     default: []
   encryptGossip:
-    description: "Whether gossip is encrypted. Turn it off only for peers that use no encryption: true or false."
+    description: "Whether gossip is encrypted. Turn it off only with advertise, for peers that use no encryption: true or false."
     default: "true"
   hostAgent:
     description: "Whether the Docker host runs an agent that joins the cluster: true or false."

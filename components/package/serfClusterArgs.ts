@@ -48,7 +48,7 @@ export interface SerfClusterArgs {
    * address or a name, not loopback, for example 192.0.2.11:25000. Default: none.
    */
   readonly peers?: pulumi.Input<readonly pulumi.Input<string>[]>;
-  /** Whether gossip is encrypted. Turn it off only for peers that use no encryption. Default: true. */
+  /** Whether gossip is encrypted. Turn it off only with advertise, for peers that use no encryption. Default: true. */
   readonly encryptGossip?: boolean;
   /**
    * Whether the Docker host runs an agent that joins the cluster. Default: false, or true with services, which need

@@ -72,7 +72,8 @@ export const advertiseSettings = {
     read: (reader, key) => [...new Set(reader.readEach(key, peerForm, parsePeer))],
   }),
   encryptGossip: flag(true, {
-    description: "Whether gossip is encrypted. Turn it off only for peers that use no encryption",
+    description:
+      "Whether gossip is encrypted. Turn it off only with advertise, for peers that use no encryption",
     change: "the change is rejected while members run; destroy the stack first",
   }),
 };
