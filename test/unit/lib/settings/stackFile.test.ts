@@ -76,7 +76,7 @@ config: { owner: 007, serf:groups: { web: { count: 1, app: { environment: { <<: 
 
 test("values that keep their spelling, and numbers that mean what they say, are accepted", () => {
   const environment =
-    '{ A: 8080, B: -1, C: 0, D: "007", E: 12ab34, F: true, G: !!str 007, H: 1.2.3 }';
+    '{ A: 8080, B: -1, C: 0, D: "007", E: 12ab34, F: true, G: !!str 007, H: 1.2.3, 007: x }';
   const numbers = "port: 0x50, startTimeout: 05, init: True, limits: { memory: 1_024, cpus: 1.0 }";
   expect(errorsOfGroup(`app: { environment: ${environment}, ${numbers} }`)).toEqual([]);
 });

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { hostAgentType } from "../../../../lib/naming/resourceTypes.ts";
+import { unknownValue } from "../../../../policy/rules/rule.ts";
 import { memberLimit, neighbourTable, protection } from "../../../../policy/rules/stack.ts";
 import { appService, container, labelled, resource, service } from "../../support/resources.ts";
 
@@ -59,6 +60,11 @@ test("a service has as many members as replicas, one if only the Swarm knows", (
   expect(memberLimit.check(services, { maxMembers: 6 })).toEqual([
     { message: "The stack must have at most 6 members, but has 7." },
   ]);
+});
+
+test("a number of replicas that the preview does not know is no pass", () => {
+  const unknown = service({ mode: { replicated: { replicas: unknownValue } } });
+  expect(memberLimit.check([unknown], {})).toMatchObject([{ urn: unknown.urn }]);
 });
 
 test("the tasks of an app's service are no members", () => {

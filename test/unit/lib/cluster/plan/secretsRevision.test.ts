@@ -34,6 +34,10 @@ test("the same secrets keep the revision, in any order", () => {
   expect(revisionOf({}, {})).toBe("9");
 });
 
+test("another upload, such as the mark that 0.3.0 gave a recreated container, is no secret", () => {
+  expect(revisionOf(secrets, { ...secrets, "/etc/serf/recreated": "yes" })).toBe("9");
+});
+
 test.each<[string, Files]>([
   ["has another value", { ...secrets, "/run/secrets/token": "third" }],
   ["is added", { ...secrets, "/run/secrets/key": "third" }],
