@@ -278,6 +278,59 @@ export interface SerfWorkloadArgs {
    * number from 32 to 65536 MiB, and cpus, a number from 0.1 to 64. Default: no limits.
    */
   readonly limits?: SerfLimitsArgs;
+  /**
+   * The program to run instead of the image's entrypoint and default command: a list of strings, or one string with
+   * balanced quotes. Default: none.
+   */
+  readonly entrypoint?: readonly string[];
+  /**
+   * A local file with lines of NAME=value to add to environment, in plain text. Of several files the last one wins:
+   * the path of a file, for example .env.production, or a list of them. Default: none.
+   */
+  readonly envFile?: string | readonly string[];
+  /** Entries of the top-level secrets setting to provide as files in /run/secrets: a list of names. Default: none. */
+  readonly secrets?: readonly string[];
+  /**
+   * Local files or folders to copy into the container, at most 96.5 MB in total: a map from absolute paths to paths
+   * such as ./site.conf. Default: none.
+   */
+  readonly files?: Readonly<Record<string, string>>;
+  /**
+   * Each member's own volumes, which persist when its container is removed: a map from names to absolute paths in the
+   * container. Default: none.
+   */
+  readonly volumes?: Readonly<Record<string, string>>;
+  /**
+   * Previous entries of volumes whose data the workload may start without. The volumes remain on the Docker engine: a
+   * map from names to absolute paths in the container. Default: none.
+   */
+  readonly detachedVolumes?: Readonly<Record<string, string>>;
+  /** Whether the member joins the cluster before its workload starts. Default: false. */
+  readonly joinFirst?: boolean;
+  /**
+   * The health check path at port, which must return a status below 400 when the workload is ready: a path that
+   * begins with /, without spaces. Default: the port accepts connections.
+   */
+  readonly check?: string;
+  /**
+   * A command that runs in the container, and exits with 0 when the workload is ready: a list of strings, one string
+   * for the image's /bin/sh, or none. Default: none.
+   */
+  readonly checkCommand?: readonly string[];
+  /**
+   * Seconds for which a workload must run and pass its health checks before it is ready: a whole number from 0 to
+   * 3600. Default: 5.
+   */
+  readonly minUptime?: number;
+  /**
+   * Seconds to wait for a new member's workload to become ready: a whole number from 1 to 3600. Default:
+   * convergenceTimeout.
+   */
+  readonly startTimeout?: number;
+  /** Seconds to wait for the workload to exit after its stop signal: a whole number from 0 to 86400. Default: 10. */
+  readonly stopTimeout?: number;
+  /** The groups whose apps or workloads must be ready before this workload starts: a list of names. Default: none. */
+  readonly after?: readonly string[];
 }
 
 export interface SerfAppArgs {

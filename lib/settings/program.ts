@@ -1,12 +1,21 @@
 /** The settings of a user's program that an app and a workload have in common. */
 import { buildSetting } from "./build.ts";
-import { argumentList } from "./commands.ts";
+import { argumentList, shellCommand } from "./commands.ts";
+import { envFileSetting, filesSetting } from "./files.ts";
 import { limits } from "./parts.ts";
 import { portsSetting } from "./publishedPorts.ts";
-import { isSecretName, newInstances, setSecret, stringMap } from "./strings.ts";
+import { isSecretName, newInstances, setSecret, stringMap, texts } from "./strings.ts";
 import type { SecretSettings } from "./usedSecrets.ts";
-import { inputMap, optionalText, readGiven, type Values, wholeNumber } from "./values/kinds.ts";
+import {
+  inputMap,
+  integer,
+  optionalText,
+  readGiven,
+  type Values,
+  wholeNumber,
+} from "./values/kinds.ts";
 import { matching } from "./values/reader.ts";
+import { volumeSettings } from "./volumes.ts";
 
 /** Described as for an app. */
 export const programSettings = {
@@ -61,6 +70,45 @@ export const programSettings = {
     meaning: "no limits",
     change: newInstances,
   }),
+  check: optionalText({
+    description:
+      "The health check path, which must return a status below 400 when the app is ready for requests",
+    meaning: "the port accepts connections",
+    allowed: "a path that begins with /, without spaces",
+    parse: matching(/^\/\S*$/),
+    change: "the balancer reloads without downtime",
+  }),
+  checkCommand: shellCommand({
+    description: "A command that runs in the container, and exits with 0 when the app is healthy",
+    meaning: "the image's HEALTHCHECK, unless check is set",
+  }),
+  after: texts({
+    description: "The groups whose apps must be healthy before this app starts",
+    allowed: "a list of names",
+  }),
+  entrypoint: argumentList({
+    description: "The program to run instead of the image's entrypoint and default command",
+  }),
+  secrets: texts({
+    description: "Entries of the top-level secrets setting to provide as files in /run/secrets",
+    allowed: "a list of names",
+  }),
+  minUptime: optionalText({
+    ...wholeNumber(0, 3600),
+    description:
+      "Seconds for which a new instance must run and pass its health checks before it is accepted",
+    meaning: "5 for a worker, 0 for an app with a port",
+    change: "takes effect with the next release",
+  }),
+  stopTimeout: integer([0, 86_400], {
+    description:
+      "Seconds to wait for an instance to finish in-flight requests, and then again for it to exit",
+    default: "10",
+    change: newInstances,
+  }),
+  envFile: envFileSetting,
+  files: filesSetting,
+  ...volumeSettings,
 };
 
 export type Program = Values<typeof programSettings>;

@@ -2,13 +2,15 @@
 import { byUsage, configCommand } from "../host/advice.ts";
 import { isMap, parseJson } from "../host/json.ts";
 import { json, type Setting } from "./values/kinds.ts";
-import { type Form, quote, type SettingsReader } from "./values/reader.ts";
+import { type Form, matching, quote, type SettingsReader } from "./values/reader.ts";
 
 /** The effect of changing a setting that an app's containers are created from. */
 export const newInstances = "new instances start; the old ones stop once the new ones are healthy";
 
 /** Like {@link newInstances}, for apps whose old and new instances must not overlap. */
 export const successors = "the old instances stop before their replacements start";
+
+export const absolutePath = { allowed: "an absolute path below /", parse: matching(/^\/./) };
 
 type Described = Pick<Setting<unknown>, "description" | "allowed"> &
   Partial<Pick<Setting<unknown>, "argument" | "change">>;

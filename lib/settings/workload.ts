@@ -1,15 +1,22 @@
 /** The setting `workload` of a group: the user's program that runs in each member's own container. */
 import { gossipPort, rpcPort } from "../serf/config.ts";
-import { type Program, type ProgramContext, programErrors, programSettings } from "./program.ts";
-import { readAll, type Setting } from "./values/kinds.ts";
+import { type ProgramContext, programErrors, programSettings } from "./program.ts";
+import {
+  flag,
+  optionalText,
+  readAll,
+  type Setting,
+  type Values,
+  wholeNumber,
+} from "./values/kinds.ts";
 import type { SettingsReader } from "./values/reader.ts";
 
-export type Workload = Program;
+type Wording = Partial<Pick<Setting<unknown>, "description" | "meaning" | "change">>;
 
-type Wording = Partial<Pick<Setting<unknown>, "description" | "meaning">>;
+const replacesMembers = "the group's members are replaced";
 
 function reworded<T>(setting: Setting<T>, wording: Wording = {}): Setting<T> {
-  return { ...setting, ...wording, change: "the group's members are replaced" };
+  return { ...setting, change: replacesMembers, ...wording };
 }
 
 const { image, build, command, environment, secretEnvironment, user, port, ports, limits } =
@@ -37,7 +44,51 @@ export const workloadSettings = {
     description:
       "The memory and CPU limits of each member, for the workload and the agent together",
   }),
+  entrypoint: reworded(programSettings.entrypoint),
+  envFile: reworded(programSettings.envFile),
+  secrets: reworded(programSettings.secrets),
+  files: reworded(programSettings.files),
+  volumes: reworded(programSettings.volumes, {
+    description: "Each member's own volumes, which persist when its container is removed",
+  }),
+  detachedVolumes: {
+    ...programSettings.detachedVolumes,
+    description:
+      "Previous entries of volumes whose data the workload may start without. The volumes remain on the Docker engine",
+  },
+  joinFirst: flag(false, {
+    description: "Whether the member joins the cluster before its workload starts",
+    change: replacesMembers,
+  }),
+  check: reworded(programSettings.check, {
+    description:
+      "The health check path at port, which must return a status below 400 when the workload is ready",
+  }),
+  checkCommand: reworded(programSettings.checkCommand, {
+    description:
+      "A command that runs in the container, and exits with 0 when the workload is ready",
+    meaning: "none",
+  }),
+  minUptime: reworded(programSettings.minUptime, {
+    description:
+      "Seconds for which a workload must run and pass its health checks before it is ready",
+    meaning: "5",
+  }),
+  startTimeout: optionalText({
+    ...wholeNumber(1, 3600),
+    description: "Seconds to wait for a new member's workload to become ready",
+    meaning: "convergenceTimeout",
+    change: "takes effect with the next change",
+  }),
+  stopTimeout: reworded(programSettings.stopTimeout, {
+    description: "Seconds to wait for the workload to exit after its stop signal",
+  }),
+  after: reworded(programSettings.after, {
+    description: "The groups whose apps or workloads must be ready before this workload starts",
+  }),
 };
+
+export type Workload = Values<typeof workloadSettings>;
 
 /** The variables that the stack sets in a workload's container; see `lib/cluster/containers/workload.ts`. */
 const managedVariable = /^SERF_(WORKLOAD|DATA|RUN|SELF_NAME|RPC_ADDR|RPC_AUTH)$/;
@@ -50,7 +101,7 @@ export function readWorkload(group: SettingsReader, groupKeys: readonly string[]
   reader.refuseOthers(keys, (key) =>
     groupKeys.includes(key)
       ? "move it up, beside `workload`"
-      : `a workload takes only ${keys.join(", ")}; for volumes, files, health checks and the rest, use \`app\` instead`,
+      : `a workload takes only ${keys.join(", ")}; for the rest, use \`app\` instead`,
   );
   // A rejected setting would be reported again as missing.
   const conflicts = reader.errors.length === 0 ? combinationErrors(workload) : [];

@@ -1,7 +1,7 @@
 /** Converts a service's mounts and configs, apart from what becomes a volume. */
 import { join } from "node:path";
 import { readText, sizeOf } from "../../host/localFiles.ts";
-import { maxFolderFiles } from "../../settings/apps/app.ts";
+import { maxFolderFiles } from "../../settings/files.ts";
 import { isAtOrBelow } from "../../settings/apps/groups.ts";
 import { isTemporary } from "../instances.ts";
 import {

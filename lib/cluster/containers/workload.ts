@@ -45,18 +45,14 @@ export function workloadOverrides(
   workload: MemberWorkload,
   agent: Overridable,
 ) {
-  const { command, environment, secretEnvironment, port, ports, limits, user } = workload;
+  const { command, environment, ports, limits, user } = workload;
   const { source, hostname, secretsRevision } = workload;
-  const secretFiles = Object.entries(secretEnvironment).map(
-    ([variable, secret]) => [variable, secretPath(secret)] as const,
-  );
   const variables = {
     ...environment,
     SERF_SELF_NAME: advertised?.memberName ?? name,
     SERF_DATA: `${dataFolder}/${name}`,
     SERF_RPC_ADDR: `127.0.0.1:${rpcPort}`,
-    // For docker/member/workload.go.
-    SERF_WORKLOAD: JSON.stringify({ port, secretFiles: Object.fromEntries(secretFiles) }),
+    SERF_WORKLOAD: JSON.stringify(memberProgramSettings(workload)),
   };
   return {
     ...describeUserContainer({ environment: variables, limits }, workloadStopGrace),
@@ -73,6 +69,15 @@ export function workloadOverrides(
     ),
     workload: { source, hostname, user, secretsRevision },
   };
+}
+
+/** The input of docker/member/workload.go. */
+function memberProgramSettings(workload: MemberWorkload) {
+  const { port, entrypoint, joinFirst, check, checkCommand, minUptime, stopTimeout } = workload;
+  const secretFiles = Object.fromEntries(
+    Object.entries(workload.secretEnvironment).map(([name, secret]) => [name, secretPath(secret)]),
+  );
+  return { port, secretFiles, entrypoint, joinFirst, check, checkCommand, minUptime, stopTimeout };
 }
 
 /** What docker/workload.Dockerfile adds to a workload's image. */

@@ -1,5 +1,4 @@
 /** The setting `app` of a group: the user's container that runs beside each member. */
-import { parseJson } from "../../host/json.ts";
 import { haproxyLines } from "./balancer.ts";
 import {
   flag,
@@ -13,10 +12,10 @@ import {
 import { type Form, matching } from "../values/reader.ts";
 import { programSettings } from "../program.ts";
 import { scheduleSettings } from "./schedule.ts";
-import { argumentList, shellCommand } from "../commands.ts";
+import { argumentList } from "../commands.ts";
 import { containerOptionsSetting } from "./containerOptions.ts";
-import { absolutePath, mountSettings } from "./mounts.ts";
-import { newInstances, successors, texts, stringMap } from "../strings.ts";
+import { mountSettings } from "./mounts.ts";
+import { absolutePath, newInstances, successors } from "../strings.ts";
 
 const hostPattern =
   /^(?=.{1,253}$)(\*\.)?[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/i;
@@ -35,35 +34,6 @@ const reloadsBalancer = "the balancer reloads without downtime";
 
 const port = wholeNumber(1, 65535);
 
-const envFile = {
-  allowed: "the path of a file, for example .env.production",
-  parse: matching(/./),
-};
-
-const envFileSetting = json<readonly string[]>("array", {
-  argument: "string | readonly string[]",
-  description:
-    "A local file with lines of NAME=value to add to environment, in plain text. Of several files the last one wins",
-  allowed: `${envFile.allowed}, or a list of them`,
-  change: newInstances,
-  read: (reader, key) => {
-    const text = reader.textOf(key);
-    if (text === undefined) return [];
-    return Array.isArray(parseJson(text))
-      ? reader.readEach(key, envFile.allowed, envFile.parse)
-      : [text];
-  },
-});
-
-/**
- * The total size limit of an app's `files`, in MB. Pulumi's SDK builds a resource's request in one array with an element
- * for each byte, and Node.js cannot grow that array enough for more.
- */
-export const filesLimit = 96.5;
-
-/** The provider uploads each file with a request of its own. */
-export const maxFolderFiles = 500;
-
 export const appSettings = {
   image: programSettings.image,
   build: programSettings.build,
@@ -75,18 +45,8 @@ export const appSettings = {
     change: reloadsBalancer,
   }),
   port: programSettings.port,
-  check: optionalText({
-    description:
-      "The health check path, which must return a status below 400 when the app is ready for requests",
-    meaning: "the port accepts connections",
-    allowed: "a path that begins with /, without spaces",
-    parse: matching(/^\/\S*$/),
-    change: reloadsBalancer,
-  }),
-  checkCommand: shellCommand({
-    description: "A command that runs in the container, and exits with 0 when the app is healthy",
-    meaning: "the image's HEALTHCHECK, unless check is set",
-  }),
+  check: programSettings.check,
+  checkCommand: programSettings.checkCommand,
   host: {
     type: "string",
     argument: "string | readonly string[]",
@@ -140,13 +100,8 @@ export const appSettings = {
     change: "a proxy for the name is added or removed, without downtime",
     read: (reader, key) => reader.readEach(key, alias.allowed, alias.parse),
   }),
-  after: texts({
-    description: "The groups whose apps must be healthy before this app starts",
-    allowed: "a list of names",
-  }),
-  entrypoint: argumentList({
-    description: "The program to run instead of the image's entrypoint and default command",
-  }),
+  after: programSettings.after,
+  entrypoint: programSettings.entrypoint,
   command: programSettings.command,
   release: argumentList({
     description:
@@ -158,20 +113,10 @@ export const appSettings = {
     default: "600",
   }),
   environment: programSettings.environment,
-  envFile: envFileSetting,
+  envFile: programSettings.envFile,
   secretEnvironment: programSettings.secretEnvironment,
-  secrets: texts({
-    description: "Entries of the top-level secrets setting to provide as files in /run/secrets",
-    allowed: "a list of names",
-  }),
-  files: stringMap(
-    {
-      description: `Local files or folders to copy into the container, at most ${filesLimit} MB in total`,
-      allowed: "a map from absolute paths to paths such as ./site.conf",
-    },
-    absolutePath,
-    { allowed: "the path of a file or folder", parse: matching(/./s) },
-  ),
+  secrets: programSettings.secrets,
+  files: programSettings.files,
   ...mountSettings,
   assets: optionalText({
     description:
@@ -206,19 +151,8 @@ export const appSettings = {
     description: "Seconds to wait for a new instance to pass its health check",
     default: "60",
   }),
-  minUptime: optionalText({
-    ...wholeNumber(0, 3600),
-    description:
-      "Seconds for which a new instance must run and pass its health checks before it is accepted",
-    meaning: "5 for a worker, 0 for an app with a port",
-    change: "takes effect with the next release",
-  }),
-  stopTimeout: integer([0, 86_400], {
-    description:
-      "Seconds to wait for an instance to finish in-flight requests, and then again for it to exit",
-    default: "10",
-    change: newInstances,
-  }),
+  minUptime: programSettings.minUptime,
+  stopTimeout: programSettings.stopTimeout,
 };
 
 export type App = Values<typeof appSettings>;

@@ -2,7 +2,8 @@
 import { join, normalize } from "node:path/posix";
 import { secretsFolder } from "../../docker/secrets.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
-import { type App, filesLimit, maxFolderFiles } from "./app.ts";
+import { filesLimit, maxFolderFiles } from "../files.ts";
+import type { App } from "./app.ts";
 import { secretsOf } from "../usedSecrets.ts";
 import { type AppGroup, isAtOrBelow } from "./groups.ts";
 

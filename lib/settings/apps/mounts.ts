@@ -1,47 +1,22 @@
 /** The settings that mount something into an app's containers: volumes, and folders of the Docker host. */
-import { newInstances, stringMap, successors } from "../strings.ts";
+import { absolutePath, newInstances, stringMap } from "../strings.ts";
 import { type Form, matching } from "../values/reader.ts";
-
-export const absolutePath = { allowed: "an absolute path below /", parse: matching(/^\/./) };
-
-const namePattern = "[a-z][a-z0-9_-]{0,30}";
-
-const volumeName: Form<string> = {
-  allowed: "up to 31 lower-case letters, digits, dashes and underscores, beginning with a letter",
-  parse: matching(new RegExp(`^${namePattern}$`)),
-};
+import { volumeMap, volumeName, volumeNamePattern, volumeSettings } from "../volumes.ts";
 
 const sharedVolumeName: Form<string> = {
   allowed: `${volumeName.allowed}, or GROUP/NAME for another group's`,
-  parse: matching(new RegExp(`^([a-z][a-z0-9-]*/)?${namePattern}$`)),
+  parse: matching(new RegExp(`^([a-z][a-z0-9-]*/)?${volumeNamePattern}$`)),
 };
 
-function volumes(description: string, change: string, names: Form<string>) {
-  return stringMap(
-    { description, change, allowed: "a map from names to absolute paths in the container" },
-    names,
-    absolutePath,
-  );
-}
-
 export const mountSettings = {
-  volumes: volumes(
-    "Per-instance volumes, which persist when the container is removed",
-    successors,
-    volumeName,
-  ),
-  sharedVolumes: volumes(
+  volumes: volumeSettings.volumes,
+  sharedVolumes: volumeMap(
     "Volumes shared by all instances and the release command. During a release, old and new instances use them at the " +
       "same time. The name GROUP/NAME mounts a shared volume of another group",
     newInstances,
     sharedVolumeName,
   ),
-  detachedVolumes: volumes(
-    "Previous entries of volumes or sharedVolumes whose data the app may start without. The volumes remain on the Docker engine",
-    "no effect by itself",
-    // A volume that an image declares is named after its folder.
-    { allowed: "made of letters, digits, dashes, underscores and /", parse: matching(/^[\w/-]+$/) },
-  ),
+  detachedVolumes: volumeSettings.detachedVolumes,
   hostFolders: stringMap(
     {
       description: "Folders or files of the Docker host to mount into the container",
