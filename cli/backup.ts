@@ -1,8 +1,8 @@
 /** `npm run backup`: writes the volumes of an app to a local file. */
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
-import { writeBackup } from "../lib/apps/backup/backup.ts";
-import { volumesToBackUp } from "../lib/apps/backup/selection.ts";
+import { writeBackup } from "../lib/cluster/data/backup/backup.ts";
+import { volumesToBackUp } from "../lib/cluster/data/backup/selection.ts";
 import { withReleaseLock } from "../lib/apps/releaseLock.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { sizeOf } from "../lib/host/localFiles.ts";

@@ -1,7 +1,7 @@
 /** `npm run restore`: fills the volumes of an app from a backup. */
-import { isNamedAfter, verifyArchive } from "../lib/apps/backup/archive.ts";
-import { restoreBackup } from "../lib/apps/backup/restore.ts";
-import { volumesToRestore } from "../lib/apps/backup/selection.ts";
+import { isNamedAfter, verifyArchive } from "../lib/cluster/data/backup/archive.ts";
+import { restoreBackup } from "../lib/cluster/data/backup/restore.ts";
+import { volumesToRestore } from "../lib/cluster/data/backup/selection.ts";
 import { withReleaseLock } from "../lib/apps/releaseLock.ts";
 import { listContainers } from "../lib/docker/inventory.ts";
 import { ownCommand, upCommand } from "../lib/host/advice.ts";

@@ -1,4 +1,4 @@
-import { provideAttributesImage } from "../../lib/apps/backup/attributes.ts";
+import { provideAttributesImage } from "../../lib/cluster/data/backup/attributes.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { toolchain } from "../setup/toolchain.ts";
 import type { Stack } from "./stack/state.ts";

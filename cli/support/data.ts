@@ -1,6 +1,6 @@
 /** The volumes that hold the data of a stack's groups, for the commands. */
-import { type GroupVolume, readGroupVolumes } from "../../lib/apps/groupVolumes.ts";
-import { isAnonymous } from "../../lib/apps/instances.ts";
+import { type GroupVolume, readGroupVolumes } from "../../lib/cluster/data/groupVolumes.ts";
+import { isAnonymous } from "../../lib/docker/mounts.ts";
 import { stackLabel } from "../../lib/naming/labels.ts";
 import { ownerOf, type Stack } from "./stack/state.ts";
 

@@ -1,6 +1,6 @@
 /** Removes a stack's Docker objects: by its state, or by its labels if the state was lost. */
 import { migrateAnonymousVolumes } from "../../lib/apps/dataFolders.ts";
-import type { GroupVolume } from "../../lib/apps/groupVolumes.ts";
+import type { GroupVolume } from "../../lib/cluster/data/groupVolumes.ts";
 import { awaitRunningRelease } from "../../lib/apps/releaseLock.ts";
 import { preparedVariable } from "../../lib/apps/teardown.ts";
 import {

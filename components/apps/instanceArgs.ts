@@ -2,7 +2,6 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
 import { dataFolders } from "../../lib/apps/dataFolders.ts";
-import type { Mount } from "../../lib/apps/dataGuard.ts";
 import { secretsEntrypoint } from "../../lib/apps/entrypoint.ts";
 import { readAppFiles } from "../../lib/apps/files.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
@@ -11,6 +10,7 @@ import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
 import { commonArgs } from "../../lib/cluster/containers/args.ts";
 import { describeUserContainer } from "../../lib/cluster/containers/userContainer.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
+import type { Mount } from "../../lib/docker/mounts.ts";
 import { printable } from "../../lib/host/printable.ts";
 import {
   appLabel,

@@ -1,5 +1,5 @@
 import type { Inventory } from "../docker/found.ts";
-import type { KnownVolume } from "./groupVolumes.ts";
+import type { KnownVolume } from "../cluster/data/groupVolumes.ts";
 import type { RecordedVolume } from "./recorded.ts";
 
 /** Which volumes of apps there are, by their names: in the state, and on the engines. */

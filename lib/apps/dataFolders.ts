@@ -6,6 +6,7 @@ import { type Engine, runDocker } from "../docker/engine.ts";
 import { agentsAmong } from "../docker/found.ts";
 import { findImage, ignoreEngineError } from "../docker/images/pull.ts";
 import { findContainers, inspect, listOwnContainers } from "../docker/inventory.ts";
+import { isAnonymous, isTemporary, type Mount } from "../docker/mounts.ts";
 import { createVolume, stopContainer } from "../docker/requests.ts";
 import { destroyCommand, upCommand } from "../host/advice.ts";
 import { UserError } from "../host/errors.ts";
@@ -15,10 +16,8 @@ import {
   entryOf,
   type InstanceData,
   leftBehindWarnings,
-  type Mount,
-} from "./dataGuard.ts";
-import { imageVolumeName } from "./groupVolumes.ts";
-import { isAnonymous, isTemporary } from "./instances.ts";
+} from "../cluster/data/dataGuard.ts";
+import { imageVolumeName } from "../cluster/data/groupVolumes.ts";
 import type { RecordedInstance } from "./recorded.ts";
 
 interface DataFolders {

@@ -1,6 +1,7 @@
 import type { EngineError } from "../docker/api.ts";
 import type { Engine } from "../docker/engine.ts";
 import { inspect } from "../docker/inventory.ts";
+import { isAnonymous, isTemporary } from "../docker/mounts.ts";
 import type { Restarts } from "../docker/restarts.ts";
 import { requestThroughTunnel, connectFrom, ConnectionError } from "../docker/tunnel.ts";
 import type { App } from "../settings/apps/app.ts";
@@ -22,16 +23,6 @@ export interface InstanceContainer {
 
 /** Docker's default, in seconds. */
 const defaultStopTimeout = 10;
-
-/** Whether the content of a folder may be lost at any time, by the Filesystem Hierarchy Standard. */
-export function isTemporary(folder: string): boolean {
-  return /^\/(tmp|run|var\/(tmp|run|cache))(\/|$)/.test(folder);
-}
-
-/** Whether a volume is anonymous. Docker deletes an anonymous volume with the container that it was created for. */
-export function isAnonymous(volume: string): boolean {
-  return /^[0-9a-f]{64}$/.test(volume);
-}
 
 /** The inspected state of an instance's container. */
 export interface InstanceState extends Restarts {

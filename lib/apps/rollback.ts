@@ -1,10 +1,10 @@
 /** Decides which images a rollback restores. The command decides, and passes the result to the Pulumi program. */
 import { isDeepStrictEqual } from "node:util";
 import type { FoundContainer } from "../docker/found.ts";
+import { isTemporary } from "../docker/mounts.ts";
 import { appLabel, appRole, groupLabel, jobRole, roleLabel } from "../naming/labels.ts";
 import type { App } from "../settings/apps/app.ts";
 import type { AppGroup } from "../settings/apps/groups.ts";
-import { isTemporary } from "./instances.ts";
 import type { Version } from "./versions.ts";
 
 /** Has the images for an `up` that is a rollback, as JSON. */

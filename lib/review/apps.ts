@@ -1,5 +1,5 @@
 /** Describes the effect of a preview on the apps, in sentences. */
-import { entryOf } from "../apps/dataGuard.ts";
+import { entryOf } from "../cluster/data/dataGuard.ts";
 import { irreversibleNote } from "../apps/releaseOutcome.ts";
 import { isMap } from "../host/json.ts";
 import {

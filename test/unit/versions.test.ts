@@ -70,9 +70,8 @@ describe("Go", () => {
 test("Serf and the programs in Go are compiled in the same image", () => {
   const images = [
     "docker",
-    ...["balancer", "scheduler", "proxy", "attributes"].map(
-      (name) => `components/apps/images/${name}`,
-    ),
+    "components/cluster/images/attributes",
+    ...["balancer", "scheduler", "proxy"].map((name) => `components/apps/images/${name}`),
   ].map((folder) => /^ARG BUILDER_IMAGE=.*$/m.exec(read(`${folder}/Dockerfile`))!.toString());
   expect(new Set(images).size).toBe(1);
 });
@@ -119,7 +118,7 @@ describe("the update bot", () => {
     ["components/apps/images/balancer/Dockerfile", 2],
     ["components/apps/images/scheduler/Dockerfile", 1],
     ["components/apps/images/proxy/Dockerfile", 1],
-    ["components/apps/images/attributes/Dockerfile", 1],
+    ["components/cluster/images/attributes/Dockerfile", 1],
   ])("finds the base images in %s", (file, count) => {
     const tags = [...read(file).matchAll(/^ARG \w+_IMAGE=[^:]+:([^@]+)@/gm)];
     expect(tags).toHaveLength(count);

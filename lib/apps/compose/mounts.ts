@@ -1,9 +1,9 @@
 /** Converts a service's mounts and configs, apart from what becomes a volume. */
 import { join } from "node:path";
+import { isTemporary } from "../../docker/mounts.ts";
 import { readText, sizeOf } from "../../host/localFiles.ts";
 import { maxFolderFiles } from "../../settings/files.ts";
 import { isAtOrBelow } from "../../settings/apps/groups.ts";
-import { isTemporary } from "../instances.ts";
 import {
   type BindKind,
   bindKind,

@@ -1,10 +1,10 @@
 /** Converts the mounts that hold data to volumes, and says how their data gets there. */
 import { basename, posix } from "node:path";
+import { isTemporary } from "../../docker/mounts.ts";
 import { sizeOf } from "../../host/localFiles.ts";
 import { isWithin } from "../../host/secretFiles.ts";
 import { joinerName, namesOf, project as pulumiProject } from "../../naming/names.ts";
-import { imageVolumeName } from "../groupVolumes.ts";
-import { isTemporary } from "../instances.ts";
+import { imageVolumeName } from "../../cluster/data/groupVolumes.ts";
 import { contentOf, hasAuthoredFiles, hasOwner } from "./binds.ts";
 import { best, type Conversion, projectPath, type Service, uniqueName } from "./conversion.ts";
 import type { DataMove } from "./dataMoves.ts";

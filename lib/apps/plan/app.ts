@@ -1,10 +1,11 @@
 /** Plans the containers of one app. */
 import { secretFilesOf } from "../../cluster/containers/userContainer.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
+import type { Mount } from "../../docker/mounts.ts";
 import { groupLabel, type Labels, originLabels } from "../../naming/labels.ts";
 import { preparationName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";
-import type { InstanceData, Mount } from "../dataGuard.ts";
+import type { InstanceData } from "../../cluster/data/dataGuard.ts";
 import type { AppDependency } from "../entrypoint.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import type { AppContext } from "./context.ts";

@@ -1,5 +1,6 @@
 import { Generations, labelledGeneration } from "../../cluster/observe/generations.ts";
 import type { ObservedCluster } from "../../cluster/observe/observedCluster.ts";
+import type { Mount } from "../../docker/mounts.ts";
 import {
   engineLabel,
   generationLabel,
@@ -8,13 +9,12 @@ import {
   roleLabel,
 } from "../../naming/labels.ts";
 import { AppVolumes } from "../appVolumes.ts";
-import type { Mount } from "../dataGuard.ts";
 import {
   type GroupVolume,
   groupVolumes,
   type KnownVolume,
   type StackGroups,
-} from "../groupVolumes.ts";
+} from "../../cluster/data/groupVolumes.ts";
 import type { RecordedApps } from "../recorded.ts";
 import { newerRecord } from "../releaseRecord.ts";
 

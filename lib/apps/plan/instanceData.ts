@@ -1,5 +1,6 @@
-/** Collects what the state and the engines know about an instance's data, for `lib/apps/dataGuard.ts` to check. */
+/** Collects what the state and the engines know about an instance's data, for `lib/cluster/data/dataGuard.ts` to check. */
 import type { PlacedMember } from "../../cluster/plan/members.ts";
+import type { Mount } from "../../docker/mounts.ts";
 import { appLabel, groupLabel, pathLabel, stackLabel } from "../../naming/labels.ts";
 import { joinerId } from "../../naming/names.ts";
 import { hostFoldersOf, sharedVolumesOf } from "../../settings/apps/mounts.ts";
@@ -7,11 +8,14 @@ import {
   dataLosses,
   type InstanceData,
   leftBehindWarnings,
-  type Mount,
   type OrphanedVolume,
   wasMountedAt,
-} from "../dataGuard.ts";
-import { type GroupVolume, imageVolumeName, type KnownVolume } from "../groupVolumes.ts";
+} from "../../cluster/data/dataGuard.ts";
+import {
+  type GroupVolume,
+  imageVolumeName,
+  type KnownVolume,
+} from "../../cluster/data/groupVolumes.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
 import { imageRefOf } from "./images.ts";

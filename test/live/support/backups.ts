@@ -1,4 +1,4 @@
-import { provideAttributesImage } from "../../../lib/apps/backup/attributes.ts";
+import { provideAttributesImage } from "../../../lib/cluster/data/backup/attributes.ts";
 import { toolchain } from "../../../cli/setup/toolchain.ts";
 import { clientEngine } from "../../../lib/docker/engine.ts";
 

@@ -1,10 +1,10 @@
-import { CopyingEngine } from "../lib/apps/backup/copying.ts";
+import { CopyingEngine } from "../lib/cluster/data/backup/copying.ts";
 import { invoke } from "../../support/invoke.ts";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
 import "../../../cli/backup.ts";
-import { verifyArchive } from "../../../lib/apps/backup/archive.ts";
+import { verifyArchive } from "../../../lib/cluster/data/backup/archive.ts";
 import { labels } from "../support/cluster.ts";
 import { refusal } from "../support/fakeEngine.ts";
 import { temporaryFolder } from "../support/temporaryFolder.ts";

@@ -1,9 +1,9 @@
-import { backupFile, CopyingEngine } from "../lib/apps/backup/copying.ts";
+import { backupFile, CopyingEngine } from "../lib/cluster/data/backup/copying.ts";
 import { type GivenStack, invoke } from "../../support/invoke.ts";
 import { readFileSync, writeFileSync } from "node:fs";
 import { beforeEach, expect, test, vi } from "vitest";
 import "../../../cli/restore.ts";
-import type { Manifest } from "../../../lib/apps/backup/archive.ts";
+import type { Manifest } from "../../../lib/cluster/data/backup/archive.ts";
 import { labels } from "../support/cluster.ts";
 
 const lock = vi.hoisted(() => ({ isHeld: false }));

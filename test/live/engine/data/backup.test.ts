@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import "../../../../cli/backup.ts";
 import "../../../../cli/restore.ts";
-import { verifyArchive } from "../../../../lib/apps/backup/archive.ts";
+import { verifyArchive } from "../../../../lib/cluster/data/backup/archive.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";

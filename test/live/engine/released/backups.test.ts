@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { verifyArchive } from "../../../../lib/apps/backup/archive.ts";
-import { restoreBackup } from "../../../../lib/apps/backup/restore.ts";
+import { verifyArchive } from "../../../../lib/cluster/data/backup/archive.ts";
+import { restoreBackup } from "../../../../lib/cluster/data/backup/restore.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { docker } from "../../../support/docker.ts";

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Status } from "../../../../cli/support/status/screen.ts";
-import { verifyArchive } from "../../../../lib/apps/backup/archive.ts";
+import { verifyArchive } from "../../../../lib/cluster/data/backup/archive.ts";
 import { docker } from "../../../support/docker.ts";
 import { busyboxImage } from "../../support/baseImages.ts";
 import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect, test } from "vitest";
 import { type ContainerContext, imageFactsOf } from "../../../../components/apps/instanceArgs.ts";
-import type { InstanceData } from "../../../../lib/apps/dataGuard.ts";
+import type { InstanceData } from "../../../../lib/cluster/data/dataGuard.ts";
 import type { PlannedInstance } from "../../../../lib/apps/plan/app.ts";
 import { FakeEngine } from "../../support/fakeEngine.ts";
 import { declare } from "../../support/mocks.ts";

@@ -4,12 +4,12 @@ import { normalize } from "node:path/posix";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { extract } from "tar-stream";
-import type { Engine } from "../../docker/engine.ts";
-import { findContainers, listVolumes } from "../../docker/inventory.ts";
-import { createVolume, removeIfExists } from "../../docker/requests.ts";
-import { destroyCommand } from "../../host/advice.ts";
-import { UserError } from "../../host/errors.ts";
-import { onOneLine, printNote } from "../../host/printable.ts";
+import type { Engine } from "../../../docker/engine.ts";
+import { findContainers, listVolumes } from "../../../docker/inventory.ts";
+import { createVolume, removeIfExists } from "../../../docker/requests.ts";
+import { destroyCommand } from "../../../host/advice.ts";
+import { UserError } from "../../../host/errors.ts";
+import { onOneLine, printNote } from "../../../host/printable.ts";
 import {
   hasLabels,
   groupLabel,
@@ -18,7 +18,7 @@ import {
   pathLabel,
   projectLabel,
   stackLabel,
-} from "../../naming/labels.ts";
+} from "../../../naming/labels.ts";
 import { attributesFile, type Manifest, manifestFile, volumesFolder } from "./archive.ts";
 import { describeFiles, type ProvideImage, runAttributes, withoutAcl } from "./attributes.ts";
 import { containerId, inferIdMaps, nobody } from "./owners.ts";

@@ -4,9 +4,9 @@ import {
   entryOf,
   type InstanceData,
   leftBehindWarnings,
-  type Mount,
-} from "../../../../lib/apps/dataGuard.ts";
-import { randomNumbers } from "../../../support/random.ts";
+} from "../../../../../lib/cluster/data/dataGuard.ts";
+import type { Mount } from "../../../../../lib/docker/mounts.ts";
+import { randomNumbers } from "../../../../support/random.ts";
 
 const nameOf = (key: string) => `serf-dev-db-1-${key}`;
 const mountsOf = (volumes: Readonly<Record<string, string>>): Mount[] =>

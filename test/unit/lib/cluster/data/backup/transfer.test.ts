@@ -2,9 +2,9 @@ import { writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterEach, expect, test, vi } from "vitest";
-import { copy } from "../../../../../lib/apps/backup/transfer.ts";
-import { FakeEngine } from "../../../support/fakeEngine.ts";
-import { temporaryFolder } from "../../../support/temporaryFolder.ts";
+import { copy } from "../../../../../../lib/cluster/data/backup/transfer.ts";
+import { FakeEngine } from "../../../../support/fakeEngine.ts";
+import { temporaryFolder } from "../../../../support/temporaryFolder.ts";
 
 afterEach(() => vi.unstubAllEnvs());
 

@@ -1,7 +1,7 @@
 // Saves and restores what Docker's archives leave out of a volume: ACLs and other extended attributes.
 //
 // It runs in the container through which a backup is copied, with the argument save or restore. The paths and the
-// report are shared with lib/apps/backup.
+// report are shared with lib/cluster/data/backup.
 package main
 
 import (

@@ -1,18 +1,21 @@
 import { expect, test } from "vitest";
-import type { Manifest } from "../../../../lib/apps/backup/archive.ts";
-import { volumesToBackUp, volumesToRestore } from "../../../../lib/apps/backup/selection.ts";
+import type { Manifest } from "../../../../../lib/cluster/data/backup/archive.ts";
+import {
+  volumesToBackUp,
+  volumesToRestore,
+} from "../../../../../lib/cluster/data/backup/selection.ts";
 import {
   groupVolumes,
   imageVolumeName,
   type MountingContainer,
   type StackGroups,
-} from "../../../../lib/apps/groupVolumes.ts";
-import { isAppVolume } from "../../../../lib/cluster/observe/leftovers.ts";
-import type { FoundVolume } from "../../../../lib/docker/found.ts";
-import { listedEngine } from "../../../../lib/docker/storedEngines.ts";
-import { labelsOf } from "../../../../lib/naming/labels.ts";
-import { randomNumbers } from "../../../support/random.ts";
-import { onlyEngine } from "../../support/engines.ts";
+} from "../../../../../lib/cluster/data/groupVolumes.ts";
+import { isAppVolume } from "../../../../../lib/cluster/observe/leftovers.ts";
+import type { FoundVolume } from "../../../../../lib/docker/found.ts";
+import { listedEngine } from "../../../../../lib/docker/storedEngines.ts";
+import { labelsOf } from "../../../../../lib/naming/labels.ts";
+import { randomNumbers } from "../../../../support/random.ts";
+import { onlyEngine } from "../../../support/engines.ts";
 
 const labels = labelsOf("serf", "dev");
 const anonymous = "a".repeat(64);

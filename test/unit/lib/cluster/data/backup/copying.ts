@@ -6,16 +6,16 @@ import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { pack } from "tar-stream";
 import { afterEach, vi } from "vitest";
-import { type Manifest, manifestFile } from "../../../../../lib/apps/backup/archive.ts";
-import type { AttributeReport } from "../../../../../lib/apps/backup/attributes.ts";
-import type * as transfer from "../../../../../lib/apps/backup/transfer.ts";
-import { filesOfArchive } from "../../../../../lib/docker/archive.ts";
-import type { FoundLabels } from "../../../../../lib/docker/found.ts";
-import { type FakeContainer, FakeEngine } from "../../../support/fakeEngine.ts";
-import { writeArchive } from "../../../support/fakeEngine/archives.ts";
-import { temporaryFolder } from "../../../support/temporaryFolder.ts";
+import { type Manifest, manifestFile } from "../../../../../../lib/cluster/data/backup/archive.ts";
+import type { AttributeReport } from "../../../../../../lib/cluster/data/backup/attributes.ts";
+import type * as transfer from "../../../../../../lib/cluster/data/backup/transfer.ts";
+import { filesOfArchive } from "../../../../../../lib/docker/archive.ts";
+import type { FoundLabels } from "../../../../../../lib/docker/found.ts";
+import { type FakeContainer, FakeEngine } from "../../../../support/fakeEngine.ts";
+import { writeArchive } from "../../../../support/fakeEngine/archives.ts";
+import { temporaryFolder } from "../../../../support/temporaryFolder.ts";
 
-vi.mock(import("../../../../../lib/apps/backup/transfer.ts"), async (original) => {
+vi.mock(import("../../../../../../lib/cluster/data/backup/transfer.ts"), async (original) => {
   const copy: typeof transfer.copy = (engine, ends, work) => {
     if (!(engine instanceof CopyingEngine)) throw new Error("Only a CopyingEngine can copy.");
     return engine.copy(ends, work);

@@ -1,8 +1,9 @@
 /** Decides which volumes go into a backup, and which come out of it. */
-import { destroyCommand, upCommand } from "../../host/advice.ts";
-import { UserError } from "../../host/errors.ts";
-import { groupLabel, pathLabel, projectLabel, stackLabel } from "../../naming/labels.ts";
-import { namesOf } from "../../naming/names.ts";
+import { isAnonymous } from "../../../docker/mounts.ts";
+import { destroyCommand, upCommand } from "../../../host/advice.ts";
+import { UserError } from "../../../host/errors.ts";
+import { groupLabel, pathLabel, projectLabel, stackLabel } from "../../../naming/labels.ts";
+import { namesOf } from "../../../naming/names.ts";
 import {
   type GroupVolume,
   groupVolumes,
@@ -10,7 +11,6 @@ import {
   type MountingContainer,
   type StackGroups,
 } from "../groupVolumes.ts";
-import { isAnonymous } from "../instances.ts";
 import type { Manifest } from "./archive.ts";
 
 /**

@@ -1,9 +1,9 @@
 import { CopyingEngine } from "./copying.ts";
 import { beforeEach, expect, test } from "vitest";
-import { whilePaused } from "../../../../../lib/apps/backup/writers.ts";
-import { labels } from "../../../support/cluster.ts";
-import { type FakeContainer, refusal } from "../../../support/fakeEngine.ts";
-import { inspectedContainer } from "../../../support/fakeEngine/forms.ts";
+import { whilePaused } from "../../../../../../lib/cluster/data/backup/writers.ts";
+import { labels } from "../../../../support/cluster.ts";
+import { type FakeContainer, refusal } from "../../../../support/fakeEngine.ts";
+import { inspectedContainer } from "../../../../support/fakeEngine/forms.ts";
 
 const volumes = { "/data": "data" };
 

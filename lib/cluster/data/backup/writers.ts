@@ -1,11 +1,11 @@
 /** Keeps containers from writing to volumes while they are copied. */
-import { EngineError } from "../../docker/api.ts";
-import { pauseContainer, unpauseContainer } from "../../docker/containerChanges.ts";
-import type { Engine } from "../../docker/engine.ts";
-import type { FoundContainer, InspectedContainer } from "../../docker/found.ts";
-import { findContainers, inspect, listContainers } from "../../docker/inventory.ts";
-import { UserError } from "../../host/errors.ts";
-import { print, printNote } from "../../host/printable.ts";
+import { EngineError } from "../../../docker/api.ts";
+import { pauseContainer, unpauseContainer } from "../../../docker/containerChanges.ts";
+import type { Engine } from "../../../docker/engine.ts";
+import type { FoundContainer, InspectedContainer } from "../../../docker/found.ts";
+import { findContainers, inspect, listContainers } from "../../../docker/inventory.ts";
+import { UserError } from "../../../host/errors.ts";
+import { print, printNote } from "../../../host/printable.ts";
 import {
   jobRole,
   labelsOf,
@@ -13,7 +13,7 @@ import {
   roleLabel,
   schedulerRole,
   stackLabel,
-} from "../../naming/labels.ts";
+} from "../../../naming/labels.ts";
 
 type State = InspectedContainer["State"];
 

@@ -5,9 +5,9 @@ import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { pack } from "tar-stream";
 import { expect, test } from "vitest";
-import { verifyArchive } from "../../../../../lib/apps/backup/archive.ts";
-import { randomNumbers } from "../../../../support/random.ts";
-import { temporaryFolder } from "../../../support/temporaryFolder.ts";
+import { verifyArchive } from "../../../../../../lib/cluster/data/backup/archive.ts";
+import { randomNumbers } from "../../../../../support/random.ts";
+import { temporaryFolder } from "../../../../support/temporaryFolder.ts";
 
 const manifest = { format: 1, group: "db", volumes: [{ name: "db-1-data", path: "/data" }] };
 

@@ -1,16 +1,16 @@
 /**
  * Docker's archives have neither ACLs nor other extended attributes. Without its ACL a file grants its group the ACL's
- * mask, which is often more than before. The program in `components/apps/images/attributes` saves and restores them.
+ * mask, which is often more than before. The program in `components/cluster/images/attributes` saves and restores them.
  */
 import { once } from "node:events";
 import { join } from "node:path";
-import { filesOfArchive, getArchive } from "../../docker/archive.ts";
-import type { Engine } from "../../docker/engine.ts";
-import { buildImage } from "../../docker/images/build.ts";
-import { hashBuild } from "../../docker/images/buildContext.ts";
-import { findImage } from "../../docker/images/pull.ts";
-import { packageFolder } from "../../host/packageFolder.ts";
-import { onOneLine, printNote } from "../../host/printable.ts";
+import { filesOfArchive, getArchive } from "../../../docker/archive.ts";
+import type { Engine } from "../../../docker/engine.ts";
+import { buildImage } from "../../../docker/images/build.ts";
+import { hashBuild } from "../../../docker/images/buildContext.ts";
+import { findImage } from "../../../docker/images/pull.ts";
+import { packageFolder } from "../../../host/packageFolder.ts";
+import { onOneLine, printNote } from "../../../host/printable.ts";
 
 /** Files that have something in common. */
 interface Finding {
@@ -42,7 +42,7 @@ export async function provideAttributesImage(
   engine: Engine,
   chooseBuilder: () => Promise<string | undefined>,
 ): Promise<string> {
-  const context = join(packageFolder, "components/apps/images/attributes");
+  const context = join(packageFolder, "components/cluster/images/attributes");
   const image = `serf-base/attributes:${hashBuild(context, {})}`;
   if ((await findImage(engine, image)) !== undefined) return image;
   const builder = await chooseBuilder();

@@ -1,9 +1,9 @@
 import { backupFile, CopyingEngine } from "./copying.ts";
 import { beforeEach, expect, test } from "vitest";
-import type { Manifest } from "../../../../../lib/apps/backup/archive.ts";
-import { restoreBackup } from "../../../../../lib/apps/backup/restore.ts";
-import { labels } from "../../../support/cluster.ts";
-import { refusal } from "../../../support/fakeEngine.ts";
+import type { Manifest } from "../../../../../../lib/cluster/data/backup/archive.ts";
+import { restoreBackup } from "../../../../../../lib/cluster/data/backup/restore.ts";
+import { labels } from "../../../../support/cluster.ts";
+import { refusal } from "../../../../support/fakeEngine.ts";
 
 const [data, logs] = ["serf-test-db-1-data", "serf-test-db-1-logs"];
 const manifest: Manifest = {

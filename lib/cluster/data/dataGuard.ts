@@ -5,15 +5,9 @@
  * folders in which the image keeps data, and are refused as soon as the image is known.
  */
 import { normalize } from "node:path/posix";
-import type { App } from "../settings/apps/app.ts";
+import { isAnonymous, isTemporary, type Mount } from "../../docker/mounts.ts";
+import type { Program } from "../../settings/program.ts";
 import { type GroupVolume, imageVolumeName } from "./groupVolumes.ts";
-import { isAnonymous, isTemporary } from "./instances.ts";
-
-/** A folder of an instance, and the name of its volume on the engine. */
-export interface Mount {
-  readonly path: string;
-  readonly name: string;
-}
 
 interface PreviousMount extends Mount {
   /** Whether the settings declared the mount. Otherwise it comes from a VOLUME instruction of the image. */
@@ -35,7 +29,7 @@ export interface OrphanedVolume extends Pick<GroupVolume, "name" | "group" | "pa
 
 export interface InstanceData {
   readonly group: string;
-  readonly detached: App["detachedVolumes"];
+  readonly detached: Program["detachedVolumes"];
   /** The mounts that the settings name now. The name of a host folder is its path on the host. */
   readonly declared: readonly Mount[];
   /** The mounts of the instance's last released container; undefined if there is none, as after a destroy. */

@@ -5,9 +5,10 @@
  * `PREFIX-GROUP-INDEX-KEY` is ambiguous, since groups and keys may have numbers between dashes. They only decide for a
  * volume that nothing uses, such as that of a removed group.
  */
-import { type Engines, listOnEach } from "../docker/engine.ts";
-import type { FoundContainer, FoundVolume } from "../docker/found.ts";
-import { listContainers, listVolumes } from "../docker/inventory.ts";
+import { type Engines, listOnEach } from "../../docker/engine.ts";
+import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
+import { listContainers, listVolumes } from "../../docker/inventory.ts";
+import { isAnonymous, isTemporary } from "../../docker/mounts.ts";
 import {
   appRole,
   hasLabels,
@@ -19,10 +20,9 @@ import {
   projectLabel,
   roleLabel,
   stackLabel,
-} from "../naming/labels.ts";
-import { namesOf } from "../naming/names.ts";
-import type { App } from "../settings/apps/app.ts";
-import { isAnonymous, isTemporary } from "./instances.ts";
+} from "../../naming/labels.ts";
+import { namesOf } from "../../naming/names.ts";
+import type { Program } from "../../settings/program.ts";
 
 export interface StackGroups {
   /** The stack's labels. The state does not count: data outlives it. */
@@ -30,7 +30,7 @@ export interface StackGroups {
   /** The configured groups. */
   readonly groups: readonly {
     readonly name: string;
-    readonly app?: Pick<App, "volumes" | "sharedVolumes">;
+    readonly app?: Pick<Program, "volumes"> & { readonly sharedVolumes: Program["volumes"] };
   }[];
   /** In another program, the cluster's part of the names of its instances' volumes. Default: none. */
   readonly resourcePrefix?: string;

@@ -2,8 +2,8 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { extract, pack } from "tar-stream";
 import { expect, test } from "vitest";
-import { editEntries } from "../../../../../lib/apps/backup/tarEntries.ts";
-import { randomNumbers } from "../../../../support/random.ts";
+import { editEntries } from "../../../../../../lib/cluster/data/backup/tarEntries.ts";
+import { randomNumbers } from "../../../../../support/random.ts";
 
 interface File {
   readonly name: string;

@@ -3,11 +3,11 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { type Engine, environmentFor } from "../../docker/engine.ts";
-import { requestIgnoringGone } from "../../docker/requests.ts";
-import { UserError } from "../../host/errors.ts";
-import { printNote } from "../../host/printable.ts";
-import { run } from "../../host/run.ts";
+import { type Engine, environmentFor } from "../../../docker/engine.ts";
+import { requestIgnoringGone } from "../../../docker/requests.ts";
+import { UserError } from "../../../host/errors.ts";
+import { printNote } from "../../../host/printable.ts";
+import { run } from "../../../host/run.ts";
 import { volumesFolder } from "./archive.ts";
 
 /** A tar archive without entries. */

@@ -3,12 +3,12 @@ import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { beforeEach, expect, test } from "vitest";
-import { verifyArchive } from "../../../../../lib/apps/backup/archive.ts";
-import { writeBackup } from "../../../../../lib/apps/backup/backup.ts";
-import { filesOfArchive } from "../../../../../lib/docker/archive.ts";
-import { listVolumes } from "../../../../../lib/docker/inventory.ts";
-import type { FakeContainer } from "../../../support/fakeEngine.ts";
-import { temporaryFolder } from "../../../support/temporaryFolder.ts";
+import { verifyArchive } from "../../../../../../lib/cluster/data/backup/archive.ts";
+import { writeBackup } from "../../../../../../lib/cluster/data/backup/backup.ts";
+import { filesOfArchive } from "../../../../../../lib/docker/archive.ts";
+import { listVolumes } from "../../../../../../lib/docker/inventory.ts";
+import type { FakeContainer } from "../../../../support/fakeEngine.ts";
+import { temporaryFolder } from "../../../../support/temporaryFolder.ts";
 
 let engine: CopyingEngine;
 let writers: FakeContainer[];

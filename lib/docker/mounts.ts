@@ -1,0 +1,15 @@
+/** A folder of a container, and the name of its volume on the engine. */
+export interface Mount {
+  readonly path: string;
+  readonly name: string;
+}
+
+/** Whether the content of a folder may be lost at any time, by the Filesystem Hierarchy Standard. */
+export function isTemporary(folder: string): boolean {
+  return /^\/(tmp|run|var\/(tmp|run|cache))(\/|$)/.test(folder);
+}
+
+/** Whether a volume is anonymous. Docker deletes an anonymous volume with the container that it was created for. */
+export function isAnonymous(volume: string): boolean {
+  return /^[0-9a-f]{64}$/.test(volume);
+}
