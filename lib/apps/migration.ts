@@ -4,6 +4,7 @@ import { filesOfArchive, getArchive } from "../docker/archive.ts";
 import type { Engine } from "../docker/engine.ts";
 import { inspect, listOwnContainers } from "../docker/inventory.ts";
 import { containerLog, describeLogTail } from "../docker/logs.ts";
+import { isAnonymous, isTemporary } from "../docker/mounts.ts";
 import { stopContainer } from "../docker/requests.ts";
 import { poll } from "../host/poll.ts";
 import { onOneLine, quoted, printNote } from "../host/printable.ts";
@@ -13,8 +14,6 @@ import {
   type InstanceContainer,
   type InstanceState,
   instanceState,
-  isAnonymous,
-  isTemporary,
   startContainer,
 } from "./instances.ts";
 import type { AppRelease, ReleaseCommand, ReleaseInput } from "./releaseInput.ts";
