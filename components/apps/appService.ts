@@ -3,7 +3,7 @@ import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
 import { imageVolumePaths } from "../../lib/apps/dataFolders.ts";
 import { programBehind, secretsEntrypoint } from "../../lib/apps/entrypoint.ts";
-import { readAppFiles } from "../../lib/apps/files.ts";
+import { readUploads } from "../../lib/cluster/files/uploads.ts";
 import { checkOf } from "../../lib/apps/instances.ts";
 import type { AppImagePlan } from "../../lib/apps/plan/images.ts";
 import type { PlannedAppService } from "../../lib/apps/plan/services.ts";
@@ -79,7 +79,7 @@ export class AppService extends pulumi.ComponentResource {
     };
     const task = describeAppTask(args.service, labels, image.ref);
     const owner = { fileUid: "0", fileGid: "0" };
-    const configs = readAppFiles(app).map(({ content, path, isExecutable, mode }, index) => ({
+    const configs = readUploads(app).map(({ content, path, isExecutable, mode }, index) => ({
       ...declareConfig(`${name}-file-${index + 1}`, content, labels, this),
       ...owner,
       fileName: path,

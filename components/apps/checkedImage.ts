@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { readAppFiles } from "../../lib/apps/files.ts";
+import { readUploads } from "../../lib/cluster/files/uploads.ts";
 import type { AppPlan } from "../../lib/apps/plan/app.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
@@ -28,7 +28,8 @@ export function checkedImage(
       ...app,
       setting: `groups.${group}.app`,
       workingDir: app.containerOptions.workingDir as string | undefined,
-      files: readAppFiles(app).map(({ path }) => path),
+      uploads: readUploads(app),
+      added: [],
       mounts: mounts.map(({ path }) => path),
     };
     await checkStart(engine, { ref: image.ref, id }, container, labels);

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "node:util";
 import { dataFolders } from "../../lib/apps/dataFolders.ts";
 import { secretsEntrypoint } from "../../lib/apps/entrypoint.ts";
-import { readAppFiles } from "../../lib/apps/files.ts";
+import { readUploads } from "../../lib/cluster/files/uploads.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import { isUnchangedLegacy } from "../../lib/apps/recorded.ts";
 import { isInFolder, stagedPath } from "../../lib/apps/volumeFiles.ts";
@@ -169,7 +169,7 @@ export function releaseArgs(
 
 /** @param pathOf returns the upload path for an entry of the setting `files`. */
 function uploadsOf({ app, secretFiles }: AppPlan, pathOf = (path: string) => path) {
-  const files = readAppFiles(app).map((file) => ({ ...file, path: pathOf(file.path) }));
+  const files = readUploads(app).map((file) => ({ ...file, path: pathOf(file.path) }));
   return uploadArgs(secretFiles, files);
 }
 

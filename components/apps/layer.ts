@@ -18,10 +18,7 @@ import type { Agents } from "../../lib/cluster/plan/agents.ts";
 import type { ClusterExtension } from "../../lib/cluster/plan/extension.ts";
 import type { SwarmObject } from "../../lib/cluster/swarm/nameLimits.ts";
 import type { Inventory } from "../../lib/docker/found.ts";
-import { filesBelow, readText, sizeOf } from "../../lib/host/localFiles.ts";
 import { printable } from "../../lib/host/printable.ts";
-import { envFileWarnings } from "../../lib/settings/apps/envFiles.ts";
-import { filesWarnings } from "../../lib/settings/apps/fileRules.ts";
 import { wantedPorts } from "../../lib/settings/apps/ports.ts";
 import { appNotes, appWarnings } from "../../lib/settings/apps/rules.ts";
 import type { Settings } from "../../lib/settings/types.ts";
@@ -45,13 +42,7 @@ export interface AppsPlan extends StackPlan, AppContext {
 export async function createAppsLayer(input: LayerInput): Promise<Layer<AppsPlan>> {
   // An interrupted release outlives Pulumi, and changes the engine until it has finished or rolled back.
   if (!isReadOnlyRun()) await awaitRunningRelease(input.owner.labels);
-  const fileWarnings = input.settings.groups.flatMap((group) => [
-    ...filesWarnings(group, { sizeOf, filesBelow }),
-    ...envFileWarnings(group, readText),
-  ]);
-  for (const warning of [...appWarnings(input.settings), ...fileWarnings]) {
-    void pulumi.log.warn(printable(warning));
-  }
+  for (const warning of appWarnings(input.settings)) void pulumi.log.warn(printable(warning));
   for (const note of appNotes(input.settings)) void pulumi.log.info(note);
   const haproxyFallback = input.settings.balancer && (await chooseHaproxyImage(input));
   return new AppsLayer(input, planBalancer({ ...input, haproxyFallback }));

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { digestOf } from "../../lib/apps/fileList.ts";
-import { readAppFiles } from "../../lib/apps/files.ts";
-import type { JobFiles } from "../../lib/apps/jobFiles.ts";
+import { digestOf } from "../../lib/cluster/files/fileList.ts";
+import { readUploads } from "../../lib/cluster/files/uploads.ts";
+import type { JobFiles } from "../../lib/cluster/files/volumeFiles.ts";
 import type { AppPlan, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import type { AppPreparationInput, AppPreparationResult } from "../../lib/apps/preparation.ts";
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
@@ -81,7 +81,7 @@ function jobFilesOf(
   instances: readonly PreparedInstance[],
 ): pulumi.Output<JobFiles[]> {
   const digests = Object.fromEntries(
-    readAppFiles(app).map(({ path, content }) => [path, digestOf(Buffer.from(content, "base64"))]),
+    readUploads(app).map(({ path, content }) => [path, digestOf(Buffer.from(content, "base64"))]),
   );
   const jobs = instances.map(({ volumes, facts }) =>
     pulumi

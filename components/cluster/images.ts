@@ -1,6 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
 import { planBuild } from "../../lib/cluster/changes/builds.ts";
-import { addedFiles } from "../../lib/cluster/containers/workload.ts";
 import { imageOnEngines, specOf } from "../../lib/cluster/plan/agents.ts";
 import { handlerCheckOf } from "../../lib/cluster/plan/handlers.ts";
 import { registryImageName, registryOf } from "../../lib/docker/images/registry.ts";
@@ -15,6 +14,8 @@ import {
   isEarlierImage,
   upgradeNote,
 } from "../../lib/serf/image.ts";
+import { addedPrograms, handlersPath } from "../../lib/settings/memberPaths.ts";
+import { isAtOrBelow } from "../../lib/settings/strings.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import { baseImageResource } from "../stack/workloadImages.ts";
 import { type BuiltImage, MemberImage } from "./memberImage.ts";
@@ -112,22 +113,26 @@ function declareWorkloadImages(
   plan: StackPlan,
   serfImages: ReadonlyMap<string, MemberImage>,
 ): WorkloadImage[] {
-  const { agents, nameOf, recorded, settings } = plan;
+  const { agents, nameOf, recorded } = plan;
   return [...plan.workloadImages].map(([group, { base, serfImage, source }]) => {
     const setting = `groups.${group}.workload`;
     const check = handlerCheckOf(plan, [group], setting);
-    const workload = settings.groups.find(({ name }) => name === group)!.workload!;
-    const isChanged = agents.joiners.some(
-      (member) =>
-        member.group === group && recorded.specs.get(member.name) !== specOf(member.container),
+    const members = agents.joiners.filter((member) => member.group === group);
+    const workload = members[0]!.container.workload!;
+    const { environment, user, uploads } = workload;
+    const isChanged = members.some(
+      ({ name, container }) => recorded.specs.get(name) !== specOf(container),
     );
+    const scripts = uploads.filter(({ path }) => isAtOrBelow(path, handlersPath));
+    const added = [...addedPrograms, handlersPath];
+    const mounts = Object.values(workload.volumes);
     const args = {
       base: base.kind === "built" ? planBuild(plan, base.source) : base,
       baseName: nameOf(baseImageResource(group)),
       serfImage: serfImages.get(serfImage)!,
       build: planBuild(plan, source),
-      handlerCheck: check && { ...check, path: workload.environment["PATH"], user: workload.user },
-      container: isChanged ? { ...workload, setting, files: addedFiles, mounts: [] } : undefined,
+      handlerCheck: check && { ...check, path: environment["PATH"], user, scripts },
+      container: isChanged ? { ...workload, setting, added, mounts } : undefined,
     };
     // Only the first engine builds, so the resources are not named after it.
     const engine = { ...plan.engines[0], name: undefined, link: plan.link };

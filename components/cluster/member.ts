@@ -76,7 +76,7 @@ export function declareMember(
   const role = agentRoles.find((agentRole) => agentRole === group) ?? "joiner";
   const marks = { role, group, generation, engine: engine.name };
   const allLabels = containerLabels(labels, description, marks);
-  const uploads = uploadArgs(secretFiles);
+  const uploads = uploadArgs(secretFiles, container.workload?.uploads);
   const args = {
     ...containerArgs(name, description, allLabels, engine.network.networkName),
     ...(uploads.length > 0 && { uploads }),
@@ -89,10 +89,19 @@ export function declareMember(
       provider: engine.link.providers.docker,
       deletedWith: engine.gracefulLeave,
       ignoreChanges: settledPorts(args.ports, recordedPorts),
+      ...deleteTimeoutFor(description.stopGrace),
       ...opts,
       deleteBeforeReplace: true,
     },
   );
   slot?.report(knownValue(resource.id).then((currentId) => currentId !== recordedId));
   return { resource, engine, hasWorkload: container.workload !== undefined };
+}
+
+/** Seconds after which the provider by default gives up on deleting a container, even one that is still stopping. */
+const providerDeleteTimeout = 1200;
+
+function deleteTimeoutFor(stopGrace: number): pulumi.CustomResourceOptions {
+  if (stopGrace < providerDeleteTimeout / 2) return {};
+  return { customTimeouts: { delete: `${stopGrace + providerDeleteTimeout}s` } };
 }

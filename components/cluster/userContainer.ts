@@ -1,7 +1,7 @@
 /** The part of `lib/cluster/containers/userContainer.ts` that needs Pulumi. */
 import * as pulumi from "@pulumi/pulumi";
 import { type CheckedContainer, findStartErrors } from "../../lib/cluster/containers/startCheck.ts";
-import type { UploadedFile } from "../../lib/cluster/containers/userContainer.ts";
+import type { UploadedFile } from "../../lib/cluster/files/uploads.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { currentImage } from "../../lib/docker/images/currentImage.ts";
 import { ignoreEngineError } from "../../lib/docker/images/pull.ts";

@@ -116,7 +116,7 @@ interface SecretArgs {
 function namedSecrets({ secrets = {}, groups = {}, balancer }: SecretArgs) {
   if (!Object.hasOwn(secrets, unknownString)) return secrets;
   const names = Object.values(groups).flatMap(({ app, workload }) => [
-    ...(app?.secrets ?? []),
+    ...((app ?? workload)?.secrets ?? []),
     ...Object.values((app ?? workload)?.secretEnvironment ?? {}),
   ]);
   const all = [...names, balancer?.tls?.certificate ?? []].flat();

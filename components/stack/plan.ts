@@ -17,11 +17,12 @@ import { recordedOwner } from "../../lib/cluster/state/recorded.ts";
 import type { FoundVolume } from "../../lib/docker/found.ts";
 import { removedEngines } from "../../lib/docker/storedEngines.ts";
 import { currentUser } from "../../lib/host/backend.ts";
+import { printable } from "../../lib/host/printable.ts";
 import { namesOf } from "../../lib/naming/names.ts";
 import { recordFact } from "../../lib/review/facts.ts";
 import { advertiseWarnings } from "../../lib/settings/advertiseRules.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
-import { outsideSourceNotes } from "../../lib/settings/localSources.ts";
+import { localFileWarnings, outsideSourceNotes } from "../../lib/settings/localSources.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImages } from "./baseImages.ts";
 import type { Cluster } from "./cluster.ts";
@@ -58,6 +59,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   const { isReachable } = source;
   const topology = chooseTopology(settings);
   for (const warning of advertiseWarnings(settings)) void pulumi.log.warn(warning);
+  for (const warning of localFileWarnings(settings)) void pulumi.log.warn(printable(warning));
   if (pulumi.runtime.isDryRun()) {
     for (const note of outsideSourceNotes(settings)) {
       void pulumi.log.info(note);

@@ -1,35 +1,12 @@
-/** The files that the containers of an app get in addition to their image. */
-import { constants, readFileSync, statSync } from "node:fs";
-import { dirname, join } from "node:path/posix";
-import type { UploadedFile } from "../cluster/containers/userContainer.ts";
+/** The files that are taken from an app's images. */
+import { dirname } from "node:path/posix";
 import { getArchive, putArchive, withUnstartedContainer } from "../docker/archive.ts";
 import type { Engine } from "../docker/engine.ts";
-import { expandHome, filesBelow, sizeOf } from "../host/localFiles.ts";
 import { findImage } from "../docker/images/pull.ts";
 import { inspect } from "../docker/inventory.ts";
 import type { Labels } from "../naming/labels.ts";
-import type { App } from "../settings/apps/app.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 import type { Version } from "./versions.ts";
-
-/** Write permissions of group and others depend on the umask of a checkout, which must not cause a release. */
-const keptPermissions = 0o755;
-
-export function readAppFiles({ files }: App): UploadedFile[] {
-  const read = (path: string, source: string): UploadedFile => ({
-    path,
-    content: readFileSync(source, "base64"),
-    isExecutable: (statSync(source).mode & constants.S_IXUSR) !== 0,
-  });
-  return Object.entries(files).flatMap(([path, entry]) => {
-    const source = expandHome(entry);
-    if (sizeOf(source) !== "folder") return read(path, source);
-    return filesBelow(source).map((file) => ({
-      ...read(join(path, file), join(source, file)),
-      mode: statSync(join(source, file)).mode & keptPermissions,
-    }));
-  });
-}
 
 /**
  * Copies the previous version's assets into the instances that have never run. Asset names change with their content,

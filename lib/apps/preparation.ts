@@ -4,7 +4,7 @@ import { createVolume } from "../docker/requests.ts";
 import type { Labels } from "../naming/labels.ts";
 import { shell } from "./entrypoint.ts";
 import { filesIn } from "./files.ts";
-import { type JobFiles, prepareJobFiles } from "./jobFiles.ts";
+import { type JobFiles, prepareJobFiles } from "../cluster/files/volumeFiles.ts";
 
 export interface AppPreparationInput {
   /** The image's ID. */

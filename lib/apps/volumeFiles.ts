@@ -21,7 +21,7 @@ import {
   stackLabel,
   stateLabel,
 } from "../naming/labels.ts";
-import { digestOf, type ListedFile, planFileChanges } from "./fileList.ts";
+import { digestOf, type ListedFile, planFileChanges } from "../cluster/files/fileList.ts";
 import {
   readFile,
   readPath,
@@ -29,7 +29,7 @@ import {
   toolImageAmong,
   volumePathOf,
   writeFiles,
-} from "./volumePaths.ts";
+} from "../cluster/files/volumePaths.ts";
 
 const stagingFolder = "/.serf/files";
 

@@ -60,12 +60,12 @@ export async function stateOf(engine: Engine, container: string) {
 /**
  * Stops a container with its own stop timeout. Does nothing if the container has exited or is gone.
  *
- * @param seconds the longest stop timeout that the container may have.
+ * @param seconds the longest stop timeout that the container may have. Default: the largest `stopTimeout`.
  */
 export async function stopContainer(
   engine: Engine,
   container: string,
-  seconds: number,
+  seconds = 86_400,
 ): Promise<void> {
   const timeout = (seconds + 30) * 1000;
   await requestIfExists(engine, { method: "POST", path: `/containers/${container}/stop`, timeout });

@@ -82,6 +82,9 @@ export const specLabel = "serf.spec";
 /** On the container of a member with a workload: the workload's `image`, or the folder of its `build`. */
 export const workloadLabel = "serf.workload";
 
+/** On such a container, if the workload has `files`: a hash of their paths, modes and contents. */
+export const filesLabel = "serf.files";
+
 /** On such a container: how often the values of its secrets have changed. */
 export const secretsRevisionLabel = "serf.secrets-revision";
 

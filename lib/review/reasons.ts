@@ -1,5 +1,5 @@
 /** Why a member or a service changes, in the names of the settings instead of those of the provider's inputs. */
-import { engineLabel, secretsRevisionLabel, specLabel } from "../naming/labels.ts";
+import { engineLabel, filesLabel, secretsRevisionLabel, specLabel } from "../naming/labels.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
 import { defaultGroup } from "../settings/groups.ts";
 import type { PreviewStep } from "./preview.ts";
@@ -16,8 +16,8 @@ interface Cause {
   readonly phrase?: string;
 }
 
-/** An image also changes with files and tags, so this phrase can stand beside settings. */
-const newImage = "a new image";
+/** Images and files also change while their settings do not, so these phrases can stand beside other settings. */
+const [newImage, otherFiles] = ["a new image", "other files"];
 
 const advertised = "advertise advertisePorts";
 
@@ -51,13 +51,17 @@ const causes: readonly Cause[] = [
   },
   {
     inputs: "envs rpcPort",
-    settings: "rpcPort workload.environment workload.secretEnvironment workload.port",
+    settings:
+      "rpcPort workload.environment workload.envFile workload.secretEnvironment workload.port workload.entrypoint " +
+      "workload.joinFirst workload.check workload.checkCommand workload.minUptime workload.stopTimeout workload.after",
     phrase: "other environment variables",
   },
+  { inputs: filesLabel, settings: "workload.files", phrase: otherFiles },
   { inputs: "user", settings: "workload.user", phrase: "another user" },
   {
     inputs: `${secretsRevisionLabel} secrets`,
-    settings: "secrets gossipKey keyRotation workload.secretEnvironment balancer.tls",
+    settings:
+      "secrets gossipKey keyRotation workload.secrets workload.secretEnvironment balancer.tls",
     phrase: "other secrets",
   },
   {
@@ -72,7 +76,11 @@ const causes: readonly Cause[] = [
     settings: `subnet engines publishAddress app.network ${advertised}`,
     phrase: "another network or address",
   },
-  { inputs: "volumes", settings: "engines balancer.tls.email", phrase: "other volumes" },
+  {
+    inputs: "volumes",
+    settings: "engines workload.volumes balancer.tls.email",
+    phrase: "other volumes",
+  },
   { inputs: `${engineLabel} placement`, settings: "engines on", phrase: "another placement" },
   { inputs: `${specLabel} options`, settings: "agent", except: "agent.log_level" },
   { inputs: "stopTimeout", settings: "balancer.count" },
@@ -128,7 +136,8 @@ export function reasonsOf(
     });
   const names = [...new Set(found.flatMap((cause) => cause.names))].sort();
   const phrases = found.flatMap((cause) => (cause.names.length === 0 && cause.phrase) || []);
-  return [...names, ...phrases.filter((phrase) => names.length === 0 || phrase === newImage)];
+  const isShown = (phrase: string) => names.length === 0 || [newImage, otherFiles].includes(phrase);
+  return [...names, ...phrases.filter(isShown)];
 }
 
 /** Splits a path into, for example, `groups.web.` and `tags.zone`. The prefix is empty outside `groups`. */

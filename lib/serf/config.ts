@@ -230,6 +230,9 @@ export function mergeTags(current: Tags, previouslyDeclared: Tags, declared: Tag
 
 export const roleTag = "role";
 
+/** Whether a workload is ready now, as `true` or `false`; docker/member sets it. */
+export const readyTag = "ready";
+
 /** @param role `seed`, `host` or the name of a group of joiners. */
 export function memberTags(
   role: string,
@@ -252,15 +255,10 @@ export const leaveTime = 3500;
 
 /**
  * Seconds that an agent has to leave before it is killed: Serf's own time plus a margin for a busy host. Includes
- * `defaultStopTimeout` in components/apps/images/balancer/container.go.
+ * `defaultStopTimeout` in components/apps/images/balancer/container.go, and `drainTime` in docker/member. A
+ * workload has its `stopTimeout` in addition.
  */
 export const stopGrace = 10;
-
-/**
- * {@link stopGrace} for a member with a workload, which keeps running while the others drop the member, and then has
- * its own time to exit; see `drainTime` and `stopTimeout` in docker/member.
- */
-export const workloadStopGrace = 20;
 
 /**
  * {@link stopGrace} for a Swarm task. Agents leave within seconds, but the provider fails to delete a service if one of

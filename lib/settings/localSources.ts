@@ -13,6 +13,9 @@ import { projectFolder } from "../host/projectFiles.ts";
 import { isWithin, realPath, secretFileDetector, secretPlaceWithin } from "../host/secretFiles.ts";
 import type { AppGroup } from "./apps/groups.ts";
 import { hostFoldersOf } from "./apps/mounts.ts";
+import { envFileWarnings } from "./envFiles.ts";
+import { filesWarnings } from "./fileRules.ts";
+import { programsOf } from "./program.ts";
 
 export interface LocalSource {
   /** The setting's full key. */
@@ -35,19 +38,12 @@ interface Reading {
 }
 
 function localSources({ handlerFolder, groups }: Reading): LocalSource[] {
-  const ofApps = groups.flatMap(({ name, app }) => {
-    if (app === undefined) return [];
-    const key = `groups.${name}.app`;
-    return [
-      ...sourcesOf(`${key}.files`, "tree", Object.values(app.files)),
-      ...sourcesOf(`${key}.envFile`, "file", app.envFile),
-      ...buildSources(`${key}.build`, app.build),
-    ];
-  });
-  const ofWorkloads = groups.flatMap(({ name, workload }) =>
-    buildSources(`groups.${name}.workload.build`, workload?.build),
-  );
-  return [...sourcesOf("handlerFolder", "context", [handlerFolder]), ...ofWorkloads, ...ofApps];
+  const ofPrograms = programsOf(groups).flatMap(({ setting, program }) => [
+    ...sourcesOf(`${setting}.files`, "tree", Object.values(program.files)),
+    ...sourcesOf(`${setting}.envFile`, "file", program.envFile),
+    ...buildSources(`${setting}.build`, program.build),
+  ]);
+  return [...sourcesOf("handlerFolder", "context", [handlerFolder]), ...ofPrograms];
 }
 
 function mountSources({ groups }: Reading): LocalSource[] {
@@ -136,6 +132,14 @@ function readPaths({ path, kind, dockerfile = "Dockerfile" }: LocalSource): stri
   if (kind === "file" || sizeOf(root) !== "folder") return [root];
   const below = kind === "tree" ? filesBelow(root) : [dockerfile];
   return [root, ...below.map((file) => join(root, file))];
+}
+
+/** Warnings about the size and the content of the files that apps and workloads read. */
+export function localFileWarnings({ groups }: Reading): string[] {
+  return programsOf(groups).flatMap((found) => [
+    ...filesWarnings(found.setting, found.program.files, { sizeOf, filesBelow }),
+    ...envFileWarnings(found, readText),
+  ]);
 }
 
 /** A sentence for each source outside the project, and for each link that leads out of both the source and the project. */

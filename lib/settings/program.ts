@@ -2,6 +2,7 @@
 import { buildSetting } from "./build.ts";
 import { argumentList, shellCommand } from "./commands.ts";
 import { envFileSetting, filesSetting } from "./files.ts";
+import type { LocalFiles } from "./fileRules.ts";
 import { limits } from "./parts.ts";
 import { portsSetting } from "./publishedPorts.ts";
 import { isSecretName, newInstances, setSecret, stringMap, texts } from "./strings.ts";
@@ -113,11 +114,52 @@ export const programSettings = {
 
 export type Program = Values<typeof programSettings>;
 
+export type ProgramKind = "app" | "workload";
+
+export interface ProgramGroup {
+  readonly name: string;
+  readonly app?: Program;
+  readonly workload?: Program;
+}
+
+/** An app or a workload. */
+export interface GroupProgram {
+  readonly kind: ProgramKind;
+  /** Its key, for example `groups.web.app`. */
+  readonly setting: string;
+  readonly program: Program;
+}
+
+export function programsOf(groups: readonly ProgramGroup[]): GroupProgram[] {
+  return groups.flatMap((group) =>
+    (["workload", "app"] as const).flatMap((kind) => {
+      const program = group[kind];
+      return program ? { kind, setting: `groups.${group.name}.${kind}`, program } : [];
+    }),
+  );
+}
+
+/**
+ * Errors for conflicting settings, without the program's key.
+ *
+ * @param needsPort a setting with its value that has no meaning without `port`. Default: `check`, if it is set.
+ */
+export function programConflicts(
+  kind: ProgramKind,
+  { environment, secretEnvironment, port, check }: Program,
+  needsPort = check && `check is ${check}`,
+): string[] {
+  const duplicate = Object.keys(secretEnvironment).find((name) => name in environment);
+  return [
+    duplicate &&
+      `.secretEnvironment has ${duplicate}, and so has environment; remove it from one of them`,
+    needsPort && port === undefined && `.${needsPort}, but port is not set; set the ${kind}'s port`,
+  ].filter((error) => typeof error === "string");
+}
+
 /** What the settings of a program may refer to. */
-export interface ProgramContext {
+export interface ProgramContext extends LocalFiles {
   readonly secrets: Readonly<Record<string, string>>;
-  /** A file's size; not a number if there is no such file. Default: every file exists. */
-  readonly sizeOf?: ((path: string) => unknown) | undefined;
 }
 
 /**

@@ -1,9 +1,11 @@
 /** Reads the setting `groups`, which has settings of both the cluster and the apps. */
 import { isMap } from "../host/json.ts";
-import { memberTags } from "../serf/config.ts";
+import { memberTags, readyTag } from "../serf/config.ts";
 import { readAgentOptions } from "./agent.ts";
 import { appSettings } from "./apps/app.ts";
+import { insteadOfKey } from "./apps/composeWords.ts";
 import { type AppGroup, appTags, readApp } from "./apps/groups.ts";
+import { composeAdvice } from "./composeWords.ts";
 import { readNodeLabels } from "./engines.ts";
 import { maxJoiners, defaultGroup } from "./groups.ts";
 import { readHandlerOverrides } from "./handlers.ts";
@@ -11,7 +13,7 @@ import { imageSettings } from "./parts.ts";
 import { maxTagBytes, readTags, tagBytes } from "./tags.ts";
 import { readGiven, wholeNumber } from "./values/kinds.ts";
 import { SettingsReader } from "./values/reader.ts";
-import { readWorkload, workloadSettings } from "./workload.ts";
+import { hasReadyTag, readWorkload, workloadSettings } from "./workload.ts";
 
 export const groupKeys = [
   "count",
@@ -55,10 +57,18 @@ export function readGroups(reader: SettingsReader, key: string): AppGroup[] {
       on: readNodeLabels(groupReader, "on"),
       ...("handlers" in values && { handlers: readHandlerOverrides(groupReader) }),
       ...("agent" in values && { agent: readAgentOptions(groupReader, "agent") }),
-      ...("workload" in values && { workload: readWorkload(groupReader, groupKeys) }),
+      ...("workload" in values && { workload: readWorkload(groupReader, adviceInWorkload) }),
       ...("app" in values && { app: readApp(groupReader) }),
     };
   });
+}
+
+function adviceInWorkload(key: string): string | undefined {
+  if (groupKeys.includes(key)) return "move it up, beside `workload`";
+  if (composeAdvice.has(key)) return composeAdvice.get(key);
+  return Object.hasOwn(appSettings, key) || insteadOfKey.has(key)
+    ? "only apps have that, so remove it, or use `app` instead of `workload`"
+    : undefined;
 }
 
 export function tagErrors(
@@ -75,9 +85,17 @@ export function tagErrors(
     .filter(({ count }) => count > 0)
     .map((group) => {
       const groupSubject = `groups.${group.name}.tags and tags take together`;
-      return sizeError(
-        group.name === defaultGroup ? "tags take" : groupSubject,
-        memberTags(group.name, common, { ...group.tags, ...appTags(group) }),
+      const declared = memberTags(group.name, common, { ...group.tags, ...appTags(group) });
+      if (group.workload === undefined || !hasReadyTag(group.workload))
+        return sizeError(group.name === defaultGroup ? "tags take" : groupSubject, declared);
+      if (!(readyTag in declared)) {
+        const subject = `groups.${group.name}.tags, tags and ${readyTag}=false take together`;
+        return sizeError(subject, { ...declared, [readyTag]: "false" });
+      }
+      const setting = readyTag in group.tags ? `groups.${group.name}.tags` : "tags";
+      return (
+        `${setting}.${readyTag} is ${JSON.stringify(declared[readyTag])}, but groups.${group.name}.workload has check, ` +
+        "checkCommand or joinFirst, and that tag then says whether it is ready; rename the tag"
       );
     })
     .filter((error) => error !== false);

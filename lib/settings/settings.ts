@@ -10,7 +10,7 @@ import {
   mergeUsedAddresses,
   type UsedAddresses,
 } from "./allocate.ts";
-import { withEnvFiles } from "./apps/envFiles.ts";
+import { withEnvFiles } from "./envFiles.ts";
 import { balancedApps, balancerGroup, maxInstances } from "./apps/groups.ts";
 import { wantedPorts } from "./apps/ports.ts";
 import { publishedPorts } from "./publishedPorts.ts";

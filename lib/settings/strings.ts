@@ -1,4 +1,5 @@
 /** Strings as YAML and Pulumi deliver them, and settings that are lists or maps of strings. */
+import { normalize } from "node:path/posix";
 import { byUsage, configCommand } from "../host/advice.ts";
 import { isMap, parseJson } from "../host/json.ts";
 import { json, type Setting } from "./values/kinds.ts";
@@ -11,6 +12,10 @@ export const newInstances = "new instances start; the old ones stop once the new
 export const successors = "the old instances stop before their replacements start";
 
 export const absolutePath = { allowed: "an absolute path below /", parse: matching(/^\/./) };
+
+export function isAtOrBelow(path: string, folder: string): boolean {
+  return normalize(`${path}/`).startsWith(normalize(`${folder}/`));
+}
 
 type Described = Pick<Setting<unknown>, "description" | "allowed"> &
   Partial<Pick<Setting<unknown>, "argument" | "change">>;

@@ -1,6 +1,7 @@
 import type { EngineHost } from "../docker/host.ts";
 import type { Allocation, RecordedAllocation, UsedAddresses } from "./allocate.ts";
 import type { AppGroup } from "./apps/groups.ts";
+import type { LocalFiles } from "./fileRules.ts";
 import type { JoinerGroup } from "./groups.ts";
 import type { Handler, HandlerFile } from "./handlers.ts";
 import type { LocalSource } from "./localSources.ts";
@@ -39,7 +40,7 @@ export interface ClusterSettings extends Omit<
 }
 
 /** Facts about the environment of a deployment that validation depends on. */
-export interface DeploymentFacts {
+export interface DeploymentFacts extends LocalFiles {
   readonly stack: string;
   readonly platform: NodeJS.Platform;
   /** The scripts that handlers can name. */
@@ -63,12 +64,6 @@ export interface DeploymentFacts {
   readonly taken?: UsedAddresses | undefined;
   /** The value of `pulumi:autonaming` as JSON. Default: not set. */
   readonly autonaming?: string | undefined;
-  /**
-   * A file's size in bytes; `folder` for a folder, undefined if the path does not exist. Default: assumes a small file.
-   */
-  readonly sizeOf?: (path: string) => number | "folder" | undefined;
-  /** The files and symbolic links in a folder and its subfolders, relative to it. Default: none. */
-  readonly filesBelow?: (folder: string) => readonly string[];
   /** A file's text; undefined if there is no such file, or it is not text. Default: assumes an empty file. */
   readonly readText?: (path: string) => string | undefined;
   /** Finds a path with deployment secrets that a setting would read. Default: finds none. */

@@ -1,6 +1,15 @@
 /** The setting `workload` of a group: the user's program that runs in each member's own container. */
+import { isDeepStrictEqual } from "node:util";
 import { gossipPort, rpcPort } from "../serf/config.ts";
-import { type ProgramContext, programErrors, programSettings } from "./program.ts";
+import { noCheck } from "./commands.ts";
+import { filesErrors } from "./fileRules.ts";
+import { reservedPathErrors } from "./memberPaths.ts";
+import {
+  type ProgramContext,
+  programConflicts,
+  programErrors,
+  programSettings,
+} from "./program.ts";
 import {
   flag,
   optionalText,
@@ -90,34 +99,40 @@ export const workloadSettings = {
 
 export type Workload = Values<typeof workloadSettings>;
 
+/** Whether its members have the tag `ready`. */
+export function hasReadyTag({ check, checkCommand, joinFirst }: Workload): boolean {
+  return check !== undefined || checkCommand.length > 0 || joinFirst;
+}
+
 /** The variables that the stack sets in a workload's container; see `lib/cluster/containers/workload.ts`. */
 const managedVariable = /^SERF_(WORKLOAD|DATA|RUN|SELF_NAME|RPC_ADDR|RPC_AUTH)$/;
 
-/** @param groupKeys the settings of a group, which are easily indented too far. */
-export function readWorkload(group: SettingsReader, groupKeys: readonly string[]): Workload {
+/** @param subject the setting or the file that has these variables. */
+export function managedVariableErrors(subject: string, names: readonly string[]): string[] {
+  return names
+    .filter((name) => managedVariable.test(name))
+    .map((name) => `${subject} has ${name}, which the stack sets for the agent; remove it`);
+}
+
+/** @param adviceFor returns what to do about a key that a workload does not have. */
+export function readWorkload(
+  group: SettingsReader,
+  adviceFor: (key: string) => string | undefined,
+): Workload {
   const reader = group.within("workload", "a map with image or build, and others");
   const workload = readAll(workloadSettings, reader);
-  const keys = Object.keys(workloadSettings);
-  reader.refuseOthers(keys, (key) =>
-    groupKeys.includes(key)
-      ? "move it up, beside `workload`"
-      : `a workload takes only ${keys.join(", ")}; for the rest, use \`app\` instead`,
-  );
+  reader.refuseOthers(Object.keys(workloadSettings), adviceFor);
   // A rejected setting would be reported again as missing.
   const conflicts = reader.errors.length === 0 ? combinationErrors(workload) : [];
   for (const error of conflicts) group.report(`${group.prefix}workload${error}`);
-  return workload;
+  // The image's HEALTHCHECK, which `none` turns off, does not count for a workload.
+  const hasNoCheck = isDeepStrictEqual(workload.checkCommand, [noCheck]);
+  return hasNoCheck ? { ...workload, checkCommand: [] } : workload;
 }
 
 /** Errors for conflicting settings, without the workload's key. */
 function combinationErrors(workload: Workload): string[] {
   const { image, build, environment, secretEnvironment, port, ports } = workload;
-  const duplicate = Object.keys(secretEnvironment).find((name) => name in environment);
-  const managed = Object.entries({ environment, secretEnvironment }).flatMap(([key, variables]) =>
-    Object.keys(variables)
-      .filter((name) => managedVariable.test(name))
-      .map((name) => `.${key} has ${name}, which the stack sets for the agent; remove it`),
-  );
   const agentPorts = [gossipPort, rpcPort];
   const isOfAgent = (number: number | undefined) => agentPorts.includes(number ?? 0);
   const taken = `but the agent has the ports ${agentPorts.join(" and ")} in the same container; choose another`;
@@ -128,9 +143,9 @@ function combinationErrors(workload: Workload): string[] {
     image !== undefined &&
       build !== undefined &&
       `.image is ${image}, and build is ${build.context}, but a workload has one of them; remove the other`,
-    duplicate &&
-      `.secretEnvironment has ${duplicate}, and so has environment; remove it from one of them`,
-    ...managed,
+    ...programConflicts("workload", workload),
+    ...managedVariableErrors(".environment", Object.keys(environment)),
+    ...managedVariableErrors(".secretEnvironment", Object.keys(secretEnvironment)),
     isOfAgent(port) && `.port is ${port!}, ${taken}`,
     ...ports.map(
       ({ internal }, index) =>
@@ -162,6 +177,9 @@ export function workloadErrors(
         `${setting}.ports is set, but groups.${name}.count is ${count}, and only one container can publish a port of the ` +
           "host; set count to 1, or use `app`, whose ports lead to all instances",
       ...programErrors(setting, workload, context),
+      ...filesErrors(workload.files, context, reservedPathErrors).map(
+        (error) => `${setting}.${error}`,
+      ),
     ].filter((error) => error !== false);
   });
 }

@@ -38,6 +38,23 @@ describe.for([
   });
 
   test.for([
+    [{ files: { "/a": "absent" } }, "files has /a: absent, but there is no such file"],
+    [{ files: { "/a/": "a" } }, "files has /a/: a, which is a file, but that path ends with /"],
+    [{ envFile: "absent" }, "envFile has absent, but that file is missing"],
+    [{ secrets: ["absent"] }, "secrets has absent, which is not in secrets"],
+    [{ check: "/" }, `check is /, but port is not set; set the ${key}'s port`],
+    [{ entrypoint: ["a\0b"] }, "entrypoint[0] has a null character"],
+  ] as const)("is refused with %j", ([settings, error]) => {
+    const facts = {
+      sizeOf: (path: string) => (path === "a" ? 1 : undefined),
+      readText: () => undefined,
+    };
+    expect(settingsErrorsOf({ groups: groupsWith(settings) }, facts)).toEqual([
+      expect.stringContaining(`groups.web.${key}.${error}`),
+    ]);
+  });
+
+  test.for([
     [{ command: ["serve", "a\0b"] }, "command[1] has a null character"],
     [{ environment: { A: "a\0b" } }, "environment.A has a null character"],
     [{ environment: { A: "é".repeat(65_535) } }, "environment.A takes 131072 bytes"],

@@ -1,7 +1,10 @@
-import { expect, test } from "vitest";
+import { chmodSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test, vi } from "vitest";
 import { type Declared, labelsIn, ofType, told, types } from "./support/mocks.ts";
 
 import { deploy, names } from "./support/program.ts";
+import { temporaryFolder } from "./support/temporaryFolder.ts";
 
 const workload = {
   image: "nginx:1.29",
@@ -76,4 +79,40 @@ test("the user's handlers are checked in the image that runs them, before any co
     image: containerOf(declared, "web-1").inputs["image"],
     handlers: { reconfigure: "groups.web.handlers.reconfigure" },
   });
+});
+
+test.for([
+  [undefined, 20],
+  [3600, 3610],
+] as const)("with stopTimeout %s, a member has %i s to stop", async ([stopTimeout, seconds]) => {
+  const { inputs } = containerOf(
+    await deployWith({ workload: { ...workload, stopTimeout } }),
+    "web-1",
+  );
+  expect(inputs).toMatchObject({ stopTimeout: seconds, destroyGraceSeconds: seconds });
+});
+
+test("a member gets its files, variables and secrets, and is replaced only if one of them changes", async () => {
+  vi.stubEnv("PULUMI_CONFIG_SECRET_KEYS", '["serf:secrets"]');
+  const folder = temporaryFolder();
+  const [file, envFile] = [join(folder, "file"), join(folder, "env")];
+  const web = { workload: { ...workload, files: { "/file": file }, envFile, secrets: ["key"] } };
+  const containerWith = async (text: string, variables: string, mode = 0o644) => {
+    writeFileSync(file, text);
+    chmodSync(file, mode);
+    writeFileSync(envFile, variables);
+    return containerOf(await deployWith(web, { secrets: '{"key":"value"}' }), "web-1");
+  };
+  const first = await containerWith("one", "A=1");
+  expect(first.inputs["envs"]).toContain("A=1");
+  for (const part of ["/run/secrets/key", "/file", btoa("one")])
+    expect(JSON.stringify(first.inputs["uploads"])).toContain(`"${part}"`);
+  const others = [
+    await containerWith("one", "A=1 # a comment", 0o664),
+    await containerWith("two", "A=1"),
+    await containerWith("one", "A=2"),
+    await containerWith("one", "A=1", 0o755),
+  ];
+  const isSame = (other: Declared) => labelsIn(other)["serf.spec"] === labelsIn(first)["serf.spec"];
+  expect(others.map(isSame)).toEqual([true, false, false, false]);
 });

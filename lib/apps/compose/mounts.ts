@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { isTemporary } from "../../docker/mounts.ts";
 import { readText, sizeOf } from "../../host/localFiles.ts";
 import { maxFolderFiles } from "../../settings/files.ts";
-import { isAtOrBelow } from "../../settings/apps/groups.ts";
+import { isAtOrBelow } from "../../settings/strings.ts";
 import {
   type BindKind,
   bindKind,

@@ -1,6 +1,6 @@
 /** The spec of an instance's container, and whether the state already has that container. */
 import { isDeepStrictEqual } from "node:util";
-import { readAppFiles } from "../files.ts";
+import { readUploads } from "../../cluster/files/uploads.ts";
 import { hashOf } from "../../cluster/containers/description.ts";
 import { secretFilesAmong, secretFilesOf } from "../../cluster/containers/userContainer.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
@@ -33,7 +33,7 @@ export function instanceSpec(
   const optional = {
     release,
     secretEnvironment,
-    files: readAppFiles(app),
+    files: readUploads(app),
     sharedVolumes,
     others,
     entrypoint,

@@ -3,7 +3,7 @@ import { appServiceName, type Names } from "../../naming/names.ts";
 import { secretType, serviceConfigType, serviceType } from "../../naming/resourceTypes.ts";
 import { secretsOf } from "../../settings/usedSecrets.ts";
 import type { Settings } from "../../settings/types.ts";
-import { readAppFiles } from "../files.ts";
+import { readUploads } from "../../cluster/files/uploads.ts";
 import { planAppServices, type PlannedAppService } from "./services.ts";
 
 /** The keys of the setting `secrets` that apps and the balancer use. */
@@ -22,7 +22,7 @@ export function appObjects(
     const setting = `groups.${group}`;
     return [
       { type: serviceType, resource: appServiceName(prefix, group), setting },
-      ...readAppFiles(app).map((_, index): SwarmObject => {
+      ...readUploads(app).map((_, index): SwarmObject => {
         const resource = nameOf(`${group}-app-file-${index + 1}`);
         return { type: serviceConfigType, resource, setting };
       }),

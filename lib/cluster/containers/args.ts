@@ -3,6 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import {
   type AgentRole,
   engineLabel,
+  filesLabel,
   generationLabel,
   gossipPortLabel,
   groupLabel,
@@ -48,6 +49,7 @@ export function containerLabels(
       [workloadLabel]: workload.source,
       [secretsRevisionLabel]: workload.secretsRevision,
     }),
+    ...(workload?.filesHash !== undefined && { [filesLabel]: workload.filesHash }),
   };
 }
 

@@ -113,7 +113,10 @@ export interface ContainerDescription extends CommonDescription {
   readonly otherNetworks?: readonly string[];
   readonly ports: PublishedPort[];
   readonly advertised?: { readonly memberName: string; readonly port: number };
-  readonly workload?: Pick<MemberWorkload, "source" | "hostname" | "user" | "secretsRevision">;
+  readonly workload?: Pick<
+    MemberWorkload,
+    "source" | "hostname" | "user" | "secretsRevision" | "filesHash"
+  >;
 }
 
 /** Used by the resource, the spec label, the image check and drift detection. */

@@ -13,7 +13,7 @@ import {
   roleLabel,
   workloadLabel,
 } from "../../naming/labels.ts";
-import { leaveTime, stopGrace, type StopMode, workloadStopGrace } from "../../serf/config.ts";
+import { leaveTime, stopGrace, type StopMode } from "../../serf/config.ts";
 
 /**
  * The signals that make an agent leave while its container keeps running, and reload its configuration. A workload has its
@@ -40,9 +40,6 @@ async function signalAgent(
 /** Up to this many containers can simply be stopped at once. */
 const fewContainers = 8;
 
-/** Seconds to wait for an app to stop. The engine enforces the timeout that the container has. */
-const longestStop = 86_400;
-
 /** The first Docker version in which the containers of a network can safely stop at the same moment. */
 const endpointBugFixedIn = 28;
 
@@ -66,7 +63,7 @@ export async function removeContainers(
   mode: StopMode = "leave",
 ): Promise<void> {
   const apps = containers.filter(({ labels }) => isAppRole(labels[roleLabel]));
-  await forEachParallel(apps, fewContainers, ({ id }) => stopContainer(engine, id, longestStop));
+  await forEachParallel(apps, fewContainers, ({ id }) => stopContainer(engine, id));
   const running = containers.filter((found) => found.isRunning && !apps.includes(found));
   const areMany = running.length > fewContainers;
   const hasEndpointFix = areMany && Number.parseInt(await pingEngine(engine)) >= endpointBugFixedIn;
@@ -84,12 +81,16 @@ export async function removeContainers(
   }
   await forEachParallel(containers, fewContainers, async (container) => {
     if (areMany && !hasEndpointFix && running.includes(container)) await disconnectNext(container);
-    const path = `/containers/${container.id}`;
-    const grace = workloadLabel in container.labels ? workloadStopGrace : stopGrace;
-    if (mode === "leave")
-      await requestIgnoringGone(engine, { method: "POST", path: `${path}/stop?t=${grace}` });
-    await requestIgnoringGone(engine, { method: "DELETE", path: `${path}?force=1&v=1` });
+    const path = `/containers/${container.id}?force=1&v=1`;
+    if (mode === "leave") await stopMember(container);
+    await requestIgnoringGone(engine, { method: "DELETE", path });
   });
+}
+
+async function stopMember({ id, labels, engine }: Member): Promise<void> {
+  const path = `/containers/${id}/stop?t=${stopGrace}`;
+  if (workloadLabel in labels) await stopContainer(engine, id);
+  else await requestIgnoringGone(engine, { method: "POST", path });
 }
 
 export async function disconnect(

@@ -27,5 +27,5 @@ export async function prepareMember(engine: Engine, input: MemberPreparationInpu
   const displaced = (await listOwnContainers(engine, labels)).filter(
     (container) => displaces.includes(container.name) || holdsClaimedPort(container),
   );
-  await Promise.all(displaced.map(({ id }) => stopContainer(engine, id, 1)));
+  await Promise.all(displaced.map(({ id }) => stopContainer(engine, id)));
 }

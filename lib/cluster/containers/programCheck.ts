@@ -1,7 +1,8 @@
 /** Whether a container can run a program, judged by the files of its image. In case of doubt, it can. */
-import { basename, resolve } from "node:path/posix";
+import { basename, normalize, resolve } from "node:path/posix";
 import { filesOfArchive, type PathStat } from "../../docker/archive.ts";
 import { quote } from "../../settings/values/reader.ts";
+import type { UploadedFile } from "../files/uploads.ts";
 
 export interface ImageFiles {
   readonly stat: (path: string) => Promise<PathStat | undefined>;
@@ -14,8 +15,10 @@ export interface ProgramSearch {
   /** The variable `PATH`. Default: Docker's. */
   readonly path: string | undefined;
   readonly workingDir: string;
-  /** The files and folders that it has in addition to the image's. */
-  readonly files: readonly string[];
+  /** The content of its setting `files`. */
+  readonly uploads: readonly UploadedFile[];
+  /** The other files and folders that it has in addition to the image's. */
+  readonly added: readonly string[];
   /** The paths of its volumes and host folders. */
   readonly mounts: readonly string[];
 }
@@ -26,7 +29,7 @@ export const notFound = "not found";
 const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /** Source: https://pkg.go.dev/io/fs#ModeDir */
-const folderFlag = 2 ** 31;
+export const folderFlag = 2 ** 31;
 
 /** A larger file is not fetched to see whether it is a script. */
 const maxScriptBytes = 256 * 1024;
@@ -40,10 +43,13 @@ export async function programProblem(
   search: ProgramSearch,
   scripts: readonly string[] = [],
 ): Promise<string | undefined> {
-  const { image, path = defaultPath, workingDir, files, mounts } = search;
+  const { image, path = defaultPath, workingDir, uploads, added, mounts } = search;
   const isPath = program.includes("/");
   const folders = isPath ? [""] : [...path.split(":"), ...defaultPath.split(":")];
   const candidates = new Set(folders.map((folder) => resolve("/", workingDir, folder, program)));
+  const upload = isPath && uploads.find((file) => candidates.has(normalize(file.path)));
+  if (upload) return await uploadProblem(upload, search, scripts);
+  const files = [...added, ...uploads.map((file) => file.path)];
   // By its name, since a link in the image may lead to an added file.
   const mayBeAdded =
     files.some((file) => basename(file) === basename(program) || program.startsWith(`${file}/`)) ||
@@ -66,6 +72,17 @@ export async function programProblem(
   );
 }
 
+async function uploadProblem(
+  { path, content, isExecutable, mode = 0 }: UploadedFile,
+  search: ProgramSearch,
+  scripts: readonly string[],
+): Promise<string | undefined> {
+  if (!isExecutable && (mode & 0o111) === 0)
+    return `${quote(path)} is not executable; run \`chmod +x\` on its source in files`;
+  if (scripts.includes(path)) return undefined;
+  return await scriptProblem(path, Buffer.from(content, "base64"), search, scripts);
+}
+
 async function fileProblem(
   path: string,
   { mode, size }: PathStat,
@@ -78,9 +95,18 @@ async function fileProblem(
   if (size > maxScriptBytes || scripts.includes(path)) return undefined;
 
   const [file] = await filesOfArchive(await search.image.archive(path));
+  return file && (await scriptProblem(path, file.content, search, scripts));
+}
+
+async function scriptProblem(
+  path: string,
+  content: Buffer,
+  search: ProgramSearch,
+  scripts: readonly string[],
+): Promise<string | undefined> {
   const [, interpreter, argument = ""] =
     /^#![ \t]*([^ \t\n]*\/[^ \t\n]*)[ \t]*(.*?)[ \t]*(\n|$)/s.exec(
-      file?.content.toString() ?? "",
+      content.toString("utf8", 0, maxScriptBytes),
     ) ?? [];
   if (interpreter === undefined) return undefined;
   // Linux takes a CR for a part of the line. Perl and Python ignore it after an option, but a shell does not.

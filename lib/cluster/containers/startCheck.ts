@@ -14,14 +14,21 @@ import { inspect } from "../../docker/inventory.ts";
 import type { Labels } from "../../naming/labels.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
 import type { Program } from "../../settings/program.ts";
+import { isAtOrBelow } from "../../settings/strings.ts";
 import { quote } from "../../settings/values/reader.ts";
-import { type ImageFiles, notFound, programProblem, type ProgramSearch } from "./programCheck.ts";
+import {
+  folderFlag,
+  type ImageFiles,
+  notFound,
+  programProblem,
+  type ProgramSearch,
+} from "./programCheck.ts";
 import { commandLine } from "./userContainer.ts";
 
 export interface CheckedContainer
   extends
-    Pick<Program, "user" | "command" | "environment">,
-    Pick<ProgramSearch, "files" | "mounts"> {
+    Pick<Program, "user" | "command" | "environment" | "files">,
+    Pick<ProgramSearch, "uploads" | "added" | "mounts"> {
   /** The key of its settings, for example `groups.web.app`. */
   readonly setting: string;
   /** Default: the image's. */
@@ -46,6 +53,7 @@ export async function findStartErrors(
     };
     const errors = [
       await userError(container, found.Config, imageFiles),
+      ...(await targetErrors(container, found.Config, imageFiles)),
       await programError(container, found.Config, imageFiles),
     ].filter((error) => error !== undefined);
     // A container that someone has removed has no files either.
@@ -58,7 +66,7 @@ const maxId = 2 ** 31 - 1;
 
 /** Source: `GetExecUser` in https://github.com/moby/sys/blob/main/user/user.go */
 async function userError(
-  { setting, user, files }: CheckedContainer,
+  { setting, user, uploads }: CheckedContainer,
   { User = "" }: EngineImage["Config"],
   imageFiles: ImageFiles,
 ): Promise<string | undefined> {
@@ -80,11 +88,42 @@ async function userError(
     const [file] = await filesOfArchive(archive);
     const isLink = archive !== undefined && file === undefined;
     const lines = (file?.content.toString() ?? "").split("\n");
-    if (isLink || files.includes(path) || lines.some((line) => line.trim().startsWith(`${value}:`)))
-      continue;
+    const isReplaced = uploads.some((upload) => upload.path === path);
+    if (isLink || isReplaced || lines.some((line) => line.trim().startsWith(`${value}:`))) continue;
     return `${subject}, but the image has no such ${kind} in ${path}; name one that it has, or use a numeric ID`;
   }
   return undefined;
+}
+
+/** Errors for entries of `files` that would put a file in place of a folder, or the reverse. */
+async function targetErrors(
+  { setting, files, uploads, mounts }: CheckedContainer,
+  { Volumes }: EngineImage["Config"],
+  imageFiles: ImageFiles,
+): Promise<string[]> {
+  const volumes = [...mounts, ...Object.keys(Volumes ?? {})];
+  const errors: string[] = [];
+  for (const [target, source] of Object.entries(files)) {
+    const isFile = uploads.some(({ path }) => path === target);
+    const isEmpty = !uploads.some(({ path }) => isAtOrBelow(path, target));
+    const isMountPoint = volumes.some((volume) => isAtOrBelow(volume, target));
+    // What a volume has there may differ from the image.
+    const isInVolume = volumes.some((volume) => isAtOrBelow(target, volume));
+    if (isEmpty || (isInVolume && !isMountPoint)) continue;
+    const stat = isMountPoint
+      ? { mode: folderFlag, linkTarget: "" }
+      : await imageFiles.stat(target);
+    if (stat === undefined || stat.linkTarget) continue;
+    const hasFolder = stat.mode >= folderFlag;
+    if (isFile !== hasFolder) continue;
+    const subject = `${setting}.files has ${target}: ${source}`;
+    errors.push(
+      isFile
+        ? `${subject}, which is a file, but the container has a folder there; add the file's name to that path`
+        : `${subject}, which is a folder, but the image has a file there; choose another path`,
+    );
+  }
+  return errors;
 }
 
 async function programError(
@@ -92,7 +131,7 @@ async function programError(
   config: EngineImage["Config"],
   imageFiles: ImageFiles,
 ): Promise<string | undefined> {
-  const { setting, command, entrypoint = [], environment, files, mounts } = container;
+  const { setting, command, entrypoint = [], environment, uploads, added, mounts } = container;
   const [program] = commandLine(config, command, entrypoint);
   if (program === undefined) {
     return `${setting}.command is not set, and there is no entrypoint or default command; set it to the program to run`;
@@ -105,7 +144,8 @@ async function programError(
     image: imageFiles,
     path,
     workingDir,
-    files,
+    uploads,
+    added,
     mounts,
   });
   if (problem !== notFound) return problem && `${setting} runs ${quote(program)}, but ${problem}`;

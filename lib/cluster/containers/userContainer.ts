@@ -27,17 +27,6 @@ export interface CommonDescription {
   readonly stopGrace: number;
 }
 
-/** A file that is copied into a container. The state stores its content, not its source path. */
-export interface UploadedFile {
-  /** In the container. */
-  readonly path: string;
-  /** In base64. */
-  readonly content: string;
-  readonly isExecutable: boolean;
-  /** The permissions of a file in a folder. Default: the entry is a single file, which everybody may read. */
-  readonly mode?: number;
-}
-
 /** Everything else has Docker's defaults: ordinary images expect to start as root, with a writable root file system. */
 export function describeUserContainer(
   { environment, limits: { memory = 0, cpus = 0 } }: Pick<Program, "environment" | "limits">,

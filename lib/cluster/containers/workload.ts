@@ -1,24 +1,31 @@
 /** How the container of a member with a workload differs from that of a plain agent. */
 import { secretPath } from "../../docker/secrets.ts";
-import { memberProgram } from "../../naming/names.ts";
 import {
   type Advertised,
   agentUser,
   dataFolder,
   rpcPort,
   runFolder,
-  workloadStopGrace,
+  stopGrace,
   configFolder,
 } from "../../serf/config.ts";
 import type { Workload } from "../../settings/workload.ts";
+import type { UploadedFile } from "../files/uploads.ts";
 import { describeUserContainer } from "./userContainer.ts";
 
-export interface MemberWorkload extends Omit<Workload, "image" | "build"> {
+/** The content of a workload's `files`. */
+export interface WorkloadFiles {
+  readonly uploads: readonly UploadedFile[];
+  /** Changes with the uploads; undefined if there are none. */
+  readonly filesHash: string | undefined;
+}
+
+export interface MemberWorkload extends Omit<Workload, "image" | "build">, WorkloadFiles {
   /** The `image` or the folder of `build`, as the user wrote it. */
   readonly source: string;
   readonly hostname: string;
   /**
-   * Counts the changes of the values in `secretEnvironment`, which must replace the container. A hash of the values
+   * Counts the changes of the values of its secrets, which must replace the container. A hash of the values
    * would be in a label, where anybody could try to guess them. A saved plan may also increase it.
    */
   readonly secretsRevision: string;
@@ -46,7 +53,7 @@ export function workloadOverrides(
   agent: Overridable,
 ) {
   const { command, environment, ports, limits, user } = workload;
-  const { source, hostname, secretsRevision } = workload;
+  const { source, hostname, secretsRevision, filesHash } = workload;
   const variables = {
     ...environment,
     SERF_SELF_NAME: advertised?.memberName ?? name,
@@ -55,7 +62,7 @@ export function workloadOverrides(
     SERF_WORKLOAD: JSON.stringify(memberProgramSettings(workload)),
   };
   return {
-    ...describeUserContainer({ environment: variables, limits }, workloadStopGrace),
+    ...describeUserContainer({ environment: variables, limits }, stopGrace + workload.stopTimeout),
     command: [...agent.command, ...(command.length > 0 ? ["--", ...command] : [])],
     mounts: agent.mounts.filter(({ path }) => path === configFolder),
     isRootReadOnly: false,
@@ -67,7 +74,7 @@ export function workloadOverrides(
     ports: [...agent.ports, ...ports].toSorted(
       (a, b) => a.internal - b.internal || a.protocol.localeCompare(b.protocol),
     ),
-    workload: { source, hostname, user, secretsRevision },
+    workload: { source, hostname, user, secretsRevision, filesHash },
   };
 }
 
@@ -79,10 +86,3 @@ function memberProgramSettings(workload: MemberWorkload) {
   );
   return { port, secretFiles, entrypoint, joinFirst, check, checkCommand, minUptime, stopTimeout };
 }
-
-/** What docker/workload.Dockerfile adds to a workload's image. */
-export const addedFiles = [
-  memberProgram,
-  ...["serf", "member-address", "handle"].map((link) => `/usr/local/bin/${link}`),
-  "/etc/serf/handlers",
-];

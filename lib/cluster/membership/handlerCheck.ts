@@ -5,6 +5,8 @@ import { withContainer } from "../../docker/requests.ts";
 import { onOneLine } from "../../host/printable.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
+import type { UploadedFile } from "../files/uploads.ts";
+import { writeFiles } from "../files/volumePaths.ts";
 
 export interface HandlerCheckInput {
   readonly image: string;
@@ -16,12 +18,14 @@ export interface HandlerCheckInput {
   readonly path?: string | undefined;
   /** The user of the members' containers. Default: the image's. */
   readonly user?: string | undefined;
+  /** What the setting `files` adds to the handlers of the image. Default: nothing. */
+  readonly scripts?: readonly UploadedFile[];
   readonly labels: Labels;
 }
 
 /** @throws Error that names each handler that cannot run in the image, and says why. */
 export async function checkHandlers(engine: Engine, input: HandlerCheckInput): Promise<void> {
-  const { image, subject, handlers, path, user, labels } = input;
+  const { image, subject, handlers, path, user, scripts = [], labels } = input;
   const names = Object.keys(handlers);
   const spec = {
     Image: image,
@@ -38,6 +42,11 @@ export async function checkHandlers(engine: Engine, input: HandlerCheckInput): P
         path: `/containers/${container}/${action}`,
         timeout: 60_000,
       });
+    const files = scripts.map((file) => ({
+      ...file,
+      content: Buffer.from(file.content, "base64"),
+    }));
+    await writeFiles(engine, container, files);
     await post("start");
     const { StatusCode: code } = (await post("wait")) as { readonly StatusCode: number };
     return { code, output: await containerLog(engine, container, names.length) };

@@ -30,7 +30,7 @@ import { withAdvertising } from "./advertised.ts";
 import type { ClusterExtension, MemberExtension } from "./extension.ts";
 import { type PlacedMember, placeMembers, type RecordedPlacement } from "./members.ts";
 import { plainContainer } from "./plainContainer.ts";
-import { planWorkload, type RecordedWorkloads } from "./workload.ts";
+import { planWorkload, readWorkloadFiles, type RecordedWorkloads } from "./workload.ts";
 
 export interface PlannedMember
   extends PlacedMember, Partial<Pick<MemberExtension, "displaces" | "whyNotReady">> {
@@ -102,17 +102,18 @@ export function planAgents(
   const { publishAddress: address, gossipPort: port, hostAgentPort, rpcPort } = settings;
   const seed = plan(placed.seed, hasSeveralEngines ? {} : { publish: { address, port } });
   const groups = Map.groupBy(placed.joiners, ({ group }) => group);
-  const joiners = [...groups].flatMap(([group, members]) =>
-    members.map((member, index) => {
+  const joiners = [...groups].flatMap(([group, members]) => {
+    const files = readWorkloadFiles(settings, group);
+    return members.map((member, index) => {
       const { container = {}, ...extensionFields } =
         extension.groups.get(group)?.member?.(index) ?? {};
-      const workload = planWorkload(settings, member, recorded);
+      const workload = planWorkload(settings, member, recorded, files);
       return {
         ...plan(member, { ...container, ...(workload && { workload }) }),
         ...extensionFields,
       };
-    }),
-  );
+    });
+  });
   const hostOverrides = hasSeveralEngines
     ? {}
     : { network: hostNetwork, port: hostAgentPort, rpcPort };

@@ -6,8 +6,10 @@ import {
   unknownString,
 } from "../../naming/resourceTypes.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
+import { hashOf } from "../containers/description.ts";
 import { secretFilesOf } from "../containers/userContainer.ts";
-import type { MemberWorkload } from "../containers/workload.ts";
+import type { MemberWorkload, WorkloadFiles } from "../containers/workload.ts";
+import { readUploads } from "../files/uploads.ts";
 import type { PlacedMember } from "./members.ts";
 import { secretsRevision } from "./secretsRevision.ts";
 
@@ -18,6 +20,16 @@ export interface RecordedWorkloads {
   readonly savedPlan?: unknown;
 }
 
+/** Read once for all members of a group, so that they get the content that their spec was computed from. */
+export function readWorkloadFiles({ groups }: ClusterSettings, group: string): WorkloadFiles {
+  const { files = {} } = groups.find(({ name }) => name === group)?.workload ?? {};
+  // The provider's own mode for an executable file is 744, which only root could run.
+  const uploads = readUploads({ files })
+    .map((file) => ({ mode: file.isExecutable ? 0o755 : 0o644, ...file }))
+    .sort((a, b) => Number(a.path > b.path) - Number(a.path < b.path));
+  return { uploads, filesHash: uploads.length > 0 ? hashOf(uploads) : undefined };
+}
+
 /**
  * Undefined if the member has no workload. Its revision is unknown while one of its settings is, and a saved plan then
  * replaces the member even if the setting turns out to be the same.
@@ -26,6 +38,7 @@ export function planWorkload(
   { groups, secrets }: ClusterSettings,
   { name, id, group }: PlacedMember,
   { resources = [], savedPlan }: RecordedWorkloads,
+  workloadFiles: WorkloadFiles,
 ): MemberWorkload | undefined {
   const workload = groups.find((candidate) => candidate.name === group)?.workload;
   if (workload === undefined) return undefined;
@@ -34,6 +47,7 @@ export function planWorkload(
   const isPlanned = hasUnknownLabel(savedPlan, id, secretsRevisionLabel);
   return {
     ...rest,
+    ...workloadFiles,
     source: image ?? build!.context,
     hostname: id,
     secretsRevision: containsUnknown([workload, ...files.values()])

@@ -1,4 +1,5 @@
 /** What to write instead of a key of Docker Compose. */
+import { composeAdvice } from "../composeWords.ts";
 
 /** Compose's keys for which `containerOptions` has an option, with the provider's name of that option. */
 export const composeOptions = {
@@ -28,21 +29,11 @@ export const composeOptions = {
 
 /** Advice for keys that are not settings of an app, as the end of a sentence. */
 export const insteadOfKey: ReadonlyMap<string, string> = new Map([
-  ["configs", "use `files`"],
+  ...composeAdvice,
   ["container_name", "use `aliases`"],
-  ["cpus", "use `limits.cpus`"],
-  ["depends_on", "use `after`"],
-  ["deploy", "use `limits`, and the group's `count`"],
-  ["env_file", "use `envFile`"],
-  ["expose", "use `port`"],
-  ["healthcheck", "use `check` for a path, or `checkCommand` for a command"],
   ["hostname", "use `aliases`"],
   ["links", "use `after`; other apps are reached by their groups' names"],
-  ["mem_limit", "use `limits.memory`"],
   ["networks", "use `network`"],
-  ["restart", "remove it; apps always restart"],
-  ["scale", "use the group's `count`"],
-  ["stop_grace_period", "use `stopTimeout`"],
   ["volumes_from", "use `sharedVolumes` with the name GROUP/NAME"],
   ...Object.entries(composeOptions).flatMap(([key, option]) =>
     [key, option].map((name) => [name, `use \`containerOptions.${option}\``] as const),

@@ -1,5 +1,6 @@
-import { normalize } from "node:path/posix";
 import type { JoinerGroup } from "../groups.ts";
+import { programConflicts } from "../program.ts";
+import { isAtOrBelow } from "../strings.ts";
 import { readAll } from "../values/kinds.ts";
 import { SettingsReader } from "../values/reader.ts";
 import { type App, appSettings, hasInstances } from "./app.ts";
@@ -85,13 +86,9 @@ const nonJobKeys = [
   "minUptime",
 ];
 
-export function isAtOrBelow(path: string, folder: string): boolean {
-  return normalize(`${path}/`).startsWith(normalize(`${folder}/`));
-}
-
 /** Errors for conflicting settings, without the app's key prefix. `keys` lists the settings that are set. */
 function combinationErrors(app: App, keys: readonly string[]): string[] {
-  const { image, container, port, check, host, path, tcp, schedule } = app;
+  const { image, container, check, host, path, tcp, schedule } = app;
   const [build, haproxy] = [app.build?.context, app.haproxy && "set"];
   const shown = { image, build, container, check, host, path, tcp, haproxy };
   const describeSet = (...settings: (keyof typeof shown)[]) =>
@@ -114,9 +111,6 @@ function combinationErrors(app: App, keys: readonly string[]): string[] {
     keys.includes(key),
   );
   const duplicateFolder = folders.find((folder, index) => folders.indexOf(folder) !== index);
-  const duplicateVariable = Object.keys(app.secretEnvironment).find(
-    (name) => name in app.environment,
-  );
   const nonJobKey = nonJobKeys.find((key) => keys.includes(key));
   const jobOnlyKey = Object.keys(scheduleSettings).find(
     (key) => key !== "schedule" && keys.includes(key),
@@ -136,9 +130,7 @@ function combinationErrors(app: App, keys: readonly string[]): string[] {
     app.containerOptions.readOnly === true &&
       uploadKey &&
       `.containerOptions.readOnly is true, but Docker cannot copy ${uploadKey} into a read-only container; remove one of them`,
-    duplicateVariable &&
-      `.secretEnvironment has ${duplicateVariable}, and so has environment; remove it from one of them`,
-    needsPort && port === undefined && `.${needsPort}, but port is not set; set the app's port`,
+    ...programConflicts("app", app, needsPort),
     app.redirect &&
       (typeof host !== "object" || isWildcard(host[0]!)) &&
       `.redirect is true, but host is ${String(host ?? "not set")}; list the name to which ` +

@@ -13,7 +13,7 @@ import { quote } from "../values/reader.ts";
 import { hasInstances } from "./app.ts";
 import type { BalancedApp } from "./balancedApps.ts";
 import type { BalancerTls } from "./balancer.ts";
-import { filesErrors } from "./fileRules.ts";
+import { tmpfsWarnings, uploadErrors } from "./uploadRules.ts";
 import { type AppGroup, appTag, balancedApps, maxInstances } from "./groups.ts";
 import { wantedPorts } from "./ports.ts";
 import { publishedPorts } from "../publishedPorts.ts";
@@ -59,7 +59,7 @@ function groupErrors(
       settings.balancer === undefined &&
       `${setting}.network is ${network}, but there is no balancer, and nobody else reaches that network; set balancer, for ` +
         `example with ${assignment("balancer.port", 8080)}`,
-    ...filesErrors(app, settings, facts).map((error) => `${setting}.${error}`),
+    ...uploadErrors(app, settings, facts).map((error) => `${setting}.${error}`),
     appTag in tags &&
       port !== undefined &&
       `groups.${name}.tags.${appTag} is ${JSON.stringify(tags[appTag])}, but the group has an app, whose port is in ` +
@@ -232,6 +232,7 @@ export function appWarnings(settings: Settings, now = new Date()): string[] {
       `The private key in secrets.${name} is in the volume with the agents' configuration, where root in ` +
         `groups.${workloadGroup}.workload can read it. Give workloads a user other than root, or a stack of their own.`,
     ...nameConflictWarnings(settings),
+    ...groups.flatMap(tmpfsWarnings),
   ].filter((warning) => typeof warning === "string");
 }
 

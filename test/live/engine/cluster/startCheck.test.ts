@@ -34,6 +34,8 @@ afterAll(async () => {
   await docker(["image", "rm", image]);
 });
 
+const noAdditions = { files: {}, uploads: [], added: [], mounts: [] };
+
 test.for([
   ...["true", "good", "spaced", "by-env", "nested", "link"].map(
     (program) => [program, true] as const,
@@ -42,7 +44,7 @@ test.for([
     .split(" ")
     .map((program) => [program, false] as const),
 ])("%s passes the check if and only if Docker runs it", async ([program, runs]) => {
-  const container = { setting: "web", user: undefined, environment: {}, files: [], mounts: [] };
+  const container = { setting: "web", user: undefined, environment: {}, ...noAdditions };
   const labels = { "serf.project": "serf", "serf.stack": "e2e-start-check", "serf.state": "test" };
   const errors = await findStartErrors(
     clientEngine(),

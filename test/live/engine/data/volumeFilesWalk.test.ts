@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { digestOf } from "../../../../lib/apps/fileList.ts";
+import { digestOf } from "../../../../lib/cluster/files/fileList.ts";
 import {
   installStagedFiles,
   restoreReplacedFiles,
   stagedPath,
 } from "../../../../lib/apps/volumeFiles.ts";
-import { readFile, writeFiles } from "../../../../lib/apps/volumePaths.ts";
+import { readFile, writeFiles } from "../../../../lib/cluster/files/volumePaths.ts";
 import { filesOfArchive, getArchive } from "../../../../lib/docker/archive.ts";
 import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { createVolume, withContainer } from "../../../../lib/docker/requests.ts";

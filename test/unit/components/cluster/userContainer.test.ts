@@ -10,7 +10,9 @@ const container = {
   user: "absent",
   command: [],
   environment: {},
-  files: [],
+  files: {},
+  uploads: [],
+  added: [],
   mounts: [],
 };
 

@@ -28,9 +28,12 @@ function write(file: string, text = ""): void {
   writeFileSync(file, text);
 }
 
-function valuesOf(app: object, others: object = {}) {
+function valuesOf(app: object, others: object = {}, kind = "app") {
   const source = "build" in app ? {} : { image: "site:1" };
-  return { groups: JSON.stringify({ web: { count: 1, app: { ...source, ...app } } }), ...others };
+  return {
+    groups: JSON.stringify({ web: { count: 1, [kind]: { ...source, ...app } } }),
+    ...others,
+  };
 }
 
 function errorsOf(values: Record<string, string>, env: NodeJS.ProcessEnv = {}): string[] {
@@ -48,10 +51,12 @@ const readers: readonly [setting: string, path: string, values: Record<string, s
     "web/Dockerfile",
     valuesOf({ build: { context: "other", ssh: ["key=web/Dockerfile"] } }),
   ],
+  ["groups.web.workload.build", "web", valuesOf({ build: "web" }, {}, "workload")],
+  ["groups.web.workload.files", "./web", valuesOf({ files: { "/p": "./web" } }, {}, "workload")],
   [
-    "groups.web.workload.build",
-    "web",
-    { groups: '{"web":{"count":1,"workload":{"build":"web"}}}' },
+    "groups.web.workload.envFile",
+    "web/Dockerfile",
+    valuesOf({ envFile: "web/Dockerfile" }, {}, "workload"),
   ],
   ["handlerFolder", "web", valuesOf({}, { handlerFolder: "web" })],
 ];

@@ -26,7 +26,8 @@ test("a workload's settings are read as those of an app", () => {
   });
   const [, { app } = {}, { workload } = {}] = parseSettings({ groups }, place).groups;
   expect(workload?.command).toEqual(["serve", "--name", "a b"]);
-  expect(app).toMatchObject(workload!);
+  const { joinFirst, startTimeout } = workload!;
+  expect({ ...app, joinFirst, startTimeout }).toMatchObject(workload!);
 });
 
 test.for(Object.keys(appSettings).filter((key) => !(key in workloadSettings)))(
@@ -42,6 +43,13 @@ test.for(Object.keys(appSettings).filter((key) => !(key in workloadSettings)))(
 
 test.for([
   [{ workload: { image, handlers: {} } }, /workload.handlers is not a setting; move it up/],
+  [{ workload: { image, env_file: ".env" } }, /workload.env_file is not a setting; use `envFile`/],
+  [{ workload: { image, cap_add: [] } }, /workload.cap_add is not a setting; only apps have that/],
+  [{ workload: { image, file: {} } }, /workload.file is not a setting; the settings are .*files/],
+  [
+    { workload: { image, joinFirst: true }, tags: { ready: "yes" } },
+    /^groups.web.tags.ready is "yes", but groups.web.workload has check/,
+  ],
   [{ workload: {} }, /workload has neither image nor build/],
   [{ workload: "nginx" }, /workload must be a map.*, but is "nginx"/],
   [{ workload: { image, build: "." } }, /workload.image is nginx:1.29, and build is \./],
@@ -64,6 +72,45 @@ test.for([
   ],
 ] as const)("%j is refused", ([web, error]) => {
   expect(errorsOf(web)).toEqual([expect.stringMatching(error)]);
+});
+
+test.for([
+  ["/etc/serf/config/web.json", "/etc/serf/config"],
+  ["/etc/serf", "/etc/serf/handlers/hosts"],
+  ["/etc/serf/handlers/load", "/etc/serf/handlers/load"],
+  ["/etc/../run//serf/a", "/run/serf"],
+  ["/var/run/serf/a", "/var/run/serf"],
+  ["/run/secrets/a", "/run/secrets"],
+  ["/usr/local/libexec/serf-member", "/usr/local/libexec/serf-member"],
+  ["/usr/local/bin/handle", "/usr/local/bin/handle"],
+] as const)("a file at %s is refused", ([path, reserved]) => {
+  expect(errorsOf({ workload: { image, files: { [path]: "a" } } })).toEqual([
+    expect.stringContaining(
+      `workload.files has ${path}: a, but the stack itself uses ${reserved} `,
+    ),
+  ]);
+});
+
+test("a folder may lie above the stack's paths, unless one of its files is among them", () => {
+  const errorsWith = (...names: string[]) =>
+    errorsOf(
+      { workload: { image, files: { "/etc": "etc" } } },
+      {},
+      { sizeOf: (path: string) => (path === "etc" ? "folder" : 1), filesBelow: () => names },
+    );
+  expect(errorsWith("serf.conf", "serf/handlers/reload")).toEqual([]);
+  expect(errorsWith("serf/config/a", "serf/config/b")).toHaveLength(1);
+});
+
+test("the tag `ready` is reserved, and counts towards the size, only if the workload has it", () => {
+  const [ready, full] = [{ ready: "yes" }, { a: "x".repeat(490) }];
+  const errorsWith = (workload: object, tags: object) =>
+    errorsOf({ workload: { image, port: 80, ...workload } }, { tags: JSON.stringify(tags) });
+  for (const tags of [ready, full]) expect(errorsWith({ checkCommand: "none" }, tags)).toEqual([]);
+  expect(errorsWith({ check: "/" }, ready)).toEqual([expect.stringMatching(/^tags.ready is/)]);
+  expect(errorsWith({ checkCommand: "true" }, full)).toEqual([
+    expect.stringMatching(/tags and ready=false take together 5\d\d bytes/),
+  ]);
 });
 
 test("a folder without a Dockerfile is refused", () => {

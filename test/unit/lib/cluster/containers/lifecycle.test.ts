@@ -119,9 +119,9 @@ test("only containers that failed to start because of a missing network are star
   expect(await retryUnstarted(unstarted)).toMatchObject([{ name: "lost" }]);
 });
 
-test("a member with a workload gets more time to stop", async () => {
+test("a member with a workload gets the time to stop that its container has", async () => {
   await removeContainers(engine, await running(1, { "serf.workload": "nginx" }));
-  expect(received("/stop?t=20")).toBe(1);
+  expect([received("/stop"), received("/stop?t=")]).toEqual([1, 0]);
 });
 
 test("the members of a state without an identity do not include those of another state", async () => {

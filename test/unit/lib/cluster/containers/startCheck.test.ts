@@ -38,9 +38,17 @@ const plain = {
   user: undefined,
   command: [],
   environment: {},
-  files: [],
+  files: {},
+  uploads: [],
+  added: [],
   mounts: [],
 };
+
+/** The setting `files` with one entry. With another target than the path, the entry is a folder. */
+const withFile = (path: string, text = "", isExecutable = true, target = path) => ({
+  files: { [target]: "./source" },
+  uploads: [{ path, content: btoa(text), isExecutable }],
+});
 
 type Case = [container: Partial<CheckedContainer>, config: EngineImage["Config"]];
 
@@ -54,7 +62,7 @@ async function errorsOf([container, config]: Case, engine = new FakeEngine()): P
 test.for<Case>([
   [{ user: "www-data:staff" }, {}],
   [{ user: "77777:77777" }, { User: "absent" }],
-  [{ user: "added", files: ["/etc/passwd"] }, {}],
+  [{ user: "added", ...withFile("/etc/passwd") }, {}],
   [{ command: ["argument"] }, { Entrypoint: ["serve"] }],
   [{}, { Entrypoint: [""] }],
   [{ entrypoint: [""], command: ["serve"] }, { Entrypoint: ["absent"] }],
@@ -62,16 +70,23 @@ test.for<Case>([
   [{ command: ["./work"], workingDir: "/app/bin" }, {}],
   [{ command: ["work"] }, { Env: ["PATH=/app/bin"] }],
   [{ command: ["work"], environment: { PATH: "/app/bin" } }, {}],
-  [{ command: ["added"], files: ["/usr/bin/added"] }, {}],
-  [{ command: ["/added/start"], files: ["/added"] }, {}],
+  [{ command: ["added"], added: ["/usr/bin/added"] }, {}],
+  [{ command: ["/added/start"], added: ["/added"] }, {}],
   [{ command: ["/link/start"], mounts: ["/data"] }, {}],
   [{ command: ["start"], mounts: ["/usr/local"] }, {}],
   [{ command: ["script"] }, {}],
   [{ command: ["dangling"], mounts: ["/data"] }, {}],
-  [{ command: ["link"], files: ["/usr/bin/serve"] }, {}],
-  [{ command: ["bash-script"], files: ["/usr/bin/bash"] }, {}],
-  [{ command: ["python-script"], files: ["/usr/bin/python3"] }, {}],
+  [{ command: ["link"], added: ["/usr/bin/serve"] }, {}],
+  [{ command: ["bash-script"], added: ["/usr/bin/bash"] }, {}],
+  [{ command: ["python-script"], added: ["/usr/bin/python3"] }, {}],
   [{ command: ["loop"] }, {}],
+  [{ entrypoint: ["/start"], ...withFile("/start", "#!/bin/serve\n") }, {}],
+  [{ entrypoint: ["/start"], ...withFile("/start", "#!/start\n") }, {}],
+  [{ entrypoint: ["/usr/bin/serve"], ...withFile("/usr/bin/serve") }, {}],
+  [{ entrypoint: ["start"], ...withFile("/usr/bin/start") }, {}],
+  [withFile("/srv/index.html", "", false, "/srv"), {}],
+  [withFile("/bin/link/a", "", false, "/bin/link"), {}],
+  [{ ...withFile("/data/a"), mounts: ["/data"] }, {}],
 ])("%j passes", async (given) => {
   expect(await errorsOf(given)).toEqual([]);
 });
@@ -99,6 +114,12 @@ test.for<[Case, string]>([
   [[{ command: ["bash-script"] }, {}], 'needs "/bin/bash", which the image does not have'],
   [[{ command: ["python-script"] }, {}], 'needs "python3", which the image does not have'],
   [[{ command: ["dangling"] }, {}], "the image has no such file"],
+  [[{ entrypoint: ["/start"], ...withFile("/start", "", false) }, {}], "run `chmod +x`"],
+  [[{ entrypoint: ["/start"], ...withFile("/start", "#!/bin/serve\r\n") }, {}], "has CRLF"],
+  [[{ entrypoint: ["/start"], ...withFile("/start", "#!/bin/bash\n") }, {}], 'needs "/bin/bash"'],
+  [[withFile("/srv"), {}], "web.files has /srv: ./source, which is a file, but the container"],
+  [[withFile("/data"), { Volumes: { "/data": {} } }], "the container has a folder there"],
+  [[withFile("/etc/group/a", "", false, "/etc/group"), {}], "the image has a file there"],
 ])("%j is refused", async ([given, error]) => {
   expect(await errorsOf(given)).toEqual([expect.stringContaining(error)]);
 });

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { filesWarnings } from "../../../../../lib/settings/apps/fileRules.ts";
-import { parseSettings } from "../../../../../lib/settings/settings.ts";
-import { place, settingsErrorsOf } from "../../../support/settings.ts";
+import { appWarnings } from "../../../../lib/settings/apps/rules.ts";
+import { filesWarnings } from "../../../../lib/settings/fileRules.ts";
+import { parseSettings } from "../../../../lib/settings/settings.ts";
+import { place, settingsErrorsOf } from "../../support/settings.ts";
 
 const megabyte = 2 ** 20;
 
@@ -22,8 +23,9 @@ const errorsOf = (app: object, size = 1, others?: object) =>
   settingsErrorsOf(valuesOf(app, others), factsWith(size));
 
 function warningsOf(app: object, size = 1): string[] {
-  const { groups } = parseSettings(valuesOf(app), { ...place, ...factsWith(size) });
-  return filesWarnings(groups[1]!, factsWith(size));
+  const settings = parseSettings(valuesOf(app), { ...place, ...factsWith(size) });
+  const { files } = settings.groups[1]!.app!;
+  return [...filesWarnings("groups.web.app", files, factsWith(size)), ...appWarnings(settings)];
 }
 
 describe("the size of files", () => {

@@ -1,13 +1,13 @@
 /** Reads, writes and removes single files in the volumes of a container, whether or not it runs. */
 import { basename, dirname, join, relative } from "node:path/posix";
 import { extract, type Header } from "tar-stream";
-import { EngineError } from "../docker/api.ts";
-import { type ArchivedFile, filesOfArchive, getArchive, putFiles } from "../docker/archive.ts";
-import type { Engine } from "../docker/engine.ts";
-import { agentsAmong, type FoundContainer } from "../docker/found.ts";
-import { inspect } from "../docker/inventory.ts";
-import { withContainer } from "../docker/requests.ts";
-import { type Labels, roleLabel } from "../naming/labels.ts";
+import { EngineError } from "../../docker/api.ts";
+import { type ArchivedFile, filesOfArchive, getArchive, putFiles } from "../../docker/archive.ts";
+import type { Engine } from "../../docker/engine.ts";
+import { agentsAmong, type FoundContainer } from "../../docker/found.ts";
+import { inspect } from "../../docker/inventory.ts";
+import { withContainer } from "../../docker/requests.ts";
+import { type Labels, roleLabel } from "../../naming/labels.ts";
 
 /** The names of a container's volumes, by their paths in it. */
 export type MountedVolumes = Readonly<Record<string, string>>;

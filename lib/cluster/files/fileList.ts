@@ -4,12 +4,12 @@
  */
 import { createHash } from "node:crypto";
 import { join } from "node:path/posix";
-import type { ArchivedFile } from "../docker/archive.ts";
-import type { Engine } from "../docker/engine.ts";
-import type { FoundContainer } from "../docker/found.ts";
-import { isMap, parseJson } from "../host/json.ts";
-import { onOneLine } from "../host/printable.ts";
-import { groupLabel } from "../naming/labels.ts";
+import type { ArchivedFile } from "../../docker/archive.ts";
+import type { Engine } from "../../docker/engine.ts";
+import type { FoundContainer } from "../../docker/found.ts";
+import { isMap, parseJson } from "../../host/json.ts";
+import { onOneLine } from "../../host/printable.ts";
+import { groupLabel } from "../../naming/labels.ts";
 import {
   type MountedVolumes,
   listFolder,

@@ -1,14 +1,14 @@
 // Which files a release may remove from a volume. test/live/engine/data does so on a real engine.
 import { beforeEach, expect, test, vi } from "vitest";
-import { digestOf, planFileChanges } from "../../../../lib/apps/fileList.ts";
-import { listContainers } from "../../../../lib/docker/inventory.ts";
-import { labels } from "../../support/cluster.ts";
-import { FakeEngine } from "../../support/fakeEngine.ts";
+import { digestOf, planFileChanges } from "../../../../../lib/cluster/files/fileList.ts";
+import { listContainers } from "../../../../../lib/docker/inventory.ts";
+import { labels } from "../../../support/cluster.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
 
 /** The container's files, by their paths. */
 const files = vi.hoisted(() => new Map<string, string>());
 
-vi.mock(import("../../../../lib/apps/volumePaths.ts"), async (original) => ({
+vi.mock(import("../../../../../lib/cluster/files/volumePaths.ts"), async (original) => ({
   ...(await original()),
   readFile: (_: unknown, __: unknown, path: string) =>
     Promise.resolve(files.has(path) ? { path, content: Buffer.from(files.get(path)!) } : undefined),

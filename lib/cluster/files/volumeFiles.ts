@@ -1,8 +1,8 @@
 /** A job has no release. Pulumi writes its `files` straight into its volumes, after the obsolete ones were removed here. */
-import type { Engine } from "../docker/engine.ts";
-import { listOwnContainers } from "../docker/inventory.ts";
-import { withContainer } from "../docker/requests.ts";
-import { type Labels, roleLabel } from "../naming/labels.ts";
+import type { Engine } from "../../docker/engine.ts";
+import { listOwnContainers } from "../../docker/inventory.ts";
+import { withContainer } from "../../docker/requests.ts";
+import { type Labels, roleLabel } from "../../naming/labels.ts";
 import { planFileChanges } from "./fileList.ts";
 import {
   type MountedVolumes,

@@ -1,8 +1,9 @@
-/** Reads the files in the setting `envFile` of apps. */
-import { onOneLine } from "../../host/printable.ts";
-import type { Report } from "../values/reader.ts";
+/** Reads the files in the setting `envFile` of apps and workloads. */
+import { onOneLine } from "../host/printable.ts";
+import type { Report } from "./values/reader.ts";
 import { type EnvFile, EnvFormatError, parseEnvFile } from "./envFormat.ts";
-import type { AppGroup } from "./groups.ts";
+import { type GroupProgram, type ProgramGroup, type ProgramKind, programsOf } from "./program.ts";
+import { managedVariableErrors } from "./workload.ts";
 
 /** Returns undefined if there is no such file, or if it is not text. */
 type TextReader = (path: string) => string | undefined;
@@ -16,38 +17,51 @@ const maxVariableSize = 128;
 /** Pulumi's preview of many more takes minutes. */
 const maxVariables = 10_000;
 
-/** Adds the variables in each app's `envFile` to its `environment`. Variables in the settings take precedence. */
-export function withEnvFiles(
-  groups: readonly AppGroup[],
+/** Adds the variables in each program's `envFile` to its `environment`. Variables in the settings take precedence. */
+export function withEnvFiles<Group extends ProgramGroup>(
+  groups: readonly Group[],
   readText: TextReader,
   report: Report,
-): AppGroup[] {
-  return groups.map((group) => {
-    const { name, app } = group;
-    if (app === undefined || app.envFile.length === 0) return group;
-    const fromFiles = app.envFile.flatMap((path) => {
-      const file = readEnvFile(path, readText);
-      if (typeof file !== "string") return byName(file.variables);
-      report(`groups.${name}.app.envFile has ${path}, ${file}`);
-      return [];
-    });
-    const plain = fromFiles.filter(([variable]) => !Object.hasOwn(app.secretEnvironment, variable));
-    const environment = { ...Object.fromEntries(plain), ...app.environment };
-    return { ...group, app: { ...app, environment } };
-  });
+): Group[] {
+  return groups.map((group) =>
+    programsOf([group]).reduce((result, found) => {
+      const environment = environmentOf(found, readText, report);
+      return { ...result, [found.kind]: { ...found.program, environment } };
+    }, group),
+  );
 }
 
-/** The order is part of a container's spec: another one would replace the apps that are running. */
+function environmentOf(
+  { kind, setting, program }: GroupProgram,
+  readText: TextReader,
+  report: Report,
+): Record<string, string> {
+  const fromFiles = program.envFile.flatMap((path) => {
+    const subject = `${setting}.envFile has ${path}`;
+    const file = readEnvFile(path, kind, readText);
+    if (typeof file === "string") {
+      report(`${subject}, ${file}`);
+      return [];
+    }
+    const names = kind === "workload" ? [...file.variables.keys()] : [];
+    for (const error of managedVariableErrors(`${subject}, and that file`, names)) report(error);
+    return byName(file.variables);
+  });
+  const plain = fromFiles.filter(([name]) => !Object.hasOwn(program.secretEnvironment, name));
+  return { ...Object.fromEntries(plain), ...program.environment };
+}
+
+/** The order is part of a container's spec: another one would replace those that are running. */
 function byName(variables: EnvFile["variables"]): [string, string][] {
   return [...variables].sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
 }
 
 /** Returns the file, or the end of an error message. */
-function readEnvFile(path: string, readText: TextReader): EnvFile | string {
+function readEnvFile(path: string, kind: ProgramKind, readText: TextReader): EnvFile | string {
   const text = readText(path);
   if (text === undefined)
     return "but that file is missing or is not in UTF-8; correct the path, or save it in UTF-8";
-  const advice = "give the app large data with files";
+  const advice = `give the ${kind} large data with files`;
   const megabytes = Buffer.byteLength(text) / 2 ** 20;
   if (megabytes > maxFileSize) {
     return `which has ${Math.ceil(megabytes)} MB, but must have at most ${maxFileSize} MB; ${advice}`;
@@ -75,14 +89,16 @@ function readEnvFile(path: string, readText: TextReader): EnvFile | string {
 const maxNamed = 5;
 
 /** Warns of the variables to which Docker Compose would give another value. */
-export function envFileWarnings({ name: group, app }: AppGroup, readText: TextReader): string[] {
-  if (app === undefined) return [];
-  return app.envFile.flatMap((path) => {
-    const file = readEnvFile(path, readText);
+export function envFileWarnings(
+  { kind, setting, program }: GroupProgram,
+  readText: TextReader,
+): string[] {
+  return program.envFile.flatMap((path) => {
+    const file = readEnvFile(path, kind, readText);
     if (typeof file === "string") return [];
-    const subject = `groups.${group}.app.envFile has ${path}`;
+    const subject = `${setting}.envFile has ${path}`;
     const names = file.unexpanded.filter(
-      (name) => app.environment[name] === file.variables.get(name),
+      (name) => program.environment[name] === file.variables.get(name),
     );
     const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : "";
     return [

@@ -1,8 +1,9 @@
 import { parseEnv } from "node:util";
 import { expect, test } from "vitest";
-import { envFileWarnings } from "../../../../../lib/settings/apps/envFiles.ts";
-import { parseSettings } from "../../../../../lib/settings/settings.ts";
-import { place, settingsErrorsOf } from "../../../support/settings.ts";
+import { envFileWarnings } from "../../../../lib/settings/envFiles.ts";
+import { programsOf } from "../../../../lib/settings/program.ts";
+import { parseSettings } from "../../../../lib/settings/settings.ts";
+import { place, settingsErrorsOf } from "../../support/settings.ts";
 
 const valuesOf = (app: object = {}) => ({
   groups: JSON.stringify({ web: { count: 1, app: { image: "site:1", envFile: ".env", ...app } } }),
@@ -12,6 +13,9 @@ const groupWith = (text: string, app?: object) =>
   parseSettings(valuesOf(app), { ...place, readText: () => text }).groups[1]!;
 
 const errorsWith = (text: string) => settingsErrorsOf(valuesOf(), { readText: () => text });
+
+const warningsWith = (text: string, app?: object) =>
+  envFileWarnings(programsOf([groupWith(text, app)])[0]!, () => text);
 
 test("variables keep the order of Node.js's parser, with which running apps were deployed", () => {
   const text = "b=1\nZ=2\né=3\nA_B=4\n10=5\nAB=6\n9=7\nA=8\n";
@@ -44,10 +48,18 @@ test("a file has at most 10,000 variables", () => {
 
 test("a warning names the variables that Compose would expand, unless the settings override them", () => {
   const text = "URL=http://${HOST}\nQUOTED='$B'\nTOKEN\nSET=$B\n";
-  const warnings = envFileWarnings(groupWith(text, { environment: { SET: "1" } }), () => text);
+  const warnings = warningsWith(text, { environment: { SET: "1" } });
   expect(warnings).toEqual([
     expect.stringMatching(/envFile has .env.* URL\. .*single quotes/),
     expect.stringMatching(/envFile has .env.*name without a value/),
   ]);
-  expect(envFileWarnings(groupWith("A=1"), () => "A=1")).toEqual([]);
+  expect(warningsWith("A=1")).toEqual([]);
+});
+
+test("only a workload's file must not have the variables of the agent", () => {
+  const groups = JSON.stringify({ web: { count: 1, workload: { image: "a", envFile: ".env" } } });
+  expect(settingsErrorsOf({ groups }, { readText: () => "SERF_DATA=/x" })).toEqual([
+    "groups.web.workload.envFile has .env, and that file has SERF_DATA, which the stack sets for the agent; remove it",
+  ]);
+  expect(errorsWith("SERF_DATA=/x")).toEqual([]);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { EnvFormatError, parseEnvFile } from "../../../../../lib/settings/apps/envFormat.ts";
-import { randomEnvFiles } from "../../../../support/envFiles.ts";
-import { randomNumbers } from "../../../../support/random.ts";
+import { EnvFormatError, parseEnvFile } from "../../../../lib/settings/envFormat.ts";
+import { randomEnvFiles } from "../../../support/envFiles.ts";
+import { randomNumbers } from "../../../support/random.ts";
 
 const variablesOf = (text: string) => Object.fromEntries(parseEnvFile(text).variables);
 

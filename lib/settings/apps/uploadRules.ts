@@ -1,0 +1,75 @@
+/** Where an app's files and secrets cannot be: below a tmpfs, or, with some sizes, in a Swarm service. */
+import { join, normalize } from "node:path/posix";
+import { secretsFolder } from "../../docker/secrets.ts";
+import { filesErrors, type LocalFiles, type SourceFile } from "../fileRules.ts";
+import { isAtOrBelow } from "../strings.ts";
+import type { Settings } from "../types.ts";
+import { secretsOf } from "../usedSecrets.ts";
+import type { App } from "./app.ts";
+import type { AppGroup } from "./groups.ts";
+
+/** In kB; MaxConfigSize in SwarmKit's manager/controlapi/config.go. */
+const swarmConfigLimit = 1000;
+
+/** Without the app's key prefix. */
+export function uploadErrors(app: App, settings: Settings, facts: LocalFiles): string[] {
+  return filesErrors(app.files, facts, (files) =>
+    settings.swarm === "services" ? swarmErrors(app, files, settings) : tmpfsErrors(app, files),
+  );
+}
+
+export function tmpfsWarnings({ name, app }: AppGroup): string[] {
+  if (app === undefined || secretsOf(app).length === 0) return [];
+  return tmpfsPaths(app)
+    .filter((path) => normalize(`${path}/`) === "/var/run/")
+    .map(
+      (path) =>
+        `groups.${name}.app.containerOptions.tmpfs has ${path}, which in most images is a link to /run and then hides ` +
+        `${secretsFolder}; mount a folder below it instead, such as /var/run/app.`,
+    );
+}
+
+/** Each file becomes a config of the Swarm, and each secret one of its secrets. */
+function swarmErrors(app: App, files: readonly SourceFile[], { secrets }: Settings): string[] {
+  const ofFiles = files
+    .filter(({ size = 0 }) => size === 0 || size >= swarmConfigLimit * 1024)
+    .map(
+      ({ subject, file, size }) =>
+        `${subject}, and ${file} has ${size!} bytes, but with swarm: services a file must have at least 1 byte and less than ` +
+        `${swarmConfigLimit} kB; ${size === 0 ? "add a line break to it" : "copy it into the image instead"}`,
+    );
+  const ofSecrets = secretsOf(app)
+    .filter((name) => secrets[name] === "")
+    .map(
+      (name) =>
+        `secrets or secretEnvironment has ${name}, which is empty, but with swarm: services a secret must have a value; ` +
+        "set one, or remove it",
+    );
+  return [...ofFiles, ...ofSecrets];
+}
+
+/** Docker copies into a container before it starts, and mounts an empty tmpfs over that when it starts. */
+function tmpfsErrors(app: App, files: readonly SourceFile[]): string[] {
+  const copied = [
+    ...secretsOf(app).map((name) => ({ what: "the secret", path: `${secretsFolder}/${name}` })),
+    ...files.map(({ path }) => ({ what: "the file", path })),
+    ...(app.assets === undefined ? [] : [{ what: "the assets in", path: app.assets }]),
+  ];
+  const volumes = [app.volumes, app.sharedVolumes].flatMap(Object.values<string>);
+  return tmpfsPaths(app).flatMap((tmpfs) => {
+    const innerVolumes = volumes.filter((volume) => isAtOrBelow(volume, tmpfs));
+    const hidden = copied.find(
+      ({ path }) =>
+        isAtOrBelow(path, tmpfs) && !innerVolumes.some((volume) => isAtOrBelow(path, volume)),
+    );
+    if (hidden === undefined) return [];
+    return (
+      `containerOptions.tmpfs has ${tmpfs}, which would hide ${hidden.what} ${hidden.path}; it must be a folder into which ` +
+      `nothing is copied, such as ${join(tmpfs, "tmp")}`
+    );
+  });
+}
+
+function tmpfsPaths({ containerOptions }: App): string[] {
+  return Object.keys(containerOptions.tmpfs ?? {});
+}

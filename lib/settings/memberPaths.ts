@@ -1,0 +1,38 @@
+/** The paths that the stack itself uses in the container of a member with a workload. */
+import { secretsFolder } from "../docker/secrets.ts";
+import { memberProgram } from "../naming/names.ts";
+import { configFolder, dataFolder, runFolder } from "../serf/config.ts";
+import type { SourceFile } from "./fileRules.ts";
+import { isAtOrBelow } from "./strings.ts";
+
+export const handlersPath = "/etc/serf/handlers";
+
+/** What docker/workload.Dockerfile adds to a workload's image, apart from the handlers. */
+export const addedPrograms = [
+  "/usr/local/libexec/serf",
+  memberProgram,
+  ...["serf", "member-address", "handle"].map((link) => `/usr/local/bin/${link}`),
+];
+
+const reservedPaths = [
+  ...addedPrograms,
+  ...["hosts", "load", "prune"].map((builtIn) => `${handlersPath}/${builtIn}`),
+  "/etc/serf/workload.json",
+  configFolder,
+  dataFolder,
+  // In most images /var/run is a link to /run.
+  ...[runFolder, secretsFolder].flatMap((path) => [path, `/var${path}`]),
+];
+
+/** An error for each entry of `files` that would write to such a path, or put a file in place of a folder above one. */
+export function reservedPathErrors(files: readonly SourceFile[]): string[] {
+  const errors = files.flatMap(({ subject, path }) => {
+    const reserved = reservedPaths.find(
+      (other) => isAtOrBelow(path, other) || isAtOrBelow(other, path),
+    );
+    if (reserved === undefined) return [];
+    const advice = reserved.endsWith(secretsFolder) ? ", or use secrets" : "";
+    return `${subject}, but the stack itself uses ${reserved} in a member; choose another path${advice}`;
+  });
+  return [...new Set(errors)];
+}
