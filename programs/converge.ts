@@ -4,10 +4,10 @@
  */
 import {
   convergenceInputFrom,
-  leaveInOrder,
   type StoredConvergenceInput,
   waitForCluster,
 } from "../lib/cluster/membership/convergence.ts";
+import { leaveInOrder } from "../lib/cluster/membership/leave.ts";
 import type { StoredTeardownInput } from "../lib/cluster/teardown/teardown.ts";
 import { clientEngine, withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";

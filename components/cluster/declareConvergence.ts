@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { readyTimeouts } from "../../lib/cluster/containers/readiness.ts";
 import { storedView } from "../../lib/cluster/membership/views.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
@@ -68,6 +69,9 @@ export function declareConvergence(
         ...(mayHaveOldProcess && { formerHostDir: names.hostAgentDir }),
         ...(hasSeveralEngines && { engines: storedEngines(engines) }),
         ...(settings.guests.length > 0 && { guests: settings.guests }),
+        ...(containers.some(({ hasWorkload }) => hasWorkload) && {
+          readyTimeouts: readyTimeouts(settings),
+        }),
         network: names.network,
         labels,
         profile: settings.profile,

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { GracefulLeaveInput } from "../../lib/cluster/membership/convergence.ts";
+import type { GracefulLeaveInput } from "../../lib/cluster/membership/leave.ts";
 import type { PlannedMember, SizedGroup } from "../../lib/cluster/plan/agents.ts";
 import { assignAddresses } from "../../lib/cluster/plan/members.ts";
 import { storedVariables } from "../../lib/docker/storedEngines.ts";

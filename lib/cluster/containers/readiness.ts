@@ -1,4 +1,4 @@
-/** Whether the workloads of members are ready: their port accepts connections, or else they have run for some seconds. */
+/** Whether the workloads of members are ready. The first process of each container decides that; see docker/member. */
 import { EngineError } from "../../docker/api.ts";
 import { execute } from "../../docker/exec.ts";
 import type { FoundContainer } from "../../docker/found.ts";
@@ -7,8 +7,9 @@ import { keepsExiting } from "../../docker/restarts.ts";
 import { poll } from "../../host/poll.ts";
 import { onOneLine, quoted } from "../../host/printable.ts";
 import { forEachParallel } from "../../host/run.ts";
-import { workloadLabel } from "../../naming/labels.ts";
+import { groupLabel, workloadLabel } from "../../naming/labels.ts";
 import { memberProgram } from "../../naming/names.ts";
+import type { ClusterSettings } from "../../settings/types.ts";
 import { memberLog } from "./lifecycle.ts";
 
 type Container = Pick<FoundContainer, "name" | "engine">;
@@ -39,19 +40,42 @@ const maxLogs = 3;
 /** Milliseconds. Each check starts a process in the container. */
 const pollInterval = 500;
 
+/** The default of a workload's `minUptime`, which docker/member applies. */
+export const defaultMinUptime = 5;
+
+/** Seconds until a new member's workload must be ready, by group. */
+export type ReadyTimeouts = Readonly<Record<string, number>>;
+
+/** A workload with `after` starts only when those groups are ready, so their time is added to its own. */
+export function readyTimeouts({
+  groups,
+  convergenceTimeout,
+}: Pick<ClusterSettings, "groups" | "convergenceTimeout">): ReadyTimeouts {
+  const timeoutOf = (group: string): number => {
+    const { workload } = groups.find(({ name }) => name === group) ?? {};
+    if (workload === undefined) return convergenceTimeout;
+    const { startTimeout = convergenceTimeout, minUptime = defaultMinUptime, after } = workload;
+    return startTimeout + minUptime + Math.max(0, ...after.map(timeoutOf));
+  };
+  return Object.fromEntries(
+    groups.filter(({ workload }) => workload).map(({ name }) => [name, timeoutOf(name)]),
+  );
+}
+
 /**
  * Waits until workloads are ready.
  *
- * @param timeout in seconds.
- * @throws Error with their logs at the deadline, or as soon as a workload keeps exiting.
+ * @throws Error with their logs at the deadline of a group, or as soon as a workload keeps exiting.
  */
 export async function awaitWorkloads(
-  containers: readonly Container[],
-  timeout: number,
+  containers: readonly (Container & Pick<FoundContainer, "labels">)[],
+  timeouts: ReadyTimeouts,
 ): Promise<void> {
+  const start = Date.now();
   const initialRestarts = new Map<string, number>();
   let waiting = containers;
   const check = async () => {
+    const seconds = (Date.now() - start) / 1000;
     const failures = new Map<Container, string>();
     const crashing = new Map<Container, string>();
     await forEachParallel(waiting, maxParallelChecks, async (container) => {
@@ -65,19 +89,22 @@ export async function awaitWorkloads(
         crashing.set(container, `its container exited ${restarts} times`);
     });
     if (crashing.size > 0) throw new Error(`A workload keeps exiting.${await describe(crashing)}`);
-    waiting = [...failures.keys()];
-    return failures;
+    waiting = waiting.filter((container) => failures.has(container));
+    const late = waiting
+      .map(({ labels }) => labels[groupLabel]!)
+      .find((group) => seconds > (timeouts[group] ?? 0));
+    if (late === undefined) return;
+    throw new Error(
+      `A workload is not ready after ${timeouts[late] ?? 0} s. ${adviceOnLateWorkload(late)}${await describe(failures)}`,
+    );
   };
-  const failures = await poll(check, {
-    until: ({ size }) => size === 0,
-    timeout: timeout * 1000,
-    interval: pollInterval,
-  });
-  if (failures.size === 0) return;
-  throw new Error(
-    `A workload is not ready after ${timeout} s (setting convergenceTimeout). A member joins only once its workload ` +
-      "accepts connections at `port`, on all addresses; remove that setting if the workload first waits for other " +
-      `members.${await describe(failures)}`,
+  await poll(check, { until: () => waiting.length === 0, interval: pollInterval });
+}
+
+export function adviceOnLateWorkload(group: string): string {
+  return (
+    `If it needs longer, raise groups.${group}.workload.startTimeout. If it waits for other members before it is ` +
+    "ready, set joinFirst there. It has to accept connections at `port` on all addresses."
   );
 }
 

@@ -4,21 +4,14 @@ import type { FoundContainer } from "../../docker/found.ts";
 import type { NamedEngine } from "../../docker/host.ts";
 import { enginesFrom, type Stored } from "../../docker/storedEngines.ts";
 import { assignment, byUsage } from "../../host/advice.ts";
-import { withLock } from "../../host/lock.mjs";
 import { atMostEvery, poll } from "../../host/poll.ts";
 import { formatTable } from "../../host/table.ts";
 import type { Labels } from "../../naming/labels.ts";
-import { lockPath } from "../../naming/locks.ts";
 import { gossipEndpoint, type Profile } from "../../serf/config.ts";
 import type { ExpectedMember, Member } from "../../serf/members.ts";
 import { agentIn } from "../../serf/stackAgent.ts";
-import {
-  agentContainers,
-  logsOfExited,
-  reloadAgent,
-  removeContainers,
-} from "../containers/lifecycle.ts";
-import { awaitWorkloads, hasWorkload } from "../containers/readiness.ts";
+import { agentContainers, logsOfExited, reloadAgent } from "../containers/lifecycle.ts";
+import { awaitWorkloads, hasWorkload, type ReadyTimeouts } from "../containers/readiness.ts";
 import {
   adviceOnUnexpected,
   adviceOnWrongTags,
@@ -59,6 +52,8 @@ export interface ConvergenceInput {
   readonly profile: Profile;
   /** Seconds. */
   readonly timeout: number;
+  /** Default: there are no workloads. */
+  readonly readyTimeouts?: ReadyTimeouts;
   /** Not used: a change makes Pulumi wait again. */
   readonly incarnations: readonly string[];
 }
@@ -108,7 +103,7 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   const undeclared = [...presentNames, ...leaving].filter((name) => !isExpected(name));
   // First, because the joins below would bring a member into the cluster before its workload has started.
   const workloads = agents.filter((agent) => hasWorkload(agent) && isExpected(agent.name));
-  await awaitWorkloads(workloads, input.timeout);
+  await awaitWorkloads(workloads, input.readyTimeouts ?? {});
   // The second pattern matches the suffix of an advertised member.
   const guests = [...(input.guests ?? []), ...undeclared.flatMap((name) => [name, `${name}.s*`])];
   const deadline = Date.now() + input.timeout * 1000;
@@ -260,28 +255,4 @@ export function adviceOnLargeCluster(members: number, profile: Profile): string 
     `${byUsage("Run", "Set")} ${assignment("profile", "wan")} (profile is ${profile}), which lets them wait longer, or increase ` +
     "convergenceTimeout."
   );
-}
-
-export interface GracefulLeaveInput {
-  readonly name: string;
-  /** The member's `leaveQueue`, under the key that states have. Members with the same one leave one after the other. */
-  readonly turn: number;
-  readonly labels: Labels;
-}
-
-/** Lets a member leave gracefully once its rollout slot is free, and removes its container. */
-export async function leaveInOrder(
-  engine: Engine,
-  { name, turn: queue, labels }: GracefulLeaveInput,
-): Promise<void> {
-  // Pulumi runs these helper scripts concurrently, on the same machine and as the same user.
-  const lock = lockPath(labels, `leaving-${queue}`);
-  const leave = async () => {
-    const agents = await agentContainers(engine, labels);
-    await removeContainers(
-      engine,
-      agents.filter((agent) => agent.name === name),
-    );
-  };
-  await withLock(lock, leave, { isQuiet: true });
 }

@@ -12,6 +12,7 @@ import {
   startHostAgent,
 } from "../../../../lib/cluster/hostAgent/hostAgent.ts";
 import { updateConfigurations } from "../../../../lib/cluster/membership/configurations.ts";
+import { readyTimeouts } from "../../../../lib/cluster/containers/readiness.ts";
 import { waitForCluster } from "../../../../lib/cluster/membership/convergence.ts";
 import { closeViews, hostView, membersSeenBy } from "../../../../lib/cluster/membership/views.ts";
 import { observeCluster } from "../../../../lib/cluster/observe/observe.ts";
@@ -99,9 +100,8 @@ export class ClusterBed {
     const { profile, convergenceTimeout: timeout } = settings;
     const place = { network: names.network, engines: [engine], labels } as const;
     // An open view is a process in its container.
-    await waitForCluster({ ...place, expected, views, profile, timeout, incarnations: [] }).finally(
-      closeViews,
-    );
+    const input = { ...place, expected, views, profile, timeout, incarnations: [] };
+    await waitForCluster({ ...input, readyTimeouts: readyTimeouts(settings) }).finally(closeViews);
   }
 
   /** Changes settings, and writes the agents' files, which rotates the key if it differs. */

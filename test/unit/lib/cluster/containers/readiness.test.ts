@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { healthRows } from "../../../../../cli/support/drift/health.ts";
 import {
   awaitWorkloads,
+  readyTimeouts,
   whyWorkloadIsNotReady,
 } from "../../../../../lib/cluster/containers/readiness.ts";
 import { waitForCluster } from "../../../../../lib/cluster/membership/convergence.ts";
@@ -9,10 +10,12 @@ import { closeViews, containerView } from "../../../../../lib/cluster/membership
 import { listContainers } from "../../../../../lib/docker/inventory.ts";
 import { workloadLabel } from "../../../../../lib/naming/labels.ts";
 import { memberProgram } from "../../../../../lib/naming/names.ts";
+import { parseSettings } from "../../../../../lib/settings/settings.ts";
 import { skipWaits } from "../../../support/clock.ts";
 import { labels } from "../../../support/cluster.ts";
 import { type FakeContainer, FakeEngine } from "../../../support/fakeEngine.ts";
 import { memberIn, runAgent } from "../../../support/fakeMembers.ts";
+import { place } from "../../../support/settings.ts";
 
 vi.mock("../../../../../lib/host/run.ts", async (original) => ({
   ...(await original<object>()),
@@ -33,7 +36,12 @@ afterEach(closeViews);
 /** @param checks how many checks find its port closed. */
 function addWorkload(name: string, checks: number, fields: Partial<FakeContainer> = {}) {
   return engine.addContainer(name, {
-    labels: { ...labels, "serf.role": "joiner", [workloadLabel]: "{}" },
+    labels: {
+      ...labels,
+      "serf.role": "joiner",
+      "serf.group": name.split("-")[0]!,
+      [workloadLabel]: "{}",
+    },
     addresses: { "serf-test": "10.9.0.3" },
     run: (command) => {
       expect(command).toEqual([memberProgram, "ready"]);
@@ -43,11 +51,8 @@ function addWorkload(name: string, checks: number, fields: Partial<FakeContainer
   });
 }
 
-const wait = () =>
-  awaitWorkloads(
-    engine.containers.map(({ name }) => ({ name, engine })),
-    20,
-  );
+const wait = async (timeouts = { web: 20, slow: 20 }) =>
+  await awaitWorkloads(await listContainers(engine, labels), timeouts);
 const checksOf = (name: string) =>
   engine.requests.filter((request) => request === `POST /containers/${name}/exec`).length;
 
@@ -72,9 +77,29 @@ test("at the deadline, the error names every workload that is not ready, with th
   addWorkload("ready", 0);
   for (const index of [1, 2, 3, 4]) addWorkload(`web-${index}`, Infinity, { log: "no database\n" });
   const { message } = (await wait().catch((error: unknown) => error)) as Error;
-  expect(message).toMatch(/^A workload is not ready after 20 s \(setting convergenceTimeout\)/);
+  expect(message).toMatch(/^A workload is not ready after 20 s.*groups.web.workload.startTimeout/);
   expect(message.match(/^\S+(?=: its workload)/gm)).toEqual(["web-1", "web-2", "web-3", "web-4"]);
   expect(message.match(/no database/g)).toHaveLength(3);
+});
+
+test("each group has its own deadline", async () => {
+  addWorkload("slow", 60);
+  await wait({ web: 5, slow: 300 });
+  engine.containers = [];
+  addWorkload("slow", 60);
+  addWorkload("web", 60);
+  await expect(wait({ web: 5, slow: 300 })).rejects.toThrow(/after 5 s.*groups.web/);
+});
+
+test("a group gets its startTimeout and minUptime, and the time of the groups that it starts after", () => {
+  const group = (workload: object) => ({ count: 1, workload: { image: "a:1", ...workload } });
+  const groups = JSON.stringify({
+    usual: group({}),
+    db: group({ startTimeout: 300, minUptime: 0 }),
+    web: group({ startTimeout: 10, after: ["usual", "db"] }),
+  });
+  const settings = parseSettings({ groups, convergenceTimeout: "40" }, place);
+  expect(readyTimeouts(settings)).toEqual({ usual: 45, db: 300, web: 315 });
 });
 
 test("the log in an error has none of the workload's secrets", async () => {
@@ -118,6 +143,7 @@ function clusterWith(checks: number) {
     labels,
     profile: "lan",
     timeout: 20,
+    readyTimeouts: { web: 20 },
     incarnations: [],
   });
   return { agent, formed };

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
 import { prepareDestroy } from "../../../../../lib/apps/teardown.ts";
-import { leaveInOrder } from "../../../../../lib/cluster/membership/convergence.ts";
+import { leaveInOrder } from "../../../../../lib/cluster/membership/leave.ts";
 import {
   removeAllAgents,
   removeAgentsUsingVolume,
