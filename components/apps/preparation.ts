@@ -1,7 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import { digestOf } from "../../lib/cluster/files/fileList.ts";
 import { readUploads } from "../../lib/cluster/files/uploads.ts";
-import type { JobFiles } from "../../lib/cluster/files/volumeFiles.ts";
+import { digestsOf, type VolumeFiles } from "../../lib/cluster/files/volumeFiles.ts";
 import type { AppPlan, PlannedInstance } from "../../lib/apps/plan/app.ts";
 import type { AppPreparationInput, AppPreparationResult } from "../../lib/apps/preparation.ts";
 import { storedVariables } from "../../lib/docker/storedEngines.ts";
@@ -79,14 +78,12 @@ export function declarePreparation(
 function jobFilesOf(
   { group, app }: AppPlan,
   instances: readonly PreparedInstance[],
-): pulumi.Output<JobFiles[]> {
-  const digests = Object.fromEntries(
-    readUploads(app).map(({ path, content }) => [path, digestOf(Buffer.from(content, "base64"))]),
-  );
+): pulumi.Output<VolumeFiles[]> {
+  const digests = digestsOf(readUploads(app));
   const jobs = instances.map(({ volumes, facts }) =>
     pulumi
       .all([pulumi.output(volumes.map(({ path, name }) => ({ path, name }))), facts.folders])
-      .apply((mounts): JobFiles[] => {
+      .apply((mounts): VolumeFiles[] => {
         const named = mounts.flat().map(({ path, name }) => [path, name] as const);
         return named.length === 0 ? [] : [{ group, digests, volumes: Object.fromEntries(named) }];
       }),

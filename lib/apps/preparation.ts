@@ -4,7 +4,7 @@ import { createVolume } from "../docker/requests.ts";
 import type { Labels } from "../naming/labels.ts";
 import { shell } from "./entrypoint.ts";
 import { filesIn } from "./files.ts";
-import { type JobFiles, prepareJobFiles } from "../cluster/files/volumeFiles.ts";
+import { prepareVolumeFiles, type VolumeFiles } from "../cluster/files/volumeFiles.ts";
 
 export interface AppPreparationInput {
   /** The image's ID. */
@@ -15,7 +15,7 @@ export interface AppPreparationInput {
   /** Whether the app's settings need a shell in the image. */
   readonly needsShell: boolean;
   /** The containers of a job that have volumes. Default: none. */
-  readonly jobs?: readonly JobFiles[];
+  readonly jobs?: readonly VolumeFiles[];
   /** Not read: new containers make Pulumi run the preparation again. */
   readonly revisions: readonly string[];
 }
@@ -36,7 +36,7 @@ export async function prepareApp(
 ): Promise<AppPreparationResult> {
   const { image, labels, volumes, needsShell, jobs = [] } = input;
   for (const volume of volumes) await createVolume(engine, volume.name, volume.labels);
-  for (const job of jobs) await prepareJobFiles(engine, job, image, labels);
+  for (const job of jobs) await prepareVolumeFiles(engine, job, { image, labels });
   return needsShell
     ? { hasShell: (await filesIn(engine, image, shell, labels)) !== undefined }
     : {};

@@ -1,5 +1,5 @@
 /**
- * The list of the files that a group's setting `files` has put into a volume. It tells them from the app's own data, and
+ * The list of the files that a group's setting `files` has put into a volume. It tells them from the program's own data, and
  * is kept in the volume itself, which outlives the containers and the state.
  */
 import { createHash } from "node:crypto";
@@ -51,9 +51,9 @@ export interface FileChanges {
 }
 
 /**
- * A file is obsolete if the group has written it, no group has it any more, and the app has not changed it.
+ * A file is obsolete if the group has written it, no group has it any more, and the program has not changed it.
  *
- * @throws Error if a declared file would take the place of a folder with the app's data.
+ * @throws Error if a declared file would take the place of a folder with the program's data.
  */
 export async function planFileChanges(
   engine: Engine,
@@ -83,7 +83,7 @@ export async function planFileChanges(
     const ofOthers = (await Promise.all(others.map(listOf))).flatMap((files) => files ?? []);
     for (const file of without(dropped, ofOthers)) {
       const path = join(folder, file.path);
-      // The app can edit the list, which must not lead out of the volume.
+      // The program can edit the list, which must not lead out of the volume.
       if (volumePathOf(path, volumes)?.volume !== volume) continue;
       const existing = await readFile(engine, container, path);
       if (existing && digestOf(existing.content) === file.digest) obsolete.add(path);
@@ -107,7 +107,7 @@ async function findFolders(
     const data = content?.find((file) => !obsolete.has(file));
     if (data !== undefined) {
       throw new Error(
-        `groups.${group}.app.files has the file ${path}, but the volume has a folder there, with ${onOneLine(data)}; ` +
+        `The setting files of groups.${group} has the file ${path}, but the volume has a folder there, with ${onOneLine(data)}; ` +
           "move that folder away, or choose another path.",
       );
     }

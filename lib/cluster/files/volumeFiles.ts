@@ -1,9 +1,13 @@
-/** A job has no release. Pulumi writes its `files` straight into its volumes, after the obsolete ones were removed here. */
+/**
+ * Jobs and workloads have no release. Pulumi writes their `files` straight into their volumes, after the obsolete ones
+ * were removed here.
+ */
 import type { Engine } from "../../docker/engine.ts";
 import { listOwnContainers } from "../../docker/inventory.ts";
 import { withContainer } from "../../docker/requests.ts";
 import { type Labels, roleLabel } from "../../naming/labels.ts";
-import { planFileChanges } from "./fileList.ts";
+import { digestOf, planFileChanges } from "./fileList.ts";
+import type { UploadedFile } from "./uploads.ts";
 import {
   type MountedVolumes,
   removeFiles,
@@ -12,20 +16,34 @@ import {
   writeFiles,
 } from "./volumePaths.ts";
 
-/** One container of a job. */
-export interface JobFiles {
+/** The container of a job or a workload. */
+export interface VolumeFiles {
   readonly group: string;
   readonly volumes: MountedVolumes;
   /** The digests of its `files`, by their paths in the container. */
   readonly digests: Readonly<Record<string, string>>;
 }
 
-/** @param image the job's own, from which Docker fills a new volume only while that is empty. */
-export async function prepareJobFiles(
+export function digestsOf(uploads: readonly UploadedFile[]): VolumeFiles["digests"] {
+  return Object.fromEntries(
+    uploads.map(({ path, content }) => [path, digestOf(Buffer.from(content, "base64"))]),
+  );
+}
+
+interface Access {
+  /** The container's own, from which Docker fills a new volume only while that is empty. */
+  readonly image: string;
+  readonly labels: Labels;
+  /** As for {@link removeFiles}. Default: that of an agent on the engine. */
+  readonly toolImage?: string;
+  /** Stops the previous container, if files that it may use are about to be removed. Default: it keeps running. */
+  readonly stopPrevious?: () => Promise<void>;
+}
+
+export async function prepareVolumeFiles(
   engine: Engine,
-  { group, volumes, digests }: JobFiles,
-  image: string,
-  labels: Labels,
+  { group, volumes, digests }: VolumeFiles,
+  { image, labels, toolImage, stopPrevious }: Access,
 ): Promise<void> {
   const declared = Object.entries(digests).flatMap(([path, digest]) => {
     const place = volumePathOf(path, volumes);
@@ -42,15 +60,17 @@ export async function prepareJobFiles(
   };
   await withContainer(engine, spec, async (container) => {
     const input = { container, volumes, group, declared, containers };
-    const { obsolete, atFolders, lists } = await planFileChanges(engine, input);
-    if (obsolete.length > 0)
-      await removeFiles(
-        engine,
-        obsolete,
-        volumes,
-        await toolImageAmong(engine, containers),
-        labels,
-      );
+    let changes = await planFileChanges(engine, input);
+    if (stopPrevious && changes.obsolete.length + changes.atFolders.length > 0) {
+      await stopPrevious();
+      // It may have made a file its own while it stopped.
+      changes = await planFileChanges(engine, input);
+    }
+    const { obsolete, atFolders, lists } = changes;
+    if (obsolete.length > 0) {
+      const remover = toolImage ?? (await toolImageAmong(engine, containers));
+      await removeFiles(engine, obsolete, volumes, remover, labels);
+    }
     // The provider does not replace a folder with a file.
     const placeholders = atFolders.map((path) => ({ path, content: Buffer.of() }));
     await writeFiles(engine, container, [...lists, ...placeholders]);

@@ -7,7 +7,7 @@ import type { Engine } from "../../docker/engine.ts";
 import { agentsAmong, type FoundContainer } from "../../docker/found.ts";
 import { inspect } from "../../docker/inventory.ts";
 import { withContainer } from "../../docker/requests.ts";
-import { type Labels, roleLabel } from "../../naming/labels.ts";
+import { type Labels, roleLabel, workloadLabel } from "../../naming/labels.ts";
 
 /** The names of a container's volumes, by their paths in it. */
 export type MountedVolumes = Readonly<Record<string, string>>;
@@ -129,10 +129,13 @@ export async function removeFiles(
   }
 }
 
-/** The image of an agent, for {@link removeFiles}. Every engine with an app has the app's member. */
+/**
+ * The image of an agent without a workload, for {@link removeFiles}. Every engine with an app has the app's member.
+ */
 export async function toolImageAmong(
   engine: Engine,
   containers: readonly FoundContainer[],
 ): Promise<string> {
-  return (await inspect(engine, agentsAmong(containers)[0]!.id)).Image;
+  const agent = agentsAmong(containers).find(({ labels }) => !(workloadLabel in labels))!;
+  return (await inspect(engine, agent.id)).Image;
 }
