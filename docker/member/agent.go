@@ -2,10 +2,10 @@ package main
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -26,6 +26,8 @@ type agent struct {
 	joinsAtStart bool
 	// The key that keeps the agent out of the cluster; see isolate. Empty if it starts with the cluster's keys.
 	isolationKey string
+	// The tags with which the agent starts, beside those of its group.
+	ownTags map[string]string
 }
 
 // start runs Serf with additional environment variables.
@@ -40,7 +42,7 @@ func (a *agent) start(output *os.File, variables ...string) (err error) {
 	if a.config, err = readGroupConfig(a.file); err != nil {
 		return err
 	}
-	if err := writeAgentConfig(a.config, a.config.Tags, a.joinsAtStart); err != nil {
+	if err := writeAgentConfig(a.config, mergeTags(a.ownTags, nil, a.config.Tags), a.joinsAtStart); err != nil {
 		return err
 	}
 	a.known = prepareSnapshot(a.snapshotPath(), a.joinsAtStart)
@@ -69,17 +71,16 @@ func (a *agent) awaitTags() (map[string]string, bool) {
 	}
 }
 
-// join makes an agent that has waited for its workload a member.
-func (a *agent) join(config groupConfig) {
+// join makes the agent beside a workload a member. It returns when the agent knows the cluster.
+func (a *agent) join() error {
 	if a.isolationKey != "" {
 		if err := endIsolation(a.isolationKey, a.argument("bind")); err != nil {
-			logf("ERR", "the agent cannot join: %v", err)
-			a.signal(syscall.SIGKILL)
-			return
+			return fmt.Errorf("the agent cannot join: %w", err)
 		}
 	}
-	joinCluster(config, a.known, cmp.Or(a.argument("advertise"), a.argument("bind")))
+	joinCluster(a.file, a.known, cmp.Or(a.argument("advertise"), a.argument("bind")))
 	a.stayInCluster()
+	return nil
 }
 
 // stayInCluster does what Serf does not do by itself for an agent that may be in the cluster.
@@ -121,7 +122,7 @@ func (a *agent) reload() error {
 	a.config = config
 	a.signal(syscall.SIGHUP)
 	// The handler "hosts" writes its file when members change. If it has just been turned on, that may take days.
-	if slices.ContainsFunc(config.EventHandlers, func(entry string) bool { return strings.Contains(entry, "/handle hosts ") }) {
+	if config.hasHandler("hosts") {
 		command := exec.Command(ownPath, "handle", "hosts", "5")
 		command.Env = append(os.Environ(), "SERF_EVENT=reload", "SERF_SELF_NAME="+a.argument("node"))
 		_, err = startProcess(command)

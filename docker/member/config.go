@@ -6,6 +6,8 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 )
 
 // A groupConfig is the configuration that a deployment has written for a group of agents; see lib/serf/config.ts.
@@ -33,6 +35,10 @@ func readGroupConfig(file string) (groupConfig, error) {
 		}
 	}
 	return config, nil
+}
+
+func (c groupConfig) hasHandler(name string) bool {
+	return slices.ContainsFunc(c.EventHandlers, func(entry string) bool { return strings.Contains(entry, "/handle "+name+" ") })
 }
 
 // agentConfigPath returns the file that the agent reads: its group's configuration, with the member's own tags.

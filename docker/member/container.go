@@ -7,7 +7,6 @@ import (
 	"os/signal"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 )
@@ -26,14 +25,8 @@ func controlSignals() (leave, reload syscall.Signal) {
 
 var leaveSignal, reloadSignal = controlSignals()
 
-const (
-	// How long a workload keeps running after its agent has left. Other agents collect membership events for up to 3 s,
-	// one of which passes while the agent leaves. Their handlers get the rest.
-	drainTime = 4 * time.Second
-
-	// Precedes the agent's lines in a log that it shares with a workload.
-	agentLogPrefix = "serf | "
-)
+// Precedes the agent's lines in a log that it shares with a workload.
+const agentLogPrefix = "serf | "
 
 // runAgent is the first process of a member's container. FILE is the configuration of the member's group, ARGUMENT
 // identifies the member to Serf, and COMMAND replaces the default command of a workload's image.
@@ -76,74 +69,6 @@ func runAgent(arguments []string) int {
 	}
 }
 
-// runWithWorkload runs the agent and the workload until one of them exits, and then stops the other.
-//
-// The agent starts first, so that the workload can set tags from its first line. It joins the cluster only when the
-// workload has started, and leaves before the workload is stopped: other members never see it without its workload.
-func runWithWorkload(serfAgent *agent, command []string, signals, reloads <-chan os.Signal) int {
-	program, err := loadWorkload()
-	if err != nil {
-		return failure(err)
-	}
-	output, flush, err := prefixedLog()
-	if err != nil {
-		return failure(err)
-	}
-	defer flush()
-	// With more CPUs an idle agent only spends more time on waking threads.
-	if err := serfAgent.start(output, "GOMAXPROCS=1"); err != nil {
-		return failure(err)
-	}
-	if _, isRunning := serfAgent.awaitTags(); !isRunning {
-		return serfAgent.code
-	}
-	// Serf has read its keys by now. A deployment would take those of an isolated agent for drift.
-	if err := copyKeyring(); err != nil {
-		return failure(err)
-	}
-	if err := program.start(command); err != nil {
-		logf("ERR", "the workload cannot be started: %v", err)
-		return 127
-	}
-	config := serfAgent.config
-	go serfAgent.reloadOn(reloads)
-	go func() {
-		if program.awaitStart() {
-			serfAgent.join(config)
-		}
-	}()
-
-	leave := sync.OnceValue(func() time.Time {
-		serfAgent.stop(syscall.SIGTERM)
-		return time.Now()
-	})
-	for agentExit := serfAgent.exited; ; {
-		select {
-		case <-program.exited:
-			logf("ERR", "the workload exited with code %d", program.code)
-			leave()
-			return program.code
-		case <-agentExit:
-			logf("ERR", "the agent exited with code %d, so the workload is stopped", serfAgent.code)
-			program.terminate()
-			return serfAgent.code
-		case received := <-signals:
-			switch received {
-			case syscall.SIGTERM, syscall.SIGINT:
-				if leftAt := leave(); hasWorkloadStarted() {
-					closesWithin(program.exited, time.Until(leftAt.Add(drainTime)))
-				}
-				return program.terminate()
-			case leaveSignal:
-				leave()
-				agentExit = nil
-			default:
-				program.signal(received.(syscall.Signal))
-			}
-		}
-	}
-}
-
 // prefixedLog returns a file whose lines go to the container's log, and a function that waits for the last of them.
 func prefixedLog() (*os.File, func(), error) {
 	reader, writer, err := os.Pipe()
@@ -159,7 +84,8 @@ func prefixedLog() (*os.File, func(), error) {
 				return
 			}
 			// An isolated agent complains of each message that another member sends it.
-			if !strings.Contains(line, "could decrypt the message") || hasWorkloadStarted() {
+			isExpected := strings.Contains(line, "could decrypt the message") && !hasWorkloadStarted()
+			if !isExpected && !strings.Contains(line, "agent.ipc: Accepted client") {
 				fmt.Print(agentLogPrefix + line)
 			}
 		}

@@ -181,6 +181,11 @@ func (c *container) write(path, content string, mode os.FileMode) {
 	must(c.t, errors.Join(os.MkdirAll(filepath.Dir(c.root+path), 0o755), replaceFile(c.root+path, []byte(content), mode)))
 }
 
+func (c *container) remove(path string) {
+	c.t.Helper()
+	must(c.t, os.Remove(c.root+path))
+}
+
 // read returns nothing for a missing file.
 func (c *container) read(path string) string {
 	content, _ := os.ReadFile(c.root + path)

@@ -38,7 +38,7 @@ type testMember struct {
 
 // newMember returns a member that joins the seed, or else is one.
 func newMember(t *testing.T, name string, seed *testMember) *testMember {
-	m := &testMember{container: newContainer(t), name: name, keys: []string{gossipKey}}
+	m := &testMember{container: newContainer(t), name: name, keys: []string{gossipKey}, settings: defaultSettings}
 	m.host = fmt.Sprintf("127.1.%d.%d", m.number/250, 1+m.number%250)
 	if seed == nil {
 		seed = m
@@ -241,5 +241,18 @@ func (m *testMember) expectUnknown(other *testMember) {
 	m.t.Helper()
 	if status := m.statusOf(other.name); status != "" || m.statusOf(m.name) != "alive" {
 		m.t.Fatalf("%s sees %s as %q, and itself as %q", m.name, other.name, status, m.statusOf(m.name))
+	}
+}
+
+// awaitReadiness waits until the workload is not ready for a reason with this text, or else until it is ready.
+func (m *testMember) awaitReadiness(text string) {
+	m.t.Helper()
+	await(m.t, fmt.Sprintf("the readiness %q of %s", text, m.name), func() bool {
+		reason := m.read("/run/serf/readiness")
+		return m.has("/run/serf/readiness") && strings.Contains(reason, text) && (text == "") == (reason == "")
+	})
+	printed := m.succeed("ready")
+	if !strings.Contains(printed, text) || (text == "") != (printed == "") {
+		m.t.Fatalf("ready prints %q, want %q", printed, text)
 	}
 }

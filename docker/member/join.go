@@ -1,32 +1,69 @@
 package main
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"os"
 	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
-// joinCluster does what Serf's retry_join does, for an agent that has waited for its workload. It returns when one of
-// the configured addresses or of the previously known members has answered.
-func joinCluster(config groupConfig, known []string, ownAddress string) {
-	interval, err := time.ParseDuration(config.RetryInterval)
-	if err != nil {
-		interval = time.Second
-	}
-	others := slices.DeleteFunc(slices.Clone(known), func(address string) bool { return address == ownAddress })
-	for {
+// joinCluster does what Serf's retry_join does, for an agent beside a workload. It returns when one of the configured
+// addresses or of the other members has answered.
+func joinCluster(file string, known []string, ownAddress string) {
+	for attempt := 1; ; attempt++ {
+		// A deployment may change the addresses meanwhile.
+		config, _ := readGroupConfig(file)
+		// Members that remember this one reconnect to it, even if it has forgotten them.
+		others := slices.Concat(sample(without(aliveAddresses(), ownAddress), 1), sample(without(known, ownAddress), 3))
 		// One at a time, because Serf waits for seconds for each address that does not answer.
-		for _, address := range slices.Concat(config.RetryJoin, sample(others, 3)) {
+		for _, address := range slices.Concat(config.RetryJoin, others) {
 			if joinAny([]string{address}, config.ReplayOnJoin) == nil {
+				joinMissing(known, config.ReplayOnJoin)
 				return
 			}
 		}
-		time.Sleep(interval)
+		if attempt == 3 {
+			logf("WARN", "the agent cannot join yet: neither %s nor another member answers", strings.Join(config.RetryJoin, ", "))
+		}
+		interval, _ := time.ParseDuration(config.RetryInterval)
+		time.Sleep(cmp.Or(interval, time.Second))
 	}
+}
+
+// joinMissing joins some of the members that the agent knew, and that run but are not in its list. After a restart of the
+// host, the first member that answers may know as little as this one.
+func joinMissing(known []string, replays bool) {
+	missing := sample(without(known, aliveAddresses()...), 8)
+	var checks sync.WaitGroup
+	for _, address := range missing {
+		checks.Add(1)
+		go func() {
+			defer checks.Done()
+			if checkAgent(address) == nil {
+				joinAny([]string{address}, replays)
+			}
+		}()
+	}
+	checks.Wait()
+}
+
+func aliveAddresses() (addresses []string) {
+	members, _ := listMembers()
+	for _, member := range members {
+		if member.Status == "alive" {
+			addresses = append(addresses, member.Addr)
+		}
+	}
+	return addresses
+}
+
+func without(items []string, unwanted ...string) []string {
+	return slices.DeleteFunc(slices.Clone(items), func(item string) bool { return slices.Contains(unwanted, item) })
 }
 
 // announceReturn makes a restarted agent join some of the members that it sees, a few times. Each join synchronizes both
@@ -50,14 +87,8 @@ func announceReturn(known []string) {
 		for ; busyChecks > 0 && isHostBusy(); busyChecks-- {
 			sleep(10)
 		}
-		members, _ := listMembers()
-		var alive []string
-		for _, member := range members {
-			if member.Status == "alive" {
-				alive = append(alive, member.Addr)
-			}
-		}
-		lost := slices.DeleteFunc(slices.Clone(known), func(address string) bool { return slices.Contains(alive, address) })
+		alive := aliveAddresses()
+		lost := without(known, alive...)
 		isDown := func(address string) bool { return checkAgent(address) != nil }
 		// Without a replay the agent would ignore the events that are still on their way to it.
 		joinAny(slices.Concat(sample(alive, 6), slices.DeleteFunc(sample(lost, 2), isDown)), true)

@@ -4,12 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"syscall"
 	"time"
 )
@@ -20,18 +18,20 @@ const (
 	// The container's variable with the workload's settings; see lib/cluster/containers/workload.ts.
 	settingsVariable = "SERF_WORKLOAD"
 
-	// A workload without a port has started when it has run this long, and is ready after minUptime.
+	// A workload without a port has started when it has run this long.
 	startTime = time.Second
-	minUptime = 5 * time.Second
-	// How long a workload may take to exit after its stop signal, which is Docker's default.
-	stopTimeout = 10 * time.Second
 )
 
 // An imageProgram is a part of an image's configuration, with the field names of Docker's API.
 type imageProgram struct {
-	Entrypoint []string
-	Cmd        []string
-	StopSignal string
+	Entrypoint  []string
+	Cmd         []string
+	StopSignal  string
+	Shell       []string
+	Healthcheck struct {
+		Test    []string
+		Timeout time.Duration
+	}
 }
 
 type workloadSettings struct {
@@ -39,12 +39,30 @@ type workloadSettings struct {
 	Port int
 	// The files with the values of environment variables, by variable.
 	SecretFiles map[string]string
+	// Replaces the image's entry point and default arguments, unless it is empty.
+	Entrypoint []string
+	JoinFirst  bool
+	// A path at Port, or empty.
+	Check        string
+	CheckCommand []string
+	// In seconds.
+	MinUptime, StopTimeout int
+}
+
+// The values of the settings that a deployment may leave out.
+var defaultSettings = workloadSettings{MinUptime: 5, StopTimeout: 10}
+
+func readSettings() (workloadSettings, error) {
+	settings := defaultSettings
+	err := json.Unmarshal([]byte(os.Getenv(settingsVariable)), &settings)
+	return settings, err
 }
 
 // A workload is the user's program, which runs beside the agent.
 type workload struct {
+	// Nil until it is started.
 	*process
-	imageProgram
+	image imageProgram
 	workloadSettings
 }
 
@@ -52,15 +70,13 @@ func hasWorkload() bool { return os.Getenv(settingsVariable) != "" }
 
 // loadWorkload also completes the environment of this process, which the workload and the handlers inherit.
 func loadWorkload() (*workload, error) {
-	loaded := &workload{}
-	content, err := os.ReadFile(imageProgramPath)
-	if err == nil {
-		err = errors.Join(
-			json.Unmarshal(content, &loaded.imageProgram),
-			json.Unmarshal([]byte(os.Getenv(settingsVariable)), &loaded.workloadSettings),
-		)
+	settings, settingsErr := readSettings()
+	content, imageErr := os.ReadFile(imageProgramPath)
+	if err := errors.Join(settingsErr, imageErr); err != nil {
+		return nil, err
 	}
-	if err != nil {
+	loaded := &workload{workloadSettings: settings}
+	if err := json.Unmarshal(content, &loaded.image); err != nil {
 		return nil, err
 	}
 	for variable, file := range loaded.SecretFiles {
@@ -80,16 +96,24 @@ func loadWorkload() (*workload, error) {
 	return loaded, nil
 }
 
-// start runs the image's entry point. As in Docker, a command replaces only the image's default arguments.
-func (w *workload) start(command []string) (err error) {
-	if len(command) == 0 {
-		command = w.Cmd
+// commandLine returns what Docker would run; see commandLine in lib/cluster/containers/userContainer.ts.
+func (w *workload) commandLine(command []string) []string {
+	entrypoint := w.Entrypoint
+	if len(entrypoint) == 0 {
+		entrypoint = w.image.Entrypoint
+		if len(command) == 0 {
+			command = w.image.Cmd
+		}
 	}
-	arguments := command
 	// Docker takes ENTRYPOINT [""] for none.
-	if !slices.Equal(w.Entrypoint, []string{""}) {
-		arguments = slices.Concat(w.Entrypoint, command)
+	if slices.Equal(entrypoint, []string{""}) {
+		return command
 	}
+	return slices.Concat(entrypoint, command)
+}
+
+func (w *workload) start(command []string) (err error) {
+	arguments := w.commandLine(command)
 	if len(arguments) == 0 {
 		return errors.New("its image has neither ENTRYPOINT nor CMD; set command")
 	}
@@ -109,12 +133,14 @@ func hasWorkloadStarted() bool {
 	return err == nil
 }
 
-// awaitStart returns when the workload has started, or false if it has exited before.
+// awaitStart returns when the workload has started, or false if it has exited before. With joinFirst that does not
+// depend on the port, which the workload may open only after a handler has told it about its peers.
 func (w *workload) awaitStart() bool {
-	if w.Port == 0 && closesWithin(w.exited, startTime) {
+	waitsForPort := w.Port != 0 && !w.JoinFirst
+	if !waitsForPort && closesWithin(w.exited, startTime) {
 		return false
 	}
-	for w.Port != 0 && w.checkPort() != nil {
+	for waitsForPort && w.checkPort() != nil {
 		if closesWithin(w.exited, 200*time.Millisecond) {
 			return false
 		}
@@ -125,41 +151,14 @@ func (w *workload) awaitStart() bool {
 	return true
 }
 
-// checkPort connects to the address at which other members reach the workload, which is not the loopback address.
-func (s workloadSettings) checkPort() error {
-	address, err := ownAddress(func(address net.IP) bool { return !address.IsLoopback() })
-	if err != nil {
-		return err
-	}
-	connection, err := net.DialTimeout("tcp", net.JoinHostPort(address, strconv.Itoa(s.Port)), 2*time.Second)
-	if err != nil {
-		return fmt.Errorf("its workload does not accept connections at %s:%d", address, s.Port)
-	}
-	return connection.Close()
-}
-
 // terminate sends the image's stop signal, kills a workload that does not exit in time, and returns the exit code.
 func (w *workload) terminate() int {
-	w.signal(parseSignal(w.StopSignal))
-	closesWithin(w.exited, stopTimeout)
+	if w.process == nil {
+		return 0
+	}
+	w.signal(parseSignal(w.image.StopSignal))
+	closesWithin(w.exited, time.Duration(w.StopTimeout)*time.Second)
 	return w.stop(syscall.SIGKILL)
-}
-
-// reportReadiness prints why the workload is not ready, or nothing if it is.
-func reportReadiness([]string) int {
-	var settings workloadSettings
-	if err := json.Unmarshal([]byte(os.Getenv(settingsVariable)), &settings); err != nil {
-		return failure(err)
-	}
-	started, err := os.Stat(startedPath())
-	if settings.Port != 0 {
-		if err := settings.checkPort(); err != nil {
-			fmt.Println(err)
-		}
-	} else if err != nil || time.Since(started.ModTime()) < minUptime-startTime {
-		fmt.Printf("its workload has not run for %.0f s yet\n", minUptime.Seconds())
-	}
-	return 0
 }
 
 // runWithEnvironment runs a command with the workload's environment, which `docker exec` alone does not give it.

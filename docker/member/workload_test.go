@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,6 +21,7 @@ func TestAMemberJoinsOnlyWhenItsWorkloadListens(t *testing.T) {
 	inSandbox(t)
 	seed := startSeed(t)
 	web := newMember(t, "web", seed).withWorkload("serf tags -set version=1 && touch /running" + idle).withPort()
+	web.settings.MinUptime = 0
 	web.withHandler("note", "member-join", 30, "#!/bin/sh\ntouch /handled")
 	// Other members cannot reach this address.
 	web.listen("127.0.0.1")
@@ -40,7 +40,7 @@ func TestAMemberJoinsOnlyWhenItsWorkloadListens(t *testing.T) {
 	listener := web.listen(containerAddress)
 	seed.awaitTags(web, object{"role": "web", "version": "1"})
 	web.awaitFile("/handled")
-	expectEqual(t, "ready", web.succeed("ready"), "")
+	web.awaitReadiness("")
 	listener.Close()
 	expectText(t, web.succeed("ready"), "does not accept connections")
 }
@@ -50,17 +50,17 @@ func TestAWorkloadWithoutAPortMustRunForAWhile(t *testing.T) {
 	seed := startSeed(t)
 	worker := newMember(t, "worker", seed).withWorkload(idle)
 	worker.deploy()
-	const notReady = "its workload has not run for 5 s yet\n"
-	expectEqual(t, "ready before the start", worker.succeed("ready"), notReady)
+	expectEqual(t, "ready before the start", worker.succeed("ready"), "its workload has not started yet\n")
 	booted := time.Now()
 	seed.awaitStatus(worker.boot(), "alive")
 	if waited := time.Since(booted); waited < time.Second {
 		t.Fatalf("it has joined after %v", waited)
 	}
-	for age, want := range map[time.Duration]string{-time.Hour: notReady, 4 * time.Second: ""} {
-		must(t, os.Chtimes(worker.root+"/run/serf/started", time.Time{}, time.Now().Add(-age)))
-		expectEqual(t, "ready", worker.succeed("ready"), want)
+	worker.awaitReadiness("")
+	if waited := time.Since(booted); waited < 5*time.Second {
+		t.Fatalf("it is ready after %v", waited)
 	}
+	seed.awaitTags(worker, object{"role": "test"})
 }
 
 func TestAWorkloadThatFailsToStartNeverJoins(t *testing.T) {
@@ -119,13 +119,14 @@ func TestAWorkloadIsStoppedOnlyAfterItsMemberHasLeft(t *testing.T) {
 
 func TestAWorkloadThatIgnoresItsStopSignalIsKilled(t *testing.T) {
 	inSandbox(t)
-	web := newMember(t, "web", nil).withWorkload("trap '' TERM; touch /running" + idle).withPort().start()
-	web.awaitFile("/running")
+	web := newMember(t, "web", nil).withWorkload("trap '' TERM; touch /running" + idle).withPort()
+	web.settings.StopTimeout = 2
+	web.start().awaitFile("/running")
 	asked := time.Now()
 	web.signal(syscall.SIGTERM)
 	web.expectExit(137)
-	if waited := time.Since(asked); waited < 10*time.Second {
-		t.Errorf("the workload had only %v to exit", waited)
+	if waited := time.Since(asked); waited < 2*time.Second || waited >= 10*time.Second {
+		t.Errorf("the workload had %v to exit", waited)
 	}
 }
 
@@ -190,6 +191,18 @@ func TestACommandReplacesOnlyTheDefaultArguments(t *testing.T) {
 	web.arguments = []string{"--", "two words", "--"}
 	web.boot().awaitText("/arguments", "[--]")
 	expectEqual(t, "the arguments", web.read("/arguments"), "[two words][--]")
+}
+
+func TestAnEntrypointReplacesThatOfTheImageAndItsArguments(t *testing.T) {
+	image := imageProgram{Entrypoint: []string{"image"}, Cmd: []string{"default"}}
+	for want, test := range map[string]struct{ entrypoint, command []string }{
+		"own":         {[]string{"own"}, nil},
+		"own command": {[]string{"own"}, []string{"command"}},
+		"command":     {[]string{""}, []string{"command"}},
+	} {
+		program := workload{image: image, workloadSettings: workloadSettings{Entrypoint: test.entrypoint}}
+		expectEqual(t, "the command line", strings.Join(program.commandLine(test.command), " "), want)
+	}
 }
 
 func TestAnEmptyEntryPointIsNone(t *testing.T) {

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+func TestReadinessFollowsOnlyLastingResults(t *testing.T) {
+	random := rand.New(rand.NewPCG(9, 10))
+	for range 500 {
+		state := readiness{minUptime: time.Duration(random.IntN(4)) * time.Second}
+		now, passingSince := time.Unix(0, 0), time.Time{}
+		results, want, wasReady := "", false, false
+		for range 60 {
+			failure, result := errors.New("its workload fails"), "-"
+			if random.IntN(10) < 7 {
+				failure, result = nil, "+"
+			}
+			if !strings.HasSuffix(results, "+") {
+				passingSince = now
+			}
+			results += result
+			switch {
+			case !wasReady:
+				want = failure == nil && now.Sub(passingSince) >= state.minUptime
+			case strings.HasSuffix(results, "---"):
+				want = false
+			case strings.HasSuffix(results, "++"):
+				want = true
+			}
+			wasReady = wasReady || want
+			now = now.Add(state.add(failure, now))
+			if state.isReady() != want || (state.reason == "") != want {
+				t.Fatalf("after %s with a minUptime of %v: %+v", results, state.minUptime, state)
+			}
+		}
+	}
+}
+
+func TestTheTagFollowsTheCheckAndNothingElse(t *testing.T) {
+	inSandbox(t)
+	seed := startSeed(t)
+	web := newMember(t, "web", seed).withWorkload("until [ -e /meddle ]; do sleep 0.2; done; serf tags -delete ready -set own=1" + idle)
+	web.settings.CheckCommand, web.settings.MinUptime = []string{"sh", "-c", "echo no quorum >&2; test -e /quorum"}, 1
+	web.start().awaitReadiness("its workload fails its checkCommand (exit code 1: no quorum)")
+	seed.awaitTags(web, object{"role": "test", "ready": "false"})
+	web.write("/quorum", "", 0o644)
+	web.awaitReadiness("")
+	seed.awaitTags(web, object{"role": "test", "ready": "true"})
+
+	web.write("/meddle", "", 0o644)
+	seed.awaitTags(web, object{"role": "test", "ready": "true", "own": "1"})
+	web.config["tags"] = object{"role": "web"}
+	web.deploy()
+	web.signal(workloadReloadSignal)
+	seed.awaitTags(web, object{"role": "web", "ready": "true", "own": "1"})
+
+	web.remove("/quorum")
+	seed.awaitTags(web, object{"role": "web", "ready": "false", "own": "1"})
+	web.awaitLog("the member is no longer ready: its workload fails its checkCommand")
+}
+
+func TestAPathIsCheckedAtTheMembersAddress(t *testing.T) {
+	inSandbox(t)
+	web := newMember(t, "web", nil).withPort()
+	web.settings.Check = "/up"
+	var response atomic.Value
+	listener := web.listen(containerAddress)
+	go func() {
+		for connection, err := listener.Accept(); err == nil; connection, err = listener.Accept() {
+			request := make([]byte, 1000)
+			if size, _ := connection.Read(request); strings.HasPrefix(string(request[:size]), "GET /up HTTP/1.1\r\n") {
+				io.WriteString(connection, response.Load().(string))
+			}
+			connection.Close()
+		}
+	}()
+	program := workload{workloadSettings: web.settings}
+	for text, want := range map[string]string{
+		"HTTP/1.1 200 OK\r\n\r\n": "<nil>", "HTTP/1.0 399\r\n\r\n": "<nil>",
+		"HTTP/1.1 400 Bad\r\n\r\n": "status 400 at port", "-ERR\r\n": "no HTTP response", "": "no HTTP response",
+	} {
+		response.Store(text)
+		expectText(t, fmt.Sprint(program.runChecks()), want)
+	}
+	listener.Close()
+	expectText(t, fmt.Sprint(program.runChecks()), "does not accept connections at "+containerAddress)
+}
+
+func TestTheImagesCheckCountsOnRequestAndIsKilledIfItHangs(t *testing.T) {
+	inSandbox(t)
+	for name, test := range map[string]struct {
+		checkCommand []string
+		reason       string
+	}{
+		"default": {nil, ""},
+		"none":    {noCheck, ""},
+		"image":   {imageCheck, "its workload fails the HEALTHCHECK of its image (timed out after 1 s: waiting)"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inSandbox(t)
+			web := newMember(t, "web", nil).withWorkload(idle)
+			web.program.Healthcheck.Test = []string{"CMD-SHELL", "[ -e /checked ] && exit; touch /checked; echo waiting; trap '' TERM; sleep 777 & wait"}
+			web.program.Healthcheck.Timeout = time.Second
+			web.settings.CheckCommand, web.settings.MinUptime = test.checkCommand, 0
+			web.start().awaitText("/run/serf/readiness", test.reason)
+			web.awaitReadiness("")
+			expectEqual(t, "the check has run", web.has("/checked"), test.reason != "")
+			expectEqual(t, "a process of the check", web.findProcess("sleep 777"), 0)
+		})
+	}
+}

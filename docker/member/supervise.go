@@ -1,0 +1,123 @@
+package main
+
+import (
+	"os"
+	"runtime/debug"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// How long a workload keeps running after its agent has left. Other agents collect membership events for up to 3 s, one
+// of which passes while the agent leaves. Their handlers get the rest.
+const drainTime = 4 * time.Second
+
+// runWithWorkload starts the agent first, so that the workload can use it from its first line.
+func runWithWorkload(serfAgent *agent, command []string, signals, reloads <-chan os.Signal) int {
+	// This process counts towards the workload's memory. By default, Go lets 4 MB of garbage pile up.
+	debug.SetGCPercent(25)
+	program, err := loadWorkload()
+	if err != nil {
+		return failure(err)
+	}
+	output, flush, err := prefixedLog()
+	if err != nil {
+		return failure(err)
+	}
+	defer flush()
+	if program.hasReadyTag() {
+		serfAgent.ownTags = map[string]string{readyTag: "false"}
+	}
+	// With more CPUs an idle agent only spends more time on waking threads.
+	if err := serfAgent.start(output, "GOMAXPROCS=1"); err != nil {
+		return failure(err)
+	}
+	if _, isRunning := serfAgent.awaitTags(); !isRunning {
+		return serfAgent.code
+	}
+	// Serf has read its keys by now. A deployment would take those of an isolated agent for drift.
+	if err := copyKeyring(); err != nil {
+		return failure(err)
+	}
+	go serfAgent.reloadOn(reloads)
+	return supervise(serfAgent, program, command, signals)
+}
+
+// beforeStart has the steps between the start of the agent and that of the workload. A step may wait for as long as it
+// takes, and says why with recordReadiness: a stop signal ends the container meanwhile. So does an error.
+func beforeStart(serfAgent *agent, program *workload) error {
+	if program.JoinFirst {
+		recordReadiness("its workload waits for the member to join the cluster (setting joinFirst)")
+		if err := serfAgent.join(); err != nil {
+			return err
+		}
+	}
+	// Handlers wait for the workload, whose first line may already ask for a member's address.
+	if config, _ := readGroupConfig(serfAgent.file); program.JoinFirst && config.hasHandler("hosts") {
+		writeHosts(nil)
+	}
+	return nil
+}
+
+// afterStart runs beside the workload. Without joinFirst, other members never see the member without its workload.
+func afterStart(serfAgent *agent, program *workload) {
+	go program.followChecks()
+	if program.awaitStart() && !program.JoinFirst {
+		if err := serfAgent.join(); err != nil {
+			logf("ERR", "%v", err)
+			serfAgent.signal(syscall.SIGKILL)
+		}
+	}
+}
+
+// supervise starts the workload, and runs until it or the agent exits, or until a stop signal. The agent always leaves
+// before the workload is stopped.
+func supervise(serfAgent *agent, program *workload, command []string, signals <-chan os.Signal) int {
+	leave := sync.OnceValue(func() time.Time {
+		serfAgent.stop(syscall.SIGTERM)
+		return time.Now()
+	})
+	prepared := make(chan error, 1)
+	go func() { prepared <- beforeStart(serfAgent, program) }()
+	// Each is nil while its event cannot happen, or no longer matters.
+	mayStart, agentExit, workloadExit := prepared, serfAgent.exited, chan struct{}(nil)
+	for {
+		select {
+		case err := <-mayStart:
+			if err == nil {
+				err = program.start(command)
+			}
+			if err != nil {
+				logf("ERR", "the workload cannot be started: %v", err)
+				leave()
+				return codeNotRun
+			}
+			workloadExit = program.exited
+			go afterStart(serfAgent, program)
+		case <-workloadExit:
+			recordReadiness("its workload has exited")
+			logf("ERR", "the workload exited with code %d", program.code)
+			leave()
+			return program.code
+		case <-agentExit:
+			logf("ERR", "the agent exited with code %d, so the workload is stopped", serfAgent.code)
+			program.terminate()
+			return serfAgent.code
+		case received := <-signals:
+			switch received {
+			case syscall.SIGTERM, syscall.SIGINT:
+				if leftAt := leave(); workloadExit != nil && hasWorkloadStarted() {
+					closesWithin(workloadExit, time.Until(leftAt.Add(drainTime)))
+				}
+				return program.terminate()
+			case leaveSignal:
+				leave()
+				mayStart, agentExit = nil, nil
+			default:
+				if workloadExit != nil {
+					program.signal(received.(syscall.Signal))
+				}
+			}
+		}
+	}
+}
