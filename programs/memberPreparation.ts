@@ -1,6 +1,14 @@
-/** Creates a member's own volumes, and stops the containers that hold its ports. */
-import { prepareMember } from "../lib/cluster/containers/preparation.ts";
+/** Creates a member's own volumes, and takes its ports and its data from the containers that have them. */
+import { withReleaseLock } from "../lib/apps/releaseLock.ts";
+import {
+  type MemberPreparationInput,
+  prepareMember,
+} from "../lib/cluster/containers/preparation.ts";
 import { withClientEngine } from "../lib/docker/engine.ts";
 import { runWithStdinInput } from "../lib/host/program.ts";
 
-await runWithStdinInput(withClientEngine(prepareMember));
+await runWithStdinInput(
+  withClientEngine((engine, input: MemberPreparationInput) =>
+    prepareMember(engine, input, withReleaseLock),
+  ),
+);

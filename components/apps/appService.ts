@@ -1,7 +1,6 @@
 import type { local } from "@pulumi/command";
 import * as docker from "@pulumi/docker";
 import * as pulumi from "@pulumi/pulumi";
-import { imageVolumePaths } from "../../lib/apps/dataFolders.ts";
 import { programBehind, secretsEntrypoint } from "../../lib/apps/entrypoint.ts";
 import { readUploads } from "../../lib/cluster/files/uploads.ts";
 import { checkOf } from "../../lib/apps/instances.ts";
@@ -11,6 +10,7 @@ import { describeAppTask } from "../../lib/apps/plan/task.ts";
 import type { ServiceTraffic } from "../../lib/apps/serviceTraffic.ts";
 import { hashOf } from "../../lib/cluster/containers/description.ts";
 import { assignments } from "../../lib/cluster/containers/userContainer.ts";
+import { imageVolumePaths } from "../../lib/cluster/data/imageFolders.ts";
 import { EngineError } from "../../lib/docker/api.ts";
 import { secretPath } from "../../lib/docker/secrets.ts";
 import { labelList, type Labels, specLabel } from "../../lib/naming/labels.ts";

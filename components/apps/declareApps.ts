@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { planApp } from "../../lib/apps/plan/app.ts";
 import type { GroupApp } from "../../lib/apps/plan/groupApps.ts";
+import { declaredVolumes } from "../../lib/apps/plan/instanceData.ts";
 import { inStartOrder } from "../../lib/apps/plan/startOrder.ts";
-import { planKeptVolumes } from "../../lib/apps/plan/volumes.ts";
 import { releaseName } from "../../lib/apps/recorded.ts";
 import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
@@ -21,7 +21,6 @@ import {
   declareScheduler,
   networkOf,
 } from "./declareSupport.ts";
-import { KeptVolumes } from "./keptVolumes.ts";
 import type { AppsPlan } from "./layer.ts";
 import { Release } from "./release.ts";
 import { logReleaseNotes } from "./releaseNotes.ts";
@@ -34,10 +33,7 @@ export function declareApps(
   formed: pulumi.Resource,
 ): DeclaredLayer {
   const { nameOf, settings, agents, labels } = plan;
-  const volumes = planKeptVolumes(plan);
-  // An empty component would show up as a change in every existing stack.
-  if (volumes.length > 0)
-    new KeptVolumes(nameOf("kept-volumes"), { volumes, engines }, optionsAfter(plan));
+  const volumes = declaredVolumes(plan);
   const beforeProxies = Promise.withResolvers<pulumi.Resource[]>();
   const proxies = declareGroupProxies(plan, engines, beforeProxies.promise);
   const portProxies = declarePortProxies(plan, images, engines, formed);
@@ -73,7 +69,7 @@ export function declareApps(
   beforeProxies.resolve(Promise.all(apps.map((app) => app.prepared)).then(() => [formed]));
   if (apps.length === 0 && balancer === undefined) {
     // Obsolete files are removed from a job's volumes with the image of a member.
-    return { resources: declareJobs(formed), isDone: Promise.resolve() };
+    return { resources: declareJobs(formed), volumes, isDone: Promise.resolve() };
   }
 
   const input: pulumi.Output<Stored<ReleaseInput>> = pulumi.output({
@@ -88,6 +84,7 @@ export function declareApps(
   return {
     // Jobs get their new version only if the release succeeds.
     resources: [portProxies, proxies, ...apps, release, ...declareJobs(release)],
+    volumes,
     imagesChecked: Promise.all(apps.map((app) => app.imageChecked)),
     isDone: verifyRelease(engines, release.command, containers),
   };

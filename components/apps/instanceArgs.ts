@@ -33,8 +33,8 @@ import type { App } from "../../lib/settings/apps/app.ts";
 import { noCheck } from "../../lib/settings/commands.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
 import { uploadArgs } from "../cluster/userContainer.ts";
-import { runError } from "../stack/inputError.ts";
-import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";
+import { refuseLosses } from "../stack/dataChecks.ts";
+import { isUnitTest } from "../stack/runMode.ts";
 import type { MountedVolume } from "./appVolumes.ts";
 import { commandArgs, type ShellCheck } from "./commandArgs.ts";
 import { containerOptionArgs } from "./containerOptions.ts";
@@ -216,7 +216,7 @@ async function foldersOf(
     volumePrefix,
     recorded,
   );
-  if (losses.length > 0 && !isRefreshOrDestroy()) throw runError([...new Set(losses)].join("\n"));
+  refuseLosses(losses);
   for (const warning of warnings) void pulumi.log.warn(printable(warning));
   return mounts;
 }

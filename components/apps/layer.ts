@@ -6,7 +6,7 @@ import { balancerEngine, type BalancerPlan, planBalancer } from "../../lib/apps/
 import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
 import { planExtension } from "../../lib/apps/plan/extension.ts";
 import { planApps } from "../../lib/apps/plan/groupApps.ts";
-import { checkData } from "../../lib/apps/plan/instanceData.ts";
+import { changedInstanceData } from "../../lib/apps/plan/instanceData.ts";
 import { appObjects } from "../../lib/apps/plan/swarmObjects.ts";
 import type { DesiredApps } from "../../lib/apps/preflight.ts";
 import { recordedApps, type RecordedApps } from "../../lib/apps/recorded.ts";
@@ -23,9 +23,10 @@ import { wantedPorts } from "../../lib/settings/apps/ports.ts";
 import { appNotes, appWarnings } from "../../lib/settings/apps/rules.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImage } from "../stack/baseImages.ts";
+import { checkData } from "../stack/dataChecks.ts";
 import type { Layer, LayerInput } from "../stack/layer.ts";
 import { claimPorts } from "../stack/portClaims.ts";
-import { isReadOnlyRun, isRefreshOrDestroy, savedPlan } from "../stack/runMode.ts";
+import { isReadOnlyRun, savedPlan } from "../stack/runMode.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
 import { refreshTags } from "./refreshTags.ts";
 import {
@@ -109,10 +110,7 @@ class AppsLayer implements Layer<AppsPlan> {
         wantedPorts(this.#balancer.settings, this.#balancer.apps),
       );
     }
-    if (isRefreshOrDestroy()) return plan;
-    const { losses, warnings } = checkData(plan);
-    if (losses.length > 0) throw new pulumi.RunError(losses.join("\n"));
-    for (const warning of warnings) void pulumi.log.warn(printable(warning));
+    checkData(changedInstanceData(plan));
     return plan;
   }
 

@@ -5,6 +5,7 @@ import { checkExtraJoiners, extraGroupSettings } from "../../lib/cluster/plan/ex
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { unlessRolling, type StackPlan } from "../stack/stackPlan.ts";
 import { ClusterNetwork } from "./clusterNetwork.ts";
+import { declareWorkloadVolumes } from "./dataVolumes.ts";
 import { declareEngines, type StackEngines } from "./engines.ts";
 import { declareHostAgent } from "./hostAgentArgs.ts";
 import type { Images } from "./images.ts";
@@ -80,6 +81,7 @@ async function beforeReplacing(
 function memberBaseOf(plan: StackPlan, engines: StackEngines): MemberBase {
   const { agents, labels, nameOf, names, settings } = plan;
   const members = [agents.seed, ...agents.joiners, ...agents.hosts];
+  const volumes = declareWorkloadVolumes(plan, engines);
   return {
     names,
     nameOf,
@@ -92,6 +94,6 @@ function memberBaseOf(plan: StackPlan, engines: StackEngines): MemberBase {
       agents.joinerGroups.find(({ group }) => group === name) ?? extraGroupSettings(settings, name),
     checkCount: (group) => checkExtraJoiners(settings, group),
     planned: new Map(members.map((member) => [member.name, member])),
-    lifecycleOf: (member) => memberLifecycle(plan, member),
+    lifecycleOf: (member) => memberLifecycle(plan, member, volumes),
   };
 }

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { planBuild } from "../../lib/cluster/changes/builds.ts";
+import { workloadData } from "../../lib/cluster/data/instanceData.ts";
 import { imageOnEngines, specOf } from "../../lib/cluster/plan/agents.ts";
 import { handlerCheckOf } from "../../lib/cluster/plan/handlers.ts";
 import { registryImageName, registryOf } from "../../lib/docker/images/registry.ts";
@@ -114,6 +115,7 @@ function declareWorkloadImages(
   serfImages: ReadonlyMap<string, MemberImage>,
 ): WorkloadImage[] {
   const { agents, nameOf, recorded } = plan;
+  const data = workloadData(plan, agents.joiners);
   return [...plan.workloadImages].map(([group, { base, serfImage, source }]) => {
     const setting = `groups.${group}.workload`;
     const check = handlerCheckOf(plan, [group], setting);
@@ -133,6 +135,7 @@ function declareWorkloadImages(
       build: planBuild(plan, source),
       handlerCheck: check && { ...check, path: environment["PATH"], user, scripts },
       container: isChanged ? { ...workload, setting, added, mounts } : undefined,
+      data: plan.generations.isOffline ? [] : data.filter((member) => member.group === group),
     };
     // Only the first engine builds, so the resources are not named after it.
     const engine = { ...plan.engines[0], name: undefined, link: plan.link };

@@ -73,10 +73,14 @@ export class Joiners extends pulumi.ComponentResource implements Members {
   }
 
   #declarePreparation(joiner: MemberArgs, writtenConfig: pulumi.Resource): pulumi.Resource[] {
-    const { id, engine, preparation: input } = joiner;
-    if (input === undefined) return [];
+    const { id, engine, preparation, slot, volumes = [] } = joiner;
+    if (preparation === undefined) return [];
+    // An app instance that has the member's volumes keeps running until the member's turn.
+    const input =
+      preparation.data && slot?.ready ? slot.ready.then(() => preparation) : preparation;
     const run = { create: "memberPreparation", input, environment: storedVariables(engine) };
-    return [runScript(preparationName(id), run, { parent: this, dependsOn: writtenConfig })];
+    const dependsOn = [writtenConfig, ...volumes];
+    return [runScript(preparationName(id), run, { parent: this, dependsOn })];
   }
 
   /** Pulumi deletes all removed joiners at the same moment, so a command makes each one wait in its queue. */

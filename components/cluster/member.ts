@@ -42,6 +42,8 @@ export interface MemberLifecycle {
   readonly isReplacedLast?: boolean;
   /** For a joiner: the input of a command that runs right before its container is created. Default: none runs. */
   readonly preparation?: MemberPreparationInput | undefined;
+  /** The volumes of its workload, which that command waits for. Default: none. */
+  readonly volumes?: readonly pulumi.Resource[];
 }
 
 export interface MemberContainer {

@@ -29,6 +29,7 @@ import { isReadOnlyRun } from "../stack/runMode.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
 import type { DeclaringTopology, Topology } from "../stack/topology.ts";
 import type { ClusterBase } from "./base.ts";
+import { declareKeptVolumes } from "./dataVolumes.ts";
 import { declareConvergence } from "./declareConvergence.ts";
 import type { StackEngines } from "./engines.ts";
 import type { Images } from "./images.ts";
@@ -125,6 +126,7 @@ function completeCluster<Plan extends StackPlan>(
   }
   const formed = declareConvergence(plan, engines, seed, joiners, host);
   const layer = declareLayer(plan, images, engines, formed.convergence);
+  declareKeptVolumes(planned, engines, layer.volumes ?? []);
   plan.layerImages.resolve(layer.imagesChecked);
   declareProtection(plan, [
     ...images.all,

@@ -1,9 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { PlannedBuild } from "../../lib/cluster/changes/builds.ts";
 import type { CheckedContainer } from "../../lib/cluster/containers/startCheck.ts";
+import type { InstanceData } from "../../lib/cluster/data/dataGuard.ts";
 import type { HandlerCheckInput } from "../../lib/cluster/membership/handlerCheck.ts";
 import type { PulledBase } from "../../lib/cluster/workloads/image.ts";
 import { workloadImageType } from "../../lib/naming/resourceTypes.ts";
+import { checkImageFolders } from "../stack/dataChecks.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { declareImageBuild } from "./imageBuild.ts";
 import { type BuiltImage, declareHandlerCheck } from "./memberImage.ts";
@@ -23,6 +25,8 @@ export interface WorkloadImageArgs {
   readonly handlerCheck?: Omit<HandlerCheckInput, "image"> | undefined;
   /** The container that must be able to start in the user's image. Undefined if the group's members stay as they are. */
   readonly container: CheckedContainer | undefined;
+  /** The data of the group's members, which is checked against the user's image. */
+  readonly data: readonly InstanceData[];
 }
 
 /** The image of a group with a workload: the user's image, with Serf added. */
@@ -32,7 +36,7 @@ export class WorkloadImage extends pulumi.ComponentResource implements BuiltImag
   readonly id: pulumi.Output<string>;
 
   constructor(name: string, args: WorkloadImageArgs, engine: ImageEngine) {
-    const { base, baseName, serfImage, build, handlerCheck, container } = args;
+    const { base, baseName, serfImage, build, handlerCheck, container, data } = args;
     super(workloadImageType, name, {}, engine.link);
 
     const declareBase = () => {
@@ -53,6 +57,7 @@ export class WorkloadImage extends pulumi.ComponentResource implements BuiltImag
     const checked = knownValue(baseImage.id).then(async (id) => {
       const ref = build.source.workloadImage!;
       if (container !== undefined) await checkStart(engine, { ref, id }, container, build.labels);
+      await checkImageFolders(engine, id ?? ref, data);
       return baseImage.resource;
     });
     const image = declareImageBuild(

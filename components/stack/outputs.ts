@@ -63,6 +63,8 @@ export interface DeclaredCluster {
 export interface DeclaredLayer {
   /** Resolves when its images are built or pulled, and its containers can start in them. Default: nothing waits for that. */
   readonly imagesChecked?: Promise<unknown>;
+  /** The names of the data volumes that it declares. Default: none. */
+  readonly volumes?: readonly string[];
   /** A destroy runs its safety checks before it deletes any of these resources. */
   readonly resources: readonly (pulumi.Resource | undefined)[];
   /** Rejects if the layer is not healthy at the end of the `up`. */

@@ -1,4 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
+import { enginesWithData, type StackGroups } from "../../lib/cluster/data/groupVolumes.ts";
+import { workloadData } from "../../lib/cluster/data/instanceData.ts";
+import { StackData } from "../../lib/cluster/data/stackData.ts";
+import { volumeConflicts } from "../../lib/cluster/data/volumes.ts";
 import { Generations } from "../../lib/cluster/observe/generations.ts";
 import type { ObservedCluster } from "../../lib/cluster/observe/observedCluster.ts";
 import {
@@ -7,11 +11,7 @@ import {
   movedSeedWarning,
 } from "../../lib/cluster/plan/advertised.ts";
 import { allContainers, planAgents } from "../../lib/cluster/plan/agents.ts";
-import {
-  enginesWithData,
-  renamedEngineError,
-  subnetFullError,
-} from "../../lib/cluster/plan/members.ts";
+import { renamedEngineError, subnetFullError } from "../../lib/cluster/plan/members.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import { recordedOwner } from "../../lib/cluster/state/recorded.ts";
 import type { FoundVolume } from "../../lib/docker/found.ts";
@@ -26,12 +26,13 @@ import { localFileWarnings, outsideSourceNotes } from "../../lib/settings/localS
 import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImages } from "./baseImages.ts";
 import type { Cluster } from "./cluster.ts";
+import { checkData } from "./dataChecks.ts";
 import { chooseEngine, type EngineChoice } from "./engineLink.ts";
 import { backendToRecord, resolveOwner, readClusterState } from "./identity.ts";
 import type { Layer, LayerFactory, LayerInput } from "./layer.ts";
 import { loadSettings } from "./loadSettings.ts";
 import { claimGossipPort, claimPorts } from "./portClaims.ts";
-import { checkEngines, checkReplacements, checkSharedCluster } from "./preflight.ts";
+import { checkEngines, checkReplacements, checkSharedCluster, refuse } from "./preflight.ts";
 import { reconcile, reserveAddresses } from "./reconcile.ts";
 import { describeChange } from "./review.ts";
 import { savedPlan } from "./runMode.ts";
@@ -96,6 +97,7 @@ export async function planStack<Plan, Chosen extends Topology>(
     : undefined;
 
   const plan = completePlan(cluster, wanted, choice, observed, topology);
+  checkData(workloadData(plan, plan.agents.joiners));
   describeChange(plan);
   return { plan: layer.plan(plan, observed), topology };
 }
@@ -108,7 +110,7 @@ function planMembers(
 ): Omit<DesiredStack, "services"> {
   const { cluster, settings, names, nameOf, fallbacks, owner, recorded } = input;
   const planInput = { settings, engines: input.engines, names, nameOf, fallbacks, ...additions };
-  const withData = enginesWithData(volumes, names.prefix, cluster.resourcePrefix);
+  const withData = enginesWithData(stackGroups(cluster, input), volumes);
   const engines = new Map([...withData, ...recorded.engines]);
   const agents = planAgents(planInput, { ...recorded, engines, savedPlan: savedPlan() });
   // The seed and the agent of the only engine's host always have the same addresses.
@@ -137,6 +139,9 @@ async function reconcileAndObserve(
   const found = await topology.readObjects([...wanted.engines, ...removed], wanted.owner);
   const inventory = await reconcile(cluster, wanted, found, layer, topology);
   const { table } = await topology.preflight(wanted, inventory, layer);
+  refuse(
+    volumeConflicts(wanted.settings.groups, wanted.agents.joiners, wanted.names.prefix, inventory),
+  );
   const observed = await topology.observe(wanted, inventory);
   checkSharedCluster(wanted, observed);
   return { table, ...observed };
@@ -157,6 +162,7 @@ function completePlan(
     cluster,
     labels: owner.labels,
     generations,
+    data: new StackData(stackGroups(cluster, wanted), recorded.resources, observed?.inventory),
     ownership: {
       owner: settings.owner ?? recorded.owner ?? currentUser(),
       backend: backendToRecord(owner, recorded),
@@ -167,4 +173,11 @@ function completePlan(
     change: topology.planChange(wanted, generations),
     layerImages: Promise.withResolvers(),
   };
+}
+
+function stackGroups(
+  { resourcePrefix }: Cluster,
+  { owner, settings }: Pick<DesiredStack, "owner" | "settings">,
+): StackGroups {
+  return { labels: owner.labels, groups: settings.groups, resourcePrefix };
 }

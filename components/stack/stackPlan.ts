@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { BuildContext } from "../../lib/cluster/changes/builds.ts";
+import type { StackData } from "../../lib/cluster/data/stackData.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import type { OwnershipRecord } from "../../lib/naming/labels.ts";
 import { RollingChange } from "./rollingChange.ts";
@@ -10,6 +11,7 @@ import type { EngineChoice } from "./engineLink.ts";
 export interface StackPlan extends DesiredStack, EngineChoice, BuildContext {
   readonly cluster: Cluster;
   readonly ownership: OwnershipRecord;
+  readonly data: StackData;
   /** The names in the Pulumi stack of the command resources that the state has. */
   readonly recordedCommands: ReadonlySet<string>;
   /** Replaces members in containers a few at a time; undefined if all are replaced at once. */

@@ -2,9 +2,10 @@
  * The folders that an image declares with VOLUME. Docker would create a new, empty volume there for each container, so
  * each instance gets a named volume instead, which its successive containers use.
  */
+import { imageVolumePaths } from "../cluster/data/imageFolders.ts";
 import { type Engine, runDocker } from "../docker/engine.ts";
 import { agentsAmong } from "../docker/found.ts";
-import { findImage, ignoreEngineError } from "../docker/images/pull.ts";
+import { ignoreEngineError } from "../docker/images/pull.ts";
 import { findContainers, inspect, listOwnContainers } from "../docker/inventory.ts";
 import { isAnonymous, isTemporary, type Mount } from "../docker/mounts.ts";
 import { createVolume, stopContainer } from "../docker/requests.ts";
@@ -16,6 +17,7 @@ import {
   entryOf,
   type InstanceData,
   leftBehindWarnings,
+  likelyLosses,
 } from "../cluster/data/dataGuard.ts";
 import { imageVolumeName } from "../cluster/data/groupVolumes.ts";
 import type { RecordedInstance } from "./recorded.ts";
@@ -92,13 +94,22 @@ function unlistedWarning({ path, name }: Mount, instance: InstanceData): string 
   );
 }
 
-/** The folders in which an image keeps data; undefined if the engine does not have it. */
-export async function imageVolumePaths(
+/**
+ * For a preview that does not know the image's ID: the data that an instance without a container would start without,
+ * in volumes that the user has created.
+ *
+ * @param image its name.
+ */
+export async function expectedLosses(
   engine: Engine,
   image: string,
-): Promise<string[] | undefined> {
-  const found = await findImage(engine, image).catch(ignoreEngineError);
-  return found && Object.keys(found.Config.Volumes ?? {}).filter((path) => !isTemporary(path));
+  instance: InstanceData,
+  prefix: string,
+): Promise<readonly string[]> {
+  if (instance.previous !== undefined || !instance.stored.some(({ isOfUser }) => isOfUser))
+    return [];
+  if ((await imageVolumePaths(engine, image)) === undefined) return likelyLosses(instance);
+  return (await dataFolders(engine, image, instance, prefix, undefined)).losses;
 }
 
 /**

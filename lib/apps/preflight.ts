@@ -1,9 +1,7 @@
 /** Finds what would make the apps or the balancer fail halfway, before anything is created. */
 import { statSync } from "node:fs";
-import type { PlacedMember } from "../cluster/plan/members.ts";
 import { portInUseError, publishedPortErrors, tryPublishing } from "../cluster/preflight/ports.ts";
 import type { DesiredStack } from "../cluster/preflight/singleEngine.ts";
-import { nameConflicts } from "../cluster/preflight/takenNames.ts";
 import { type Engine, engineNamed } from "../docker/engine.ts";
 import { isEngineOnThisHost } from "../docker/engineInfo.ts";
 import { type FoundContainer, type Inventory, isOn } from "../docker/found.ts";
@@ -11,7 +9,6 @@ import { chooseBuilder, neededFeature } from "../docker/images/builder.ts";
 import { engineSocket } from "../docker/socket.ts";
 import { UserError } from "../host/errors.ts";
 import { groupLabel, portProxyRole, roleLabel } from "../naming/labels.ts";
-import type { Names } from "../naming/names.ts";
 import { balancedApps, balancerGroup } from "../settings/apps/groups.ts";
 import { hostFoldersOf } from "../settings/apps/mounts.ts";
 import { wantedPorts } from "../settings/apps/ports.ts";
@@ -49,10 +46,7 @@ export async function findConflicts(wanted: DesiredApps, inventory: Inventory): 
   const [engine] = wanted.engines;
   const { settings, agents, names } = wanted;
   const { containers } = inventory;
-  const appErrors = [
-    ...volumeConflicts(settings, agents.joiners, names, inventory.foreign),
-    ...(await shellErrors(wanted, containers)),
-  ];
+  const appErrors = await shellErrors(wanted, containers);
   if (hasEngineList(settings)) return appErrors;
   const images = agents.joiners.map(({ container }) => container.image);
   return [
@@ -115,26 +109,6 @@ async function socketErrors({ engines, apps }: DesiredApps): Promise<(string | u
     );
   });
   return await Promise.all(errors);
-}
-
-/**
- * Finds volumes of another stack whose stack and group names combine to the same name, such as the group `a-db` of
- * `dev` and the group `db` of `dev-a`. The app would use the other stack's data.
- *
- * @param joiners volumes are named after their resources, which in another program have the cluster's name as a prefix.
- */
-export function volumeConflicts(
-  { groups }: Pick<Settings, "groups">,
-  joiners: readonly Pick<PlacedMember, "id" | "group">[],
-  { prefix }: Pick<Names, "prefix">,
-  { stackVolumes }: Pick<Inventory["foreign"], "stackVolumes">,
-): string[] {
-  const wanted = joiners.flatMap(({ id, group }) => {
-    const { app } = groups.find(({ name }) => name === group) ?? {};
-    return Object.keys(app?.volumes ?? {}).map((volume) => `${prefix}-${id}-${volume}`);
-  });
-  const advice = "it has the data of another stack's app, so give the group another name";
-  return nameConflicts("the engine", "volume", wanted, stackVolumes, () => advice);
 }
 
 /** What can be checked only if the engine runs on this host. */

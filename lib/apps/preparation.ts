@@ -1,4 +1,5 @@
 /** What must happen on an engine between the build or pull of an app's image and the creation of its containers. */
+import type { LabelledVolume } from "../cluster/containers/preparation.ts";
 import type { Engine } from "../docker/engine.ts";
 import { createVolume } from "../docker/requests.ts";
 import type { Labels } from "../naming/labels.ts";
@@ -18,11 +19,6 @@ export interface AppPreparationInput {
   readonly jobs?: readonly VolumeFiles[];
   /** Not read: new containers make Pulumi run the preparation again. */
   readonly revisions: readonly string[];
-}
-
-interface LabelledVolume {
-  readonly name: string;
-  readonly labels: Readonly<Record<string, string>>;
 }
 
 export interface AppPreparationResult {

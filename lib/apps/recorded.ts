@@ -1,6 +1,7 @@
 /** What apps had after the last `up`, as the state describes it. */
 import { isDeepStrictEqual } from "node:util";
 import { recordedUploads } from "../cluster/containers/userContainer.ts";
+import { recordedVolumes } from "../cluster/containers/volumes.ts";
 import { commandInputs } from "../cluster/state/recorded.ts";
 import { type RecordedImage, recordedImage } from "../docker/images/tags.ts";
 import {
@@ -21,7 +22,6 @@ import {
   type Outputs,
   type RecordedResource,
   serviceType,
-  volumeType,
 } from "../naming/resourceTypes.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
 import { readRecord, type ReleaseRecord } from "./releaseRecord.ts";
@@ -32,12 +32,6 @@ export const releaseName = "release";
 const serviceStart = new RegExp(`${appServiceType}\\$${commandType}::.*-start$`);
 const serviceWait = new RegExp(`${appServiceType}\\$${commandType}::.*-(trial|start)$`);
 
-export interface RecordedVolume {
-  /** The volume's name on the engine. */
-  readonly name: string;
-  readonly labels: ReadonlyMap<string, string>;
-}
-
 export interface RecordedApps {
   /** The apps' containers, by the member beside which they run. */
   readonly apps: ReadonlyMap<string, RecordedInstance>;
@@ -47,8 +41,6 @@ export interface RecordedApps {
   readonly appArguments: ReadonlyMap<string, readonly string[]>;
   /** The built and pulled images of apps, by the names of their resources. */
   readonly appImages: ReadonlyMap<string, RecordedImage>;
-  /** The volumes of instances, which may have been removed since, by the names of their resources. */
-  readonly appVolumes: ReadonlyMap<string, RecordedVolume>;
   /** The record of the last release that Pulumi has seen succeed. */
   readonly releaseRecord: ReleaseRecord;
   /** The IDs of the containers that the last successful release had, by member. */
@@ -94,10 +86,6 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
       return task.containerSpec?.args ?? [];
     }),
     appImages: readAppResources(imageType, recordedImage),
-    appVolumes: readAppResources(volumeType, ({ name, labels }): RecordedVolume => ({
-      name: String(name),
-      labels: labelsIn(labels),
-    })),
     releaseRecord: readRecord(release["stdout"]),
     releasedContainers: releasedContainers(release["stdin"]),
     appServices: (commandInputs(resources, serviceStart) as ServiceTraffic[]).flatMap(
@@ -152,12 +140,7 @@ export function recordedInstance(outputs: Readonly<Record<string, unknown>>): Re
     command: (outputs["command"] ?? []) as readonly string[],
     aliases: (list("networksAdvanced")[0]?.["aliases"] ?? []) as readonly string[],
     files: recordedUploads(outputs),
-    volumes: new Map(
-      list("volumes").map((item) => [
-        String(item["containerPath"]),
-        (item["volumeName"] ?? "") as string,
-      ]),
-    ),
+    volumes: recordedVolumes(outputs),
     isStartedByPulumi: outputs["start"] !== false,
   };
 }

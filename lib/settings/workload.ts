@@ -19,6 +19,7 @@ import {
   wholeNumber,
 } from "./values/kinds.ts";
 import type { SettingsReader } from "./values/reader.ts";
+import { workloadVolumeErrors, workloadVolumes } from "./volumes.ts";
 
 type Wording = Partial<Pick<Setting<unknown>, "description" | "meaning" | "change">>;
 
@@ -57,9 +58,7 @@ export const workloadSettings = {
   envFile: reworded(programSettings.envFile),
   secrets: reworded(programSettings.secrets),
   files: reworded(programSettings.files),
-  volumes: reworded(programSettings.volumes, {
-    description: "Each member's own volumes, which persist when its container is removed",
-  }),
+  volumes: workloadVolumes,
   detachedVolumes: {
     ...programSettings.detachedVolumes,
     description:
@@ -146,6 +145,7 @@ function combinationErrors(workload: Workload): string[] {
     ...programConflicts("workload", workload),
     ...managedVariableErrors(".environment", Object.keys(environment)),
     ...managedVariableErrors(".secretEnvironment", Object.keys(secretEnvironment)),
+    ...workloadVolumeErrors(workload.volumes),
     isOfAgent(port) && `.port is ${port!}, ${taken}`,
     ...ports.map(
       ({ internal }, index) =>

@@ -203,7 +203,7 @@ test("Pulumi may delete no volume of an app, whether or not the app still exists
 test("another stack's volume of the same name is refused", async () => {
   const engine = new FakeEngine();
   engine.addVolume("serf-test-db-1-db", { ...labels, "serf.stack": "other" });
-  expect(await refusal({ engines: [engine] }, { db })).toContain("data of another stack's app");
+  expect(await refusal({ engines: [engine] }, { db })).toContain("data of another stack");
 });
 
 describe("an app starts empty with a warning", () => {

@@ -1,5 +1,7 @@
 /** Plans the containers of one app. */
 import { secretFilesOf } from "../../cluster/containers/userContainer.ts";
+import { ownMounts } from "../../cluster/containers/volumes.ts";
+import { type PlannedVolume, planVolume } from "../../cluster/data/volumes.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import type { Mount } from "../../docker/mounts.ts";
 import { groupLabel, type Labels, originLabels } from "../../naming/labels.ts";
@@ -11,7 +13,7 @@ import type { RecordedInstance } from "../recorded.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
 import { type AppImagePlan, imageResource, planAppImage } from "./images.ts";
-import { borrowedMounts, instanceData, ownMounts, sharedMounts } from "./instanceData.ts";
+import { appInstanceData, borrowedMounts, sharedMounts } from "./instanceData.ts";
 import {
   instanceSpec,
   appDependencies,
@@ -20,7 +22,6 @@ import {
   unchangedContainer,
   withSameSettings,
 } from "./instanceSpec.ts";
-import { type PlannedVolume, planVolume } from "./volumes.ts";
 
 export interface AppPlan {
   readonly group: string;
@@ -95,7 +96,9 @@ export function planApp(context: AppContext, groupApp: GroupApp): AppPlan {
     labels,
     volumeLabels: { ...labels, ...originLabels(ownership), [groupLabel]: group },
     secretFiles: secretFilesOf(app, context.settings.secrets),
-    sharedVolumes: sharedMounts(context, groupApp).map((mount) => planVolume(context, mount)),
+    sharedVolumes: sharedMounts(context, groupApp).map((mount) =>
+      planVolume(context, mount, "app"),
+    ),
     borrowedVolumes: borrowedMounts(context, groupApp),
     instances: instances.map((instance) => planInstance(context, groupApp, instance)),
     releaseCommand: app.release.length > 0 ? planReleaseCommand(context, groupApp) : undefined,
@@ -121,9 +124,11 @@ function planInstance(
     others,
     member,
     hasSameSettings: withSameSettings(context, groupApp, instance) !== undefined,
-    volumes: ownMounts(context, groupApp, instance).map((mount) => planVolume(context, mount)),
+    volumes: ownMounts(context.names.prefix, id, groupApp.app).map((mount) =>
+      planVolume(context, mount, "app"),
+    ),
     volumePrefix: `${context.names.prefix}-${id}`,
-    data: instanceData(context, groupApp, instance),
+    data: appInstanceData(context, groupApp, instance),
   };
 }
 

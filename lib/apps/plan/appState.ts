@@ -1,6 +1,6 @@
+import type { LastContainer } from "../../cluster/data/stackData.ts";
 import { Generations, labelledGeneration } from "../../cluster/observe/generations.ts";
 import type { ObservedCluster } from "../../cluster/observe/observedCluster.ts";
-import type { Mount } from "../../docker/mounts.ts";
 import {
   engineLabel,
   generationLabel,
@@ -8,27 +8,18 @@ import {
   memberLabel,
   roleLabel,
 } from "../../naming/labels.ts";
-import { AppVolumes } from "../appVolumes.ts";
-import {
-  type GroupVolume,
-  groupVolumes,
-  type KnownVolume,
-  type StackGroups,
-} from "../../cluster/data/groupVolumes.ts";
 import type { RecordedApps } from "../recorded.ts";
 import { newerRecord } from "../releaseRecord.ts";
 
 /** Compares what the state records of the apps with what the engines have. */
 export class AppState {
   readonly recorded: RecordedApps;
-  readonly volumes: AppVolumes;
   readonly #generations: Generations;
   readonly #found: Partial<ObservedCluster>;
 
   /** @param found undefined if the engines were not inspected. */
   constructor(recorded: RecordedApps, generations: Generations, found?: ObservedCluster) {
     this.recorded = recorded;
-    this.volumes = new AppVolumes(recorded.appVolumes.values(), found?.inventory);
     this.#generations = generations;
     this.#found = found ?? {};
   }
@@ -91,9 +82,7 @@ export class AppState {
   }
 
   /** The engine and mounts of the container that last served a member's app; undefined if none or unknown. */
-  releasedContainer(
-    member: string,
-  ): { readonly engine: string | undefined; readonly mounts: readonly Mount[] } | undefined {
+  releasedContainer(member: string): LastContainer | undefined {
     const mountsOf = (volumes: Iterable<readonly [string, string]>) =>
       [...volumes].map(([path, name]) => ({ path, name }));
     if (!this.awaitsRelease(member)) {
@@ -110,37 +99,5 @@ export class AppState {
     return (
       found && { engine: found.engine.name, mounts: mountsOf(Object.entries(found.volumes ?? {})) }
     );
-  }
-
-  /** The volumes with the groups' data. Without an engine, those that the state's containers mount. */
-  groupVolumes(stack: StackGroups): GroupVolume<KnownVolume>[] {
-    const recorded = [...this.recorded.apps.values()].map(({ labels, volumes }) => ({
-      labels: Object.fromEntries(labels),
-      volumes: Object.fromEntries(volumes),
-    }));
-    const containers = [...(this.#found.inventory?.containers ?? []), ...recorded];
-    const mounted = new Set(recorded.flatMap(({ volumes }) => Object.values(volumes)));
-    const volumes = this.volumes.stored ?? [...mounted].map((name) => ({ name, labels: {} }));
-    // The engine does not matter here, and is not known for all.
-    return groupVolumes(
-      stack,
-      containers,
-      volumes.map(({ name, labels }) => ({ name, labels })),
-    );
-  }
-
-  /**
-   * The volumes of removed instances, by resource name. They stay in the state as long as they exist on the engine:
-   * only the user removes them.
-   *
-   * @param wanted the names of the volumes that instances use.
-   */
-  keptVolumes(wanted: ReadonlySet<string>) {
-    return [...this.recorded.appVolumes].flatMap(([resource, volume]) => {
-      const found = this.#found.inventory?.volumes.find(({ name }) => name === volume.name);
-      const isKept =
-        !wanted.has(volume.name) && (this.#generations.isOffline || found !== undefined);
-      return isKept ? [[resource, { ...volume, engine: found?.engine.name }] as const] : [];
-    });
   }
 }

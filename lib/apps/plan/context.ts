@@ -1,3 +1,4 @@
+import type { StackData } from "../../cluster/data/stackData.ts";
 import type { MemberPlanInput } from "../../cluster/plan/agents.ts";
 import type { BuildContext } from "../../cluster/changes/builds.ts";
 import type { RegistryLogin } from "../../docker/images/logins.ts";
@@ -26,6 +27,7 @@ export interface ImageContext extends Pick<
 export interface AppContext extends ImageContext, BuildContext {
   readonly apps: readonly GroupApp[];
   readonly appState: AppState;
+  readonly data: StackData;
   readonly ownership: OwnershipRecord;
   /** The tags of pulled images as `reconcile` resolved them, by resource name without the cluster's prefix. */
   readonly tags: ReadonlyMap<string, ResolvedTag>;

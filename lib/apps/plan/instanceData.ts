@@ -1,16 +1,12 @@
-/** Collects what the state and the engines know about an instance's data, for `lib/cluster/data/dataGuard.ts` to check. */
+/** The volumes of an app's instances, and what the data guard needs to know about them. */
+import { type DeclaredMount, ownMounts } from "../../cluster/containers/volumes.ts";
+import { instanceData } from "../../cluster/data/instanceData.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import type { Mount } from "../../docker/mounts.ts";
-import { appLabel, groupLabel, pathLabel, stackLabel } from "../../naming/labels.ts";
+import { appLabel, groupLabel } from "../../naming/labels.ts";
 import { joinerId } from "../../naming/names.ts";
 import { hostFoldersOf, sharedVolumesOf } from "../../settings/apps/mounts.ts";
-import {
-  dataLosses,
-  type InstanceData,
-  leftBehindWarnings,
-  type OrphanedVolume,
-  wasMountedAt,
-} from "../../cluster/data/dataGuard.ts";
+import type { InstanceData } from "../../cluster/data/dataGuard.ts";
 import {
   type GroupVolume,
   imageVolumeName,
@@ -21,14 +17,6 @@ import type { GroupApp } from "./groupApps.ts";
 import { imageRefOf } from "./images.ts";
 import { withSameSettings } from "./instanceSpec.ts";
 
-/** A volume that the settings of an instance name. */
-export interface DeclaredMount extends Mount {
-  /** Its key in the setting. */
-  readonly key: string;
-  /** The name of its resource. */
-  readonly resource: string;
-}
-
 /**
  * The volumes that all instances of a group share. A volume that used to belong to the first instance keeps its name,
  * and so its data.
@@ -37,14 +25,14 @@ export function sharedMounts(
   context: AppContext,
   { group, app, instances }: GroupApp,
 ): DeclaredMount[] {
-  const { names, nameOf, appState } = context;
+  const { names, nameOf, data } = context;
   const own = sharedVolumesOf(app).filter(({ owner }) => owner === undefined);
   return own.map(({ key, path }) => {
     const [sharedName, firstInstanceName] = [
       `${joinerId(group, 0)}-${key}`,
       `${instances[0]!.id}-${key}`,
     ];
-    const exists = (volume: string) => appState.volumes.exists(`${names.prefix}-${volume}`);
+    const exists = (volume: string) => data.exists(`${names.prefix}-${volume}`);
     return !exists(sharedName) && exists(firstInstanceName) && !Object.hasOwn(app.volumes, key)
       ? { key, path, name: `${names.prefix}-${firstInstanceName}`, resource: firstInstanceName }
       : { key, path, name: `${names.prefix}-${sharedName}`, resource: nameOf(sharedName) };
@@ -69,103 +57,39 @@ export function borrowedMounts(context: AppContext, groupApp: GroupApp): Mount[]
     .map(({ key, path }) => ({ path, name: volumes.get(key)! }));
 }
 
-/** The volumes that the containers of one instance use one after the other. */
-export function ownMounts(
-  { names }: AppContext,
-  { app }: GroupApp,
-  { id }: PlacedMember,
-): DeclaredMount[] {
-  return Object.entries(app.volumes).map(([key, path]) => {
-    return { key, path, name: `${names.prefix}-${id}-${key}`, resource: `${id}-${key}` };
-  });
+/** The names of the volumes that the apps declare. */
+export function declaredVolumes(context: AppContext): string[] {
+  const mounts = context.apps.flatMap((groupApp) => [
+    ...sharedMounts(context, groupApp),
+    ...groupApp.instances.flatMap(({ id }) => ownMounts(context.names.prefix, id, groupApp.app)),
+  ]);
+  return mounts.map(({ name }) => name);
 }
 
-export function instanceData(
+export function appInstanceData(
   context: AppContext,
   groupApp: GroupApp,
   instance: PlacedMember,
 ): InstanceData {
-  const { labels, settings, nameOf, apps, appState } = context;
+  const { names, data, appState } = context;
   const { group, app } = groupApp;
-  const declared = [
-    ...sharedMounts(context, groupApp),
-    ...borrowedMounts(context, groupApp),
-    ...ownMounts(context, groupApp, instance),
-    ...hostFoldersOf(app).map(({ path, source }) => ({ path, name: source })),
-  ];
-  const index = groupApp.instances.indexOf(instance) + 1;
-  const all = appState.groupVolumes({
-    labels,
-    groups: settings.groups,
-    resourcePrefix: nameOf(""),
-  });
-  const volumes = all.filter((volume) => [0, index].includes(volume.index ?? index));
-  const stored = volumes
-    .filter((volume) => volume.group === group && volume.index !== undefined)
-    .map(({ name, labels }) => ({ name, path: labels[pathLabel] }));
-  const released = appState.releasedContainer(instance.name);
-  const withOrigin = (mount: Mount) => ({
-    ...mount,
-    isDeclared: appState.volumes.recorded(mount.name) !== undefined,
-  });
-  const orphaned = volumes
-    .filter((volume) => !apps.some((other) => other.group === volume.group))
-    .map((volume): OrphanedVolume => {
-      const successor =
-        declared.find(({ path }) => wasMountedAt(volume, path)) ??
-        successorFromSameImage(context, groupApp, instance, volume);
-      const isReplaced = successor !== undefined && !appState.volumes.exists(successor.name);
-      return { ...volume, path: successor?.path ?? volume.path, isReplaced };
-    });
-  const hasMoved =
-    released?.engine !== undefined &&
-    instance.engine !== undefined &&
-    released.engine !== instance.engine;
-  return {
+  const { id, name, engine } = instance;
+  return instanceData(context, {
+    kind: "app",
     group,
+    index: groupApp.instances.indexOf(instance) + 1,
+    engine,
     detached: app.detachedVolumes,
-    declared,
-    previous: released?.mounts.map(withOrigin),
-    stored,
-    orphaned: [...orphaned, ...unlabelledOrphans(context, group, declared, all)],
+    declared: [
+      ...sharedMounts(context, groupApp),
+      ...borrowedMounts(context, groupApp),
+      ...ownMounts(names.prefix, id, app),
+      ...hostFoldersOf(app).map(({ path, source }) => ({ path, name: source })),
+    ],
+    last: data.lastWorkload(name) ?? appState.releasedContainer(name),
     volumesOfOthers: volumesOfOthers(context, groupApp),
-    leftEngine: hasMoved ? released.engine : undefined,
-  };
-}
-
-/**
- * The volumes that the user has created for a group that is gone, and whose names differ from that of a new, empty volume
- * only in the group. Nothing else is known about them.
- *
- * @param known the volumes whose groups are known.
- */
-function unlabelledOrphans(
-  { names, appState }: AppContext,
-  group: string,
-  declared: readonly Mount[],
-  known: readonly GroupVolume<KnownVolume>[],
-): OrphanedVolume[] {
-  const start = `${names.prefix}-`;
-  const unknown = (appState.volumes.stored ?? []).filter(
-    ({ name, labels }) =>
-      name.startsWith(start) &&
-      !(stackLabel in labels) &&
-      !known.some((volume) => volume.name === name),
-  );
-  return declared
-    .filter(({ name }) => name.startsWith(`${start}${group}-`) && !appState.volumes.exists(name))
-    .flatMap(({ name: newName, path }) => {
-      const end = newName.slice(start.length + group.length);
-      return unknown
-        .filter(({ name }) => name.endsWith(end))
-        .map(({ name }) => ({
-          name,
-          group: name.slice(start.length, -end.length),
-          path,
-          isMounted: false,
-          isReplaced: true,
-        }));
-    });
+    impliedSuccessorOf: (volume) => successorFromSameImage(context, groupApp, instance, volume),
+  });
 }
 
 /**
@@ -178,8 +102,8 @@ function successorFromSameImage(
   { id }: PlacedMember,
   { name, group, path, isMounted }: GroupVolume<KnownVolume>,
 ): Mount | undefined {
-  const { names, recordedApps, appState } = context;
-  if (!isMounted || path === undefined || appState.volumes.recorded(name)) return undefined;
+  const { names, recordedApps, data } = context;
+  if (!isMounted || path === undefined || data.recorded(name)) return undefined;
   const previous = [...recordedApps.apps.values()].find(
     ({ labels }) => labels.get(groupLabel) === group,
   );
@@ -187,15 +111,11 @@ function successorFromSameImage(
   return { path, name: imageVolumeName(`${names.prefix}-${id}`, path) };
 }
 
-/** The cases in which the settings would start an app without its data, and those in which they may. */
-export function checkData(context: AppContext): { losses: string[]; warnings: string[] } {
-  const instances = context.apps.flatMap((app) =>
+/** The data of the instances whose settings change. */
+export function changedInstanceData(context: AppContext): InstanceData[] {
+  return context.apps.flatMap((app) =>
     app.instances
       .filter((instance) => withSameSettings(context, app, instance) === undefined)
-      .map((instance) => instanceData(context, app, instance)),
+      .map((instance) => appInstanceData(context, app, instance)),
   );
-  return {
-    losses: [...new Set(instances.flatMap((instance) => dataLosses(instance)))],
-    warnings: [...new Set(instances.flatMap((instance) => leftBehindWarnings(instance)))],
-  };
 }

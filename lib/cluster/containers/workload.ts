@@ -7,7 +7,6 @@ import {
   rpcPort,
   runFolder,
   stopGrace,
-  configFolder,
 } from "../../serf/config.ts";
 import type { Workload } from "../../settings/workload.ts";
 import type { UploadedFile } from "../files/uploads.ts";
@@ -64,7 +63,7 @@ export function workloadOverrides(
   return {
     ...describeUserContainer({ environment: variables, limits }, stopGrace + workload.stopTimeout),
     command: [...agent.command, ...(command.length > 0 ? ["--", ...command] : [])],
-    mounts: agent.mounts.filter(({ path }) => path === configFolder),
+    mounts: agent.mounts.filter(({ path }) => path !== dataFolder),
     isRootReadOnly: false,
     // The agent's keys stay in memory, and out of `docker commit`.
     tmpfs: { [runFolder]: `size=1m,mode=0770,gid=${agentUser},noexec,nosuid,nodev` },

@@ -1,16 +1,16 @@
 /**
- * An app never starts without its data, unless its setting `detachedVolumes` says so.
+ * An app or a workload never starts without its data, unless its setting `detachedVolumes` says so.
  *
  * Most cases follow from the settings alone, and are refused before anything is created. The others depend on the
- * folders in which the image keeps data, and are refused as soon as the image is known.
+ * folders in which the image keeps data, and are refused as soon as the image is known. An instance is here an app's
+ * instance, or a member with a workload.
  */
-import { normalize } from "node:path/posix";
-import { isAnonymous, isTemporary, type Mount } from "../../docker/mounts.ts";
+import { isAnonymous, isSameFolder, isTemporary, type Mount } from "../../docker/mounts.ts";
 import type { Program } from "../../settings/program.ts";
 import { type GroupVolume, imageVolumeName } from "./groupVolumes.ts";
 
 interface PreviousMount extends Mount {
-  /** Whether the settings declared the mount. Otherwise it comes from a VOLUME instruction of the image. */
+  /** Whether only the settings can keep the mount. An app keeps that for a VOLUME instruction of its image by itself. */
   readonly isDeclared: boolean;
 }
 
@@ -19,6 +19,10 @@ interface StoredVolume {
   readonly name: string;
   /** The mount path when the volume was created. Undefined for an image's VOLUME, or if an older version created it. */
   readonly path: string | undefined;
+  /** Whether the user has created it, and not the stack. Default: false. */
+  readonly isOfUser?: boolean;
+  /** The engine that has it, if the instance's engine does not. */
+  readonly otherEngine?: string | undefined;
 }
 
 /** A volume of a group that has no instances any more, and which may be the instance's group under its old name. */
@@ -28,11 +32,13 @@ export interface OrphanedVolume extends Pick<GroupVolume, "name" | "group" | "pa
 }
 
 export interface InstanceData {
+  /** The key of its settings in the group. */
+  readonly kind: "app" | "workload";
   readonly group: string;
   readonly detached: Program["detachedVolumes"];
   /** The mounts that the settings name now. The name of a host folder is its path on the host. */
   readonly declared: readonly Mount[];
-  /** The mounts of the instance's last released container; undefined if there is none, as after a destroy. */
+  /** The mounts of the instance's last container; undefined if there is none, as after a destroy. */
   readonly previous: readonly PreviousMount[] | undefined;
   readonly stored: readonly StoredVolume[];
   /** Default: none. */
@@ -70,13 +76,39 @@ export function dataLosses(instance: InstanceData, image?: ImageData): string[] 
   const previous = instance.previous ?? mountsAsStored(instance);
   const lost = [
     ...previous.filter(isLost),
-    ...(image ? unusedVolumes(instance, image) : []),
+    ...unusedVolumes(instance, image),
     // A group that is removed while another gets an empty volume at the same folder has probably been renamed.
     ...replacedOrphans(instance, image?.mounts ?? []).filter(({ isMounted }) => isMounted),
   ];
-  return lost
-    .filter((mount) => !mayBeLost(mount, instance))
-    .map((mount) => describeLoss(mount, instance));
+  const describe = (mounts: readonly Mount[], engine: string | undefined) =>
+    mounts
+      .filter((mount) => !mayBeLost(mount, instance))
+      .map((mount) => describeLoss(mount, instance, engine));
+  // Without a container, only its volumes show where an instance has run.
+  const stranded = (instance.previous ? [] : instance.stored).flatMap(({ name, otherEngine }) => {
+    const mount = declared.find((candidate) => candidate.name === name);
+    return mount && otherEngine !== undefined ? describe([mount], otherEngine) : [];
+  });
+  return [...describe(lost, leftEngine), ...stranded];
+}
+
+/**
+ * For a preview that cannot know an app's image: the user's own volumes that the app would start without, unless that
+ * image has the folders after which they are named. Such a volume has no label that says where it was mounted.
+ */
+export function likelyLosses(instance: InstanceData): string[] {
+  const stored = instance.stored.filter(
+    ({ name, isOfUser }) =>
+      isOfUser === true || instance.declared.some((mount) => mount.name === name),
+  );
+  const declared = instance.declared.filter(
+    ({ name }) => !name.startsWith("/") && !entryOf(name, instance).key.includes("/"),
+  );
+  return unusedVolumes({ ...instance, stored, declared }, { folders: [], mounts: [] }).map(
+    (mount) =>
+      `${describeLoss(mount, instance, undefined)} If that volume is for another folder, which the image declares, list it in ` +
+      "volumes with that folder.",
+  );
 }
 
 /**
@@ -95,7 +127,7 @@ export function leftBehindWarnings(
     .filter((orphan) => !orphan.isMounted && !mayBeLost(orphan, instance))
     .map(
       ({ path, name, group }) =>
-        `groups.${instance.group}.app starts with an empty ${path}. The volume ${name} has the data that the removed group ` +
+        `groups.${instance.group}.${instance.kind} starts with an empty ${path}. The volume ${name} has the data that the removed group ` +
         `${group} had there; if you have renamed that group, copy the data as docs/apps/data.md shows.`,
     );
 }
@@ -123,8 +155,7 @@ export function wasMountedAt(
   volume: Pick<GroupVolume, "name" | "group" | "path">,
   folder: string,
 ): boolean {
-  // The engine reports a folder without the slash that a setting may have at its end.
-  if (volume.path !== undefined) return normalize(`${volume.path}/`) === normalize(`${folder}/`);
+  if (volume.path !== undefined) return isSameFolder(volume.path, folder);
   return `-${entryOf(volume.name, volume).key}` === imageVolumeName("", folder);
 }
 
@@ -141,17 +172,29 @@ function mountsAsStored({ stored, declared }: InstanceData): PreviousMount[] {
   );
 }
 
-/** The volumes with an unknown path that an instance without a container would leave unused while it gets a new one. */
-function unusedVolumes(instance: InstanceData, image: ImageData) {
-  const { previous, stored, declared, detached } = instance;
-  const mounts = [...declared, ...image.mounts];
-  const empty = mounts.find(({ name }) => !stored.some((volume) => volume.name === name));
-  if (previous !== undefined || empty === undefined) return [];
+/** The volumes with an unknown path that an instance without a container would leave unused. */
+function unusedVolumes(instance: InstanceData, image: ImageData | undefined): Mount[] {
+  const { kind, group, previous, stored, declared, detached } = instance;
+  if (previous !== undefined) return [];
+  const mounts = [...declared, ...(image?.mounts ?? [])];
+  const isEmpty = ({ name }: Mount) => !stored.some((volume) => volume.name === name);
+  const areAllKnown = image !== undefined || kind === "workload";
   return stored
     .filter(({ name, path }) => path === undefined && !mounts.some((mount) => mount.name === name))
     .filter(({ name }) => !Object.hasOwn(detached, entryOf(name, instance).key))
-    .map(({ name }): Mount => ({ name, path: empty.path }));
+    .flatMap(({ name, isOfUser }) => {
+      const successor = mounts.find(({ path }) =>
+        wasMountedAt({ name, group, path: undefined }, path),
+      );
+      if (successor && isEmpty(successor)) return [{ name, path: successor.path }];
+      // The group's app has had it for a folder of its image.
+      if (kind === "workload" && !isOfUser) return successor ? [] : [{ name, path: unknownFolder }];
+      const empty = areAllKnown ? mounts.find(isEmpty) : undefined;
+      return empty ? [{ name, path: empty.path }] : [];
+    });
 }
+
+const unknownFolder = "/FOLDER";
 
 /**
  * The entry of the settings that a volume is named after: `PREFIX-GROUP-INDEX-KEY`, with the index 0 if it is shared.
@@ -170,23 +213,34 @@ export function entryOf(
   return { key, isShared: index === "0" };
 }
 
-function describeLoss({ path, name }: Mount, instance: InstanceData): string {
-  const { group, leftEngine, orphaned } = instance;
-  const loss = `groups.${group}.app would start without its data in ${path}, which is`;
+/** @param leftEngine the engine that has the volume, if the instance is going to run on another. */
+function describeLoss(
+  { path, name }: Mount,
+  instance: InstanceData,
+  leftEngine: string | undefined,
+): string {
+  const { kind, group, orphaned } = instance;
+  const where = path === unknownFolder ? "the folder that the volume is named after" : path;
+  const loss = `groups.${group}.${kind} would start without its data in ${where}, which is`;
   const previousGroup = orphaned?.find((orphan) => orphan.name === name)?.group;
-  const keepName = previousGroup && `give the group ${previousGroup} its name back`;
+  const { key, isShared } = entryOf(name, instance);
+  const needsApp = kind === "workload" && (isShared || isAnonymous(name));
+  const restore = previousGroup
+    ? `give the group ${previousGroup} its name back`
+    : needsApp
+      ? "let the group stay an app"
+      : undefined;
   if (isAnonymous(name)) {
     return (
       `${loss} in the unnamed volume ${name.slice(0, 12)}, and Docker deletes that with the container. To keep the data, ` +
-      `${keepName ?? `take ${path} out of volumes`}. To start without it, remove the container with \`docker rm --force --volumes\`.`
+      `${restore ?? `take ${path} out of volumes`}. To start without it, remove the container with \`docker rm --force --volumes\`.`
     );
   }
-  const { key, isShared } = entryOf(name, instance);
   const entry = `{ ${key}: ${path} }`;
   const setEntry = `set \`${isShared ? "sharedVolumes" : "volumes"}: ${entry}\``;
   const keep =
     leftEngine === undefined
-      ? `in the volume ${name}. To keep the data, ${keepName ?? setEntry}`
+      ? `in the volume ${name}. To keep the data, ${restore ?? setEntry}`
       : `in the volume ${name} on the engine ${leftEngine}. To keep the data, leave the group there`;
   return (
     `${loss} ${keep}, or copy it as docs/apps/data.md shows. To start without it, add \`detachedVolumes: ${entry}\`; ` +

@@ -7,12 +7,14 @@
  */
 import { type Engines, listOnEach } from "../../docker/engine.ts";
 import type { FoundContainer, FoundVolume } from "../../docker/found.ts";
+import type { NamedEngine } from "../../docker/host.ts";
 import { listContainers, listVolumes } from "../../docker/inventory.ts";
-import { isAnonymous, isTemporary } from "../../docker/mounts.ts";
+import { isAnonymous, isTemporary, type Mount } from "../../docker/mounts.ts";
+import { storedEngine } from "../../docker/storedEngines.ts";
 import {
   appRole,
-  hasLabels,
   groupLabel,
+  hasLabels,
   jobRole,
   type Labels,
   labelsOf,
@@ -20,8 +22,10 @@ import {
   projectLabel,
   roleLabel,
   stackLabel,
+  workloadLabel,
 } from "../../naming/labels.ts";
-import { namesOf } from "../../naming/names.ts";
+import { joinerName, namesOf } from "../../naming/names.ts";
+import { configFolder } from "../../serf/config.ts";
 import type { Program } from "../../settings/program.ts";
 
 export interface StackGroups {
@@ -31,6 +35,7 @@ export interface StackGroups {
   readonly groups: readonly {
     readonly name: string;
     readonly app?: Pick<Program, "volumes"> & { readonly sharedVolumes: Program["volumes"] };
+    readonly workload?: Pick<Program, "volumes">;
   }[];
   /** In another program, the cluster's part of the names of its instances' volumes. Default: none. */
   readonly resourcePrefix?: string;
@@ -67,10 +72,17 @@ export function groupVolumes<Volume extends KnownVolume>(
   containers: readonly MountingContainer[],
   volumes: readonly Volume[],
 ): GroupVolume<Volume>[] {
-  const instances = containers.filter(({ labels }) =>
-    [appRole, jobRole].includes(labels[roleLabel] ?? ""),
+  const instances = containers.filter(
+    ({ labels }) => [appRole, jobRole].includes(labels[roleLabel] ?? "") || workloadLabel in labels,
   );
-  const mounts = Map.groupBy(instances.flatMap(dataMountsOf), ({ volume }) => volume);
+  const used = instances.flatMap((container) =>
+    dataMountsOf(container).map((mount): DataMount => ({
+      ...mount,
+      group: container.labels[groupLabel]!,
+      engine: container.engine?.name,
+    })),
+  );
+  const mounts = Map.groupBy(used, ({ name }) => name);
   const deployed = new Set(instances.map(({ labels }) => labels[groupLabel]!));
   return volumes.flatMap((volume) => {
     const readings = readingsOf(stack, volume.name);
@@ -112,19 +124,39 @@ export function imageVolumeName(instance: string, path: string): string {
   return `${instance}${path.replaceAll(/[^a-zA-Z0-9]+/g, "-")}`;
 }
 
-interface DataMount {
-  readonly group: string;
-  readonly volume: string;
-  readonly path: string;
-  readonly engine: string | undefined;
+/**
+ * The Docker engines that hold joiners' data, by joiner name, so that a recreated joiner finds its data: after `npm stop`
+ * the state no longer records where it ran. Of several copies, the newest counts.
+ *
+ * @param volumes all volumes of the stack's engines.
+ */
+export function enginesWithData(
+  stack: StackGroups,
+  volumes: readonly FoundVolume[],
+): Map<string, NamedEngine> {
+  const { prefix } = namesOf(stack.labels[projectLabel], stack.labels[stackLabel]);
+  const oldestFirst = volumes.toSorted((a, b) => (a.created ?? 0) - (b.created ?? 0));
+  return new Map(
+    groupVolumes(stack, [], oldestFirst).flatMap(({ group, index, engine }) => {
+      const stored = storedEngine(engine);
+      return index && stored ? [[joinerName(prefix, group, index), stored] as const] : [];
+    }),
+  );
 }
 
-function dataMountsOf({ labels, volumes = {}, engine }: MountingContainer): DataMount[] {
-  const isScratch = (path: string, volume: string) =>
-    isAnonymous(volume) && (isTemporary(path) || labels[roleLabel] === jobRole);
+/** The mounts of a container of an app, a job or a workload, without the agent's and those that need not last. */
+export function dataMountsOf({ labels, volumes = {} }: MountingContainer): Mount[] {
+  const isWorkload = workloadLabel in labels;
+  const isScratch = ({ path, name }: Mount) =>
+    isAnonymous(name) && (isTemporary(path) || labels[roleLabel] === jobRole || isWorkload);
   return Object.entries(volumes)
-    .filter(([path, volume]) => !isScratch(path, volume))
-    .map(([path, volume]) => ({ group: labels[groupLabel]!, volume, path, engine: engine?.name }));
+    .map(([path, name]) => ({ path, name }))
+    .filter((mount) => !isScratch(mount) && !(isWorkload && mount.path === configFolder));
+}
+
+interface DataMount extends Mount {
+  readonly group: string;
+  readonly engine: string | undefined;
 }
 
 /** One way to split a volume's name into `PREFIX-GROUP-INDEX-KEY`. */
@@ -146,9 +178,12 @@ function readingsOf({ labels, groups, resourcePrefix = "" }: StackGroups, name: 
   return rests.flatMap((rest) =>
     [...rest.matchAll(/(?<=.)-(\d+)(?=-(.+))/g)].map((match) => {
       const [group, index, key] = [rest.slice(0, match.index), Number(match[1]), match[2]!];
-      const app = groups.find((candidate) => candidate.name === group)?.app;
+      const { app, workload } = groups.find((candidate) => candidate.name === group) ?? {};
       // A volume that has become shared keeps the name of the first instance.
-      const entries = { ...(index <= 1 && app?.sharedVolumes), ...(index >= 1 && app?.volumes) };
+      const entries = {
+        ...(index <= 1 && app?.sharedVolumes),
+        ...(index >= 1 && (app ?? workload)?.volumes),
+      };
       const declaredPath = Object.hasOwn(entries, key) ? entries[key] : undefined;
       return { group, index, key, declaredPath };
     }),

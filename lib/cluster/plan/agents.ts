@@ -25,6 +25,7 @@ import {
   hashOf,
   hostNetwork,
 } from "../containers/description.ts";
+import { workloadMounts } from "../containers/volumes.ts";
 import { hostView, type View, containerView } from "../membership/views.ts";
 import { withAdvertising } from "./advertised.ts";
 import type { ClusterExtension, MemberExtension } from "./extension.ts";
@@ -109,7 +110,13 @@ export function planAgents(
         extension.groups.get(group)?.member?.(index) ?? {};
       const workload = planWorkload(settings, member, recorded, files);
       return {
-        ...plan(member, { ...container, ...(workload && { workload }) }),
+        ...plan(member, {
+          ...container,
+          ...(workload && {
+            workload,
+            ownMounts: workloadMounts(names.prefix, member.id, workload),
+          }),
+        }),
         ...extensionFields,
       };
     });

@@ -1,6 +1,4 @@
-import type { FoundVolume } from "../../docker/found.ts";
 import type { NamedEngine } from "../../docker/host.ts";
-import { storedEngine } from "../../docker/storedEngines.ts";
 import { addressOfIndex, indexOfAddress, prefixFor, type SubnetPlan } from "../../docker/subnet.ts";
 import { engineHostName, joinerId, type Names } from "../../naming/names.ts";
 import { type EngineSetting, enginesFor } from "../../settings/engines.ts";
@@ -192,30 +190,6 @@ export function spread(
     }
   }
   return placed;
-}
-
-/**
- * The Docker engines that hold joiners' data, by joiner name, so that a recreated joiner finds its data: after `npm
- * stop` the state no longer records where it ran.
- *
- * @param prefix the name prefix of the stack's members and of their app volumes.
- * @param resourcePrefix follows `prefix` in the names of these volumes, except for the certificate volume.
- */
-export function enginesWithData(
-  volumes: readonly FoundVolume[],
-  prefix: string,
-  resourcePrefix = "",
-): Map<string, NamedEngine> {
-  const oldestFirst = volumes.toSorted((a, b) => (a.created ?? 0) - (b.created ?? 0));
-  const joinerIn = (volume: string, start: string) =>
-    volume.startsWith(start) ? /^(.+?-\d+)-./.exec(volume.slice(start.length))?.[1] : undefined;
-  return new Map(
-    oldestFirst.flatMap(({ name, engine }) => {
-      const joiner = joinerIn(name, `${prefix}-${resourcePrefix}`) ?? joinerIn(name, `${prefix}-`);
-      const stored = storedEngine(engine);
-      return joiner !== undefined && stored ? [[`${prefix}-${joiner}`, stored] as const] : [];
-    }),
-  );
 }
 
 /**

@@ -3,6 +3,7 @@ import { programConflicts } from "../program.ts";
 import { isAtOrBelow } from "../strings.ts";
 import { readAll } from "../values/kinds.ts";
 import { SettingsReader } from "../values/reader.ts";
+import { duplicateFolderError } from "../volumes.ts";
 import { type App, appSettings, hasInstances } from "./app.ts";
 import type { BalancedApp } from "./balancedApps.ts";
 import { insteadOfKey } from "./composeWords.ts";
@@ -110,7 +111,6 @@ function combinationErrors(app: App, keys: readonly string[]): string[] {
   const uploadKey = ["files", "secrets", "secretEnvironment", "assets"].find((key) =>
     keys.includes(key),
   );
-  const duplicateFolder = folders.find((folder, index) => folders.indexOf(folder) !== index);
   const nonJobKey = nonJobKeys.find((key) => keys.includes(key));
   const jobOnlyKey = Object.keys(scheduleSettings).find(
     (key) => key !== "schedule" && keys.includes(key),
@@ -123,8 +123,7 @@ function combinationErrors(app: App, keys: readonly string[]): string[] {
       " has no image, build or container; set one of them, for example image: nginx:1.29",
     secondSource &&
       `.${source!}, and ${secondSource}, but an app has one of them; remove the other`,
-    duplicateFolder &&
-      `.volumes has ${duplicateFolder} twice, but a folder has one volume; choose another folder`,
+    duplicateFolderError(folders),
     fileOnHost &&
       `.files has ${fileOnHost}, which lies in one of hostFolders, and would be written to the host; remove one of them`,
     app.containerOptions.readOnly === true &&

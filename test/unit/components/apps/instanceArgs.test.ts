@@ -12,6 +12,7 @@ test("an instance gets no mounts if its volume has moved off the folder in which
   engine.addImage("db", { config: { Volumes: { "/data": {} } } });
   const name = "serf-test-db-1-db";
   const data: InstanceData = {
+    kind: "app",
     group: "db",
     detached: {},
     declared: [{ name, path: "/date" }],

@@ -26,6 +26,7 @@ function folders(
   const mounts = Object.entries(before ?? {});
   const recorded = mounts.map(([containerPath, volumeName]) => ({ containerPath, volumeName }));
   const instance = {
+    kind: "app" as const,
     group: "db",
     detached,
     declared: Object.entries(volumes).map(([key, path]) => ({ path, name: `${prefix}-${key}` })),

@@ -12,6 +12,7 @@ const nameOf = (key: string) => `serf-dev-db-1-${key}`;
 const mountsOf = (volumes: Readonly<Record<string, string>>): Mount[] =>
   Object.entries(volumes).map(([key, path]) => ({ path, name: nameOf(key) }));
 const instance: InstanceData = {
+  kind: "app",
   group: "db",
   detached: {},
   declared: [],

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { volumeConflicts } from "../../../../../lib/apps/preflight.ts";
 import { otherStateErrors, takenNames } from "../../../../../lib/cluster/preflight/takenNames.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../../lib/naming/names.ts";
@@ -92,23 +91,6 @@ test("a volume is refused, except a data volume with retainData", () => {
   );
   expect(more).toEqual([]);
   expect(settingsErrorsOf({ retainData: "true" }, others)).toEqual([config]);
-});
-
-test("the data of another stack's app is refused, and what this stack has left is not", () => {
-  const groups = JSON.stringify({
-    "a-db": { count: 1, app: { image: "postgres:18", volumes: { data: "/data" } } },
-  });
-  const settings = parseSettings({ groups }, place);
-  const errors = (id: string, ...stackVolumes: string[]) =>
-    volumeConflicts(settings, [{ id, group: "a-db" }], names, { stackVolumes });
-  expect(errors("a-db-1")).toEqual([]);
-  expect(errors("a-db-1", "serf-test-a-db-1-data")).toEqual([
-    "the engine has a volume named serf-test-a-db-1-data that does not belong to this stack, which needs the name; it has " +
-      "the data of another stack's app, so give the group another name, or give the stack another name",
-  ]);
-  // In another program the cluster's name is a part of it.
-  expect(errors("app-a-db-1", "serf-test-a-db-1-data")).toEqual([]);
-  expect(errors("app-a-db-1", "serf-test-app-a-db-1-data")).toHaveLength(1);
 });
 
 test("an image is refused, including a group's", () => {

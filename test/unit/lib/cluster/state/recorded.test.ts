@@ -120,7 +120,6 @@ test("a state has the generations and addresses of everything in a stack", () =>
     serviceWaits: [],
     appArguments: new Map(),
     appImages: new Map(),
-    appVolumes: new Map(),
     releaseRecord: { checks: undefined, versions: [] },
     releasedContainers: new Map(),
     containerIds: new Map(

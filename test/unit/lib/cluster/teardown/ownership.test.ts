@@ -43,7 +43,7 @@ test.each([
   add("joiner-1", "joiner", { volumes: { "/config": config } }, owner);
   add("writer", "writer", { state: "created" }, owner);
   const displacing = { volumes: [], volumeLabels: {}, displaces: ["joiner-1"], generation: "1" };
-  await prepareMember(engine, { labels, ...displacing });
+  await prepareMember(engine, { labels, ...displacing }, (_, work) => work());
   await leaveInOrder(engine, { name: "joiner-1", turn: 0, labels });
   await removeAgentsUsingVolume(engine, { labels, volume: config }, () => Promise.resolve());
   await removeUnrecorded({ labels, engines: [engine] });

@@ -1,10 +1,8 @@
 import { describe, expect, test } from "vitest";
-import {
-  renamedEngineError,
-  enginesWithData,
-  spread,
-} from "../../../../../../lib/cluster/plan/members.ts";
+import { enginesWithData } from "../../../../../../lib/cluster/data/groupVolumes.ts";
+import { renamedEngineError, spread } from "../../../../../../lib/cluster/plan/members.ts";
 import { listedEngine } from "../../../../../../lib/docker/storedEngines.ts";
+import { labelsOf } from "../../../../../../lib/naming/labels.ts";
 
 const engine = (name: string, labels: Record<string, string> = {}) => ({
   name,
@@ -86,25 +84,28 @@ describe("joiners stay on an engine", () => {
 
 test("a returning joiner is placed with its data, using the newest copy if there are several", () => {
   const [a, b] = [engine("a"), engine("b")];
+  const labels = labelsOf("serf", "dev");
   const volume = (name: string, on: typeof a, created: number) => ({
     name: `serf-dev-${name}`,
-    labels: {},
+    labels,
     engine: listedEngine(on),
     created,
   });
   const places = enginesWithData(
+    { labels, groups: [{ name: "pg-18", workload: { volumes: { data: "/data" } } }] },
     [
       volume("db-1-data", b, 2),
       volume("db-1-data", a, 1),
       volume("big-db-12-var-lib-7-x", a, 1),
+      volume("pg-18-1-data", b, 1),
       volume("config-a", a, 1),
       { ...volume("x", a, 1), name: "serf-other-db-1-data" },
     ],
-    "serf-dev",
   );
   expect([...places].map(([joiner, { name }]) => [joiner, name])).toEqual([
     ["serf-dev-db-1", "b"],
     ["serf-dev-big-db-12", "a"],
+    ["serf-dev-pg-18-1", "b"],
   ]);
   const groups = [group("web", 1), { on: {}, joiners: ["serf-dev-db-1"] }];
   expect(spread(groups, [b, a], places).get("serf-dev-db-1")).toBe("b");
@@ -113,12 +114,13 @@ test("a returning joiner is placed with its data, using the newest copy if there
 test("the data of a cluster in another program has its name twice, except for the certificates", () => {
   const [a, b] = [engine("a"), engine("b")];
   const names = ["app-db-1-data", "app-app-db-1-data", "balancer-1-certificates"];
+  const labels = labelsOf("shop", "dev-app");
   const volumes = names.map((name) => ({
     name: `shop-dev-app-${name}`,
-    labels: {},
+    labels,
     engine: listedEngine(b),
   }));
-  const places = enginesWithData(volumes, "shop-dev-app", "app-");
+  const places = enginesWithData({ labels, groups: [], resourcePrefix: "app-" }, volumes);
   expect([...places.keys()]).toEqual([
     "shop-dev-app-db-1",
     "shop-dev-app-app-db-1",

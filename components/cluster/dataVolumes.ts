@@ -1,0 +1,96 @@
+/** The volumes with the data of apps and workloads. Pulumi never deletes one: only the user may. */
+import * as docker from "@pulumi/docker";
+import * as pulumi from "@pulumi/pulumi";
+import { ownMounts } from "../../lib/cluster/containers/volumes.ts";
+import { type PlannedVolume, planVolume } from "../../lib/cluster/data/volumes.ts";
+import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
+import { labelList } from "../../lib/naming/labels.ts";
+import { appType } from "../../lib/naming/resourceTypes.ts";
+import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
+import type { StackEngines } from "./engines.ts";
+
+type VolumeArgs = Pick<PlannedVolume, "resource" | "name" | "labels"> &
+  Partial<Pick<PlannedVolume, "isAdopted" | "warning">>;
+
+export function declareDataVolume(
+  { resource, name, labels, isAdopted, warning }: VolumeArgs,
+  opts: pulumi.CustomResourceOptions,
+): docker.Volume {
+  if (warning !== undefined) void pulumi.log.warn(warning);
+  return new docker.Volume(
+    resource,
+    { name, labels: labelList(labels) },
+    {
+      ...opts,
+      deleteBeforeReplace: true,
+      retainOnDelete: true,
+      ignoreChanges: isAdopted ? ["labels"] : [],
+    },
+  );
+}
+
+interface DataVolumesArgs {
+  /** Without an engine's name, a volume is on the first engine. */
+  readonly volumes: readonly (VolumeArgs & { readonly engine: string | undefined })[];
+  /** The stack's Docker engines. */
+  readonly engines: StackEngines;
+}
+
+/** Volumes that no app declares. */
+class DataVolumes extends pulumi.ComponentResource {
+  /** By their names on the engine. */
+  readonly volumes: ReadonlyMap<string, docker.Volume>;
+
+  constructor(name: string, args: DataVolumesArgs, opts: pulumi.ComponentResourceOptions) {
+    // The parent's type is part of a URN. So a volume stays the same resource when an app, a workload or nothing uses it.
+    super(appType, name, {}, opts);
+
+    const { volumes, engines } = args;
+    this.volumes = new Map(
+      volumes.map((volume) => {
+        const { link } = engines.find(({ name }) => name === volume.engine) ?? engines[0];
+        const options = { parent: this, provider: link.providers.docker };
+        return [volume.name, declareDataVolume(volume, options)];
+      }),
+    );
+    this.registerOutputs();
+  }
+}
+
+/** The volumes of a member's workload. */
+export function volumesOf(plan: StackPlan, { id, engine, container }: PlannedMember) {
+  const mounts = container.workload ? ownMounts(plan.names.prefix, id, container.workload) : [];
+  return mounts.map((mount) => ({ ...planVolume(plan, mount, "workload"), engine }));
+}
+
+/** @returns the volumes of all workloads, by their names on the engine. */
+export function declareWorkloadVolumes(
+  plan: StackPlan,
+  engines: StackEngines,
+): ReadonlyMap<string, docker.Volume> {
+  const volumes = plan.agents.joiners.flatMap((member) => volumesOf(plan, member));
+  return declareUnlessEmpty(plan, "workload-volumes", { volumes, engines })?.volumes ?? new Map();
+}
+
+/**
+ * Declares the volumes of removed members, instances and entries.
+ *
+ * @param ofLayer the names of the volumes that the layer declares.
+ */
+export function declareKeptVolumes(
+  plan: StackPlan,
+  engines: StackEngines,
+  ofLayer: readonly string[],
+): void {
+  const ofWorkloads = plan.agents.joiners.flatMap((member) => volumesOf(plan, member));
+  const volumes = plan.data
+    .kept(new Set([...ofLayer, ...ofWorkloads.map(({ name }) => name)]))
+    .map((volume) => ({ ...volume, resource: plan.nameOf(volume.resource) }));
+  declareUnlessEmpty(plan, "kept-volumes", { volumes, engines });
+}
+
+/** An empty component would show up as a change in every existing stack. */
+function declareUnlessEmpty(plan: StackPlan, id: string, args: DataVolumesArgs) {
+  if (args.volumes.length === 0) return undefined;
+  return new DataVolumes(plan.nameOf(id), args, optionsAfter(plan));
+}
