@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { hostAgentType } from "../../lib/naming/resourceTypes.ts";
 import type { HostAgentIdentity, HostAgentInput } from "../../lib/cluster/hostAgent/hostAgent.ts";
-import type { RolloutSlot } from "../stack/rollingChange.ts";
+import type { RolloutSlot } from "../stack/rolloutSlots.ts";
 import { hasRunWith, runScript } from "../stack/runScript.ts";
 import type { Members } from "./member.ts";
 

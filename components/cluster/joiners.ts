@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { GracefulLeaveInput } from "../../lib/cluster/membership/leave.ts";
 import type { PlannedMember, SizedGroup } from "../../lib/cluster/plan/agents.ts";
-import { assignAddresses } from "../../lib/cluster/plan/members.ts";
-import { storedVariables } from "../../lib/docker/storedEngines.ts";
+import { assignAddresses, changesSingly } from "../../lib/cluster/plan/members.ts";
+import { storedEngines, storedVariables } from "../../lib/docker/storedEngines.ts";
 import {
   joinerId,
   joinerName,
@@ -62,7 +62,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
       const joiner = memberArgs(base, member);
       const writtenConfig = writtenConfigs.get(joiner.engine)!;
       const needed = [writtenConfig, ...this.#declarePreparation(joiner, writtenConfig)];
-      const gracefulLeave = this.#declareGracefulLeave(joiner, member.leaveQueue);
+      const gracefulLeave = this.#declareGracefulLeave(joiner, member.leaveQueue, base);
       return declareMember(joiner, {
         parent: this,
         dependsOn: [...needed, sourcesOf(joinAddress)],
@@ -87,10 +87,16 @@ export class Joiners extends pulumi.ComponentResource implements Members {
   #declareGracefulLeave(
     joiner: MemberArgs,
     leaveQueue: number | undefined,
+    { engines }: MemberBase,
   ): pulumi.Resource | undefined {
     const { id, container, engine, labels } = joiner;
     if (leaveQueue === undefined) return undefined;
-    const input: GracefulLeaveInput = { name: container.name, turn: leaveQueue, labels };
+    const input: GracefulLeaveInput = {
+      name: container.name,
+      turn: leaveQueue,
+      labels,
+      ...(changesSingly(container.workload) && { highestFirstOn: storedEngines(engines) }),
+    };
     const run = { delete: "converge leave", input, environment: storedVariables(engine) };
     return runScript(leaveResourceName(id), run, {
       parent: this,

@@ -9,7 +9,7 @@ import {
 } from "../../lib/cluster/containers/description.ts";
 import { type PortArgs, settledPorts } from "../../lib/cluster/containers/ports.ts";
 import { firstGeneration } from "../../lib/cluster/observe/generations.ts";
-import type { RolloutSlot } from "../stack/rollingChange.ts";
+import type { RolloutSlot } from "../stack/rolloutSlots.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import type { StackEngine } from "./engines.ts";
 import { uploadArgs } from "./userContainer.ts";

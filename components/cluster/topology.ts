@@ -21,6 +21,7 @@ import {
   seedOutput,
   type StackOutputs,
 } from "../stack/outputs.ts";
+import { knownValue } from "../stack/outputValues.ts";
 import { warnOfPeers } from "../stack/peerWarnings.ts";
 import { refuse, warn } from "../stack/preflight.ts";
 import { restartAfterPowerLoss } from "../stack/reconcile.ts";
@@ -143,10 +144,15 @@ function completeCluster<Plan extends StackPlan>(
     host: hostAgent ? hostOutput(hostAgent) : null,
     members: formed.convergence.members,
   };
+  const deployed = [plan.change?.run(), layer.isDone, warnOfPeers(plan, outputs.members)];
+  const verify = async () => {
+    // A convergence check that has failed prints nothing, and has reported the workloads itself.
+    if (plan.change && (await knownValue(formed.convergence.printed))) await plan.change.verify();
+  };
   return {
     outputs,
     stableSeed: seedOutput(agents.seed, agents.endpoint),
     network: engines[0].network.networkName,
-    isDone: Promise.all([plan.change?.run(), layer.isDone, warnOfPeers(plan, outputs.members)]),
+    isDone: Promise.all(deployed).then(verify),
   };
 }

@@ -1,13 +1,16 @@
 /** Replaces members a few at a time while the cluster keeps running. */
 import * as pulumi from "@pulumi/pulumi";
+import type { WorkloadGroup } from "../../lib/cluster/membership/groupRollout.ts";
 import {
+  among,
   describeDown,
   describeStop,
   downMembers,
   evaluateStep,
-  summarizeNames,
   nextBatch,
+  notReplaced,
   type Rolling,
+  type RolloutView,
   type StepState,
 } from "../../lib/cluster/membership/rollout.ts";
 import { watch } from "../../lib/cluster/membership/watch.ts";
@@ -16,132 +19,137 @@ import {
   changedMembers,
   type ChangedMembers,
   rolloutSettings,
+  workloadGroups,
 } from "../../lib/cluster/changes/rolling.ts";
 import { memberLog } from "../../lib/cluster/containers/lifecycle.ts";
-import { whyWorkloadIsNotReady } from "../../lib/cluster/containers/readiness.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import { type Engine, engineNamed, listOnEach } from "../../lib/docker/engine.ts";
 import { stateOf } from "../../lib/docker/requests.ts";
 import { keepsExiting } from "../../lib/docker/restarts.ts";
 import { unlistedEngines } from "../../lib/docker/storedEngines.ts";
+import { type RolloutSlot, RolloutSlots } from "./rolloutSlots.ts";
+import { WorkloadChange } from "./workloadChange.ts";
 
 /** Returns why a member is not ready; undefined if it is. */
 type MemberCheck = () => Promise<string | undefined>;
 
-/** A member's slot in a rolling change. */
-export interface RolloutSlot {
-  /** Resolves when the member may be replaced; undefined if it does not have to wait. */
-  readonly ready: Promise<void> | undefined;
-  /**
-   * Tells the rolling change when Pulumi is done with the member, and whether Pulumi has changed it. A refresh, a
-   * destroy and `--target` run the program as well, but leave members as they are.
-   */
-  readonly report: (isChanged: Promise<boolean>) => void;
-}
-
 /**
- * Decides when each member is replaced, while the deployment is running. A member that has to wait has an input that is
- * not resolved yet, so Pulumi's engine does not see the resource. If a step fails, the program exits with that error,
- * and Pulumi does not touch the members that are still waiting.
+ * Decides when each member is replaced, while the deployment is running. The members without a workload come first,
+ * since apps wait for them, and a workload may wait for an app.
  */
 export class RollingChange {
   readonly #rolling: Rolling;
   readonly #members: ChangedMembers;
   readonly #readinessChecks: ReadonlyMap<string, MemberCheck>;
-  /** Resolve when a member may be taken down. */
-  readonly #permits: ReadonlyMap<string, PromiseWithResolvers<void>>;
-  /** Resolve to the value passed to {@link RolloutSlot.report}. */
-  readonly #reports: ReadonlyMap<string, PromiseWithResolvers<boolean>>;
+  readonly #slots: RolloutSlots;
+  readonly #workloads: WorkloadChange;
 
   /** @param readinessChecks by member. */
   constructor(
     rolling: Rolling,
     members: ChangedMembers,
+    groups: readonly WorkloadGroup[] = [],
     readinessChecks: ReadonlyMap<string, MemberCheck> = new Map(),
   ) {
     this.#readinessChecks = readinessChecks;
     this.#rolling = rolling;
     this.#members = members;
-    const replaced = members.replaced.flat();
-    this.#permits = new Map(replaced.map((name) => [name, Promise.withResolvers()]));
-    const all = [...members.fresh, ...replaced];
-    this.#reports = new Map(all.map((name) => [name, Promise.withResolvers()]));
+    this.#slots = new RolloutSlots(
+      [...members.replaced, ...groups.map(({ replaced }) => replaced)].flat(),
+    );
+    this.#workloads = new WorkloadChange(rolling, this.#slots, groups);
   }
 
   slotOf(name: string): RolloutSlot {
-    return {
-      ready: this.#permits.get(name)?.promise,
-      report: (isChanged) => {
-        // If the registration fails, Pulumi reports that error and ends the program.
-        isChanged.then(this.#reports.get(name)?.resolve, () => undefined);
-      },
-    };
+    return this.#slots.slotOf(name);
   }
 
-  /** @throws pulumi.RunError when a replaced member does not come up, or another one goes down in the meantime. */
-  async run(): Promise<void> {
+  /**
+   * @param later the groups that Pulumi holds back for their `after`, and for which {@link runGroup} is called then.
+   * @throws pulumi.RunError when a replaced member does not come up, or another one goes down in the meantime.
+   */
+  async run(later: readonly string[] = []): Promise<void> {
+    const groups = this.#workloads.groups.filter((group) => !later.includes(group));
+    await Promise.all(groups.map((group) => this.#workloads.begin(group)));
+    await this.#replaceAgents();
+    const results = await Promise.allSettled(groups.map((group) => this.runGroup(group)));
+    const errors = results.flatMap((result) =>
+      result.status === "rejected" ? (result.reason as Error) : [],
+    );
+    if (errors.length === 0) return;
+    // After an error Pulumi begins nothing more, so the joiners that did not have to wait get done first.
+    await this.#slots.changedAmong(this.#members.atOnce ?? []);
+    throw (
+      errors.find((error) => !pulumi.RunError.isInstance(error)) ??
+      new pulumi.RunError(errors.map(({ message }) => message).join("\n"))
+    );
+  }
+
+  /** Replaces the members of a group with a workload, after {@link run}. Throws like that. */
+  runGroup(group: string): Promise<void> {
+    return this.#workloads.replace(group);
+  }
+
+  /**
+   * The last step of every `up`, also of one in which Pulumi has found nothing to do.
+   *
+   * @throws pulumi.RunError if a workload is not ready, or a new one has restarted.
+   */
+  verify(): Promise<void> {
+    return this.#workloads.verify();
+  }
+
+  async #replaceAgents(): Promise<void> {
     const { fresh, replaced } = this.#members;
-    const wanted = this.#permits.size;
-    if (wanted === 0) return;
+    if (this.#slots.progress.wanted === 0) return;
     if (fresh.length > 0) {
       // Members that are already down do not count against the new members.
-      const down = (await watch(this.#rolling, [], downMembers)) ?? [];
-      await this.#verifyStep(await this.#changedAmong(fresh), down, { wanted, changed: 0 });
+      const down = (await this.#watch([], downMembers)) ?? [];
+      await this.#verifyStep(await this.#slots.changedAmong(fresh), down);
     }
-    let changed = 0;
     for (const stage of replaced) {
       const waiting = new Set(stage);
       while (waiting.size > 0) {
+        await this.#workloads.awaitOthers();
         const { batch, down } = await this.#awaitNextBatch([...waiting]);
-        for (const name of batch) this.#permits.get(name)!.resolve();
-        const names = await this.#changedAmong(batch);
-        await this.#verifyStep(names, down, { wanted, changed });
+        this.#slots.release(batch);
+        const names = await this.#slots.changedAmong(batch);
+        await this.#verifyStep(names, down);
         for (const name of batch) waiting.delete(name);
-        if (names.length === 0) continue;
-        changed += names.length;
-        void pulumi.log.info(
-          `${summarizeNames(names)} came up; ${changed} of ${wanted} members have been replaced.`,
-        );
+        this.#slots.announce(names);
       }
     }
   }
 
-  async #changedAmong(names: readonly string[]): Promise<string[]> {
-    const reports = await Promise.all(names.map((name) => this.#reports.get(name)!.promise));
-    return names.filter((_, index) => reports[index]);
+  /** Members that are to be deleted do not count, and workloads have a wait of their own. */
+  #watch<T>(
+    newMembers: readonly string[],
+    decide: (observed: RolloutView) => T | undefined | Promise<T | undefined>,
+  ): Promise<T | undefined> {
+    const { agents } = this.#rolling;
+    return watch(this.#rolling, newMembers, (observed) => decide(among(observed, agents)));
   }
 
   async #awaitNextBatch(waiting: readonly string[]) {
     let down: readonly string[] = [];
-    const batch = await watch(this.#rolling, [], (observed) => {
+    const batch = await this.#watch([], (observed) => {
       down = downMembers(observed);
       const next = nextBatch(waiting, observed, this.#rolling);
       return next.length === 0 ? undefined : next;
     });
     if (batch !== undefined) return { batch, down };
-    throw new pulumi.RunError(
-      `${summarizeNames(waiting)} ${waiting.length === 1 ? "was" : "were"} not replaced: ` +
-        describeDown(down, this.#rolling),
-    );
+    throw new pulumi.RunError(notReplaced(waiting) + describeDown(down, this.#rolling));
   }
 
-  async #verifyStep(
-    names: readonly string[],
-    down: readonly string[],
-    progress: { readonly wanted: number; readonly changed: number },
-  ): Promise<void> {
+  async #verifyStep(names: readonly string[], down: readonly string[]): Promise<void> {
     if (names.length === 0) return;
-    const { serial, engines } = this.#rolling;
+    const { engines } = this.#rolling;
     let last: StepState = { failures: new Map(), lost: [] };
-    const decided = await watch(this.#rolling, names, async (observed) => {
+    const decided = await this.#watch(names, async (observed) => {
       last = evaluateStep(names, observed, down);
-      // A workload that is not ready is the reason why its member has not joined. Other checks need a formed cluster.
-      const checked =
-        last.failures.size === 0 ? names : names.filter((name) => !serial.includes(name));
-      last = {
-        ...last,
-        failures: new Map([...last.failures, ...(await this.#readinessFailures(checked))]),
-      };
+      // The checks need a formed cluster.
+      if (last.failures.size === 0)
+        last = { ...last, failures: await this.#readinessFailures(names) };
       if (last.failures.size === 0) return last.lost.length === 0 ? last : undefined;
       // A container is on one of the engines; the others do not know it.
       const crashLoops = await listOnEach(engines, (engine) =>
@@ -157,7 +165,7 @@ export class RollingChange {
         return { name, reason, log: logs.join("") };
       }),
     );
-    throw new pulumi.RunError(describeStop({ failures, lost, ...progress }));
+    throw new pulumi.RunError(describeStop({ failures, lost, ...this.#slots.progress }));
   }
 
   async #readinessFailures(names: readonly string[]): Promise<StepState["failures"]> {
@@ -175,7 +183,7 @@ async function hasKeptExiting(engine: Engine, name: string): Promise<boolean> {
   return keepsExiting(state?.restarts ?? 0);
 }
 
-/** The rolling change of a stack; undefined if it replaces all members at once. */
+/** The rolling change of a stack; undefined if it replaces all members at once, and has no workloads. */
 export function planRollingChange(
   {
     settings,
@@ -188,18 +196,15 @@ export function planRollingChange(
 ): RollingChange | undefined {
   const dir = names.hostAgentDir;
   const removed = unlistedEngines(generations.recorded.engineHosts, engines);
-  const rolling = rolloutSettings(settings, dir, owner.labels, agents, [...engines, ...removed]);
-  if (rolling === undefined) return undefined;
-  const checks = agents.joiners.flatMap(({ name, whyNotReady, container, ...member }) => {
-    const engine = engineNamed(engines, member.engine);
-    const check = container.workload
-      ? () => whyWorkloadIsNotReady({ name, engine })
-      : whyNotReady && (() => whyNotReady(engine, name));
-    return check ? [[name, check] as const] : [];
-  });
-  return new RollingChange(
-    rolling,
-    changedMembers(settings, dir, agents, generations),
-    new Map(checks),
+  const groups = workloadGroups(settings, agents.joiners, generations);
+  const joiners = agents.joiners.filter(({ group }) => !groups.some(({ name }) => name === group));
+  const plain = { ...agents, joiners };
+  const rolling = rolloutSettings(settings, dir, owner.labels, plain, [...engines, ...removed]);
+  if (settings.maxUnavailable === undefined && rolling.serial.length + groups.length === 0)
+    return undefined;
+  const checks = joiners.flatMap(({ name, whyNotReady, engine }) =>
+    whyNotReady ? [[name, () => whyNotReady(engineNamed(engines, engine), name)] as const] : [],
   );
+  const members = changedMembers(settings, dir, plain, generations);
+  return new RollingChange(rolling, members, groups, new Map(checks));
 }

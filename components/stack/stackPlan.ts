@@ -14,7 +14,7 @@ export interface StackPlan extends DesiredStack, EngineChoice, BuildContext {
   readonly data: StackData;
   /** The names in the Pulumi stack of the command resources that the state has. */
   readonly recordedCommands: ReadonlySet<string>;
-  /** Replaces members in containers a few at a time; undefined if all are replaced at once. */
+  /** Replaces members in containers a few at a time; undefined if none has to wait or has a workload. */
   readonly change: RollingChange | undefined;
   /** Resolves with `DeclaredLayer.imagesChecked`, for what is declared before the layer. */
   readonly layerImages: PromiseWithResolvers<unknown>;

@@ -1,38 +1,46 @@
 /** Plans which members a rolling change replaces, and in which stages. */
 import type { Engines } from "../../docker/engine.ts";
-import type { Labels } from "../../naming/labels.ts";
+import { type Labels, specLabel } from "../../naming/labels.ts";
 import { startArguments } from "../../serf/config.ts";
 import { runningHostAgent } from "../../serf/process.ts";
 import { hasEngineList } from "../../settings/engines.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
+import { defaultMinUptime, hasWorkload, readyTimeouts } from "../containers/readiness.ts";
+import type { WorkloadGroup } from "../membership/groupRollout.ts";
 import type { Rolling } from "../membership/rollout.ts";
 import { Generations } from "../observe/generations.ts";
 import { type Agents, type PlannedMember, specOf } from "../plan/agents.ts";
+import { changesSingly } from "../plan/members.ts";
 
 export interface ChangedMembers {
   /** Members that are not running. They need no rollout slot, since creating them takes no member down. */
   readonly fresh: readonly string[];
   /** Running members to replace, in stages: a stage begins when the previous one is complete. */
   readonly replaced: readonly (readonly string[])[];
+  /** Joiners that are replaced without a slot. Default: none. */
+  readonly atOnce?: readonly string[];
 }
 
-/** @param engines also those that are being removed, whose members count until they have left. */
+/**
+ * @param agents without the members of {@link workloadGroups}.
+ * @param engines also those that are being removed, whose members count until they have moved.
+ */
 export function rolloutSettings(
   settings: ClusterSettings,
   dir: string,
   labels: Labels,
   { seed: { name, address }, joiners, hosts, views }: Agents,
   engines: Engines,
-): Rolling | undefined {
+): Rolling {
   const { convergenceTimeout: timeout, maxUnavailable } = settings;
   const serial = joiners.filter(({ whyNotReady }) => whyNotReady).map((joiner) => joiner.name);
-  if (maxUnavailable === undefined && serial.length === 0) return undefined;
   const [host] = hasEngineList(settings) ? [] : hosts;
   return {
     labels,
     maxUnavailable: maxUnavailable ?? Infinity,
     timeout,
     seed: { name, address },
+    agents: [name, ...[...joiners, ...hosts].map((member) => member.name)],
     engines,
     serial,
     ...(host && {
@@ -47,6 +55,7 @@ export function rolloutSettings(
   };
 }
 
+/** @param agents without the members of {@link workloadGroups}. */
 export function changedMembers(
   settings: Pick<ClusterSettings, "maxUnavailable" | "engines">,
   dir: string,
@@ -62,6 +71,7 @@ export function changedMembers(
     return {
       fresh: [],
       replaced: [namesToReplace(joiners.filter(({ whyNotReady }) => whyNotReady))],
+      atOnce: namesToReplace(joiners.filter(({ whyNotReady }) => !whyNotReady)),
     };
   }
   // With several engines, each engine's joiners are replaced first; see EngineHosts for the reason.
@@ -86,4 +96,48 @@ export function changedMembers(
     image: seed.container.image,
   });
   return { fresh, replaced: [...replaced, isHostUpToDate ? [] : [host.name]] };
+}
+
+/**
+ * The groups with a workload. A group that is losing its workload is among them, since its present members may be down
+ * for that workload.
+ */
+export function workloadGroups(
+  settings: ClusterSettings,
+  joiners: readonly PlannedMember[],
+  generations: Generations,
+): WorkloadGroup[] {
+  const timeouts = readyTimeouts(settings);
+  const hadWorkload = ({ name }: PlannedMember) =>
+    hasWorkload(generations.container(name) ?? { labels: {} });
+  return [...Map.groupBy(joiners, ({ group }) => group)].flatMap(([name, members]) => {
+    const { workload } = members[0]!.container;
+    if (workload === undefined && !members.some(hadWorkload)) return [];
+    const replaced = members.filter(({ name, container }) =>
+      generations.isReplaced(name, specOf(container)),
+    );
+    return {
+      name,
+      members: members.map((member) => member.name),
+      replaced: replaced.map((member) => member.name),
+      isReverted: isReverted(members, replaced, generations),
+      limit: changesSingly(workload) ? 1 : (settings.maxUnavailable ?? Infinity),
+      timeout: timeouts[name] ?? settings.convergenceTimeout,
+      minUptime: workload?.minUptime ?? defaultMinUptime,
+    };
+  });
+}
+
+/** Whether a member had the wanted spec before the members that are replaced were created. */
+function isReverted(
+  members: readonly PlannedMember[],
+  replaced: readonly PlannedMember[],
+  generations: Generations,
+): boolean {
+  const createdAt = ({ name }: PlannedMember) => generations.container(name)?.created ?? NaN;
+  return members.some(
+    (member) =>
+      generations.container(member.name)?.labels[specLabel] === specOf(member.container) &&
+      replaced.every((other) => createdAt(other) > createdAt(member)),
+  );
 }

@@ -1,5 +1,6 @@
 /** Whether the workloads of members are ready. The first process of each container decides that; see docker/member. */
 import { EngineError } from "../../docker/api.ts";
+import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { stateOf } from "../../docker/requests.ts";
@@ -18,6 +19,8 @@ export function hasWorkload({ labels }: Pick<FoundContainer, "labels">): boolean
   return workloadLabel in labels;
 }
 
+export const uncheckable = "its workload is not running, or cannot be checked";
+
 /** @returns the reason, which begins with "its workload"; undefined if the workload is ready. */
 export async function whyWorkloadIsNotReady({
   name,
@@ -28,11 +31,11 @@ export async function whyWorkloadIsNotReady({
     return onOneLine(reason.trim()) || undefined;
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
-    return "its workload is not running, or cannot be checked";
+    return uncheckable;
   }
 }
 
-const maxParallelChecks = 8;
+export const maxParallelChecks = 8;
 
 /** When many workloads fail, the reason is usually the same. */
 const maxLogs = 3;
@@ -46,19 +49,16 @@ export const defaultMinUptime = 5;
 /** Seconds until a new member's workload must be ready, by group. */
 export type ReadyTimeouts = Readonly<Record<string, number>>;
 
-/** A workload with `after` starts only when those groups are ready, so their time is added to its own. */
 export function readyTimeouts({
   groups,
   convergenceTimeout,
 }: Pick<ClusterSettings, "groups" | "convergenceTimeout">): ReadyTimeouts {
-  const timeoutOf = (group: string): number => {
-    const { workload } = groups.find(({ name }) => name === group) ?? {};
-    if (workload === undefined) return convergenceTimeout;
-    const { startTimeout = convergenceTimeout, minUptime = defaultMinUptime, after } = workload;
-    return startTimeout + minUptime + Math.max(0, ...after.map(timeoutOf));
-  };
   return Object.fromEntries(
-    groups.filter(({ workload }) => workload).map(({ name }) => [name, timeoutOf(name)]),
+    groups.flatMap(({ name, workload }) => {
+      if (workload === undefined) return [];
+      const { startTimeout = convergenceTimeout, minUptime = defaultMinUptime } = workload;
+      return [[name, startTimeout + minUptime]];
+    }),
   );
 }
 
@@ -88,14 +88,15 @@ export async function awaitWorkloads(
       if (keepsExiting(restarts, initialRestarts.get(name)))
         crashing.set(container, `its container exited ${restarts} times`);
     });
-    if (crashing.size > 0) throw new Error(`A workload keeps exiting.${await describe(crashing)}`);
+    if (crashing.size > 0)
+      throw new Error(`A workload keeps exiting.${await describeWorkloads(crashing)}`);
     waiting = waiting.filter((container) => failures.has(container));
     const late = waiting
       .map(({ labels }) => labels[groupLabel]!)
       .find((group) => seconds > (timeouts[group] ?? 0));
     if (late === undefined) return;
     throw new Error(
-      `A workload is not ready after ${timeouts[late] ?? 0} s. ${adviceOnLateWorkload(late)}${await describe(failures)}`,
+      `A workload is not ready after ${timeouts[late] ?? 0} s. ${adviceOnLateWorkload(late)}${await describeWorkloads(failures)}`,
     );
   };
   await poll(check, { until: () => waiting.length === 0, interval: pollInterval });
@@ -108,9 +109,12 @@ export function adviceOnLateWorkload(group: string): string {
   );
 }
 
-async function describe(failures: ReadonlyMap<Container, string>): Promise<string> {
+/** A line for each member and its reason, to append to an error. A member without an engine has no container. */
+export async function describeWorkloads(
+  failures: ReadonlyMap<{ readonly name: string; readonly engine: Engine | undefined }, string>,
+): Promise<string> {
   const descriptions = [...failures].map(async ([{ name, engine }, reason], index) => {
-    const log = index < maxLogs ? await memberLog(engine, name) : "";
+    const log = engine && index < maxLogs ? await memberLog(engine, name) : "";
     return `\n${name}: ${reason}.${log === "" ? "" : ` Its log ends:\n${quoted(log)}`}`;
   });
   return (await Promise.all(descriptions)).join("");

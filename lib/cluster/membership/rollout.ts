@@ -12,7 +12,11 @@ export interface Rolling {
   readonly maxUnavailable: number;
   /** Seconds until all members must be up again after each step. */
   readonly timeout: number;
+  /** Milliseconds between two checks. Default: 200. */
+  readonly interval?: number;
   readonly seed: AgentIdentity;
+  /** The declared members of the groups without a workload. */
+  readonly agents: readonly string[];
   readonly engines: Engines;
   /** The host's agent, with the folder of its files if it is a process. Default: the host does not join. */
   readonly host?: AgentIdentity & {
@@ -38,6 +42,14 @@ export interface MembersView {
 export interface RolloutView {
   readonly present: readonly PresentMember[];
   readonly views: readonly MembersView[];
+}
+
+/** Leaves out all other members, and what they see. */
+export function among({ present, views }: RolloutView, names: readonly string[]): RolloutView {
+  return {
+    present: present.filter(({ name }) => names.includes(name)),
+    views: views.filter(({ viewer }) => names.includes(viewer)),
+  };
 }
 
 /** Whether an agent responds but does not see the member alive. */
@@ -145,6 +157,11 @@ export function summarizeNames(names: readonly string[]): string {
   return names.length > maxNames ? `${shown} and ${names.length - maxNames} more` : shown;
 }
 
+/** The beginning of a sentence, which a reason completes. */
+export function notReplaced(names: readonly string[]): string {
+  return `${summarizeNames(names)} ${names.length === 1 ? "was" : "were"} not replaced: `;
+}
+
 /** Explains which members are down and block the rollout, and what to do. */
 export function describeDown(
   down: readonly string[],
@@ -161,16 +178,19 @@ export function describeDown(
   );
 }
 
-interface StoppedRollout extends Pick<StepState, "lost"> {
+/** How many members were to be replaced, and how many have been replaced. */
+export interface Progress {
+  readonly wanted: number;
+  readonly changed: number;
+}
+
+interface StoppedRollout extends Pick<StepState, "lost">, Progress {
   /** The members that did not come up, with the tails of their logs. */
   readonly failures: readonly {
     readonly name: string;
     readonly reason: string;
     readonly log: string;
   }[];
-  /** How many members were to be replaced, and how many have been replaced. */
-  readonly wanted: number;
-  readonly changed: number;
 }
 
 /** Explains why a rolling change has stopped, and in which state it leaves the cluster. */

@@ -24,13 +24,10 @@ import {
   type RolloutView,
 } from "./rollout.ts";
 
-/** Milliseconds between two checks. */
-const pollInterval = 200;
-
 /** Milliseconds until an agent must answer. */
 const viewTimeout = 5000;
 
-/** How many joiners are asked, in addition to the new members. */
+/** How many joiners without a workload are asked, in addition to the new members. */
 const witnessCount = 2;
 
 /** How many new members are asked at most; asking a hundred takes longer than they need to join. */
@@ -59,10 +56,8 @@ export async function watch<T>(
     const { decision } = await poll(check, {
       until: ({ decision }) => decision !== undefined,
       timeout: rolling.timeout * 1000,
-      interval: pollInterval,
-      between: atMostEvery(repairInterval, ({ present, views }) =>
-        joinMissing(present, views, newMembers),
-      ),
+      interval: rolling.interval ?? 200,
+      between: atMostEvery(repairInterval, ({ present, views }) => joinMissing(present, views)),
     });
     return decision;
   } finally {
@@ -77,17 +72,16 @@ interface Present extends PresentMember, NamedAgent {
   readonly hasWorkload?: boolean;
 }
 
-/** A new member joins by itself when its workload has started, and must not be brought into the cluster before. */
+/** A member with a workload joins by itself when that has started, and must not be brought into the cluster before. */
 async function joinMissing(
   present: readonly Present[],
   views: readonly (MembersView & { readonly view: View })[],
-  newMembers: readonly string[],
 ): Promise<void> {
   const joinable = new Set<string>();
   for (const { name, view, isRunning, hasWorkload } of present) {
-    const isNewWorkload = view.kind === "container" && hasWorkload && newMembers.includes(name);
-    const isStarting = isNewWorkload && (await whyWorkloadIsNotReady(view));
-    if (isRunning && !isStarting) joinable.add(name);
+    const isMissing = views.some((other) => isMissingFrom(other, name));
+    const mayBeStarting = view.kind === "container" && hasWorkload && isMissing;
+    if (isRunning && !(mayBeStarting && (await whyWorkloadIsNotReady(view)))) joinable.add(name);
   }
   const missingFrom = (view: MembersView) =>
     present.filter(
@@ -124,7 +118,7 @@ async function presentMembers({ labels, seed, host, engines }: Rolling): Promise
 
 function selectMembersToAsk(
   present: readonly Present[],
-  { seed, host }: Rolling,
+  { seed, host, agents }: Rolling,
   newMembers: readonly string[],
 ): Present[] {
   const running = present.filter(({ isRunning }) => isRunning);
@@ -132,7 +126,9 @@ function selectMembersToAsk(
   const isNew = ({ name }: Present) => newMembers.includes(name);
   const asked = new Set([
     ...running.filter((member) => !isJoiner(member)),
-    ...running.filter((member) => isJoiner(member) && !isNew(member)).slice(0, witnessCount),
+    ...running
+      .filter((member) => isJoiner(member) && !isNew(member) && agents.includes(member.name))
+      .slice(0, witnessCount),
     ...running.filter(isNew).slice(0, maxNewMembers),
   ]);
   return [...asked];

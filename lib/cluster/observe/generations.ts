@@ -139,8 +139,13 @@ export class Generations {
     return this.next(recorded, labelledGeneration(found));
   }
 
+  /** The container with this name, whether it runs or not. */
+  container(name: string): FoundContainer | undefined {
+    return this.#found.inventory?.containers.find((container) => container.name === name);
+  }
+
   #running(name: string): FoundContainer | undefined {
-    const found = this.#found.inventory?.containers.find((container) => container.name === name);
+    const found = this.container(name);
     return found?.isRunning ? found : undefined;
   }
 

@@ -4,6 +4,7 @@ import { engineHostName, joinerId, type Names } from "../../naming/names.ts";
 import { type EngineSetting, enginesFor } from "../../settings/engines.ts";
 import { type JoinerGroup, joinerNames } from "../../settings/groups.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
+import type { Workload } from "../../settings/workload.ts";
 
 export interface PlacedMember {
   /** The name of both the container and the member. */
@@ -27,6 +28,11 @@ export interface RecordedPlacement {
   readonly engines: ReadonlyMap<string, Partial<NamedEngine>>;
   /** The resource names of the joiners that have a graceful-leave resource. */
   readonly gracefulLeaves: ReadonlySet<string>;
+}
+
+/** Whether the members with this workload are replaced and removed one at a time, whatever `maxUnavailable` allows. */
+export function changesSingly(workload: Pick<Workload, "volumes"> | undefined): boolean {
+  return Object.keys(workload?.volumes ?? {}).length > 0;
 }
 
 /** @param nameOf names a resource in the Pulumi stack. */
@@ -75,7 +81,8 @@ export function placeMembers(
       // A joiner keeps its graceful-leave resource: deleting only that resource would make the member leave.
       const hasRolloutSlot = maxUnavailable !== undefined || gracefulLeaves.has(joiner.id);
       const leaveQueue = hasRolloutSlot ? index % (maxUnavailable ?? Infinity) : undefined;
-      return { ...withAddress(joiner), leaveQueue };
+      const { workload } = groups.find(({ name }) => name === joiner.group)!;
+      return { ...withAddress(joiner), leaveQueue: changesSingly(workload) ? 0 : leaveQueue };
     }),
     /** In the order of the engines. */
     hosts: hostAgent && engines.length === 0 ? [onlyHost] : hosts.map(withAddress),

@@ -7,7 +7,6 @@ import type { ChangedMembers } from "../../../../lib/cluster/changes/rolling.ts"
 import { Generations } from "../../../../lib/cluster/observe/generations.ts";
 import { planAgents } from "../../../../lib/cluster/plan/agents.ts";
 import { readRecordedState } from "../../../../lib/cluster/state/recorded.ts";
-import { listContainers } from "../../../../lib/docker/inventory.ts";
 import { storedEngines } from "../../../../lib/docker/storedEngines.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../lib/naming/names.ts";
@@ -120,6 +119,7 @@ const rolling = (maxUnavailable: number) => ({
   timeout: 9,
   seed: { name: "seed", address: "10.9.0.2" },
   engines: [engine] as const,
+  agents: names,
   serial: [],
 });
 
@@ -263,24 +263,4 @@ test("a rolling change counts the members on a removed engine", async () => {
   vi.mocked(watch).mockRejectedValue(new Error("enough"));
   await expect(change.run()).rejects.toThrow("enough");
   expect(storedEngines(vi.mocked(watch).mock.lastCall![0].engines)).toEqual([a, b, c]);
-});
-
-test("a member that is alive, but whose workload is not ready, stops the change", async () => {
-  const groups = '{"web":{"count":1,"workload":{"image":"web:1"}}}';
-  const settings = parseSettings({ maxUnavailable: "1", hostAgent: "false", groups }, place);
-  const input = { ...planInput(settings, namesOf("serf", "test")), engines: [engine] as const };
-  const recorded = readRecordedState([]);
-  const agents = planAgents(input, recorded);
-  const names = agents.expected.map(({ name }) => name);
-  new FakeCluster(names);
-  engine.containers.at(-1)!.run = () => "its workload has only just started";
-  const owner = { labels: labelsOf("serf", "test"), recorded: new Set<string>() };
-  // They run without the label of their description, and so are replaced.
-  const containers = await listContainers(engine, {});
-  const generations = new Generations(recorded, { inventory: { ...emptyInventory, containers } });
-  const change = planRollingChange({ ...input, owner, agents }, generations)!;
-  for (const name of names) change.slotOf(name).report(Promise.resolve(true));
-  await expect(change.run()).rejects.toThrow(
-    "serf-test-web-1 did not come up: its workload has only just started.",
-  );
 });

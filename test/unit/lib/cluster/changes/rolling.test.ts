@@ -160,7 +160,7 @@ function rolling(config: Record<string, string>) {
 test("two balancers are replaced one after the other, also if all members may be down at once", () => {
   const groups = JSON.stringify({ web: { count: 1, app: { image: "nginx:1", port: 80 } } });
   const balanced = (balancer: object) => rolling({ groups, balancer: JSON.stringify(balancer) });
-  expect(balanced({ port: 80 })).toBeUndefined();
+  expect(balanced({ port: 80 }).serial).toEqual([]);
   expect(balanced({ port: 80, count: 2 })).toMatchObject({
     maxUnavailable: Infinity,
     serial: ["serf-test-balancer-1", "serf-test-balancer-2"],
@@ -168,7 +168,7 @@ test("two balancers are replaced one after the other, also if all members may be
 });
 
 test("the host's agent is queried where it runs, if the host joins", () => {
-  const hostOf = (config: object) => rolling({ maxUnavailable: "1", ...config })?.host;
+  const hostOf = (config: object) => rolling({ maxUnavailable: "1", ...config }).host;
   expect(hostOf({ hostAgent: "false" })).toBeUndefined();
   expect(hostOf({ hostAgentIn: "container" })).toMatchObject({
     view: { kind: "container", name: "serf-test-host" },

@@ -91,15 +91,15 @@ test("each group has its own deadline", async () => {
   await expect(wait({ web: 5, slow: 300 })).rejects.toThrow(/after 5 s.*groups.web/);
 });
 
-test("a group gets its startTimeout and minUptime, and the time of the groups that it starts after", () => {
+test("a group gets its startTimeout and minUptime to become ready", () => {
   const group = (workload: object) => ({ count: 1, workload: { image: "a:1", ...workload } });
   const groups = JSON.stringify({
     usual: group({}),
     db: group({ startTimeout: 300, minUptime: 0 }),
-    web: group({ startTimeout: 10, after: ["usual", "db"] }),
+    web: group({ startTimeout: 10 }),
   });
   const settings = parseSettings({ groups, convergenceTimeout: "40" }, place);
-  expect(readyTimeouts(settings)).toEqual({ usual: 45, db: 300, web: 315 });
+  expect(readyTimeouts(settings)).toEqual({ usual: 45, db: 300, web: 15 });
 });
 
 test("the log in an error has none of the workload's secrets", async () => {

@@ -14,7 +14,15 @@ test("a rolling change sees the members of all engines, and asks each one on its
   );
   for (const member of members) runAgent(member, () => members.map(memberIn));
   const seed = { name: "seed", address: "10.9.0.2" };
-  const rolling = { labels, engines, seed, maxUnavailable: 1, timeout: 9, serial: [] };
+  const rolling = {
+    labels,
+    engines,
+    seed,
+    agents: ["seed", "joiner"],
+    maxUnavailable: 1,
+    timeout: 9,
+    serial: [],
+  };
   const found = await watch(rolling, [], (observed) => observed);
   expect(found!.present).toMatchObject([seed, { name: "joiner", isRunning: true }]);
   expect(found!.views.map(({ viewer, seen }) => [viewer, seen?.size])).toEqual([

@@ -1,0 +1,60 @@
+/** What a change needs to know about members with a workload: whether they are ready, and whether they have restarted. */
+import { EngineError } from "../../docker/api.ts";
+import { type Engine, type Engines, listOnEach } from "../../docker/engine.ts";
+import { engineTime } from "../../docker/engineInfo.ts";
+import type { FoundContainer } from "../../docker/found.ts";
+import { inspect } from "../../docker/inventory.ts";
+import { isCrashLooping } from "../../docker/restarts.ts";
+import { forEachParallel } from "../../host/run.ts";
+import type { Labels } from "../../naming/labels.ts";
+import { agentContainers } from "./lifecycle.ts";
+import { hasWorkload, maxParallelChecks, uncheckable, whyWorkloadIsNotReady } from "./readiness.ts";
+
+export interface WorkloadState {
+  readonly engine: Engine;
+  /** Why it is not ready; undefined if it is. */
+  readonly reason: string | undefined;
+  /** Whether its container runs, but the check has failed to run there. */
+  readonly isUnknown: boolean;
+  readonly restarts: number;
+  readonly isCrashLooping: boolean;
+}
+
+/** By member. A member without a container has none. */
+export type WorkloadStates = ReadonlyMap<string, WorkloadState>;
+
+export async function readWorkloads(
+  { engines, labels }: { readonly engines: Engines; readonly labels: Labels },
+  names: readonly string[],
+): Promise<WorkloadStates> {
+  const agents = await listOnEach(engines, (engine) => agentContainers(engine, labels));
+  const states = new Map<string, WorkloadState>();
+  const wanted = agents.filter(({ name }) => names.includes(name));
+  await forEachParallel(wanted, maxParallelChecks, async (container) => {
+    try {
+      states.set(container.name, await readState(container));
+    } catch (error) {
+      if (!(error instanceof EngineError && error.status === 404)) throw error;
+    }
+  });
+  return states;
+}
+
+async function readState(container: FoundContainer): Promise<WorkloadState> {
+  const { id, engine } = container;
+  // A group that is getting its first workload still has plain agents.
+  const checked = hasWorkload(container) ? await whyWorkloadIsNotReady(container) : undefined;
+  const { State, RestartCount: restarts } = await inspect(engine, id);
+  const isRunning = container.isRunning && State.Status === "running";
+  const isRestarting = State.Status === "restarting";
+  const startedAt = Date.parse(State.StartedAt);
+  return {
+    engine,
+    reason: isRunning ? checked : "its container is not running",
+    isUnknown: isRunning && checked === uncheckable,
+    restarts,
+    isCrashLooping:
+      restarts > 0 &&
+      isCrashLooping({ isRestarting, restarts, startedAt }, await engineTime(engine)),
+  };
+}

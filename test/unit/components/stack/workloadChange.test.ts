@@ -1,0 +1,202 @@
+import * as pulumi from "@pulumi/pulumi";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { randomNumbers } from "../../../support/random.ts";
+import { type Config, type Group, minUptime, Model, type Version } from "./workloadChange/model.ts";
+
+vi.mock(import("../../../../lib/cluster/membership/watch.ts"));
+vi.mock(import("../../../../lib/cluster/containers/workloadStates.ts"));
+vi.mock(import("../../../../lib/host/run.ts"), async (original) => ({
+  ...(await original()),
+  pause: vi.fn(),
+}));
+
+let model: Model;
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "setInterval", "Date"] });
+  vi.spyOn(pulumi.log, "info").mockResolvedValue(undefined);
+  model = new Model();
+});
+
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+});
+
+const [first, second] = [{}, {}];
+const neverReady = { startsIn: Infinity };
+
+const db = (version: Version, count = 3): Group => ({ count, version, hasQuorum: true });
+const web = (version: Version, count = 2): Group => ({ count, version });
+
+const up = (groups: Config["groups"], maxUnavailable = Infinity, seedVersion = 0) =>
+  model.up({ groups, maxUnavailable, seedVersion });
+
+const taken = () => [...model.taken.keys()];
+const steps = () => new Set(model.taken.values()).size;
+
+describe("a change that succeeds", () => {
+  test("replaces members with volumes one at a time, however long they need, and the others at once", async () => {
+    await up({ db: db(first), web: web(first) });
+    expect(await up({ db: db({ startsIn: 45 }), web: web(second) })).toBeUndefined();
+    const at = (name: string) => model.taken.get(name)!;
+    expect(at("web-2")).toBe(at("web-1"));
+    expect(at("db-2") - at("db-1")).toBeGreaterThan(45 + minUptime);
+    expect(at("db-3") - at("db-2")).toBeGreaterThan(45 + minUptime);
+  });
+
+  test("does not take members for broken that fail their check during an election", async () => {
+    await up({ db: db(first) });
+    model.electionUntil = Date.now() / 1000 + 6;
+    await vi.advanceTimersByTimeAsync(1000);
+    model.onTake = () => (model.electionUntil = Date.now() / 1000 + 30);
+    expect(await up({ db: db(second) })).toBeUndefined();
+    expect(steps()).toBe(3);
+  });
+
+  test("goes on when Pulumi deletes the waiting members too, as it does for a new network", async () => {
+    await up({ db: db(first) });
+    model.onTake = () => ["db-2", "db-3"].map((name) => model.remove(name));
+    expect(await up({ db: db(second) })).toBeUndefined();
+  });
+});
+
+describe("a restart", () => {
+  const exitsOnce = (exitsAfter: number) => ({ exitsAfter, exits: 1 });
+
+  test("within minUptime stops the change, and is reported with the log", async () => {
+    await up({ db: db(first), web: web(first) }, 1);
+    expect(await up({ db: db(exitsOnce(3)), web: web(second) }, 1)).toMatch(
+      /^The change has stopped: 0 of 5 .*\ndb-1: its container exited once\. Its log ends:\n {2}log of db-1\n.*another group has failed/s,
+    );
+    expect(taken()).toEqual(["db-1"]);
+  });
+
+  test("fails an `up` that replaces all members at once, but not the next one", async () => {
+    await up({ web: web(first) });
+    const groups = { web: web(exitsOnce(3)) };
+    expect(await up(groups)).toMatch(/did not keep running\.\nweb-1: .*once.*log of web-1/s);
+    expect(await up(groups)).toBeUndefined();
+  });
+
+  test("of a member that is new counts only once it has been ready", async () => {
+    const slow = () => web({ startsIn: 40 });
+    expect(await up({ early: web(exitsOnce(1)), slow: slow() })).toBeUndefined();
+    expect(await up({ late: web(exitsOnce(15)), slow: slow() })).toMatch(/late-1: .*exited once/);
+  });
+});
+
+describe("after a failed change", () => {
+  test("members that have lost their quorum are replaced together", async () => {
+    await up({ db: db(neverReady) });
+    expect(await up({ db: db(first) }, 1)).toBeUndefined();
+    expect([taken().length, steps()]).toEqual([3, 1]);
+  });
+
+  test("the same version reaches no further member, and holds up other groups only for a while", async () => {
+    await up({ db: db(first), web: web(first) }, 2);
+    expect(await up({ db: db(neverReady), web: web(first) }, 2)).toMatch(
+      /not ready after 55 s.*groups.db.workload.startTimeout.*\ndb-1: its workload is not ready/s,
+    );
+    expect(await up({ db: db(neverReady), web: web(second) }, 2, 1)).toMatch(
+      /^db-2, db-3 were not replaced: .*\ndb-1: its workload is not ready/s,
+    );
+    expect(taken()).toEqual(["seed", "web-1", "web-2"]);
+  });
+
+  test("a version that is up itself, but has taken its peers down, can be reverted", async () => {
+    await up({ db: db(first) });
+    expect(await up({ db: db({ poisons: true }) })).toMatch(/has stopped.*db-2: its workload/s);
+    expect(taken()).toEqual(["db-1"]);
+    expect(await up({ db: db(first) })).toBeUndefined();
+  });
+
+  test("members that cannot be checked are replaced together only when the time is up", async () => {
+    await up({ db: db({ isUncheckable: true }) });
+    const start = Date.now() / 1000;
+    expect(await up({ db: db(first) })).toBeUndefined();
+    expect(model.taken.get("db-1")).toBeGreaterThan(start + 50);
+  });
+});
+
+const brokenVersions: readonly Version[] = [
+  neverReady,
+  { exitsAfter: 1 },
+  { exitsAfter: 4 },
+  { exitsAfter: 9 },
+  { exitsAfter: 25 },
+];
+
+const seeds = process.env["SERF_RANDOM_SEED"]
+  ? [Number(process.env["SERF_RANDOM_SEED"])]
+  : Array.from({ length: Number(process.env["SERF_WALK_STEPS"] ?? 12) }, (_, index) => index + 1);
+
+test.each(seeds)("the invariants hold in the random walk %d", async (seed) => {
+  const random = randomNumbers(seed);
+  const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)]!;
+  const working = new Set<Version>();
+  const newVersion = (works: boolean): Version => {
+    const version = works ? { startsIn: pick([1, 1, 20]) } : { ...pick(brokenVersions) };
+    if (works) working.add(version);
+    return version;
+  };
+  const groups: Record<string, Group> = {};
+  const lastWorking: Record<string, Group> = {};
+  let seedVersion = 0;
+  for (let step = 0; step < 10; step++) {
+    const maxUnavailable = pick([1, 2, Infinity]);
+    for (const [name, groupOf] of Object.entries({ db, web })) {
+      const { version = newVersion(true), count = 3 } = groups[name] ?? {};
+      const next = pick([
+        groups[name],
+        lastWorking[name],
+        undefined,
+        groupOf(newVersion(true), count),
+        groupOf(newVersion(false), count),
+        groupOf(newVersion(false), count),
+        groupOf(version, pick([1, 2, 3, 5])),
+      ]);
+      if (next) groups[name] = next;
+      else Reflect.deleteProperty(groups, name);
+    }
+    if (random() < 0.3) seedVersion++;
+    for (const container of model.containers.values()) container.isKilled ||= random() < 0.1;
+    await vi.advanceTimersByTimeAsync(pick([1000, 4000, 30_000]));
+
+    const before = new Map(model.containers);
+    const violations: string[] = [];
+    model.onTake = (name) => {
+      const { group = "" } = model.containers.get(name) ?? {};
+      const limit = groups[group]?.hasQuorum ? 1 : maxUnavailable;
+      const down = model.membersOf(group).filter((member) => !model.isReady(member));
+      if (model.isReady(name) && down.length >= limit)
+        violations.push(`availability: ${name} was taken while ${down.join()} were down`);
+    };
+    const error = await model.up({ groups: { ...groups }, maxUnavailable, seedVersion });
+
+    for (const [name, group] of Object.entries(groups)) {
+      const members = model.membersOf(name);
+      const isDeployed = members.every(
+        (one) => model.containers.get(one)?.version === group.version,
+      );
+      const { exitsAfter = 0 } = group.version;
+      const isEverReady = working.has(group.version) || exitsAfter > minUptime;
+      if (error === undefined && !(isDeployed && isEverReady))
+        violations.push(`honesty: the \`up\` succeeded without ${name}`);
+      const othersStopped = /has stopped/.test(error ?? "");
+      if (working.has(group.version) && !isDeployed && !othersStopped)
+        violations.push(`independence: ${name} was not changed`);
+      if (error === undefined && working.has(group.version)) lastWorking[name] = group;
+    }
+    // The model goes on for two seconds after an `up`, in which a version may exit once more.
+    const restarted = [...model.containers.values()].filter(
+      (one) =>
+        before.get(one.name) !== one && one.restarts > 0 && one.startedAt < Date.now() / 1000 - 3,
+    );
+    if (error === undefined && restarted.some(({ version }) => version.exitsAfter === 25))
+      violations.push("honesty: the `up` succeeded after a restart");
+    if (error !== undefined && Object.values(groups).every(({ version }) => working.has(version)))
+      violations.push(`a way out: ${error}`);
+    expect(violations, `step ${step}`).toEqual([]);
+  }
+});
