@@ -28,6 +28,8 @@ type agent struct {
 	isolationKey string
 	// The tags with which the agent starts, beside those of its group.
 	ownTags map[string]string
+	// Closed when join has succeeded.
+	joined chan struct{}
 }
 
 // start runs Serf with additional environment variables.
@@ -79,6 +81,7 @@ func (a *agent) join() error {
 		}
 	}
 	joinCluster(a.file, a.known, cmp.Or(a.argument("advertise"), a.argument("bind")))
+	close(a.joined)
 	a.stayInCluster()
 	return nil
 }

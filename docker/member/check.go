@@ -22,12 +22,8 @@ const (
 	commandTimeout, imageCheckTimeout = 10 * time.Second, 30 * time.Second
 )
 
-// The values of checkCommand that are no commands; see lib/settings/commands.ts.
-var noCheck, imageCheck = []string{"none"}, []string{"image"}
-
-func (s workloadSettings) hasCheckCommand() bool {
-	return len(s.CheckCommand) > 0 && !slices.Equal(s.CheckCommand, noCheck)
-}
+// The value of checkCommand that asks for the image's HEALTHCHECK; see lib/settings/commands.ts.
+var imageCheck = []string{"image"}
 
 // runChecks returns the first failure.
 func (w *workload) runChecks() (err error) {
@@ -36,7 +32,7 @@ func (w *workload) runChecks() (err error) {
 	} else if w.Port != 0 {
 		err = w.checkPort()
 	}
-	if err == nil && w.hasCheckCommand() {
+	if err == nil && len(w.CheckCommand) > 0 {
 		err = w.runCheckCommand()
 	}
 	return err

@@ -1,12 +1,9 @@
 package main
 
 import (
-	"bufio"
-	"fmt"
 	"os"
 	"os/signal"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 )
@@ -25,9 +22,6 @@ func controlSignals() (leave, reload syscall.Signal) {
 
 var leaveSignal, reloadSignal = controlSignals()
 
-// Precedes the agent's lines in a log that it shares with a workload.
-const agentLogPrefix = "serf | "
-
 // runAgent is the first process of a member's container. FILE is the configuration of the member's group, ARGUMENT
 // identifies the member to Serf, and COMMAND replaces the default command of a workload's image.
 func runAgent(arguments []string) int {
@@ -43,7 +37,7 @@ func runAgent(arguments []string) int {
 	signal.Notify(reloads, reloadSignal)
 	reserveThreads()
 
-	serfAgent := &agent{file: arguments[0], arguments: arguments[1:], joinsAtStart: !hasWorkload()}
+	serfAgent := &agent{file: arguments[0], arguments: arguments[1:], joinsAtStart: !hasWorkload(), joined: make(chan struct{})}
 	if hasWorkload() {
 		signal.Notify(signals, syscall.SIGUSR1, syscall.SIGUSR2)
 		return runWithWorkload(serfAgent, command, signals, reloads)
@@ -67,33 +61,6 @@ func runAgent(arguments []string) int {
 			}
 		}
 	}
-}
-
-// prefixedLog returns a file whose lines go to the container's log, and a function that waits for the last of them.
-func prefixedLog() (*os.File, func(), error) {
-	reader, writer, err := os.Pipe()
-	if err != nil {
-		return nil, nil, err
-	}
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		for lines := bufio.NewReader(reader); ; {
-			line, err := lines.ReadString('\n')
-			if err != nil {
-				return
-			}
-			// An isolated agent complains of each message that another member sends it.
-			isExpected := strings.Contains(line, "could decrypt the message") && !hasWorkloadStarted()
-			if !isExpected && !strings.Contains(line, "agent.ipc: Accepted client") {
-				fmt.Print(agentLogPrefix + line)
-			}
-		}
-	}()
-	return writer, func() {
-		writer.Close()
-		closesWithin(done, 100*time.Millisecond)
-	}, nil
 }
 
 // reserveThreads makes the Go runtime create a few idle threads. It aborts when it cannot create one, which would end

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -166,7 +165,7 @@ func lastLines(captured string) string {
 
 // relay copies the output of a daemon that a handler has started to the container's log; see capture.detach.
 func relay([]string) int {
-	io.Copy(struct{ io.Writer }{containerLog()}, struct{ io.Reader }{os.Stdin})
+	copyLines(os.Stdin, func(lines []byte) { containerLog().Write(lines) })
 	return 0
 }
 

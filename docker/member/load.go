@@ -8,21 +8,28 @@ import (
 	"strings"
 )
 
-// printLoad is the handler "load". The memory usage is calculated like that of `docker stats`. Without a limit, the
-// host's total memory is shown.
+// The beginnings of the paths of the container's memory controller.
+const cgroupV2, cgroupV1 = "/sys/fs/cgroup/memory.", "/sys/fs/cgroup/memory/memory."
+
+func hostMemory() int64 { return numberIn("/proc/meminfo", "MemTotal:") << 10 }
+
+// memoryLimit returns the host's memory for a container without a limit.
+func memoryLimit() int64 {
+	total := hostMemory()
+	return min(total, cmp.Or(numberIn(cgroupV2+"max", ""), numberIn(cgroupV1+"limit_in_bytes", ""), total))
+}
+
+// printLoad is the handler "load". The memory usage is calculated like that of `docker stats`.
 func printLoad([]string) int {
 	content, err := os.ReadFile("/proc/loadavg")
 	if err != nil {
 		return failure(err)
 	}
 	averages := strings.Join(strings.Fields(string(content))[:3], " ")
-	total := numberIn("/proc/meminfo", "MemTotal:") << 10
-	usedOnHost := total - numberIn("/proc/meminfo", "MemAvailable:")<<10
-	const v2, v1 = "/sys/fs/cgroup/memory.", "/sys/fs/cgroup/memory/memory."
-	used := cmp.Or(numberIn(v2+"current", ""), numberIn(v1+"usage_in_bytes", ""), usedOnHost)
-	limit := cmp.Or(numberIn(v2+"max", ""), numberIn(v1+"limit_in_bytes", ""), total)
-	cache := cmp.Or(numberIn(v2+"stat", "inactive_file "), numberIn(v1+"stat", "total_inactive_file "))
-	fmt.Printf("load %s, memory %d of %d MiB\n", averages, (used-cache)>>20, min(limit, total)>>20)
+	usedOnHost := hostMemory() - numberIn("/proc/meminfo", "MemAvailable:")<<10
+	used := cmp.Or(numberIn(cgroupV2+"current", ""), numberIn(cgroupV1+"usage_in_bytes", ""), usedOnHost)
+	cache := cmp.Or(numberIn(cgroupV2+"stat", "inactive_file "), numberIn(cgroupV1+"stat", "total_inactive_file "))
+	fmt.Printf("load %s, memory %d of %d MiB\n", averages, (used-cache)>>20, memoryLimit()>>20)
 	return 0
 }
 

@@ -80,6 +80,10 @@ func (u *unpacker) value() any {
 		return format == 0xc3
 	case format >= 0xc4 && format <= 0xc6:
 		return string(u.take(u.number(1 << (format - 0xc4))))
+	case format == 0xca || format == 0xcb:
+		// A coordinate's floating-point numbers, which this program only passes on.
+		u.take(4 << (format - 0xca))
+		return nil
 	case format >= 0xcc && format <= 0xcf:
 		return int(u.number(1 << (format - 0xcc)))
 	case format >= 0xd0 && format <= 0xd3:

@@ -1,15 +1,12 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"os/signal"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
-	"unicode"
 )
 
 // A process is a child of this program.
@@ -106,26 +103,4 @@ func closesWithin(channel <-chan struct{}, timeout time.Duration) bool {
 	case <-time.After(timeout):
 		return isClosed(channel)
 	}
-}
-
-// containerLog returns the standard error of the container's first process, or else that of this process.
-func containerLog() *os.File {
-	if os.Getpid() != 1 {
-		if file, err := os.OpenFile("/proc/1/fd/2", os.O_WRONLY|os.O_APPEND, 0); err == nil {
-			return file
-		}
-	}
-	return os.Stderr
-}
-
-// logf writes a line in the format of Serf's own to the container's log. Names come from anywhere in the cluster, so
-// control characters are replaced to keep them from forging lines.
-func logf(level, format string, values ...any) {
-	text := strings.Map(func(character rune) rune {
-		if unicode.IsControl(character) {
-			return ' '
-		}
-		return character
-	}, fmt.Sprintf(format, values...))
-	fmt.Fprintf(containerLog(), "    %s [%s] %s\n", time.Now().Format("2006/01/02 15:04:05"), level, text)
 }

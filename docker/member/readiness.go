@@ -19,7 +19,7 @@ const (
 )
 
 func (s workloadSettings) hasReadyTag() bool {
-	return s.JoinFirst || s.Check != "" || s.hasCheckCommand()
+	return s.JoinFirst || s.Check != "" || len(s.CheckCommand) > 0
 }
 
 // A readiness sums up the checks of one run of a workload. It is first ready when all checks have passed for minUptime.
@@ -77,6 +77,9 @@ func (w *workload) followChecks() {
 		}
 		if state.isReady() == previous.isReady() {
 			continue
+		}
+		if !previous.wasReady {
+			close(w.wasReady)
 		}
 		// Without a tag only reportReadiness needs further checks, and it runs them itself.
 		if !w.hasReadyTag() {

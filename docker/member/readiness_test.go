@@ -100,7 +100,6 @@ func TestTheImagesCheckCountsOnRequestAndIsKilledIfItHangs(t *testing.T) {
 		reason       string
 	}{
 		"default": {nil, ""},
-		"none":    {noCheck, ""},
 		"image":   {imageCheck, "its workload fails the HEALTHCHECK of its image (timed out after 1 s: waiting)"},
 	} {
 		t.Run(name, func(t *testing.T) {

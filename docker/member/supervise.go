@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -20,16 +21,20 @@ func runWithWorkload(serfAgent *agent, command []string, signals, reloads <-chan
 	if err != nil {
 		return failure(err)
 	}
-	output, flush, err := prefixedLog()
+	log, err := shareLog()
 	if err != nil {
 		return failure(err)
 	}
-	defer flush()
+	defer log.close()
 	if program.hasReadyTag() {
 		serfAgent.ownTags = map[string]string{readyTag: "false"}
 	}
+	serfAgent.arguments = slices.Concat(serfAgent.arguments, []string{"-rpc-addr=" + addressBehindGate()})
 	// With more CPUs an idle agent only spends more time on waking threads.
-	if err := serfAgent.start(output, "GOMAXPROCS=1"); err != nil {
+	if err := serfAgent.start(log.agent, "GOMAXPROCS=1"); err != nil {
+		return failure(err)
+	}
+	if err := serfAgent.openGate(); err != nil {
 		return failure(err)
 	}
 	if _, isRunning := serfAgent.awaitTags(); !isRunning {
@@ -40,7 +45,7 @@ func runWithWorkload(serfAgent *agent, command []string, signals, reloads <-chan
 		return failure(err)
 	}
 	go serfAgent.reloadOn(reloads)
-	return supervise(serfAgent, program, command, signals)
+	return supervise(serfAgent, program, command, log, signals)
 }
 
 // beforeStart has the steps between the start of the agent and that of the workload. A step may wait for as long as it
@@ -72,7 +77,7 @@ func afterStart(serfAgent *agent, program *workload) {
 
 // supervise starts the workload, and runs until it or the agent exits, or until a stop signal. The agent always leaves
 // before the workload is stopped.
-func supervise(serfAgent *agent, program *workload, command []string, signals <-chan os.Signal) int {
+func supervise(serfAgent *agent, program *workload, command []string, log *sharedLog, signals <-chan os.Signal) int {
 	leave := sync.OnceValue(func() time.Time {
 		serfAgent.stop(syscall.SIGTERM)
 		return time.Now()
@@ -81,11 +86,15 @@ func supervise(serfAgent *agent, program *workload, command []string, signals <-
 	go func() { prepared <- beforeStart(serfAgent, program) }()
 	// Each is nil while its event cannot happen, or no longer matters.
 	mayStart, agentExit, workloadExit := prepared, serfAgent.exited, chan struct{}(nil)
-	for {
+	var memory memoryWatch
+	defer memory.report()
+	for ticks := time.Tick(5 * time.Second); ; {
 		select {
+		case <-ticks:
+			memory.report()
 		case err := <-mayStart:
 			if err == nil {
-				err = program.start(command)
+				err = program.start(command, log)
 			}
 			if err != nil {
 				logf("ERR", "the workload cannot be started: %v", err)
@@ -96,7 +105,8 @@ func supervise(serfAgent *agent, program *workload, command []string, signals <-
 			go afterStart(serfAgent, program)
 		case <-workloadExit:
 			recordReadiness("its workload has exited")
-			logf("ERR", "the workload exited with code %d", program.code)
+			log.awaitWorkload(200 * time.Millisecond)
+			program.explainExit()
 			leave()
 			return program.code
 		case <-agentExit:

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 )
@@ -64,6 +65,10 @@ type workload struct {
 	*process
 	image imageProgram
 	workloadSettings
+	// Closed when it is ready for the first time.
+	wasReady chan struct{}
+	// The signals that wait for it to handle them.
+	keptSignals sync.Map
 }
 
 func hasWorkload() bool { return os.Getenv(settingsVariable) != "" }
@@ -75,7 +80,7 @@ func loadWorkload() (*workload, error) {
 	if err := errors.Join(settingsErr, imageErr); err != nil {
 		return nil, err
 	}
-	loaded := &workload{workloadSettings: settings}
+	loaded := &workload{workloadSettings: settings, wasReady: make(chan struct{})}
 	if err := json.Unmarshal(content, &loaded.image); err != nil {
 		return nil, err
 	}
@@ -112,15 +117,16 @@ func (w *workload) commandLine(command []string) []string {
 	return slices.Concat(entrypoint, command)
 }
 
-func (w *workload) start(command []string) (err error) {
+func (w *workload) start(command []string, log *sharedLog) (err error) {
 	arguments := w.commandLine(command)
 	if len(arguments) == 0 {
 		return errors.New("its image has neither ENTRYPOINT nor CMD; set command")
 	}
 	program := exec.Command(arguments[0], arguments[1:]...)
-	program.Stdin, program.Stdout, program.Stderr = os.Stdin, os.Stdout, os.Stderr
+	program.Stdin, program.Stdout, program.Stderr = os.Stdin, log.workloadOut, log.workloadErr
 	// A program that signals its whole process group must not reach the agent.
 	program.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	skipProcessIDs()
 	w.process, err = startProcess(program)
 	return err
 }
@@ -149,16 +155,6 @@ func (w *workload) awaitStart() bool {
 		logf("ERR", "%v", err)
 	}
 	return true
-}
-
-// terminate sends the image's stop signal, kills a workload that does not exit in time, and returns the exit code.
-func (w *workload) terminate() int {
-	if w.process == nil {
-		return 0
-	}
-	w.signal(parseSignal(w.image.StopSignal))
-	closesWithin(w.exited, time.Duration(w.StopTimeout)*time.Second)
-	return w.stop(syscall.SIGKILL)
 }
 
 // runWithEnvironment runs a command with the workload's environment, which `docker exec` alone does not give it.

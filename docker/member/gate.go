@@ -1,0 +1,153 @@
+package main
+
+// An agent that has not joined yet accepts an event, and reports success. But the event gets a Lamport time of the
+// agent's own, which the cluster has long passed, so other members drop it. A query reaches nobody. Serf cannot be told
+// to refuse either. So beside a workload, this program takes the RPC address, and passes everything on to the agent
+// except events and queries before the join. Those wait briefly, and are then refused: the join may be waiting for a
+// port that their sender opens only afterwards.
+
+import (
+	"io"
+	"net"
+	"net/netip"
+	"sync"
+	"time"
+)
+
+const (
+	// How long an event or a query waits for the join.
+	joinPatience = 5 * time.Second
+	notJoined    = "the member has not joined the cluster yet, so no other member would get this; send it later, or set workload.joinFirst"
+	// Far more than Serf's limits allow for a request, or than an agent has to tell before its join.
+	maxValueSize = 256 << 10
+)
+
+// addressBehindGate returns another loopback address with the RPC port, so that the workload loses no further port.
+func addressBehindGate() string {
+	public, _ := netip.ParseAddrPort(rpcAddress())
+	address := public.Addr().As4()
+	address[1]++
+	return netip.AddrPortFrom(netip.AddrFrom4(address), public.Port()).String()
+}
+
+// openGate accepts connections for as long as the agent does.
+func (a *agent) openGate() error {
+	for {
+		if connection, err := net.Dial("tcp", addressBehindGate()); err == nil {
+			connection.Close()
+			break
+		}
+		if closesWithin(a.exited, 20*time.Millisecond) {
+			return nil
+		}
+	}
+	listener, err := net.Listen("tcp", rpcAddress())
+	if err != nil {
+		return err
+	}
+	go func() {
+		<-a.exited
+		listener.Close()
+	}()
+	go func() {
+		for !isClosed(a.exited) {
+			if client, err := listener.Accept(); err == nil {
+				go passGate(client.(*net.TCPConn), a.joined)
+			} else {
+				time.Sleep(100 * time.Millisecond)
+			}
+		}
+	}()
+	return nil
+}
+
+// passGate serves one client until the agent closes the connection, which it does after the client has.
+func passGate(client *net.TCPConn, joined <-chan struct{}) {
+	defer client.Close()
+	connection, err := net.Dial("tcp", addressBehindGate())
+	if err != nil {
+		return
+	}
+	defer connection.Close()
+	var onRequest, onResponse rewrite
+	if !isClosed(joined) {
+		early := &earlyClient{joined: joined}
+		onRequest, onResponse = early.onRequest, early.onResponse
+	}
+	go func() {
+		copyValues(connection, client, onRequest)
+		connection.(*net.TCPConn).CloseWrite()
+	}()
+	copyValues(client, connection, onResponse)
+}
+
+// A rewrite returns what to pass on for a header or a body, or nil to pass it on as it is.
+type rewrite func(value object) []byte
+
+// An earlyClient has connected before the join.
+type earlyClient struct {
+	joined <-chan struct{}
+	// What replaces the body of the request whose header was the last value.
+	nextBody []byte
+	// The sequence numbers of the refused requests that have no response yet.
+	refused sync.Map
+}
+
+// onRequest replaces a refused request with one that does nothing: it stops a stream that does not exist. The agent's
+// response to it has the right place among the others, and the connection stays usable.
+func (c *earlyClient) onRequest(value object) (replacement []byte) {
+	if replacement, c.nextBody = c.nextBody, nil; replacement != nil {
+		return replacement
+	}
+	command, sequence := field[string](value, "Command"), field[int](value, "Seq")
+	if command != "event" && command != "query" || closesWithin(c.joined, joinPatience) {
+		return nil
+	}
+	c.refused.Store(sequence, true)
+	c.nextBody = pack(nil, object{"Stop": sequence})
+	return pack(nil, object{"Command": "stop", "Seq": sequence})
+}
+
+func (c *earlyClient) onResponse(value object) []byte {
+	sequence, isHeader := value["Seq"].(int)
+	if !isHeader {
+		return nil
+	}
+	// An error is about the authentication, and comes first.
+	if _, isRefused := c.refused.LoadAndDelete(sequence); !isRefused || field[string](value, "Error") != "" {
+		return nil
+	}
+	return pack(nil, object{"Seq": sequence, "Error": notJoined})
+}
+
+// copyValues copies until one side fails. It leaves what it cannot decode, and all that follows, to the receiver.
+func copyValues(to io.Writer, from io.Reader, change rewrite) {
+	var pending []byte
+	for buffer := make([]byte, 4096); ; {
+		size, readErr := from.Read(buffer)
+		pending = append(pending, buffer[:size]...)
+		for len(pending) > 0 {
+			packed, replacement := pending, []byte(nil)
+			if change != nil {
+				reader := unpacker{rest: pending}
+				value, _ := reader.value().(object)
+				if reader.err == io.ErrUnexpectedEOF && len(pending) < maxValueSize {
+					break
+				} else if reader.err != nil {
+					change = nil
+				} else {
+					packed, replacement = pending[:len(pending)-len(reader.rest)], change(value)
+				}
+			}
+			if pending = pending[len(packed):]; replacement != nil {
+				packed = replacement
+			}
+			if _, err := to.Write(packed); err != nil {
+				return
+			}
+		}
+		if readErr != nil {
+			return
+		}
+	}
+}

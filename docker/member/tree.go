@@ -1,0 +1,90 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// A runningProcess is any process of the container, as proc_pid_status(5) describes it.
+type runningProcess struct {
+	pid, parent int
+	name        string
+	isShell     bool
+	// Sets of signals, with a bit for each.
+	caught, blocked uint64
+}
+
+// A processTree has the container's processes at one moment, without zombies.
+type processTree []runningProcess
+
+var shells = []string{"sh", "ash", "bash", "dash", "ksh", "zsh"}
+
+func readProcessTree() (tree processTree) {
+	entries, _ := os.ReadDir("/proc")
+	for _, entry := range entries {
+		pid, err := strconv.Atoi(entry.Name())
+		if err != nil {
+			continue
+		}
+		content, _ := os.ReadFile(filepath.Join("/proc", entry.Name(), "status"))
+		status := map[string]string{}
+		for line := range strings.Lines(string(content)) {
+			key, value, _ := strings.Cut(line, ":")
+			status[key] = strings.TrimSpace(value)
+		}
+		if state := status["State"]; state == "" || state[0] == 'Z' {
+			continue
+		}
+		// The name of a script's process is that of the script.
+		arguments, _ := os.ReadFile(filepath.Join("/proc", entry.Name(), "cmdline"))
+		program, _, _ := strings.Cut(string(arguments), "\x00")
+		found := runningProcess{pid: pid, name: status["Name"], isShell: slices.Contains(shells, filepath.Base(program))}
+		found.parent, _ = strconv.Atoi(status["PPid"])
+		found.caught, _ = strconv.ParseUint(status["SigCgt"], 16, 64)
+		found.blocked, _ = strconv.ParseUint(status["SigBlk"], 16, 64)
+		tree = append(tree, found)
+	}
+	return tree
+}
+
+// handles is false for a single thread that waits in sigwait(3), which the kernel does not show.
+func (p runningProcess) handles(signal syscall.Signal) bool {
+	bit := uint64(1) << (signal - 1)
+	if p.isShell {
+		// Shells catch SIGINT without a trap, and block all signals at times.
+		return p.caught&bit != 0 && signal != syscall.SIGINT
+	}
+	return (p.caught|p.blocked)&bit != 0
+}
+
+// find returns the zero value for a process that has exited.
+func (t processTree) find(pid int) runningProcess {
+	if index := slices.IndexFunc(t, func(p runningProcess) bool { return p.pid == pid }); index >= 0 {
+		return t[index]
+	}
+	return runningProcess{}
+}
+
+func (t processTree) childrenOf(pid int) (found []int) {
+	for _, process := range t {
+		if process.parent == pid {
+			found = append(found, process.pid)
+		}
+	}
+	return found
+}
+
+// handlersOf returns the process if it handles the signal, and otherwise the nearest of its descendants that do.
+func (t processTree) handlersOf(pid int, signal syscall.Signal) (found []int) {
+	if t.find(pid).handles(signal) {
+		return []int{pid}
+	}
+	for _, child := range t.childrenOf(pid) {
+		found = append(found, t.handlersOf(child, signal)...)
+	}
+	return found
+}
