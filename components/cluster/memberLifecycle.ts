@@ -1,11 +1,14 @@
 /** Derives from the plan how each member is created and replaced, so that the components do not depend on the plan. */
 import type * as pulumi from "@pulumi/pulumi";
+import type { AgentContainer } from "../../lib/cluster/containers/description.ts";
 import { recordedPortsOf } from "../../lib/cluster/containers/ports.ts";
 import type {
   LabelledVolume,
+  MemberFiles,
   MemberPreparationInput,
 } from "../../lib/cluster/containers/preparation.ts";
 import { secretFilesOf } from "../../lib/cluster/containers/userContainer.ts";
+import { digestsOf } from "../../lib/cluster/files/volumeFiles.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
 import { originLabels } from "../../lib/naming/labels.ts";
 import { preparationName } from "../../lib/naming/names.ts";
@@ -39,10 +42,11 @@ export function memberLifecycle(
 }
 
 function preparationOf(
-  { generations, labels, ownership, recordedCommands }: StackPlan,
-  { id, name, displaces = [], container: { ownMounts = [], workload } }: PlannedMember,
+  { agents, generations, labels, ownership, recordedCommands }: StackPlan,
+  { id, name, displaces = [], container }: PlannedMember,
   dataVolumes: readonly LabelledVolume[],
 ): MemberPreparationInput | undefined {
+  const { ownMounts = [], workload } = container;
   const ports = (workload?.ports ?? []).map(({ port, protocol }) => `${port}/${protocol}`);
   const isNeeded =
     ownMounts.length + ports.length > 0 || displaces.some((other) => generations.runs(other));
@@ -53,8 +57,19 @@ function preparationOf(
     volumes: workload ? [] : ownMounts.map(({ volume }) => volume),
     volumeLabels: { ...labels, ...originLabels(ownership) },
     displaces,
-    ...(dataVolumes.length > 0 && { data: dataVolumes }),
+    ...(dataVolumes.length > 0 && {
+      data: dataVolumes,
+      files: filesOf(container, agents.seed.container.image),
+    }),
     ...(ports.length > 0 && { claims: { member: name, ports } }),
     generation: generations.ofContainer(name),
   };
+}
+
+/** Also without `files`: the volumes may have those of an earlier version, or of a stack that was destroyed. */
+function filesOf(container: AgentContainer, toolImage: string): MemberFiles {
+  const { name: member, group, image, ownMounts = [], workload } = container;
+  const volumes = Object.fromEntries(ownMounts.map(({ path, volume }) => [path, volume]));
+  const digests = digestsOf(workload!.uploads);
+  return { member, spec: specOf(container), image, toolImage, group, volumes, digests };
 }

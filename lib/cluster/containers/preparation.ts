@@ -3,7 +3,8 @@ import type { Engine } from "../../docker/engine.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { listOwnContainers } from "../../docker/inventory.ts";
 import { createVolume, stopContainer } from "../../docker/requests.ts";
-import { isAppRole, type Labels, roleLabel } from "../../naming/labels.ts";
+import { isAppRole, type Labels, roleLabel, specLabel } from "../../naming/labels.ts";
+import { prepareVolumeFiles, type VolumeFiles } from "../files/volumeFiles.ts";
 import { removeContainers } from "./lifecycle.ts";
 
 export interface LabelledVolume {
@@ -22,8 +23,19 @@ export interface MemberPreparationInput {
   readonly claims?: { readonly member: string; readonly ports: readonly string[] };
   /** The volumes of a workload, which no other container of the stack may have. Default: none. */
   readonly data?: readonly LabelledVolume[];
+  /** Default: the member has no workload with volumes. */
+  readonly files?: MemberFiles;
   /** Not read: a recreated container makes Pulumi run the preparation again. */
   readonly generation: string;
+}
+
+export interface MemberFiles extends VolumeFiles {
+  readonly member: string;
+  /** Of the container that is going to have these files. */
+  readonly spec: string;
+  readonly image: string;
+  /** The Serf image. */
+  readonly toolImage: string;
 }
 
 /** Runs `work` while nothing else starts or pauses the stack's containers. */
@@ -34,9 +46,10 @@ export async function prepareMember(
   input: MemberPreparationInput,
   exclusively: Exclusively,
 ): Promise<void> {
-  const { labels, volumes, volumeLabels, displaces, claims, data } = input;
+  const { labels, volumes, volumeLabels, displaces, claims, data, files } = input;
   for (const name of volumes) await createVolume(engine, name, volumeLabels);
   if (data !== undefined) await takeOverVolumes(engine, labels, data, exclusively);
+  if (files !== undefined) await prepareFiles(engine, labels, files);
   const holdsClaimedPort = ({ name, published }: FoundContainer) =>
     name !== claims?.member &&
     published.some((binding) => claims?.ports.includes(binding.split(":").at(-1)!));
@@ -44,6 +57,16 @@ export async function prepareMember(
     (container) => displaces.includes(container.name) || holdsClaimedPort(container),
   );
   await Promise.all(displaced.map(({ id }) => stopContainer(engine, id)));
+}
+
+async function prepareFiles(engine: Engine, labels: Labels, files: MemberFiles): Promise<void> {
+  const { member, spec, image, toolImage } = files;
+  // With the same spec, Pulumi may keep the container, and nothing would start it again.
+  const stopPrevious = async () => {
+    const found = (await listOwnContainers(engine, labels)).find(({ name }) => name === member);
+    if (found && found.labels[specLabel] !== spec) await stopContainer(engine, found.id);
+  };
+  await prepareVolumeFiles(engine, files, { image, labels, toolImage, stopPrevious });
 }
 
 /**
