@@ -8,7 +8,7 @@ FROM ${WORKLOAD_IMAGE}
 USER 0:0
 COPY --from=serf /usr/local/libexec/serf /usr/local/libexec/serf-member /usr/local/libexec/
 COPY --from=serf /etc/serf/handlers /etc/serf/handlers
-# The image's own entry point, command and stop signal, which the lines below replace.
+# The image's own entry point, command and stop signal, which the lines below replace, and its health check.
 ARG WORKLOAD_PROGRAM
 RUN ["/usr/local/libexec/serf-member", "install"]
 ARG WORKLOAD_USER

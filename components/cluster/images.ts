@@ -16,6 +16,7 @@ import {
   upgradeNote,
 } from "../../lib/serf/image.ts";
 import { addedPrograms, handlersPath } from "../../lib/settings/memberPaths.ts";
+import { imageCheck } from "../../lib/settings/commands.ts";
 import { isAtOrBelow } from "../../lib/settings/strings.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import { baseImageResource } from "../stack/workloadImages.ts";
@@ -128,13 +129,14 @@ function declareWorkloadImages(
     const scripts = uploads.filter(({ path }) => isAtOrBelow(path, handlersPath));
     const added = [...addedPrograms, handlersPath];
     const mounts = Object.values(workload.volumes);
+    const usesImageCheck = workload.checkCommand.join(" ") === imageCheck;
     const args = {
       base: base.kind === "built" ? planBuild(plan, base.source) : base,
       baseName: nameOf(baseImageResource(group)),
       serfImage: serfImages.get(serfImage)!,
       build: planBuild(plan, source),
       handlerCheck: check && { ...check, path: environment["PATH"], user, scripts },
-      container: isChanged ? { ...workload, setting, added, mounts } : undefined,
+      container: isChanged ? { ...workload, setting, added, mounts, usesImageCheck } : undefined,
       data: plan.generations.isOffline ? [] : data.filter((member) => member.group === group),
     };
     // Only the first engine builds, so the resources are not named after it.

@@ -264,8 +264,8 @@ export interface SerfWorkloadArgs {
    */
   readonly user?: string;
   /**
-   * The TCP port that the workload listens on. The member joins once that port accepts connections: a whole number
-   * from 1 to 65535. Default: none; then the member joins after one second.
+   * The TCP port that the workload listens on. Without joinFirst, the member joins once that port accepts
+   * connections: a whole number from 1 to 65535. Default: none; then the member joins after one second.
    */
   readonly port?: number;
   /**
@@ -313,8 +313,8 @@ export interface SerfWorkloadArgs {
    */
   readonly check?: string;
   /**
-   * A command that runs in the container, and exits with 0 when the workload is ready: a list of strings, one string
-   * for the image's /bin/sh, or none. Default: none.
+   * A command that runs in the container, and exits with 0 when the workload is ready. The value image stands for the
+   * image's HEALTHCHECK: a list of strings, one string for the image's /bin/sh, or image or none. Default: none.
    */
   readonly checkCommand?: readonly string[];
   /**

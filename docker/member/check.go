@@ -1,7 +1,7 @@
 package main
 
 // A workload's health checks mean the same as an app's; see docs/apps/startup.md. Each error is a whole reason for
-// `ready`. The request is written by hand, because net/http would double the size of this program.
+// `ready`. The request is written by hand, because net/http would add megabytes to each member.
 
 import (
 	"cmp"

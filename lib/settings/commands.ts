@@ -21,11 +21,18 @@ export function argumentList(described: Described): Setting<Command> {
 /** The value of `checkCommand` that turns the image's HEALTHCHECK off. */
 export const noCheck = "none";
 
-/** A command whose string form is run by a shell, like the health checks of Docker. */
-export function shellCommand(described: Described): Setting<Command> {
+/** The value of a workload's `checkCommand` that asks for the image's HEALTHCHECK; see docker/member/check.go. */
+export const imageCheck = "image";
+
+/**
+ * A command whose string form is run by a shell, like the health checks of Docker.
+ *
+ * @param keywords the strings that are no commands.
+ */
+export function shellCommand(described: Described, keywords = [noCheck]): Setting<Command> {
   return command(described, {
-    allowed: `a list of strings, one string for the image's /bin/sh, or ${noCheck}`,
-    parse: (text) => (text === noCheck ? [noCheck] : ["/bin/sh", "-c", text]),
+    allowed: `a list of strings, one string for the image's /bin/sh, or ${keywords.join(" or ")}`,
+    parse: (text) => (keywords.includes(text) ? [text] : ["/bin/sh", "-c", text]),
   });
 }
 

@@ -1,7 +1,7 @@
 /** The setting `workload` of a group: the user's program that runs in each member's own container. */
 import { isDeepStrictEqual } from "node:util";
 import { gossipPort, rpcPort } from "../serf/config.ts";
-import { noCheck } from "./commands.ts";
+import { imageCheck, noCheck, shellCommand } from "./commands.ts";
 import { filesErrors } from "./fileRules.ts";
 import { reservedPathErrors } from "./memberPaths.ts";
 import {
@@ -43,7 +43,7 @@ export const workloadSettings = {
   }),
   port: reworded(port, {
     description:
-      "The TCP port that the workload listens on. The member joins once that port accepts connections",
+      "The TCP port that the workload listens on. Without joinFirst, the member joins once that port accepts connections",
     meaning: "none; then the member joins after one second",
   }),
   ports: reworded(ports, {
@@ -72,11 +72,16 @@ export const workloadSettings = {
     description:
       "The health check path at port, which must return a status below 400 when the workload is ready",
   }),
-  checkCommand: reworded(programSettings.checkCommand, {
-    description:
-      "A command that runs in the container, and exits with 0 when the workload is ready",
-    meaning: "none",
-  }),
+  checkCommand: reworded(
+    shellCommand(
+      {
+        description:
+          "A command that runs in the container, and exits with 0 when the workload is ready. The value image stands for the image's HEALTHCHECK",
+        meaning: "none",
+      },
+      [imageCheck, noCheck],
+    ),
+  ),
   minUptime: reworded(programSettings.minUptime, {
     description:
       "Seconds for which a workload must run and pass its health checks before it is ready",
@@ -124,7 +129,7 @@ export function readWorkload(
   // A rejected setting would be reported again as missing.
   const conflicts = reader.errors.length === 0 ? combinationErrors(workload) : [];
   for (const error of conflicts) group.report(`${group.prefix}workload${error}`);
-  // The image's HEALTHCHECK, which `none` turns off, does not count for a workload.
+  // The image's HEALTHCHECK, which `none` turns off, counts for a workload only on request.
   const hasNoCheck = isDeepStrictEqual(workload.checkCommand, [noCheck]);
   return hasNoCheck ? { ...workload, checkCommand: [] } : workload;
 }

@@ -17,7 +17,6 @@ export interface EngineFacts {
 /** The parts of an image's configuration that only the import reads. */
 interface MoreConfig {
   readonly ExposedPorts?: object | null;
-  readonly Healthcheck?: { readonly Test?: readonly string[] } | null;
 }
 
 /** Undefined if the engine does not answer. */
@@ -42,14 +41,14 @@ async function observe(engine: Engine, project: ComposeProject): Promise<EngineF
     const image = await findImage(engine, name).catch(ignoreEngineError);
     if (image === undefined) continue;
     const { Entrypoint, Cmd, User, Volumes } = image.Config;
-    const { ExposedPorts, Healthcheck } = image.Config as MoreConfig;
+    const { ExposedPorts } = image.Config as MoreConfig;
     images.set(name, {
       entrypoint: Entrypoint ?? [],
       command: Cmd ?? [],
       ports: Object.keys(ExposedPorts ?? {}),
       volumes: Object.keys(Volumes ?? {}),
       user: User ?? "",
-      hasHealthCheck: (Healthcheck?.Test?.[0] ?? "NONE") !== "NONE",
+      hasHealthCheck: (image.Config.Healthcheck?.Test?.[0] ?? "NONE") !== "NONE",
     });
   }
   return {

@@ -5,6 +5,7 @@ import { execute } from "../../docker/exec.ts";
 import type { FoundContainer } from "../../docker/found.ts";
 import { stateOf } from "../../docker/requests.ts";
 import { keepsExiting } from "../../docker/restarts.ts";
+import { containerMask } from "../../docker/secrets.ts";
 import { poll } from "../../host/poll.ts";
 import { onOneLine, quoted } from "../../host/printable.ts";
 import { forEachParallel } from "../../host/run.ts";
@@ -28,7 +29,11 @@ export async function whyWorkloadIsNotReady({
 }: Container): Promise<string | undefined> {
   try {
     const reason = await execute(engine, name, [memberProgram, "ready"]);
-    return onOneLine(reason.trim()) || undefined;
+    // Only this reason has a program's output, and reading the secrets takes time.
+    const mask = reason.startsWith("its workload fails")
+      ? await containerMask(engine, name)
+      : String;
+    return onOneLine(mask(reason.trim())) || undefined;
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     return uncheckable;

@@ -35,6 +35,8 @@ export interface CheckedContainer
   readonly entrypoint?: readonly string[];
   /** Default: the image's. */
   readonly workingDir?: string | undefined;
+  /** Whether its `checkCommand` asks for the image's HEALTHCHECK. Default: false. */
+  readonly usesImageCheck?: boolean;
 }
 
 /** @returns sentences that name the setting; none if the engine does not have the image. */
@@ -55,11 +57,20 @@ export async function findStartErrors(
       await userError(container, found.Config, imageFiles),
       ...(await targetErrors(container, found.Config, imageFiles)),
       await programError(container, found.Config, imageFiles),
+      imageCheckError(container, found.Config),
     ].filter((error) => error !== undefined);
     // A container that someone has removed has no files either.
     if (errors.length > 0) await inspect(engine, id);
     return errors;
   });
+}
+
+function imageCheckError(
+  { setting, usesImageCheck = false }: CheckedContainer,
+  { Healthcheck }: EngineImage["Config"],
+): string | undefined {
+  if (!usesImageCheck || Healthcheck?.Test?.[0]?.startsWith("CMD")) return undefined;
+  return `${setting}.checkCommand is image, but the image has no HEALTHCHECK; set it to a command, or remove it`;
 }
 
 const maxId = 2 ** 31 - 1;

@@ -35,12 +35,12 @@ export async function buildMemberImage(
       `${build.setting!} needs the image ${workloadImage}, which was just removed; run \`up\` again.`,
     );
   }
-  const { Entrypoint, Cmd, StopSignal, User, Volumes, OnBuild } = image.Config;
+  const { Entrypoint, Cmd, StopSignal, Shell, Healthcheck, User, Volumes, OnBuild } = image.Config;
   const buildFrom = (base: string) => {
     const buildArgs = {
       ...build.buildArgs,
       WORKLOAD_IMAGE: base,
-      WORKLOAD_PROGRAM: JSON.stringify({ Entrypoint, Cmd, StopSignal }),
+      WORKLOAD_PROGRAM: JSON.stringify({ Entrypoint, Cmd, StopSignal, Shell, Healthcheck }),
       WORKLOAD_USER: User || "0",
     };
     return buildImage(engine, { ...build, buildArgs });

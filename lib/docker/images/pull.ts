@@ -28,6 +28,8 @@ export interface EngineImage {
     readonly User?: string;
     readonly WorkingDir?: string;
     readonly StopSignal?: string;
+    readonly Shell?: readonly string[] | null;
+    readonly Healthcheck?: { readonly Test?: readonly string[] | null } | null;
     readonly OnBuild?: readonly string[] | null;
     readonly Env?: readonly string[] | null;
     readonly Volumes?: object | null;

@@ -66,6 +66,13 @@ test("a workload is ready only if its check runs and has no objection", async ()
   expect(await Promise.all(reasons)).toEqual([undefined, closedPort, unknown, unknown]);
 });
 
+test("the output of a failed check has no secrets", async () => {
+  const run = () => "its workload fails its checkCommand (exit code 1: hunter22 is wrong)\n";
+  engine.addVolume("secrets").files.set("db", { content: "hunter22" });
+  addWorkload("web", 0, { run, volumes: { "/run/secrets": "secrets" } });
+  expect(await whyWorkloadIsNotReady({ name: "web", engine })).toContain("1: [secret] is wrong");
+});
+
 test("the wait ends when the last workload is ready, and checks no ready one again", async () => {
   addWorkload("quick", 0);
   addWorkload("slow", 3);

@@ -59,6 +59,14 @@ async function errorsOf([container, config]: Case, engine = new FakeEngine()): P
   return errors;
 }
 
+test("the image's HEALTHCHECK can be asked for only if it has one", async () => {
+  const errorsWith = (...Test: string[]) =>
+    errorsOf([{ usesImageCheck: true }, { Healthcheck: { Test } }]);
+  expect(await errorsWith("CMD-SHELL", "true")).toEqual([]);
+  for (const errors of [await errorsWith(), await errorsWith("NONE")])
+    expect(errors).toEqual([expect.stringContaining("the image has no HEALTHCHECK")]);
+});
+
 test.for<Case>([
   [{ user: "www-data:staff" }, {}],
   [{ user: "77777:77777" }, { User: "absent" }],
