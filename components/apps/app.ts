@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { checkOf } from "../../lib/apps/instances.ts";
 import type { JobRemovalInput } from "../../lib/apps/jobs.ts";
 import type { AppPlan, PlannedContainer, PlannedInstance } from "../../lib/apps/plan/app.ts";
-import type { AppRelease } from "../../lib/apps/releaseInput.ts";
+import type { AppRelease, OtherApp } from "../../lib/apps/releaseInput.ts";
 import { engineNamed } from "../../lib/docker/engine.ts";
 import { type Stored, storedEngine, storedVariables } from "../../lib/docker/storedEngines.ts";
 import { appType } from "../../lib/naming/resourceTypes.ts";
@@ -11,6 +11,7 @@ import type { StackEngine, StackEngines } from "../cluster/engines.ts";
 import { knownValue } from "../stack/outputValues.ts";
 import { isUnitTest } from "../stack/runMode.ts";
 import { runScript } from "../stack/runScript.ts";
+import type { GroupContainer, StartOrder } from "../stack/startOrder.ts";
 import { declareAppImage, type DeclaredImage } from "./appImages.ts";
 import { declareAppVolume, type MountedVolume, type SharedVolumes } from "./appVolumes.ts";
 import { checkedImage } from "./checkedImage.ts";
@@ -30,8 +31,8 @@ export interface AppArgs {
   readonly proxies: GroupProxies | undefined;
   /** The shared volumes of all groups. */
   readonly sharedVolumes: SharedVolumes;
-  /** The apps of the groups in the setting `after`. */
-  readonly after: readonly App[];
+  /** Knows the containers of the groups in the setting `after`, and gets those of this app. */
+  readonly order: StartOrder;
   /** How many instances a release may replace at once; undefined for all. */
   readonly maxUnavailable: number | undefined;
   /** The container from which health checks are sent. Default: each instance's member. */
@@ -44,6 +45,10 @@ export interface AppArgs {
 export class App extends pulumi.ComponentResource {
   /** The app's part of the release input. */
   readonly released: pulumi.Output<Stored<AppRelease>>;
+  /** What the stack's other releases need to keep the balancers' routes to the app. */
+  readonly routed: Pick<OtherApp, "group" | "stopFirst"> & {
+    readonly sharedVolumes: pulumi.Input<string>[] | undefined;
+  };
   /** The IDs of the instances' containers. */
   readonly containers: readonly pulumi.Output<string>[];
   /** Resolves when the image is built or pulled, and has passed `checkStart`. Unlike `prepared`, it needs no network. */
@@ -51,7 +56,6 @@ export class App extends pulumi.ComponentResource {
   /** Resolves when the image is built or pulled, and nothing in it keeps the containers from being created. */
   readonly prepared: Promise<unknown>;
   readonly #containerArgs: docker.ContainerArgs[] = [];
-  readonly #containersOn = new Map<StackEngine, readonly docker.Container[]>();
 
   constructor(name: string, args: AppArgs, opts?: pulumi.ComponentResourceOptions) {
     const { plan, network } = args;
@@ -76,24 +80,28 @@ export class App extends pulumi.ComponentResource {
     const shared = [...owned, ...borrowed];
     const containers = new Map<PlannedContainer, pulumi.Output<string>>();
     const checkedImages: pulumi.Output<string>[] = [];
+    const resources: GroupContainer[] = [];
     for (const engine of engines) {
       // In a unit test only the name is known.
       const id = isUnitTest() ? pulumi.output(plan.image.ref) : image.idOn(engine.name);
       const checked = checkedImage(plan, engine, id);
       checkedImages.push(checked);
       const context = { plan, network, image: checked, engine, hasProxy: proxies !== undefined };
-      // Only on this engine, so that a lost engine can be dropped from the state without the apps of the others.
-      const upstream = args.after.flatMap((other) => other.#containersOn.get(engine) ?? []);
-      const stoppedLater = [...upstream, ...(args.proxies ? [args.proxies] : [])];
+      const stoppedLater = args.order
+        .containersOf(app.after, engine)
+        .then((upstream) => [...upstream, ...(args.proxies ? [args.proxies] : [])]);
       const declared = this.#declareContainers(name, context, {
         engine,
         shared,
         image,
         stoppedLater,
       });
-      this.#containersOn.set(engine, [...declared.values()]);
-      for (const [planned, container] of declared) containers.set(planned, container.id);
+      for (const [planned, resource] of declared) {
+        containers.set(planned, resource.id);
+        resources.push({ resource, engine });
+      }
     }
+    args.order.setContainers(group, resources);
 
     this.containers = instances.map((instance) => containers.get(instance)!);
     this.imageChecked = Promise.all(checkedImages.map((id) => knownValue(id)));
@@ -103,6 +111,9 @@ export class App extends pulumi.ComponentResource {
       engine: storedEngine(engineNamed(engines, planned.engine)),
     });
     // Undefined values are left out of the state.
+    const stopFirst = app.stopFirst || undefined;
+    const sharedVolumes = shared.length > 0 ? shared.map(({ name }) => name) : undefined;
+    this.routed = { group, stopFirst, sharedVolumes };
     this.released = pulumi.output({
       group,
       instances: instances.map((instance) => ({
@@ -113,12 +124,12 @@ export class App extends pulumi.ComponentResource {
       check: checkOf(app),
       atOnce: args.maxUnavailable,
       after: app.after.length > 0 ? app.after : undefined,
-      stopFirst: app.stopFirst || undefined,
+      stopFirst,
       release: releaseCommand && { ...locate(releaseCommand), timeout: app.releaseTimeout },
       askedBy: args.checkedFrom,
       isPulled: image.isPulled?.apply((isPulled) => isPulled || undefined),
       assets: app.assets,
-      sharedVolumes: shared.length > 0 ? shared.map(({ name }) => name) : undefined,
+      sharedVolumes,
       startTimeout: app.startTimeout,
       stopTimeout: app.stopTimeout,
       minUptime: app.minUptime,
@@ -152,7 +163,7 @@ export class App extends pulumi.ComponentResource {
           app.schedule === undefined
             ? {
                 ignoreChanges: ["restart", ...settled],
-                dependsOn: [...commands, ...stoppedLater],
+                dependsOn: stoppedLater.then((resources) => [...commands, ...resources]),
               }
             : {
                 retainOnDelete: true,
@@ -209,5 +220,5 @@ interface OnEngine {
   readonly shared: readonly MountedVolume[];
   readonly image: DeclaredImage;
   /** What a destroy stops after the instances, which may still use it while they shut down. */
-  readonly stoppedLater: readonly pulumi.Resource[];
+  readonly stoppedLater: Promise<readonly pulumi.Resource[]>;
 }

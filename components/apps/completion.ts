@@ -13,13 +13,12 @@ import { knownValue } from "../stack/outputValues.ts";
 import { isReadOnlyRun, isUnitTest } from "../stack/runMode.ts";
 
 /**
- * Fails unless the declared containers are released, and every app is healthy. Pulumi deletes nothing if the program
- * fails, so the previous containers stay.
+ * Fails unless the declared containers are released. Pulumi deletes nothing if the program fails, so the previous
+ * containers stay.
  *
- * @param containers the IDs of all instances.
+ * @param containers the IDs of the release's instances.
  */
 export async function verifyRelease(
-  [engine]: Engines,
   release: local.Command,
   containers: readonly pulumi.Output<string>[],
 ): Promise<void> {
@@ -37,9 +36,20 @@ export async function verifyRelease(
             "Leave `--target` and `--exclude` out, or add `--target-dependents`. The previous containers keep running.",
     );
   }
-  if (input === undefined) return;
-  const { apps, balancing } = releaseInputFrom(JSON.parse(input) as Stored<ReleaseInput>, engine);
-  refuseUnhealthy(await findUnhealthy(apps.flatMap(checkedInstances), balancing?.balancers));
+}
+
+/** Fails unless every app of these releases is healthy. */
+export async function verifyHealth(
+  [engine]: Engines,
+  releases: readonly local.Command[],
+): Promise<void> {
+  if (isReadOnlyRun()) return;
+  const texts = await Promise.all(releases.map(({ stdin }) => knownValue(stdin)));
+  const inputs = texts
+    .filter((text) => text !== undefined)
+    .map((text) => releaseInputFrom(JSON.parse(text) as Stored<ReleaseInput>, engine));
+  const instances = inputs.flatMap(({ apps }) => apps.flatMap(checkedInstances));
+  refuseUnhealthy(await findUnhealthy(instances, inputs[0]?.balancing?.balancers));
 }
 
 /**

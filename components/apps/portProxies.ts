@@ -28,15 +28,18 @@ export interface PortProxiesArgs {
  * depends only on its port and address, so that no other change interrupts its connections.
  */
 export class PortProxies extends pulumi.ComponentResource {
+  /** The IDs of the containers. */
+  readonly containers: readonly pulumi.Output<string>[];
+
   constructor(name: string, args: PortProxiesArgs, opts?: pulumi.ComponentResourceOptions) {
     const { proxies, address, balancers, image, dataVolume, network } = args;
     super("serf:cluster:HeldPorts", name, {}, opts);
 
-    for (const proxy of proxies) {
+    this.containers = proxies.map((proxy) => {
       const ports = addressesOf(address).map((ip) =>
         portArgs({ internal: httpPort, port: proxy.port, address: ip, protocol: "tcp" }),
       );
-      new docker.Container(
+      return new docker.Container(
         proxy.resource,
         {
           // An idle proxy takes 30 MiB.
@@ -60,8 +63,8 @@ export class PortProxies extends pulumi.ComponentResource {
             ...settledPorts(ports, proxy.recordedPorts),
           ],
         },
-      );
-    }
+      ).id;
+    });
     this.registerOutputs();
   }
 }

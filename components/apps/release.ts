@@ -9,7 +9,7 @@ export interface ReleaseArgs {
   readonly input: pulumi.Input<Stored<ReleaseInput>>;
 }
 
-/** Starts the new containers of all apps and switches traffic to them at once, or rolls back. */
+/** Starts the new containers of its apps and switches traffic to them at once, or rolls back. */
 export class Release extends pulumi.ComponentResource {
   readonly command: local.Command;
 

@@ -21,13 +21,16 @@ export interface SchedulerArgs {
 
 /** Starts jobs on their schedule. It finds them by their labels, so no change of a job replaces it. */
 export class Scheduler extends pulumi.ComponentResource {
+  /** The IDs of the containers. */
+  readonly containers: readonly pulumi.Output<string>[];
+
   constructor(name: string, args: SchedulerArgs, opts?: pulumi.ComponentResourceOptions) {
     const { containers, startsAfterPowerLoss, findSocket } = args;
     super("serf:cluster:Clock", name, {}, opts);
 
     const engines = containers.map(({ engine }) => engine);
     const image = declareAppImage(`${name}-image`, args.image, engines, this);
-    for (const container of containers) {
+    this.containers = containers.map((container) => {
       const { engine } = container;
       const stackLabels = Object.entries(container.labels).map((label) => label.join("="));
       const filters = {
@@ -35,7 +38,7 @@ export class Scheduler extends pulumi.ComponentResource {
         ...(startsAfterPowerLoss && { SERF_STRANDED: { label: stackLabels, status: ["exited"] } }),
       };
       const source = pulumi.output(findSocket?.(engine)).apply((path) => path ?? defaultSocket);
-      new docker.Container(
+      return new docker.Container(
         container.resource,
         {
           ...supportArgs(container, schedulerRole, "clock", { memory: 64, cpus: 0.5 }),
@@ -52,8 +55,8 @@ export class Scheduler extends pulumi.ComponentResource {
           deleteBeforeReplace: true,
           ignoreChanges: findSocket ? [] : ["mounts"],
         },
-      );
-    }
+      ).id;
+    });
     this.registerOutputs();
   }
 }

@@ -1,26 +1,38 @@
 import * as pulumi from "@pulumi/pulumi";
 import { readyTimeouts } from "../../lib/cluster/containers/readiness.ts";
+import { guestPatternsOf } from "../../lib/cluster/membership/own.ts";
 import { storedView } from "../../lib/cluster/membership/views.ts";
+import { type Agents, withJoiners } from "../../lib/cluster/plan/agents.ts";
 import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { perEngineName } from "../../lib/naming/names.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
-import { Convergence } from "./convergence.ts";
+import { Convergence, type ConvergenceArgs } from "./convergence.ts";
 import { EngineRoster } from "./engineRoster.ts";
 import type { StackEngines } from "./engines.ts";
-import type { Members } from "./member.ts";
+import type { MemberContainer, Members } from "./member.ts";
 import { MemberEvents, type MemberEventsArgs } from "./memberEvents.ts";
 import { ProcessLimits } from "./processLimits.ts";
 
 export interface FormedCluster {
-  /** Completes when the cluster has formed. */
-  readonly convergence: Convergence;
-  /** The convergence check, and the resources that run beside and after it. */
+  /** Completes when the whole cluster has formed. */
+  readonly whole: Convergence;
+  /** Completes when the members have, apart from the workloads that follow them. Without those it is the same check. */
+  readonly agents: Convergence;
+  /** The convergence checks, and the resources that run beside and after them. */
   readonly resources: readonly (pulumi.Resource | undefined)[];
 }
 
+/** The members that a convergence check waits for. */
+interface Checked {
+  readonly agents: Agents;
+  readonly containers: readonly MemberContainer[];
+  readonly resources: readonly pulumi.Resource[];
+  readonly guests: readonly string[];
+}
+
 /**
- * Declares the convergence check, the process limits, which are set meanwhile, and the events, which are sent
+ * Declares the convergence checks, the process limits, which are set meanwhile, and the events, which are sent
  * afterwards.
  */
 export function declareConvergence(
@@ -30,11 +42,14 @@ export function declareConvergence(
   joiners: Members,
   host: Members | undefined,
 ): FormedCluster {
-  const { nameOf, settings, names, labels, agents, generations } = plan;
+  const { nameOf, settings, names, labels, agents, generations, link, order } = plan;
   const hasSeveralEngines = hasEngineList(settings);
   // Both orders occur in existing states; any other order would show as a change.
   const inOrder = hasSeveralEngines ? [seed, host, joiners] : [seed, joiners, host];
-  const containers = inOrder.flatMap((members) => members?.containers ?? []);
+  const resources = inOrder.filter((members) => members !== undefined);
+  const containers = resources.flatMap((members) => members.containers);
+  const all: Checked = { agents, containers, resources, guests: settings.guests };
+  const first = order.workloads.length > 0 ? withoutWorkloads(plan, all, joiners) : all;
 
   const limits = engines.map((engine) => {
     const ids = containers
@@ -47,48 +62,65 @@ export function declareConvergence(
     ? new EngineRoster(
         nameOf("roster"),
         { engines: storedEngines(engines), labels },
-        optionsAfter(plan, ...inOrder),
+        optionsAfter(plan, ...first.resources),
       )
     : undefined;
 
-  const incarnations = pulumi.all([
-    ...containers.map(({ resource }) => resource.id),
-    ...(host?.incarnation === undefined ? [] : [host.incarnation]),
-    ...engines.map(({ storage }) => storage.files.generation),
-  ]);
+  const incarnationsOf = ({ containers }: Checked) =>
+    pulumi.all([
+      ...containers.map(({ resource }) => resource.id),
+      ...(host?.incarnation === undefined ? [] : [host.incarnation]),
+      ...engines.map(({ storage }) => storage.files.generation),
+    ]);
   // A host agent process from a previous configuration may still be a member.
   const mayHaveOldProcess = host === undefined && plan.cluster.mayHaveProcess;
-  const convergence = new Convergence(
-    nameOf("convergence"),
-    {
-      expected: agents.expected,
-      timeout: settings.convergenceTimeout,
-      // The key order and the omitted empty values also match existing states.
-      check: {
-        views: agents.views.map(storedView),
-        ...(mayHaveOldProcess && { formerHostDir: names.hostAgentDir }),
-        ...(hasSeveralEngines && { engines: storedEngines(engines) }),
-        ...(settings.guests.length > 0 && { guests: settings.guests }),
-        ...(containers.some(({ hasWorkload }) => hasWorkload) && {
-          readyTimeouts: readyTimeouts(settings),
-        }),
-        network: names.network,
-        labels,
-        profile: settings.profile,
-        incarnations,
-        leaving: roster?.leaving,
-      },
-      members: [...inOrder, roster].filter((resource) => resource !== undefined),
+  const argsOf = (checked: Checked): ConvergenceArgs => ({
+    expected: checked.agents.expected,
+    timeout: settings.convergenceTimeout,
+    // The key order and the omitted empty values also match existing states.
+    check: {
+      views: checked.agents.views.map(storedView),
+      ...(mayHaveOldProcess && { formerHostDir: names.hostAgentDir }),
+      ...(hasSeveralEngines && { engines: storedEngines(engines) }),
+      ...(checked.guests.length > 0 && { guests: checked.guests }),
+      ...(checked.containers.some(({ hasWorkload }) => hasWorkload) && {
+        readyTimeouts: readyTimeouts(settings),
+      }),
+      network: names.network,
+      labels,
+      profile: settings.profile,
+      incarnations: incarnationsOf(checked),
+      leaving: roster?.leaving,
     },
-    plan.link,
-  );
+    members: [...checked.resources, ...(roster ? [roster] : [])],
+  });
+  const early =
+    first === all ? undefined : new Convergence(nameOf("agents-convergence"), argsOf(first), link);
+  // A workload that is not ready fails this check, after which Pulumi would start nothing else.
+  const last = early && { ...link, dependsOn: order.finished.then(() => []) };
+  const whole = new Convergence(nameOf("convergence"), argsOf(all), last ?? link);
   const eventArgs = {
     sender: storedView(agents.views[0]),
-    members: convergence.members,
-    incarnations,
+    members: whole.members,
+    incarnations: incarnationsOf(all),
   };
-  const events = declareEvents(plan, eventArgs, convergence);
-  return { convergence, resources: [...limits, convergence, events] };
+  const events = declareEvents(plan, eventArgs, whole);
+  return { whole, agents: early ?? whole, resources: [...limits, early, whole, events] };
+}
+
+/** The workloads count as guests, which may be members or not. */
+function withoutWorkloads({ engines, order }: StackPlan, all: Checked, joiners: Members): Checked {
+  const plain = all.agents.joiners.filter(({ container }) => !container.workload);
+  const containers = all.containers.filter(({ hasWorkload }) => !hasWorkload);
+  return {
+    agents: withJoiners(all.agents, plain, engines),
+    containers,
+    resources: [
+      ...all.resources.filter((members) => members !== joiners),
+      ...containers.map(({ resource }) => resource),
+    ],
+    guests: [...all.guests, ...order.workloads.flatMap(({ name }) => guestPatternsOf(name))],
+  };
 }
 
 /** Undefined if the stack has no events. */

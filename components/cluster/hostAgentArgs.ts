@@ -31,7 +31,10 @@ export function declareHostAgent(
   const [member] = members;
   if (member === undefined) return undefined;
   if (hasEngineList(settings)) {
-    const after = unlessRolling(plan, joiners).flatMap(({ containers }) => containers);
+    const after = unlessRolling(plan, joiners)
+      .flatMap(({ containers }) => containers)
+      // In a stack with an order, the workloads follow the hosts.
+      .filter(({ hasWorkload }) => !hasWorkload || plan.order.workloads.length === 0);
     const args = { joinAddress, members, group, after };
     return new EngineHosts(plan.nameOf("hosts"), args, cluster.options);
   }

@@ -65,8 +65,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
       const gracefulLeave = this.#declareGracefulLeave(joiner, member.leaveQueue, base);
       return declareMember(joiner, {
         parent: this,
-        dependsOn: [...needed, sourcesOf(joinAddress)],
-        ...(gracefulLeave && { deletedWith: gracefulLeave }),
+        ...removalOf(joiner, [...needed, sourcesOf(joinAddress)], gracefulLeave),
       });
     });
     this.registerOutputs({ joiners: addresses });
@@ -79,7 +78,7 @@ export class Joiners extends pulumi.ComponentResource implements Members {
     const input =
       preparation.data && slot?.ready ? slot.ready.then(() => preparation) : preparation;
     const run = { create: "memberPreparation", input, environment: storedVariables(engine) };
-    const dependsOn = [writtenConfig, ...volumes];
+    const dependsOn = inTurn(joiner, [writtenConfig, ...volumes]);
     return [runScript(preparationName(id), run, { parent: this, dependsOn })];
   }
 
@@ -98,11 +97,32 @@ export class Joiners extends pulumi.ComponentResource implements Members {
       ...(changesSingly(container.workload) && { highestFirstOn: storedEngines(engines) }),
     };
     const run = { delete: "converge leave", input, environment: storedVariables(engine) };
-    return runScript(leaveResourceName(id), run, {
-      parent: this,
-      deletedWith: engine.gracefulLeave,
-    });
+    return runScript(leaveResourceName(id), run, { parent: this, ...removalOf(joiner, []) });
   }
+}
+
+type Dependencies = pulumi.Input<pulumi.Resource>[];
+
+function inTurn({ turn }: MemberArgs, dependencies: Dependencies) {
+  return turn?.then((upstream) => [...dependencies, ...upstream]) ?? dependencies;
+}
+
+/**
+ * A destroy removes all members with one command, except those with `after`, which stop before the groups listed there.
+ *
+ * @param gracefulLeave the command that removes this member alone. Default: there is none.
+ */
+function removalOf(
+  joiner: MemberArgs,
+  dependencies: Dependencies,
+  gracefulLeave?: pulumi.Resource,
+): pulumi.CustomResourceOptions {
+  const { container, engine } = joiner;
+  const deletedWith = gracefulLeave ?? engine.gracefulLeave;
+  if (!container.workload?.after.length)
+    return { deletedWith, dependsOn: inTurn(joiner, dependencies) };
+  const dependsOn = inTurn(joiner, [...dependencies, deletedWith]);
+  return { dependsOn, ...(gracefulLeave && { deletedWith }) };
 }
 
 function describeJoiners(base: MemberBase, groups: readonly SizedGroup[]): PlannedMember[] {

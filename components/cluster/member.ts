@@ -38,6 +38,8 @@ export interface MemberLifecycle {
   readonly secretFiles?: ReadonlyMap<string, string> | undefined;
   /** The member's slot in a rolling change. Default: it is created or replaced at once. */
   readonly slot?: RolloutSlot | undefined;
+  /** For a joiner: resolves when it may start, to the containers that a destroy stops after it. Default: at once. */
+  readonly turn?: Promise<pulumi.Resource[]> | undefined;
   /** For the seed: whether a rolling change replaces it after the joiners. Default: false. */
   readonly isReplacedLast?: boolean;
   /** For a joiner: the input of a command that runs right before its container is created. Default: none runs. */
@@ -49,6 +51,7 @@ export interface MemberLifecycle {
 export interface MemberContainer {
   readonly resource: docker.Container;
   readonly engine: StackEngine;
+  readonly group: string;
   readonly hasWorkload: boolean;
 }
 
@@ -89,7 +92,7 @@ export function declareMember(
     slot?.ready === undefined ? args : { ...args, name: slot.ready.then(() => name) },
     {
       provider: engine.link.providers.docker,
-      deletedWith: engine.gracefulLeave,
+      ...(!container.workload?.after.length && { deletedWith: engine.gracefulLeave }),
       ignoreChanges: settledPorts(args.ports, recordedPorts),
       ...deleteTimeoutFor(description.stopGrace),
       ...opts,
@@ -97,7 +100,7 @@ export function declareMember(
     },
   );
   slot?.report(knownValue(resource.id).then((currentId) => currentId !== recordedId));
-  return { resource, engine, hasWorkload: container.workload !== undefined };
+  return { resource, engine, group, hasWorkload: container.workload !== undefined };
 }
 
 /** Seconds after which the provider by default gives up on deleting a container, even one that is still stopping. */

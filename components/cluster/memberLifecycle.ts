@@ -34,11 +34,20 @@ export function memberLifecycle(
     recordedPorts: isReplaced ? [] : recordedPortsOf(generations, name),
     secretFiles: container.workload && secretFilesOf(container.workload, settings.secrets),
     slot: change?.slotOf(name),
+    turn: turnOf(plan, member),
     // Not from `change`, which a preview lacks: a saved plan must have the same dependencies as its `up`.
     isReplacedLast: settings.maxUnavailable !== undefined && isReplaced,
     preparation: preparationOf(plan, member, dataVolumes),
     volumes: dataVolumes.map(({ name }) => volumes.get(name)!),
   };
+}
+
+function turnOf({ order }: StackPlan, { name, engine, container }: PlannedMember) {
+  if (!order.workloads.some((member) => member.name === name)) return undefined;
+  const { after } = container.workload!;
+  return Promise.all([order.agentsFormed.promise, order.turnAfter(after)]).then(() =>
+    order.containersOf(after, { name: engine }),
+  );
 }
 
 function preparationOf(

@@ -1,5 +1,4 @@
 /** Members as containers: on one Docker engine, or on those in the setting `engines`. */
-import type * as pulumi from "@pulumi/pulumi";
 import { checkNeighbourTable } from "../../lib/cluster/neighbourTable/check.ts";
 import { withJoiners } from "../../lib/cluster/plan/agents.ts";
 import {
@@ -31,12 +30,13 @@ import type { StackPlan } from "../stack/stackPlan.ts";
 import type { DeclaringTopology, Topology } from "../stack/topology.ts";
 import type { ClusterBase } from "./base.ts";
 import { declareKeptVolumes } from "./dataVolumes.ts";
-import { declareConvergence } from "./declareConvergence.ts";
+import { declareConvergence, type FormedCluster } from "./declareConvergence.ts";
 import type { StackEngines } from "./engines.ts";
 import type { Images } from "./images.ts";
 import { Joiners } from "./joiners.ts";
 import type { Members } from "./member.ts";
 import { Seed } from "./seed.ts";
+import { startMembers } from "./startMembers.ts";
 import { declareProtection } from "./wiring.ts";
 
 /** What `index.ts` declares. */
@@ -49,12 +49,11 @@ export interface DeclaredMembers {
   readonly host: Members | undefined;
 }
 
-/** @param formed completes when the members are alive. */
 export type DeclareOnContainers<Plan> = (
   plan: Plan,
   images: Images,
   engines: StackEngines,
-  formed: pulumi.Resource,
+  formed: FormedCluster,
 ) => DeclaredLayer;
 
 export function containerTopology<Plan extends StackPlan>(
@@ -126,7 +125,7 @@ function completeCluster<Plan extends StackPlan>(
     if (!declared.has(name)) plan.change?.slotOf(name).report(Promise.resolve(false));
   }
   const formed = declareConvergence(plan, engines, seed, joiners, host);
-  const layer = declareLayer(plan, images, engines, formed.convergence);
+  const layer = declareLayer(plan, images, engines, formed);
   declareKeptVolumes(planned, engines, layer.volumes ?? []);
   plan.layerImages.resolve(layer.imagesChecked);
   declareProtection(plan, [
@@ -142,12 +141,16 @@ function completeCluster<Plan extends StackPlan>(
     seed: { name: seed.memberName, ip: seed.ip, endpoint: seed.endpoint },
     joiners: agents.joiners.map(joinerOutput),
     host: hostAgent ? hostOutput(hostAgent) : null,
-    members: formed.convergence.members,
+    members: formed.whole.members,
   };
-  const deployed = [plan.change?.run(), layer.isDone, warnOfPeers(plan, outputs.members)];
+  const deployed = [
+    startMembers(plan, joiners, formed.agents, layer),
+    layer.isDone,
+    warnOfPeers(plan, outputs.members),
+  ];
   const verify = async () => {
     // A convergence check that has failed prints nothing, and has reported the workloads itself.
-    if (plan.change && (await knownValue(formed.convergence.printed))) await plan.change.verify();
+    if (plan.change && (await knownValue(formed.whole.printed))) await plan.change.verify();
   };
   return {
     outputs,

@@ -37,6 +37,7 @@ import { reconcile, reserveAddresses } from "./reconcile.ts";
 import { describeChange } from "./review.ts";
 import { savedPlan } from "./runMode.ts";
 import type { StackPlan } from "./stackPlan.ts";
+import { StartOrder } from "./startOrder.ts";
 import type { Topology } from "./topology.ts";
 import { planWorkloadImages } from "./workloadImages.ts";
 
@@ -171,6 +172,7 @@ function completePlan(
     },
     recordedCommands: new Set([...recorded.commands].map(nameOf)),
     change: topology.planChange(wanted, generations),
+    order: new StartOrder(wanted),
     layerImages: Promise.withResolvers(),
   };
 }

@@ -65,7 +65,7 @@ export class RollingChange {
   }
 
   /**
-   * @param later the groups that Pulumi holds back for their `after`, and for which {@link runGroup} is called then.
+   * @param later the groups that wait for their turn in the start order, and for which {@link runGroup} is called then.
    * @throws pulumi.RunError when a replaced member does not come up, or another one goes down in the meantime.
    */
   async run(later: readonly string[] = []): Promise<void> {

@@ -6,6 +6,7 @@ import type { OwnershipRecord } from "../../lib/naming/labels.ts";
 import { RollingChange } from "./rollingChange.ts";
 import type { Cluster } from "./cluster.ts";
 import type { EngineChoice } from "./engineLink.ts";
+import type { StartOrder } from "./startOrder.ts";
 
 /** Everything from which the program declares a cluster. */
 export interface StackPlan extends DesiredStack, EngineChoice, BuildContext {
@@ -16,6 +17,8 @@ export interface StackPlan extends DesiredStack, EngineChoice, BuildContext {
   readonly recordedCommands: ReadonlySet<string>;
   /** Replaces members in containers a few at a time; undefined if none has to wait or has a workload. */
   readonly change: RollingChange | undefined;
+  /** Holds groups back until those in their `after` have started. */
+  readonly order: StartOrder;
   /** Resolves with `DeclaredLayer.imagesChecked`, for what is declared before the layer. */
   readonly layerImages: PromiseWithResolvers<unknown>;
 }

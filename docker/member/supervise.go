@@ -57,6 +57,7 @@ func beforeStart(serfAgent *agent, program *workload) error {
 			return err
 		}
 	}
+	program.After.await()
 	// Handlers wait for the workload, whose first line may already ask for a member's address.
 	if config, _ := readGroupConfig(serfAgent.file); program.JoinFirst && config.hasHandler("hosts") {
 		writeHosts(nil)

@@ -48,6 +48,7 @@ type workloadSettings struct {
 	CheckCommand []string
 	// In seconds.
 	MinUptime, StopTimeout int
+	After                  dependencies
 }
 
 // The values of the settings that a deployment may leave out.

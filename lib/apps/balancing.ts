@@ -35,7 +35,7 @@ export async function switchTraffic(
     const instances = appRelease?.instances.map((instance) =>
       toBalancedInstance(instance, appRelease),
     );
-    return { ...app, instances: instances && (await Promise.all(instances)) };
+    return { ...app, instances: instances ? await Promise.all(instances) : app.instances };
   });
   const directedApps = await Promise.all(directed);
   // Multiple balancers are on the same engine and share their volumes.
@@ -59,9 +59,9 @@ export async function switchTraffic(
  * How the balancer addresses an instance: by container, so that no other container gets its requests. Containers that
  * cannot run side by side are addressed by their member's name, which stays valid during the handover.
  */
-async function toBalancedInstance(
+export async function toBalancedInstance(
   { id, member, container, engine }: InstanceContainer,
-  { stopFirst, sharedVolumes }: AppRelease,
+  { stopFirst, sharedVolumes }: Pick<AppRelease, "stopFirst" | "sharedVolumes">,
 ): Promise<BalancedInstance> {
   const { address, volumes, stopTimeout } = await instanceState(engine, container, sharedVolumes);
   const isExclusive = volumes.length > 0 || stopFirst;

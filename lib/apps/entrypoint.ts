@@ -3,6 +3,7 @@
  * turns secrets into environment variables. Each one replaces itself with the next command.
  */
 import { commandLine } from "../cluster/containers/userContainer.ts";
+import { type Dependency, waitTimeout } from "../cluster/containers/dependencies.ts";
 import type { Engine } from "../docker/engine.ts";
 import type { EngineImage } from "../docker/images/pull.ts";
 import { secretPath } from "../docker/secrets.ts";
@@ -13,20 +14,8 @@ export const shell = "/bin/sh";
 /** The shells' `$0`, which appears in their messages and identifies them in an entrypoint. */
 const [waitingName, readingName] = ["after", "secretEnvironment"];
 
-/** Another app, as the network of an instance names it. */
-export interface AppDependency {
-  readonly host: string;
-  readonly port: number;
-}
-
-/** Seconds after which an instance starts although another app does not answer. */
-const waitTimeout = 300;
-
-/**
- * The entry point that waits until other apps accept connections. After a restart of its host an engine starts all
- * containers at once.
- */
-export function waitEntrypoint(others: readonly AppDependency[]): string[] {
+/** The entry point that waits until other groups accept connections. */
+export function waitEntrypoint(others: readonly Dependency[]): string[] {
   const lines = [
     "trap 'exit 143' TERM",
     // Nearly all images with a shell have one of them: Debian's the first, Alpine's the second.

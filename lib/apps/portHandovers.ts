@@ -13,7 +13,7 @@ import type { Settings } from "../settings/types.ts";
 type Holder = Pick<FoundContainer, "name" | "labels" | "published">;
 type WantedPort = Pick<AppPort, "address" | "port" | "protocol"> & { readonly setting: string };
 
-/** @param members the names of the declared members, which are replaced before any proxy is. */
+/** @param members the names of the declared members without a workload, which are replaced before any proxy is. */
 export function portHandoverErrors(
   { groups, balancer }: Pick<Settings, "groups" | "balancer">,
   { prefix }: Pick<Names, "prefix">,

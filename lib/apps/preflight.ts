@@ -54,7 +54,7 @@ export async function findConflicts(wanted: DesiredApps, inventory: Inventory): 
     ...portHandoverErrors(
       settings,
       names,
-      agents.joiners.map(({ name }) => name),
+      agents.joiners.filter(({ container }) => !container.workload).map(({ name }) => name),
       containers,
     ),
     ...((await isEngineOnThisHost(engine)) ? await hostErrors(settings, containers) : []),

@@ -27,7 +27,12 @@ import type { ReleaseInput } from "./releaseInput.ts";
 import { readRecord, type ReleaseRecord } from "./releaseRecord.ts";
 import type { ServiceTraffic } from "./serviceTraffic.ts";
 
-export const releaseName = "release";
+/** The name of the release of the apps that wait for these workloads. No group's name has a dot. */
+export function releaseName(workloads: readonly string[]): string {
+  return workloads.length === 0 ? "release" : ["release.after", ...workloads].join(".");
+}
+
+const releaseNames = /^release($|\.after\.)/;
 
 const serviceStart = new RegExp(`${appServiceType}\\$${commandType}::.*-start$`);
 const serviceWait = new RegExp(`${appServiceType}\\$${commandType}::.*-(trial|start)$`);
@@ -43,7 +48,7 @@ export interface RecordedApps {
   readonly appImages: ReadonlyMap<string, RecordedImage>;
   /** The record of the last release that Pulumi has seen succeed. */
   readonly releaseRecord: ReleaseRecord;
-  /** The IDs of the containers that the last successful release had, by member. */
+  /** The IDs of the containers that the last successful releases had, by member. */
   readonly releasedContainers: ReadonlyMap<string, string>;
   /** The Swarm services of the apps, as the last `up` declared them. */
   readonly appServices: ServiceTraffic["services"];
@@ -75,9 +80,10 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
   const releaseContainers = containers.filter(
     ({ labels }) => labels.get(roleLabel) === releaseRole,
   );
-  const release =
-    resources.find(({ urn, type }) => type === commandType && nameFromUrn(urn) === releaseName)
-      ?.outputs ?? {};
+  const oldestFirst = resources
+    .filter(({ urn, type }) => type === commandType && releaseNames.test(nameFromUrn(urn)))
+    .map(({ outputs = {} }) => ({ input: outputs["stdin"], record: readRecord(outputs["stdout"]) }))
+    .sort((a, b) => (a.record.serial ?? 0) - (b.record.serial ?? 0));
   return {
     apps: byLabel(memberLabel, containers),
     releases: byLabel(groupLabel, releaseContainers),
@@ -86,8 +92,8 @@ export function recordedApps(resources: readonly RecordedResource[]): RecordedAp
       return task.containerSpec?.args ?? [];
     }),
     appImages: readAppResources(imageType, recordedImage),
-    releaseRecord: readRecord(release["stdout"]),
-    releasedContainers: releasedContainers(release["stdin"]),
+    releaseRecord: oldestFirst.at(-1)?.record ?? readRecord(undefined),
+    releasedContainers: new Map(oldestFirst.flatMap(({ input }) => [...releasedContainers(input)])),
     appServices: (commandInputs(resources, serviceStart) as ServiceTraffic[]).flatMap(
       ({ services }) => services,
     ),

@@ -22,6 +22,13 @@ export interface ReleaseInput {
    * The serial number of a release that Pulumi did not record. A change of it runs the release again. Default: none.
    */
   readonly unrecorded?: number | undefined;
+  /** The apps of the stack's other releases, which wait for other workloads. Default: none. */
+  readonly others?: readonly OtherApp[] | undefined;
+}
+
+export interface OtherApp extends Pick<AppRelease, "group" | "stopFirst" | "sharedVolumes"> {
+  /** The name of its declared image, which may not have a container yet. */
+  readonly image: string;
 }
 
 /** The app of a group. What is not set has the default of its setting. */

@@ -10,7 +10,8 @@ import { readConfigVolume, writeAgentFiles } from "../cluster/containers/configV
 import { agentsAmong, type FoundContainer } from "../docker/found.ts";
 import { isMap, parseJson } from "../host/json.ts";
 import type { AppCheck } from "./instances.ts";
-import type { Version } from "./versions.ts";
+import type { ReleaseInput } from "./releaseInput.ts";
+import { lastVersions, type Version } from "./versions.ts";
 
 /** The health check of each app, by its group; null for a worker. */
 export type Checks = Readonly<Record<string, AppCheck | null>>;
@@ -24,6 +25,8 @@ export interface ReleaseRecord {
   readonly versions: readonly Version[];
   /** The engines that had containers of apps. Default: not known, or the stack had one. */
   readonly engines?: readonly NamedEngine[];
+  /** The apps of other releases that had yet to get their image. Their release completes the newest version. Default: none. */
+  readonly pending?: readonly string[] | undefined;
   /** As in the release's input. */
   readonly unrecorded?: number | undefined;
 }
@@ -39,6 +42,44 @@ export function readRecord(text: unknown): ReleaseRecord {
   return hasVersions
     ? (parsed as unknown as ReleaseRecord)
     : { checks: parsed as Checks, versions: [] };
+}
+
+/**
+ * What the record says when some apps of a release have their new version. The releases of one `up` add one version
+ * together, so that a rollback undoes them all.
+ *
+ * @param images those of the released apps.
+ */
+export function historyAfter(
+  released: ReleaseInput["apps"],
+  images: Version,
+  { apps, others = [] }: Pick<ReleaseInput, "apps" | "others">,
+  previous: ReleaseRecord,
+): Pick<ReleaseRecord, "checks" | "versions" | "pending"> {
+  // Until the whole release has succeeded, the other apps have their previous version.
+  const isComplete = released.length === apps.length;
+  const staying = <T>(byGroup: Readonly<Record<string, T>> = {}) =>
+    Object.fromEntries(
+      Object.entries(byGroup).filter(
+        ([name]) => !isComplete || others.some(({ group }) => group === name),
+      ),
+    );
+  const checks = Object.fromEntries(released.map(({ group, check = null }) => [group, check]));
+  const [newest] = previous.versions;
+  const version = { ...staying(newest), ...images };
+  const completesNewest = released.some(({ group }) => previous.pending?.includes(group));
+  const hasNewImages = Object.entries(images).some(
+    ([group, { reference }]) => newest?.[group]?.reference !== reference,
+  );
+  const pending = others
+    .filter(({ group, image }) => version[group]?.name !== image)
+    .map(({ group }) => group)
+    .filter((group) => hasNewImages || previous.pending?.includes(group));
+  return {
+    checks: isComplete || previous.checks ? { ...staying(previous.checks), ...checks } : undefined,
+    versions: lastVersions(version, previous.versions, completesNewest),
+    pending: pending.length > 0 ? pending : undefined,
+  };
 }
 
 /** @param files the files of a configuration volume; undefined if it could not be read. */

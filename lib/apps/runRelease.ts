@@ -1,21 +1,17 @@
 /** A release on real Docker engines, with what comes before and after it. */
+import { hasWorkload } from "../cluster/containers/readiness.ts";
 import { type Engines, listOnEach } from "../docker/engine.ts";
 import { listOwnContainers } from "../docker/inventory.ts";
 import { storedEngines } from "../docker/storedEngines.ts";
 import { printNote } from "../host/printable.ts";
 import { validateCustomLines } from "./balancing.ts";
 import { addPreviousAssets } from "./files.ts";
+import { balancingWithOthers } from "./otherApps.ts";
 import { release } from "./release.ts";
 import type { ReleaseInput } from "./releaseInput.ts";
-import { latestRecord, type ReleaseRecord, storeRecord } from "./releaseRecord.ts";
+import { historyAfter, latestRecord, type ReleaseRecord, storeRecord } from "./releaseRecord.ts";
 import { DockerSite } from "./site.ts";
-import {
-  declaredVersion,
-  earlierVersions,
-  enginesToClear,
-  lastVersions,
-  removeOldImages,
-} from "./versions.ts";
+import { declaredVersion, earlierVersions, enginesToClear, removeOldImages } from "./versions.ts";
 
 /**
  * @param recorded what the last release has left in Pulumi's state.
@@ -29,7 +25,9 @@ export async function runRelease(
   const { labels, apps } = input;
   await validateCustomLines(input.balancing);
   const engines: Engines = [...input.engines, ...(await enginesToClear(input, recorded.engines))];
-  const containers = await listOnEach(engines, (engine) => listOwnContainers(engine, labels));
+  const found = await listOnEach(engines, (engine) => listOwnContainers(engine, labels));
+  // Pulumi may be replacing these members meanwhile.
+  const containers = found.filter((container) => !hasWorkload(container));
   const previous = await latestRecord(recorded, containers);
   const earlier = await earlierVersions(previous.versions, containers);
   await addPreviousAssets(input, earlier);
@@ -37,24 +35,18 @@ export async function runRelease(
   let current = previous;
   const record = async (groups: readonly string[]) => {
     const released = apps.filter(({ group }) => groups.includes(group));
-    // Until the whole release has succeeded, the other apps have their previous version.
-    const isComplete = released.length === apps.length;
-    const checks = Object.fromEntries(released.map(({ group, check = null }) => [group, check]));
-    const version = {
-      ...(!isComplete && earlier[0]),
-      ...(await declaredVersion(released, earlier)),
-    };
+    const version = await declaredVersion(released, earlier);
     current = {
       serial: (current.serial ?? 0) + 1,
-      checks: isComplete ? checks : previous.checks && { ...previous.checks, ...checks },
-      versions: lastVersions(version, earlier),
+      ...historyAfter(released, version, input, { ...previous, versions: earlier }),
       engines: storedEngines(input.engines),
       unrecorded: input.unrecorded,
     };
     await storeRecord(current, containers, labels);
   };
+  const balancing = await balancingWithOthers(input, containers, previous.checks);
   const site = new DockerSite({
-    input: { ...input, engines },
+    input: { ...input, engines, balancing },
     containers,
     passedChecks: previous.checks,
     record,
@@ -66,13 +58,11 @@ export async function runRelease(
         "record it and to remove the previous containers.",
     );
   }
-  await removeOldImages(labels, input.engines, current.versions, earlier).catch(
-    (error: unknown) => {
-      printNote(
-        "The release succeeded, but tagging images for rollbacks or removing old ones failed. The next release tries " +
-          `again: ${(error as Error).message}`,
-      );
-    },
-  );
+  await removeOldImages(input, current.versions, earlier).catch((error: unknown) => {
+    printNote(
+      "The release succeeded, but tagging images for rollbacks or removing old ones failed. The next release tries " +
+        `again: ${(error as Error).message}`,
+    );
+  });
   return current;
 }

@@ -61,6 +61,7 @@ export class DockerSite implements Site {
   readonly #routes = new Map<string, unknown>();
   /** Apps advance concurrently, but files and routes are written one after the other. */
   readonly #serializeByKey = serializeByKey();
+  #initialMarks: ReleaseMarks = new Map();
   #marks: ReleaseMarks | undefined;
   #switchedAt = 0;
   #undoSwitch: Site["switchBack"] | undefined;
@@ -76,11 +77,12 @@ export class DockerSite implements Site {
 
   async containers(): Promise<AppContainer[]> {
     const { containers, input } = this.#args;
-    const marks = await readMarks(containers);
+    const marks = (this.#initialMarks = await readMarks(containers));
+    const others = new Set(input.others?.map(({ group }) => group));
     const shared = input.apps.flatMap(({ sharedVolumes = [] }) => sharedVolumes);
     const instances = await Promise.all(
       containers
-        .filter(({ id }) => marks.has(id))
+        .filter(({ id, labels }) => marks.has(id) && !others.has(labels[groupLabel]!))
         .map(async (found): Promise<FoundInstance> => {
           const details = await instanceState(found.engine, found.id, shared);
           const group = found.labels[groupLabel] ?? "";
@@ -152,7 +154,8 @@ export class DockerSite implements Site {
 
   setReleased(released: readonly string[]): Promise<void> {
     const all = [...this.#found.keys()];
-    const marks = new Map(all.map((id) => [id, released.includes(id)]));
+    const marks = new Map(this.#initialMarks);
+    for (const id of all) marks.set(id, released.includes(id));
     const others = all.filter((id) => !marks.get(id));
     return this.#serializeByKey(this, async () => {
       // In this order Docker never restarts a container that is not marked as released, wherever this process is

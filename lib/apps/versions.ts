@@ -2,7 +2,7 @@
  * The versions of a site: the images that its apps ran together. The release records them, so that `npm run rollback`
  * can return to the previous version and the images of older versions can be removed.
  */
-import { type Engine, type Engines, pingEngine } from "../docker/engine.ts";
+import { type Engine, pingEngine } from "../docker/engine.ts";
 import type { FoundContainer } from "../docker/found.ts";
 import type { NamedEngine } from "../docker/host.ts";
 import { addKeptTags, removeKeptTags } from "../docker/images/keptTags.ts";
@@ -20,7 +20,6 @@ import {
   appLabel,
   appRole,
   groupLabel,
-  type Labels,
   projectLabel,
   roleLabel,
   specLabel,
@@ -102,8 +101,16 @@ export function reconfiguredGroups(
   );
 }
 
-/** The version history after a release, newest first. A version that the site has returned to is listed once. */
-export function lastVersions(current: Version, earlier: readonly Version[]): Version[] {
+/**
+ * The version history after a release, newest first. A version that the site has returned to is listed once.
+ *
+ * @param replacesNewest whether the newest of the earlier versions was only a step towards the current one.
+ */
+export function lastVersions(
+  current: Version,
+  earlier: readonly Version[],
+  replacesNewest = false,
+): Version[] {
   const others = earlier.filter((version) =>
     Object.entries(version).some(
       ([group, { reference }]) => current[group]?.reference !== reference,
@@ -121,7 +128,8 @@ export function lastVersions(current: Version, earlier: readonly Version[]): Ver
     const spec = (isSameVersion && earlier[0]?.[group]?.spec) || image.spec;
     return [group, { ...image, isPulled, spec }];
   });
-  return [Object.fromEntries(known) as Version, ...others].slice(0, 1 + keptVersions);
+  const older = others.filter((version) => !replacesNewest || version !== earlier[0]);
+  return [Object.fromEntries(known) as Version, ...older].slice(0, 1 + keptVersions);
 }
 
 interface AppInstance extends Pick<InstanceContainer, "container" | "engine"> {
@@ -163,22 +171,23 @@ function referenceOf(
   return known.find(isOwn) ?? digests[0] ?? image.Id;
 }
 
+type ImageOwner = Pick<ReleaseInput, "labels" | "engines" | "others">;
+
 /**
  * Removes the images that this state has built or pulled for versions that are no longer kept. An image stays if any
  * container uses it, or if it has another tag, which makes it the user's.
  */
 export async function removeOldImages(
-  labels: Labels,
-  engines: Engines,
+  input: ImageOwner,
   kept: readonly Version[],
   earlier: readonly Version[],
 ): Promise<void> {
-  await Promise.all(engines.map((engine) => removeOldImagesOn(engine, labels, kept, earlier)));
+  await Promise.all(input.engines.map((engine) => removeOldImagesOn(engine, input, kept, earlier)));
 }
 
 async function removeOldImagesOn(
   engine: Engine,
-  labels: Labels,
+  { labels, others = [] }: ImageOwner,
   kept: readonly Version[],
   earlier: readonly Version[],
 ): Promise<void> {
@@ -195,7 +204,9 @@ async function removeOldImagesOn(
   const used = (containers as readonly { readonly ImageID: string }[]).map(
     ({ ImageID }) => ImageID,
   );
-  const needed = new Set([...(await findAll(imagesOf(kept))).map(({ Id }) => Id), ...used]);
+  const declared = await Promise.all(others.map(({ image }) => findImage(engine, image)));
+  const wanted = [...(await findAll(imagesOf(kept))), ...declared];
+  const needed = new Set([...wanted.flatMap((image) => image?.Id ?? []), ...used]);
   const local = imagesOf(kept).flatMap(({ reference }) =>
     reference.includes("@") ? [] : reference,
   );

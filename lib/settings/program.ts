@@ -84,7 +84,7 @@ export const programSettings = {
     meaning: "the image's HEALTHCHECK, unless check is set",
   }),
   after: texts({
-    description: "The groups whose apps must be healthy before this app starts",
+    description: "The groups whose apps or workloads must be ready before this app starts",
     allowed: "a list of names",
   }),
   entrypoint: argumentList({

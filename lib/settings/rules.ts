@@ -20,6 +20,7 @@ import { balancerGroup } from "./apps/groups.ts";
 import { appErrors } from "./apps/rules.ts";
 import { maxJoiners, defaultGroup } from "./groups.ts";
 import { secretSourceErrors } from "./localSources.ts";
+import { afterErrors } from "./order.ts";
 import { tagErrors } from "./readGroups.ts";
 import type { DeploymentFacts, Settings } from "./types.ts";
 import { quote } from "./values/reader.ts";
@@ -71,6 +72,7 @@ export function contradictions(
           `has room for ${subnet.capacity - hosts}; choose a subnet of /${prefixFor(joiners + hosts)} or larger`,
     ...tagErrors(settings.tags, groups),
     ...secretSourceErrors(settings, mountsFromHere(settings, facts), facts.secretFileIn),
+    ...afterErrors(groups),
     ...appErrors(settings, facts),
     ...autonamingErrors(settings, facts.autonaming),
     settings.join === "gateway" &&

@@ -2,13 +2,13 @@
 import { secretFilesOf } from "../../cluster/containers/userContainer.ts";
 import { ownMounts } from "../../cluster/containers/volumes.ts";
 import { type PlannedVolume, planVolume } from "../../cluster/data/volumes.ts";
+import type { Dependency } from "../../cluster/containers/dependencies.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import type { Mount } from "../../docker/mounts.ts";
 import { groupLabel, type Labels, originLabels } from "../../naming/labels.ts";
 import { preparationName } from "../../naming/names.ts";
 import type { App } from "../../settings/apps/app.ts";
 import type { InstanceData } from "../../cluster/data/dataGuard.ts";
-import type { AppDependency } from "../entrypoint.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
@@ -58,8 +58,8 @@ export interface PlannedContainer {
   readonly generation: string;
   /** The container after the last `up`; undefined if there was none. */
   readonly recorded: RecordedInstance | undefined;
-  /** The apps that it waits for. */
-  readonly others: readonly AppDependency[];
+  /** The groups that it waits for. */
+  readonly others: readonly Dependency[];
 }
 
 export interface PlannedInstance extends PlannedContainer {

@@ -1,5 +1,5 @@
 import type { StackData } from "../../cluster/data/stackData.ts";
-import type { MemberPlanInput } from "../../cluster/plan/agents.ts";
+import type { Agents, MemberPlanInput } from "../../cluster/plan/agents.ts";
 import type { BuildContext } from "../../cluster/changes/builds.ts";
 import type { RegistryLogin } from "../../docker/images/logins.ts";
 import type { OwnershipRecord } from "../../naming/labels.ts";
@@ -25,6 +25,7 @@ export interface ImageContext extends Pick<
 
 /** What the containers of apps are planned from. */
 export interface AppContext extends ImageContext, BuildContext {
+  readonly agents: Agents;
   readonly apps: readonly GroupApp[];
   readonly appState: AppState;
   readonly data: StackData;

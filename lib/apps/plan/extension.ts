@@ -21,7 +21,10 @@ export function planExtension(
   balancer: BalancerPlan | undefined,
 ): ClusterExtension {
   const groups = new Map<string, GroupExtension>(
-    settings.groups.map((group) => [group.name, { tags: tagsOf(group, settings) }]),
+    settings.groups.map((group) => {
+      const port = group.app?.network === undefined ? group.app?.port : undefined;
+      return [group.name, { tags: tagsOf(group, settings), port }];
+    }),
   );
   if (balancer !== undefined) groups.set(balancerGroup, balancer.group);
   return {
@@ -29,6 +32,7 @@ export function planExtension(
     images: balancer === undefined ? [] : [balancer.image],
     networks: appNetworks(settings.groups, names.network),
     containerNames: supportContainerNames(settings, names),
+    hasPrograms: settings.groups.some(({ app }) => app !== undefined),
   };
 }
 

@@ -3,12 +3,12 @@ import { isDeepStrictEqual } from "node:util";
 import { readUploads } from "../../cluster/files/uploads.ts";
 import { hashOf } from "../../cluster/containers/description.ts";
 import { secretFilesAmong, secretFilesOf } from "../../cluster/containers/userContainer.ts";
+import { dependenciesOf, type Dependency } from "../../cluster/containers/dependencies.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
 import { hasUnknownLabel } from "../../docker/images/savedPlan.ts";
 import { appLabel, engineLabel, generationLabel, specLabel } from "../../naming/labels.ts";
 import { containsUnknown, unknownString } from "../../naming/resourceTypes.ts";
 import type { App } from "../../settings/apps/app.ts";
-import type { AppDependency } from "../entrypoint.ts";
 import type { RecordedInstance } from "../recorded.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
@@ -23,7 +23,7 @@ export function instanceSpec(
   { group, app }: GroupApp,
   id: string,
   recorded: RecordedInstance | undefined,
-  others: readonly AppDependency[] = [],
+  others: readonly Dependency[] = [],
 ): string {
   const { command, environment, limits, user, init, secrets, volumes } = app;
   const { stopFirst, release, secretEnvironment, sharedVolumes } = app;
@@ -54,21 +54,16 @@ export function instanceSpec(
   return hashWith(keepsSpec ? !needsProxy : needsProxy);
 }
 
-/** The apps that must be ready before an instance starts, as its network names them. */
+/** The groups that must accept connections before an instance starts. */
 export function appDependencies(
-  context: AppContext,
+  { agents, settings }: AppContext,
   { app }: GroupApp,
   instance: PlacedMember,
-): AppDependency[] {
-  return context.apps.flatMap(({ group, app: { port, network }, instances }) =>
-    app.after.includes(group) &&
-    // An app without a port cannot be probed, and an app on another engine has no DNS name on this one.
-    port !== undefined &&
-    network === app.network &&
-    instances.some(({ engine }) => engine === instance.engine)
-      ? [{ host: group, port }]
-      : [],
-  );
+): Dependency[] {
+  return dependenciesOf(instance, app.after, agents.joiners, (group) => {
+    const other = settings.groups.find(({ name }) => name === group)!;
+    return other.app?.network === app.network ? (other.app ?? other.workload)!.port : undefined;
+  });
 }
 
 /**

@@ -81,7 +81,11 @@ export interface ContainerInputs<Network extends pulumi.Input<string> = string> 
   readonly stopTimeout: number;
   readonly destroyGraceSeconds: number;
   readonly networkMode: string;
-  readonly networksAdvanced?: { name: Network | string; ipv4Address?: string }[];
+  readonly networksAdvanced?: {
+    name: Network | string;
+    ipv4Address?: string;
+    aliases?: string[];
+  }[];
   readonly ports?: PortArgs[];
 }
 
@@ -100,8 +104,12 @@ export function containerArgs<Network extends pulumi.Input<string> = string>(
 ): ContainerInputs<Network> {
   const { command, droppedCapabilities, ports, workload } = description;
   const { address } = description.network;
-  const networks: { name: Network | string; ipv4Address?: string }[] = [
-    { name: network, ...(address !== undefined && { ipv4Address: address }) },
+  const networks: NonNullable<ContainerInputs<Network>["networksAdvanced"]> = [
+    {
+      name: network,
+      ...(address !== undefined && { ipv4Address: address }),
+      ...(workload && { aliases: [workload.group] }),
+    },
     ...(description.otherNetworks ?? []).map((name) => ({ name })),
   ];
   return {

@@ -115,7 +115,7 @@ export interface ContainerDescription extends CommonDescription {
   readonly advertised?: { readonly memberName: string; readonly port: number };
   readonly workload?: Pick<
     MemberWorkload,
-    "source" | "hostname" | "user" | "secretsRevision" | "filesHash"
+    "source" | "hostname" | "group" | "user" | "secretsRevision" | "filesHash"
   >;
 }
 

@@ -10,6 +10,7 @@ import {
 } from "../../serf/config.ts";
 import type { Workload } from "../../settings/workload.ts";
 import type { UploadedFile } from "../files/uploads.ts";
+import { type Dependency, waitTimeout } from "./dependencies.ts";
 import { describeUserContainer } from "./userContainer.ts";
 
 /** The content of a workload's `files`. */
@@ -23,6 +24,10 @@ export interface MemberWorkload extends Omit<Workload, "image" | "build">, Workl
   /** The `image` or the folder of `build`, as the user wrote it. */
   readonly source: string;
   readonly hostname: string;
+  /** The name by which other containers reach the members, as they reach an app. */
+  readonly group: string;
+  /** The groups of `after` that the member waits for whenever it starts. */
+  readonly dependencies: readonly Dependency[];
   /**
    * Counts the changes of the values of its secrets, which must replace the container. A hash of the values
    * would be in a label, where anybody could try to guess them. A saved plan may also increase it.
@@ -52,7 +57,7 @@ export function workloadOverrides(
   agent: Overridable,
 ) {
   const { command, environment, ports, limits, user } = workload;
-  const { source, hostname, secretsRevision, filesHash } = workload;
+  const { source, hostname, group, secretsRevision, filesHash } = workload;
   const variables = {
     ...environment,
     SERF_SELF_NAME: advertised?.memberName ?? name,
@@ -73,7 +78,7 @@ export function workloadOverrides(
     ports: [...agent.ports, ...ports].toSorted(
       (a, b) => a.internal - b.internal || a.protocol.localeCompare(b.protocol),
     ),
-    workload: { source, hostname, user, secretsRevision, filesHash },
+    workload: { source, hostname, group, user, secretsRevision, filesHash },
   };
 }
 
@@ -83,5 +88,17 @@ function memberProgramSettings(workload: MemberWorkload) {
   const secretFiles = Object.fromEntries(
     Object.entries(workload.secretEnvironment).map(([name, secret]) => [name, secretPath(secret)]),
   );
-  return { port, secretFiles, entrypoint, joinFirst, check, checkCommand, minUptime, stopTimeout };
+  const { dependencies } = workload;
+  const after = dependencies.length > 0 ? { dependencies, timeout: waitTimeout } : undefined;
+  return {
+    port,
+    secretFiles,
+    entrypoint,
+    joinFirst,
+    check,
+    checkCommand,
+    minUptime,
+    stopTimeout,
+    after,
+  };
 }

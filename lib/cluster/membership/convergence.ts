@@ -24,7 +24,7 @@ import {
   viewStateOf,
 } from "./compare.ts";
 import { reloadHostAgent } from "./hostReload.ts";
-import { asListed } from "./own.ts";
+import { asListed, guestPatternsOf } from "./own.ts";
 import { ownAddressAdvice } from "./peers.ts";
 import {
   withAgent,
@@ -104,8 +104,7 @@ export async function waitForCluster(input: ConvergenceInput): Promise<readonly 
   // First, because the joins below would bring a member into the cluster before its workload has started.
   const workloads = agents.filter((agent) => hasWorkload(agent) && isExpected(agent.name));
   await awaitWorkloads(workloads, input.readyTimeouts ?? {});
-  // The second pattern matches the suffix of an advertised member.
-  const guests = [...(input.guests ?? []), ...undeclared.flatMap((name) => [name, `${name}.s*`])];
+  const guests = [...(input.guests ?? []), ...undeclared.flatMap(guestPatternsOf)];
   const deadline = Date.now() + input.timeout * 1000;
   const repairNow = atMostEvery(repairInterval, (states: readonly ViewState[]) =>
     repair(input, states),

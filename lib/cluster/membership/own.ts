@@ -97,3 +97,8 @@ export function withOwnership(
 function withPort({ name, address, port = gossipPort, status, tags }: Member): Member {
   return { name, address, port, status, tags };
 }
+
+/** What makes a member count as a guest. The second pattern matches the suffix of an advertised member. */
+export function guestPatternsOf(name: string): string[] {
+  return [name, `${name}.s*`];
+}

@@ -108,7 +108,7 @@ export function planAgents(
     return members.map((member, index) => {
       const { container = {}, ...extensionFields } =
         extension.groups.get(group)?.member?.(index) ?? {};
-      const workload = planWorkload(settings, member, recorded, files);
+      const workload = planWorkload({ ...input, joiners: placed.joiners }, member, recorded, files);
       return {
         ...plan(member, {
           ...container,

@@ -11,12 +11,16 @@ export interface ClusterExtension {
   readonly networks: readonly string[];
   /** The names of the layer's containers, which must be free on the engine. */
   readonly containerNames: readonly string[];
+  /** Whether the layer starts programs of its own, which must not wait for unrelated workloads. Default: false. */
+  readonly hasPrograms?: boolean;
 }
 
 /** What differs for the members of one group. */
 export interface GroupExtension {
   /** Additional tags. Default: none. */
   readonly tags?: Readonly<Record<string, string>>;
+  /** The port at which members reach the layer's program by the group's name. Default: none. */
+  readonly port?: number | undefined;
   /** The `ref` of a {@link DerivedImage}. Default: the group's Serf image. */
   readonly image?: string;
   /** Describes the member at a zero-based index, if members are containers. Default: an ordinary member. */

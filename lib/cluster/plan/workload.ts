@@ -6,12 +6,20 @@ import {
   unknownString,
 } from "../../naming/resourceTypes.ts";
 import type { ClusterSettings } from "../../settings/types.ts";
+import { dependenciesOf } from "../containers/dependencies.ts";
 import { hashOf } from "../containers/description.ts";
 import { secretFilesOf } from "../containers/userContainer.ts";
 import type { MemberWorkload, WorkloadFiles } from "../containers/workload.ts";
 import { readUploads } from "../files/uploads.ts";
+import type { ClusterExtension } from "./extension.ts";
 import type { PlacedMember } from "./members.ts";
 import { secretsRevision } from "./secretsRevision.ts";
+
+interface WorkloadContext {
+  readonly settings: ClusterSettings;
+  readonly extension: ClusterExtension;
+  readonly joiners: readonly PlacedMember[];
+}
 
 export interface RecordedWorkloads {
   /** Default: the state has no workloads. */
@@ -35,13 +43,16 @@ export function readWorkloadFiles({ groups }: ClusterSettings, group: string): W
  * replaces the member even if the setting turns out to be the same.
  */
 export function planWorkload(
-  { groups, secrets }: ClusterSettings,
-  { name, id, group }: PlacedMember,
+  { settings: { groups, secrets }, extension, joiners }: WorkloadContext,
+  member: PlacedMember,
   { resources = [], savedPlan }: RecordedWorkloads,
   workloadFiles: WorkloadFiles,
 ): MemberWorkload | undefined {
-  const workload = groups.find((candidate) => candidate.name === group)?.workload;
+  const { name, id, group } = member;
+  const workloadOf = (wanted: string) => groups.find(({ name }) => name === wanted)?.workload;
+  const workload = workloadOf(group);
   if (workload === undefined) return undefined;
+  const portOf = (other: string) => workloadOf(other)?.port ?? extension.groups.get(other)?.port;
   const { image, build, ...rest } = workload;
   const files = secretFilesOf(workload, secrets);
   const isPlanned = hasUnknownLabel(savedPlan, id, secretsRevisionLabel);
@@ -50,6 +61,8 @@ export function planWorkload(
     ...workloadFiles,
     source: image ?? build!.context,
     hostname: id,
+    group,
+    dependencies: dependenciesOf(member, workload.after, joiners, portOf),
     secretsRevision: containsUnknown([workload, ...files.values()])
       ? unknownString
       : secretsRevision(name, files, resources, isPlanned),

@@ -9,7 +9,6 @@ import { programErrors } from "../program.ts";
 import { setSecret } from "../strings.ts";
 import { appTopologyErrors, balancerTopologyErrors, isMultiHost } from "../topologyRules.ts";
 import type { DeploymentFacts, Settings } from "../types.ts";
-import { quote } from "../values/reader.ts";
 import { hasInstances } from "./app.ts";
 import type { BalancedApp } from "./balancedApps.ts";
 import type { BalancerTls } from "./balancer.ts";
@@ -26,7 +25,6 @@ export function appErrors(settings: Settings, facts: DeploymentFacts): string[] 
   const peakInstances = maxInstances(groups);
   return [
     ...balancerErrors(settings),
-    ...afterErrors(groups),
     ...sharedVolumeErrors(groups),
     ...appPortErrors(settings),
     ...aliasErrors(groups),
@@ -66,48 +64,6 @@ function groupErrors(
         "that tag; rename the tag",
     ...programErrors(setting, app, { ...facts, secrets: settings.secrets }),
   ];
-}
-
-function afterErrors(groups: readonly AppGroup[]): string[] {
-  const dependenciesOf = ({ app }: AppGroup) => app?.after ?? [];
-  const errors = groups
-    .flatMap((group) =>
-      dependenciesOf(group).map((name) => {
-        const setting = `groups.${group.name}.app.after has ${quote(name)}`;
-        const other = groups.find((candidate) => candidate.name === name);
-        if (other?.app === undefined) {
-          const allowedNames = groups
-            .filter((candidate) => candidate.app && candidate !== group)
-            .map((candidate) => candidate.name);
-          return `${setting}, but must name other groups with an app: ${allowedNames.join(", ") || "there is none"}`;
-        }
-        if (!hasInstances(other.app)) {
-          return `${setting}, whose container is your own, and may start at any time; remove it`;
-        }
-        if (other.app.schedule !== undefined) {
-          return `${setting}, which runs only by its schedule; remove it`;
-        }
-        return other.count === 0 && `${setting}, but groups.${name}.count is 0; remove one of them`;
-      }),
-    )
-    .filter((error) => error !== false);
-  if (errors.length > 0) return errors;
-  // A group without dependencies or without dependents is not in a cycle. Removing such groups repeatedly leaves the
-  // cycles.
-  const cycle = groups.reduce(
-    (rest) =>
-      rest.filter(
-        (group) =>
-          rest.some(({ name }) => dependenciesOf(group).includes(name)) &&
-          rest.some((other) => dependenciesOf(other).includes(group.name)),
-      ),
-    groups,
-  );
-  if (cycle.length === 0) return [];
-  const links = cycle.map(
-    (group) => `groups.${group.name}.app.after is ${dependenciesOf(group).join(", ")}`,
-  );
-  return [`${links.join(", and ")}, so that each waits for itself; remove one`];
 }
 
 function balancerErrors(settings: Settings): string[] {

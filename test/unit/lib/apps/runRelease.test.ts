@@ -1,6 +1,6 @@
 // A whole release of a worker whose containers are on the second of two engines.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { AppRelease } from "../../../../lib/apps/releaseInput.ts";
+import type { AppRelease, OtherApp } from "../../../../lib/apps/releaseInput.ts";
 import { readMarks } from "../../../../lib/apps/releaseMarks.ts";
 import { runRelease } from "../../../../lib/apps/runRelease.ts";
 import { DockerSite } from "../../../../lib/apps/site.ts";
@@ -35,7 +35,7 @@ beforeEach(() => {
 
 afterEach(() => vi.restoreAllMocks());
 
-function release(settings: Partial<AppRelease> = {}) {
+function release(settings: Partial<AppRelease> = {}, others?: OtherApp[]) {
   const instances = [{ id: "web-1", member: "web-1", container: "next", engine }];
   const app = {
     group: "web",
@@ -45,7 +45,12 @@ function release(settings: Partial<AppRelease> = {}) {
     startTimeout: 9,
     stopTimeout: 9,
   };
-  const input = { labels, engines: [first, engine] as const, apps: [{ ...app, ...settings }] };
+  const input = {
+    labels,
+    engines: [first, engine] as const,
+    apps: [{ ...app, ...settings }],
+    others,
+  };
   return runRelease(input, { checks: undefined, versions: [] }, new AbortController().signal);
 }
 
@@ -70,6 +75,19 @@ test("a new container that exits is not restarted by Docker, and the previous on
   expect(policies).toEqual(["no"]);
   expect(previous).toMatchObject({ state: "running", restartPolicy: "always" });
   expect(await marks()).toEqual({ previous: true, next: false });
+});
+
+test("the apps of other releases keep running, and their new containers stay unreleased", async () => {
+  const ofShop = { ...labels, "serf.role": "app", "serf.group": "shop", "serf.member": "shop-1" };
+  const serving = add("serving", "app", { labels: ofShop, restartPolicy: "always" });
+  const waiting = add("waiting", "app", { labels: ofShop, state: "created" });
+  await release({}, [{ group: "shop", image: "shop:2" }]);
+  expect([serving.state, serving.restartPolicy, waiting.state]).toEqual([
+    "running",
+    "always",
+    "created",
+  ]);
+  expect(await marks()).toEqual({ previous: false, next: true, serving: true, waiting: false });
 });
 
 test.each([

@@ -113,11 +113,20 @@ test("an old pulled image is removed on each engine, unless a kept version or a 
   for (const engine of engines) for (const id of ids) engine.addImage(id);
   engines[1].addContainer("job", { image: "used" });
   const versionOf = (id: string) => ({ web: image(id, true) });
-  await removeOldImages(labels, engines, [versionOf("kept")], ids.map(versionOf));
+  await removeOldImages({ labels, engines }, [versionOf("kept")], ids.map(versionOf));
   expect(engines.map(({ images }) => images.map(({ id }) => id))).toEqual([
     ["kept"],
     ["kept", "used"],
   ]);
+});
+
+test("the image that another release has yet to start is not removed", async () => {
+  const engine = new FakeEngine();
+  for (const id of ["old", "wanted"]) engine.addImage(id);
+  const earlier = ["old", "wanted"].map((id) => ({ shop: image(id, true) }));
+  const others = [{ group: "shop", image: "wanted" }];
+  await removeOldImages({ labels, engines: [engine], others }, [], earlier);
+  expect(engine.images.map(({ id }) => id)).toEqual(["wanted"]);
 });
 
 test("a user's untagged image gets a tag only if the engine does not list it, since the provider would miss it", async () => {
@@ -125,6 +134,6 @@ test("a user's untagged image gets a tag only if the engine does not list it, si
   for (const id of ["listed", "parent"]) engine.addImage(id);
   engine.answers["GET /images/json"] = () => [{ Id: "listed", RepoTags: [] }];
   const kept = ["listed", "parent"].map((id) => ({ web: image(id) }));
-  await removeOldImages(labels, [engine], kept, kept);
+  await removeOldImages({ labels, engines: [engine] }, kept, kept);
   expect(engine.images.map(({ names }) => names.length)).toEqual([0, 1]);
 });

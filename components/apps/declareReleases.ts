@@ -1,0 +1,72 @@
+import * as pulumi from "@pulumi/pulumi";
+import { imageRefOf } from "../../lib/apps/plan/images.ts";
+import { planReleases } from "../../lib/apps/plan/releases.ts";
+import type { ReleaseInput } from "../../lib/apps/releaseInput.ts";
+import { engineNamed } from "../../lib/docker/engine.ts";
+import { type Stored, storedEngine, storedEngines } from "../../lib/docker/storedEngines.ts";
+import { balancerGroup } from "../../lib/settings/apps/groups.ts";
+import type { StackEngines } from "../cluster/engines.ts";
+import type { App } from "./app.ts";
+import { verifyRelease } from "./completion.ts";
+import type { AppsPlan } from "./layer.ts";
+import { Release } from "./release.ts";
+
+export interface DeclaredRelease {
+  readonly release: Release;
+  /** Resolves to whether it has succeeded. */
+  readonly hasSucceeded: Promise<boolean>;
+}
+
+/**
+ * @param apps the apps other than jobs, by group.
+ * @returns the release that waits for no workload, and then the others.
+ */
+export function declareReleases(
+  plan: AppsPlan,
+  engines: StackEngines,
+  apps: ReadonlyMap<string, App>,
+  agents: pulumi.Resource,
+): DeclaredRelease[] {
+  const { labels, link, nameOf, order } = plan;
+  const planned = plan.apps.filter(({ group }) => apps.has(group));
+  return planReleases(planned).map(({ name, apps: own, after }) => {
+    const starts = own.map(({ group }) => group);
+    const declared = starts.map((group) => apps.get(group)!);
+    const others = planned
+      .filter((other) => !own.includes(other))
+      .map((other) => ({ ...apps.get(other.group)!.routed, image: imageRefOf(plan, other) }));
+    const input: pulumi.Output<Stored<ReleaseInput>> = pulumi.output({
+      labels,
+      engines: storedEngines(engines),
+      apps: declared.map(({ released }) => released),
+      balancing: balancingOf(plan, engines),
+      unrecorded: plan.appState.unrecordedRelease,
+      others: others.length > 0 ? others : undefined,
+    });
+    const dependsOn = order.turnAfter(after).then(() => [agents, ...declared]);
+    const release = new Release(nameOf(name), { input }, { ...link, dependsOn });
+    const containers = declared.flatMap((app) => app.containers);
+    const verify = () => verifyRelease(release.command, containers);
+    return { release, hasSucceeded: order.run({ starts, after }, verify) };
+  });
+}
+
+/** The balancers and their configuration; undefined if the stack has no balancer. */
+function balancingOf({ agents, balancer, settings }: AppsPlan, engines: StackEngines) {
+  if (balancer === undefined) return undefined;
+  const { guests, secrets, subnet } = settings;
+  const certificate = balancer.settings.tls?.certificate;
+  return {
+    settings: balancer.settings,
+    revision: balancer.revision,
+    subnet,
+    apps: balancer.apps.map((app) => ({ ...app, guests })),
+    certificate: certificate === undefined ? undefined : pulumi.secret(secrets[certificate]!),
+    balancers: agents.joiners
+      .filter(({ group }) => group === balancerGroup)
+      .map((member) => {
+        const engine = engineNamed(engines, member.engine);
+        return { container: member.name, engine: storedEngine(engine), ...engine.storage.files };
+      }),
+  };
+}
