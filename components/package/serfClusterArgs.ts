@@ -395,7 +395,7 @@ export interface SerfAppArgs {
    * digits, dots, dashes and underscores. Default: none.
    */
   readonly aliases?: readonly string[];
-  /** The groups whose apps must be healthy before this app starts: a list of names. Default: none. */
+  /** The groups whose apps or workloads must be ready before this app starts: a list of names. Default: none. */
   readonly after?: readonly string[];
   /**
    * The program to run instead of the image's entrypoint and default command: a list of strings, or one string with
