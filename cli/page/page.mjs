@@ -75,9 +75,10 @@ const sum = (numbers) =>
 const formatLatency = (latency) =>
   typeof latency === "number" ? `${latency.toFixed(latency < 1 ? 2 : 1)} ms` : (latency ?? "");
 
-/** What is wrong with a member or its app; empty if nothing is. @param {MemberStatus} member */
-function problemOf({ status, app, seenBy }) {
+/** What is wrong with a member or its program; empty if nothing is. @param {MemberStatus} member */
+function problemOf({ status, app, workload, seenBy }) {
   if (status !== "alive") return status;
+  if (workload?.isReady === false) return "not ready";
   if (app && !["up", "running"].includes(app.status)) return `app ${app.status}`;
   const statuses = Object.values(seenBy).filter((latency) => typeof latency === "string");
   return statuses.some((latency) => latency !== "alive") ? "not seen by all" : "";
@@ -93,7 +94,7 @@ function latencyOf({ name, seenBy }) {
 
 /** @param {HTMLElement} element @param {MemberStatus} member */
 function showMember(element, member) {
-  const { name, app, status } = member;
+  const { name, app, workload, status } = member;
   const problem = problemOf(member);
   const button = /** @type {HTMLButtonElement} */ (element.firstElementChild);
   button.dataset["state"] = problem === "" ? "well" : status === "alive" ? "weak" : "gone";
@@ -103,7 +104,8 @@ function showMember(element, member) {
   button.onclick = () => select(name === selected ? "" : name);
   setText("b", shortName(name), button);
   setText("small", latencyOf(member), button);
-  const load = app?.rate === undefined ? (app?.status ?? status) : `${app.rate} requests/s`;
+  const idle = app?.status ?? (workload ? "ready" : status);
+  const load = app?.rate === undefined ? idle : `${app.rate} requests/s`;
   setText("span", problem || load, button);
 }
 
@@ -123,14 +125,16 @@ function showDetail() {
   const member = state.status.members.find(({ name }) => name === selected);
   find("#detail").hidden = member === undefined;
   if (member === undefined) return;
-  const { name, memberName = name, address, port, status, app, seenBy } = member;
+  const { name, memberName = name, address, port, status, app, workload, seenBy } = member;
   const latencies = Object.entries(seenBy).map(
     ([from, latency]) => `${shortName(from)} ${formatLatency(latency)}`,
   );
   setText("#detail h2", memberName);
   renderRows(find("#detail ul"), [
     ["member", `${status} at ${address}${port === undefined ? "" : `:${port}`}`],
-    ["app", app ? `${app.status}, ${app.image ?? "your own"}` : "none"],
+    workload
+      ? ["workload", workload.failure ?? "ready"]
+      : ["app", app ? `${app.status}, ${app.image ?? "your own"}` : "none"],
     ["failed", `${app?.failed ?? 0} requests`],
     ["seen by", latencies.join(", ")],
   ]);

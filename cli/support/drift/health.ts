@@ -67,7 +67,7 @@ export async function unhealthyInstances(
   return found.flat();
 }
 
-/** The workloads that have exited, whose port is closed, or which have only just started. */
+/** The workloads that have exited, fail their checks, or have only just started. */
 export async function unreadyWorkloads(
   containers: readonly FoundContainer[],
 ): Promise<UnhealthyInstance[]> {

@@ -1,5 +1,6 @@
 /** The status of each member and group, with their apps. */
 import type { BalancedServer } from "../../../lib/apps/balancer/control.ts";
+import { hasWorkload } from "../../../lib/cluster/containers/readiness.ts";
 import { memberNameOf, type OwnMember, ownMembers } from "../../../lib/cluster/membership/own.ts";
 import { summarizeNames } from "../../../lib/cluster/membership/rollout.ts";
 import { withAgent, membersSeenBy, type View } from "../../../lib/cluster/membership/views.ts";
@@ -15,6 +16,7 @@ import { gossipPort } from "../../../lib/serf/config.ts";
 import type { Member } from "../../../lib/serf/members.ts";
 import { roundTrip } from "../../../lib/serf/messages.ts";
 import { appTag } from "../../../lib/settings/apps/groups.ts";
+import type { UnhealthyInstance } from "../drift/health.ts";
 import type { DriftObservation } from "../drift/inspect.ts";
 
 export interface MemberStatus {
@@ -30,7 +32,15 @@ export interface MemberStatus {
   readonly status: string;
   /** Undefined if the member has no app. */
   readonly app: MemberApp | undefined;
+  /** Default: the member has no workload. */
+  readonly workload?: MemberWorkload | undefined;
   readonly seenBy: Readonly<Record<string, number | string>>;
+}
+
+interface MemberWorkload {
+  readonly isReady: boolean;
+  /** Why it is not ready, as the rest of a sentence that begins with the workload. */
+  readonly failure?: string;
 }
 
 interface MemberApp {
@@ -77,9 +87,22 @@ export function membersOf(observed: ObservedMembers, reachability: Reachability)
       address,
       status: stoppedState(agentContainer) ?? seen.get(name)?.status ?? "missing",
       app: instance || server ? app : undefined,
+      workload: workloadOf(observed, name),
       seenBy: reachability.get(name) ?? {},
     };
   });
+}
+
+function workloadOf(
+  { containers, unready = [] }: ObservedMembers,
+  name: string,
+): MemberWorkload | undefined {
+  const container = containers.find((found) => found.name === name);
+  if (container === undefined || !hasWorkload(container)) return undefined;
+  const failure =
+    unready.find(({ member }) => member === name)?.failure ??
+    (container.isRunning ? undefined : "is not running");
+  return failure === undefined ? { isReady: true } : { isReady: false, failure };
 }
 
 /** Docker's state of a container that is not running; undefined if the container is running or missing. */
@@ -100,6 +123,8 @@ export interface GroupStatus {
   readonly group: string;
   readonly expected: number;
   readonly alive: number;
+  /** How many of its workloads are ready. Default: it has none. */
+  readonly ready?: number;
   readonly app: GroupApp | undefined;
 }
 
@@ -118,15 +143,13 @@ interface GroupApp {
 interface ObservedMembers extends Pick<DriftObservation, "expected" | "members" | "containers"> {
   /** The balancer's servers; undefined if there is no balancer, or it does not respond. */
   readonly servers: readonly BalancedServer[] | undefined;
+  /** The workloads that are not ready. Default: none. */
+  readonly unready?: readonly UnhealthyInstance[];
 }
 
 /** The groups in the order of the expected members, and then those that a failed `up` has not removed. */
-export function groupsOf({
-  expected,
-  members = [],
-  containers,
-  servers,
-}: ObservedMembers): GroupStatus[] {
+export function groupsOf(observed: ObservedMembers): GroupStatus[] {
+  const { expected, members = [], containers, servers } = observed;
   const alive = new Set(members.filter(({ status }) => status === "alive").map(({ name }) => name));
   const serving = containers.filter(
     ({ isRunning, labels }) => isRunning && labels[roleLabel] === appRole,
@@ -147,6 +170,7 @@ export function groupsOf({
     const groupServers = isBalanced
       ? servers?.filter(({ backend }) => backend === group)
       : undefined;
+    const workloads = wanted.flatMap(({ name }) => workloadOf(observed, name) ?? []);
     const hasInstances = instances.length > 0;
     const app = {
       images: [...new Set(instances.flatMap(({ labels }) => labels[appLabel] ?? []))],
@@ -158,6 +182,7 @@ export function groupsOf({
       group,
       expected: wanted.length,
       alive: wanted.filter(({ name }) => alive.has(name)).length,
+      ...(workloads.length > 0 && { ready: workloads.filter(({ isReady }) => isReady).length }),
       app: hasInstances || groupServers !== undefined ? app : undefined,
     };
   });
@@ -165,13 +190,18 @@ export function groupsOf({
 
 /** The table that `npm run status` prints first. */
 export function groupRows(groups: readonly GroupStatus[]): string[][] {
-  const rows = groups.map(({ group, alive, expected, app }) => [
+  const ifWorkloads = (cell: string) => (groups.some((group) => "ready" in group) ? [cell] : []);
+  const rows = groups.map(({ group, alive, ready, expected, app }) => [
     group,
     `${alive} of ${expected}`,
+    ...ifWorkloads(ready === undefined ? "" : `${ready} of ${expected}`),
     app === undefined ? "" : app.images.join(", ") || "your own",
     ...[app?.running, app?.up, app?.rate].map((count) => String(count ?? "")),
   ]);
-  return [["GROUP", "MEMBERS", "APP", "RUNNING", "GET REQUESTS", "REQUESTS/S"], ...rows];
+  return [
+    ["GROUP", "MEMBERS", ...ifWorkloads("READY"), "APP", "RUNNING", "GET REQUESTS", "REQUESTS/S"],
+    ...rows,
+  ];
 }
 
 /** The table of the members that do not belong to the stack, a row for each address. */

@@ -70,7 +70,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     unreadyWorkloads(containers),
     topology.readReleases(containers),
   ]);
-  const withServers = { ...observed, servers };
+  const withServers = { ...observed, servers, unready };
   return {
     groups: groupsOf(withServers),
     members: membersOf(withServers, reachability),

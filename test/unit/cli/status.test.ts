@@ -51,13 +51,18 @@ test("a peer that is not joined makes it unhealthy", async () => {
   expect(printed.join()).toContain("The peer other:25000 has another gossip key.");
 });
 
-test("a workload that is not ready makes it unhealthy", async () => {
-  engine.addContainer("web-1", {
-    labels: { ...labels, "serf.role": "joiner", [workloadLabel]: "web:1" },
-    run: () => "its workload has only just started",
+test("a workload that is not ready makes it unhealthy, and the table counts those that are", async () => {
+  const expected = ["web-1", "web-2", "web-3"].map((name, index) => {
+    engine.addContainer(name, {
+      labels: { ...labels, "serf.role": "joiner", [workloadLabel]: "web:1" },
+      state: index === 2 ? "exited" : "running",
+      run: () => (index === 0 ? "its workload has only just started" : ""),
+    });
+    return { name, address: "", tags: { role: "web" } };
   });
-  expect(await statusWith({ containers: await listContainers(engine, labels) })).toBe(1);
+  expect(await statusWith({ expected, containers: await listContainers(engine, labels) })).toBe(1);
   expect(printed.join()).toContain("The workload of web-1 has only just started");
+  expect(printed.join()).toMatch(/MEMBERS +READY.*\nweb +0 of 3 +1 of 3\n/);
 });
 
 test("a stack whose first `up` has not completed has no status", async () => {
