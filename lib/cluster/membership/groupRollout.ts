@@ -38,7 +38,7 @@ export interface GroupView {
 
 /** @param agents the members without a workload that count. */
 export function viewOfGroup(
-  { members }: WorkloadGroup,
+  { members, replaced }: WorkloadGroup,
   agents: readonly string[],
   observed: RolloutView,
   states: WorkloadStates,
@@ -57,6 +57,11 @@ export function viewOfGroup(
   const agentsDown = downMembers(among(observed, agents));
   for (const [name, reason] of evaluateStep(ready, cluster, agentsDown).failures)
     down.set(name, reason);
+  // A version that exits after `minUptime` is ready between its restarts, and must not spread in the next `up`.
+  for (const name of ready) {
+    if (states.get(name)!.isCrashLooping && !replaced.includes(name))
+      down.set(name, "its container has just been restarted");
+  }
   return { states, down, broken, agentsDown };
 }
 

@@ -104,6 +104,15 @@ describe("after a failed change", () => {
     expect(taken()).toEqual(["seed", "web-1", "web-2"]);
   });
 
+  test("a version that is ready between its restarts reaches no further member", async () => {
+    const groups = { web: web({ exitsAfter: 9 }, 5) };
+    await up({ web: web(first, 5) }, 1);
+    expect(await up(groups, 1)).toMatch(/has stopped/);
+    await vi.advanceTimersByTimeAsync(30_000);
+    expect(await up(groups, 1)).toMatch(/were not replaced/);
+    expect(taken()).toEqual([]);
+  });
+
   test("a version that is up itself, but has taken its peers down, can be reverted", async () => {
     await up({ db: db(first) });
     expect(await up({ db: db({ poisons: true }) })).toMatch(/has stopped.*db-2: its workload/s);

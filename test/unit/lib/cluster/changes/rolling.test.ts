@@ -1,5 +1,9 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { changedMembers, rolloutSettings } from "../../../../../lib/cluster/changes/rolling.ts";
+import {
+  changedMembers,
+  rolloutSettings,
+  workloadGroups,
+} from "../../../../../lib/cluster/changes/rolling.ts";
 import { Generations } from "../../../../../lib/cluster/observe/generations.ts";
 import { containersOf, planAgents, specOf } from "../../../../../lib/cluster/plan/agents.ts";
 import { readRecordedState } from "../../../../../lib/cluster/state/recorded.ts";
@@ -173,4 +177,51 @@ test("the host's agent is queried where it runs, if the host joins", () => {
   expect(hostOf({ hostAgentIn: "container" })).toMatchObject({
     view: { kind: "container", name: "serf-test-host" },
   });
+});
+
+describe("the groups with a workload", () => {
+  /** @param found the containers of db from the first on, each with its age and whether it has the wanted spec. */
+  function planned(workload: object | undefined, found: readonly [number, boolean][]) {
+    const groups = JSON.stringify({ db: { count: 3, workload } });
+    const settings = parseSettings({ groups, maxUnavailable: "2" }, place);
+    const recorded = readRecordedState([]);
+    const { joiners } = planAgents(planInput(settings, names), recorded);
+    const members = joiners.filter(({ group }) => group === "db");
+    const containers = found.map(([age, isWanted], index) => {
+      const { name, container } = members[index]!;
+      const spec = isWanted ? specOf(container) : "other";
+      const labels = { "serf.spec": spec, "serf.generation": "1", "serf.workload": "db:1" };
+      const state = { isRunning: true, created: 1000 - age };
+      return { id: name, name, ...state, labels, published: [], engine: onlyEngine };
+    });
+    const inventory = { ...emptyInventory, containers };
+    return workloadGroups(settings, joiners, new Generations(recorded, { inventory }));
+  }
+
+  const image = "db:1";
+
+  test("change one member at a time if they have volumes, and have their own timeout", () => {
+    expect(planned({ image }, [])).toMatchObject([{ name: "db", limit: 2, timeout: 65 }]);
+    const workload = { image, volumes: { data: "/data" }, startTimeout: 300 };
+    expect(planned(workload, [])).toMatchObject([{ limit: 1, timeout: 305 }]);
+  });
+
+  test("include one that is losing its workload", () => {
+    expect(planned(undefined, [])).toEqual([]);
+    expect(planned(undefined, [[1, false]])).toMatchObject([{ replaced: ["serf-test-db-1"] }]);
+  });
+
+  test.each([
+    [true, 1],
+    [false, 9],
+  ])(
+    "are reverted (%s) only if the member with another spec is the newer one",
+    (isReverted, age) => {
+      const found: [number, boolean][] = [
+        [age, false],
+        [5, true],
+      ];
+      expect(planned({ image }, found)).toMatchObject([{ isReverted }]);
+    },
+  );
 });

@@ -1,4 +1,5 @@
-import { beforeEach, expect, test } from "vitest";
+import { setTimeout } from "node:timers/promises";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 import { prepareDestroy } from "../../../../../lib/apps/teardown.ts";
 import { leaveInOrder } from "../../../../../lib/cluster/membership/leave.ts";
 import {
@@ -7,6 +8,11 @@ import {
 } from "../../../../../lib/cluster/teardown/teardown.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
 import { FakeEngine } from "../../../support/fakeEngine.ts";
+
+vi.mock(import("../../../../../lib/host/run.ts"), async (original) => ({
+  ...(await original()),
+  pause: () => setTimeout(10),
+}));
 
 const labels = labelsOf("serf", "test");
 let engine: FakeEngine;
@@ -32,6 +38,33 @@ test("a member leaves alone in its rollout slot, and with all others when the cl
   expect(remaining()).toEqual(["joiner-1", "joiner-3"]);
   await removeAllAgents({ labels, engines: [engine] }, prepareDestroy);
   expect(remaining()).toEqual([]);
+});
+
+describe("members that leave from the highest index down", () => {
+  const leave = (name: string) =>
+    leaveInOrder(engine, { name, turn: 0, labels, highestFirstOn: [] });
+
+  beforeEach(() => {
+    for (const name of ["db-9", "db-10", "db-11"])
+      engine.addContainer(name, {
+        labels: { ...labels, "serf.role": "joiner", "serf.group": "db" },
+      });
+  });
+
+  test("do so in whichever order their scripts start", async () => {
+    await Promise.all(
+      ["db-9", "db-10", "db-11"].map((name, index) =>
+        setTimeout(20 * index).then(() => leave(name)),
+      ),
+    );
+    const stops = engine.requests.flatMap((request) => /(db-\d+)\/stop/.exec(request)?.[1] ?? []);
+    expect(stops).toEqual(["db-11", "db-10", "db-9"]);
+  });
+
+  test("do not wait for ever for a member that stays", async () => {
+    await leave("db-10");
+    expect(remaining()).toEqual(["joiner-1", "joiner-2", "db-9", "db-11"]);
+  });
 });
 
 test("given a volume, only the members that read it leave", async () => {
