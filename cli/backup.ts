@@ -1,7 +1,8 @@
-/** `npm run backup`: writes the volumes of an app to a local file. */
+/** `npm run backup`: writes the volumes of a group to a local file. */
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { writeBackup } from "../lib/cluster/data/backup/backup.ts";
+import { rejoinMembers } from "../lib/cluster/data/backup/rejoin.ts";
 import { volumesToBackUp } from "../lib/cluster/data/backup/selection.ts";
 import { withReleaseLock } from "../lib/apps/releaseLock.ts";
 import { UserError } from "../lib/host/errors.ts";
@@ -18,8 +19,8 @@ import { ownerOf } from "./support/stack/state.ts";
 const commandLine = {
   command: "npm run backup",
   purpose:
-    "Writes the volumes of an app to a local file, for example db.tar.gz. The containers that use them are paused meanwhile.",
-  positionals: ["APP", "FILE"],
+    "Writes the volumes of a group to a local file, for example db.tar.gz. The containers that use them are paused meanwhile.",
+  positionals: ["GROUP", "FILE"],
   state: "usable",
 } as const;
 
@@ -30,8 +31,9 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...ta
   }
   await requireEngine(target.engine);
   await requireOwnCluster(target, "Nothing was written");
+  const { labels } = ownerOf(target);
   // A release would start containers that are not paused.
-  return await withReleaseLock(ownerOf(target).labels, async () => {
+  return await withReleaseLock(labels, async () => {
     const { taken: volumes, leftOut } = volumesToBackUp(
       target.stack,
       group,
@@ -43,7 +45,11 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...ta
     const { prefix } = namesOf(project, target.stack);
     const { engine } = volumes[0]!;
     const source = { group, prefix, volumes, provideImage: () => attributesImage(engine, target) };
-    const hasResumed = await interruptible((signal) => writeBackup(engine, source, file, signal));
+    const hasResumed = await interruptible((signal) =>
+      writeBackup(engine, source, file, signal).finally(() =>
+        rejoinMembers(target.engines, labels, group),
+      ),
+    );
     const megabytes = (Number(sizeOf(file)) / 2 ** 20).toFixed(1);
     print(`Wrote ${volumes.map(({ name }) => name).join(", ")} to ${typed} (${megabytes} MB).`);
     return hasResumed ? 0 : 1;

@@ -1,4 +1,4 @@
-/** `npm run restore`: fills the volumes of an app from a backup. */
+/** `npm run restore`: fills the volumes of a group from a backup. */
 import { isNamedAfter, verifyArchive } from "../lib/cluster/data/backup/archive.ts";
 import { restoreBackup } from "../lib/cluster/data/backup/restore.ts";
 import { volumesToRestore } from "../lib/cluster/data/backup/selection.ts";
@@ -20,8 +20,8 @@ import { ownerOf } from "./support/stack/state.ts";
 const commandLine = {
   command: "npm run restore",
   purpose:
-    "Fills the volumes of an app from a backup, before the app starts. A volume that has data is never overwritten.",
-  positionals: ["APP", "FILE"],
+    "Fills the volumes of a group from a backup, before its app or workload starts. A volume that has data is never overwritten.",
+  positionals: ["GROUP", "FILE"],
   state: "usable",
 } as const;
 
@@ -32,14 +32,14 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...in
     throw new UserError(`FILE is "${typed}", but there is no such file; name a backup.`);
   }
   const manifest = await verifyArchive(file);
-  const otherApp = new UserError(
-    `APP is "${group}", but ${typed} is a backup of ${manifest.group}; name that app, or another file.`,
+  const otherGroup = new UserError(
+    `GROUP is "${group}", but ${typed} is a backup of ${manifest.group}; name that group, or another file.`,
   );
   if (manifest.group !== group && !manifest.volumes.some(({ name }) => isNamedAfter(group, name)))
-    throw otherApp;
+    throw otherGroup;
   if (settings.value("swarm") === "services") {
     throw new UserError(
-      `Stack ${stack} has swarm: services, where apps have no volumes, so nothing was restored.`,
+      `Stack ${stack} has swarm: services, where groups have no volumes, so nothing was restored.`,
     );
   }
   // A stack without the setting `engines` takes a backup from any engine.
@@ -66,7 +66,7 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...in
     manifest,
     group,
   );
-  if (part.volumes.length === 0 && manifest.group !== group) throw otherApp;
+  if (part.volumes.length === 0 && manifest.group !== group) throw otherGroup;
   for (const [other, volumes] of Map.groupBy(others, (volume) => volume.group)) {
     printNote(
       `Left out, since they are the data of the group ${other}: ${volumes.map(({ name }) => name).join(", ")}. ` +

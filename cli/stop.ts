@@ -22,7 +22,7 @@ const commandLine = {
   purpose: `Destroys what ${ownCommand("start")} created.`,
   options: {
     volumes: {
-      help: "also removes the volumes of apps, with their data, unless retainData is true",
+      help: "also removes the volumes of apps and workloads, with their data, unless retainData is true",
     },
     yes: {
       help:
@@ -39,7 +39,7 @@ const commandLine = {
 } as const;
 
 await command(commandLine, async ({ options, isNamed, ...selected }) => {
-  const { yes = false, state: states, volumes: removesAppData } = options;
+  const { yes = false, state: states, volumes: removesData } = options;
   const { stack, engine, exists, stateError } = selected;
   refuseProtected(selected);
   const owner = ownerOf(selected);
@@ -58,14 +58,14 @@ await command(commandLine, async ({ options, isNamed, ...selected }) => {
   if (isUp) {
     const code = await destroy(
       hasMoved ? await recordCurrentEngine(target) : target,
-      removesAppData,
+      removesData,
       states,
     );
     if (code !== 0) return code;
   } else {
     // Objects that the current state created but did not record need no --state option.
     const { [stateLabel]: currentStateId = [] } = owner.labels;
-    const consent = { yes, removesAppData, states: [...states, currentStateId].flat() };
+    const consent = { yes, removesData, states: [...states, currentStateId].flat() };
     const lost = await removeLost(target, consent);
     if (lost === undefined) return 1;
     removed.push(...lost);

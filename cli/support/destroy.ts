@@ -60,7 +60,7 @@ import { refreshOptions } from "./up.ts";
  */
 export async function destroy(
   target: Stack,
-  removesAppData = false,
+  removesData = false,
   states: readonly string[] = [],
 ): Promise<number> {
   const { stack, env, resources, engine, engines } = target;
@@ -76,7 +76,7 @@ export async function destroy(
       !inUse.has(name) &&
       !mayRemove(statesOf([{ labels }])[0]!, env, states),
   );
-  const isKeptByChoice = keptVolumes(target, removesAppData);
+  const isKeptByChoice = keptVolumes(target, removesData);
   const isKept = (name: string) =>
     isKeptByChoice(name) || foreignVolumes.some((volume) => volume.name === name);
   await refuseGuests(stack, owner.labels, withoutVolumes(found, isKept));
@@ -140,7 +140,7 @@ async function keepAppData(
   isKept: (volume: string) => boolean,
 ): Promise<void> {
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
-  // Either all app volumes are kept or none, so any app volume name works here.
+  // Either all data volumes are kept or none, so any such name works here.
   if (isKept(`${prefix}-app-1-data`))
     await Promise.all(engines.map((engine) => migrateAnonymousVolumes(engine, labels)));
 }
@@ -175,7 +175,7 @@ async function checkVolumes(target: Stack, owner: Owner): Promise<void> {
   }));
 }
 
-/** A state's Docker objects, including the app volumes inherited from earlier states. */
+/** A state's Docker objects, including the data volumes inherited from earlier states. */
 async function ownObjects(owner: Owner, engines: Engines): Promise<DockerObjects> {
   const { [projectLabel]: project, [stackLabel]: stack } = owner.labels;
   const all = await readObjects(labelsOf(project, stack), engines);
@@ -187,7 +187,7 @@ async function ownObjects(owner: Owner, engines: Engines): Promise<DockerObjects
 
 /** What the user has confirmed on the command line. */
 interface Consent {
-  readonly removesAppData?: boolean | undefined;
+  readonly removesData?: boolean | undefined;
   /** Whether the leftovers of this backend's state may be removed without a prompt. */
   readonly yes: boolean;
   /** The identities of other states, or `none`, whose leftovers may also be removed without a prompt. */
@@ -222,12 +222,12 @@ function mayRemove(
  */
 export async function removeLost(
   target: Stack,
-  { removesAppData, yes, states: namedStates }: Consent,
+  { removesData, yes, states: namedStates }: Consent,
 ): Promise<readonly Labels[] | undefined> {
   const { stack, settings, engines, env, stateError } = target;
   const labels = labelsOf(project, stack);
   const all = await readObjects(labels, engines);
-  const isKept = keptVolumes(target, removesAppData);
+  const isKept = keptVolumes(target, removesData);
   const objects = withoutVolumes(all, isKept);
   const states = statesOfObjects(objects);
   const agents = await hostAgentsOf(stack, objects.containers);
@@ -255,7 +255,7 @@ export async function removeLost(
     );
   }
   const unconfirmed = states.filter((state) => !mayRemove(state, env, namedStates));
-  const command = scriptLine("stop", `--stack ${stack} --yes${removesAppData ? " --volumes" : ""}`);
+  const command = scriptLine("stop", `--stack ${stack} --yes${removesData ? " --volumes" : ""}`);
   const nonInteractiveError = `Nothing was removed. \`${command}\` removes all of it.`;
   const isConfirmed = await (unconfirmed.length === 0
     ? confirmAtTerminal(summary, "Remove all of it?", nonInteractiveError, { isSure: yes })

@@ -15,7 +15,7 @@ import {
 import { namesOf, project } from "../../lib/naming/names.ts";
 import {
   describeObjects,
-  isAppVolume,
+  isDataVolume,
   readObjects,
   type DockerObjects,
   withoutVolumes,
@@ -85,7 +85,7 @@ export function ageText(seconds: number | null): string {
 /** How many states are read at once; each takes a run of Pulumi. */
 const readConcurrency = 4;
 
-/** Returns the stacks, and the app data volumes that no container uses. */
+/** Returns the stacks, and the data volumes that no container uses. */
 export async function readStacks(engine: Engine, env: NodeJS.ProcessEnv) {
   const [containers, networks, volumes, unused, swarmOwnershipRecords, info, up] =
     await Promise.all([
@@ -107,7 +107,7 @@ export async function readStacks(engine: Engine, env: NodeJS.ProcessEnv) {
   });
   const kept = unused.filter((volume) => {
     const stack = stackOf(volume);
-    return stack !== undefined && isAppVolume(labelsOf(project, stack), volume.name);
+    return stack !== undefined && isDataVolume(labelsOf(project, stack), volume.name);
   });
   return { stacks, kept };
 }
@@ -216,7 +216,7 @@ export async function prune(
   stacks: readonly ListedStack[],
   env: NodeJS.ProcessEnv,
   isSure: boolean,
-  removesAppData: boolean,
+  removesData: boolean,
 ): Promise<number> {
   const { expired, skipped, errors } = planPruning(stacks);
   for (const sentence of [...skipped, ...errors]) print(sentence);
@@ -224,11 +224,11 @@ export async function prune(
     if (skipped.length + errors.length === 0) print("No stack has outlived its ttl.");
     return errors.length === 0 ? 0 : 1;
   }
-  const options = ["--yes", ...(removesAppData ? ["--volumes"] : [])];
+  const options = ["--yes", ...(removesData ? ["--volumes"] : [])];
   const lines: string[] = [];
   for (const stack of expired) {
     lines.push(`${describeExpiry(stack)}. It has`);
-    lines.push(...(await describeRemovals(engine, stack.name, env, removesAppData)));
+    lines.push(...(await describeRemovals(engine, stack.name, env, removesData)));
   }
   const isConfirmed = await confirmAtTerminal(
     lines.join("\n"),
@@ -276,13 +276,13 @@ async function describeRemovals(
   engine: Engine,
   stack: string,
   env: NodeJS.ProcessEnv,
-  removesAppData: boolean,
+  removesData: boolean,
 ) {
   const target = await readStack(stack, env);
   const objects = await readObjects(
     ownerOf(target).labels,
     enginesFrom(target.settings.engines, engine),
   );
-  const removed = withoutVolumes(objects, keptVolumes(target, removesAppData));
+  const removed = withoutVolumes(objects, keptVolumes(target, removesData));
   return describeObjects(removed).map((line) => `  - ${line}`);
 }

@@ -1,13 +1,10 @@
 /** Describes the effect of a preview on the apps, in sentences. */
 import { entryOf } from "../cluster/data/dataGuard.ts";
 import { irreversibleNote } from "../apps/releaseOutcome.ts";
-import { isMap } from "../host/json.ts";
 import {
   appLabel,
   appRole,
-  engineLabel,
   groupLabel,
-  jobRole,
   labelsIn,
   portProxyRole,
   proxyRole,
@@ -18,10 +15,12 @@ import {
 } from "../naming/labels.ts";
 import { containerType, serviceType } from "../naming/resourceTypes.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
+import { abandonedDataWarnings, mountsIn, unusedDataNote } from "./data.ts";
 import { factsOf } from "./facts.ts";
 import {
   type Action,
   actionOf,
+  groupOf,
   inputsOf,
   isHidden,
   partsOf,
@@ -158,18 +157,12 @@ function unusedDataNotes(steps: readonly PreviewStep[]): string[] {
     (step) => partsOf(step.urn).type === containerType && labelsOf(step).get(roleLabel) === appRole,
   );
   const byGroup = Map.groupBy(instances, (step) => groupOf(step, labelsOf(step)));
-  return [...byGroup].flatMap(([group, groupSteps]) => {
-    if (!groupSteps.every(({ op }) => op === "delete")) return [];
-    const names = groupSteps
-      .flatMap(({ oldState }) => volumesIn(oldState))
-      .map(([, name]) => name)
-      .filter((name) => !isHidden(name));
-    if (names.length === 0) return [];
-    return `The data of ${group} stays on the engine, in ${[...new Set(names)].sort().join(", ")}.`;
-  });
+  return [...byGroup]
+    .filter(([, groupSteps]) => groupSteps.every(({ op }) => op === "delete"))
+    .flatMap(([group, groupSteps]) => unusedDataNote(group, groupSteps, steps));
 }
 
-/** Warns of changes that take the site down or start an app without its data. */
+/** Warns of changes that take the site down or start an app or a workload without its data. */
 export function siteWarnings(steps: readonly PreviewStep[], isUnderMaintenance = false): string[] {
   const balancers = steps
     .flatMap(instancesIn)
@@ -184,44 +177,6 @@ export function siteWarnings(steps: readonly PreviewStep[], isUnderMaintenance =
       : []),
     ...new Set(steps.flatMap(abandonedDataWarnings)),
   ];
-}
-
-/** Warns of folders whose data stays behind in another volume or on another Docker engine. */
-function abandonedDataWarnings(step: PreviewStep): string[] {
-  const { urn, op, oldState, newState } = step;
-  if (partsOf(urn).type !== containerType || op !== "replace") return [];
-  const labels = labelsOf(step);
-  if (![appRole, jobRole].includes(labels.get(roleLabel) ?? "")) return [];
-  const previousEngine = labelsIn(oldState?.inputs?.["labels"]).get(engineLabel);
-  const isMoved =
-    previousEngine !== undefined &&
-    !isHidden(previousEngine) &&
-    previousEngine !== labels.get(engineLabel);
-  const volumes = new Map(volumesIn(newState));
-  return volumesIn(oldState).flatMap(([path, name]) => {
-    const next = volumes.get(path);
-    if (next === undefined || [next, name, path].some(isHidden)) return [];
-    if (next === name && !isMoved) return [];
-    const where = isMoved ? `on the engine ${previousEngine}` : `in the volume ${name}`;
-    return [
-      `The app of ${groupOf(step, labels)} starts without its data in ${path}, which stays ${where}.`,
-    ];
-  });
-}
-
-function groupOf({ urn }: PreviewStep, labels: ReadonlyMap<string, string>): string {
-  const group = labels.get(groupLabel);
-  return group === undefined || isHidden(group) ? partsOf(urn).name : group;
-}
-
-function volumesIn(state: PreviewStep["oldState"]): [string, string][] {
-  const volumes = state?.inputs?.["volumes"];
-  // The volumes depend on the image, so a preview does not know them before that is built or pulled.
-  if (!Array.isArray(volumes)) return [];
-  return volumes
-    .filter(isMap)
-    .filter(({ volumeName }) => volumeName !== undefined)
-    .map(({ containerPath, volumeName }) => [String(containerPath), String(volumeName)]);
 }
 
 /** Describes what happens to the balancers and, if there are several, to their port proxies. */
@@ -272,7 +227,7 @@ function instancesIn(step: PreviewStep): InstanceChange[] {
   if (action !== "replace")
     return [{ ...change, action, count: action === "delete" ? countBefore : countAfter }];
   // A shared volume lets the old and the new container run side by side.
-  const hasData = volumesIn(step.oldState).some(([, name]) => !entryOf(name, change).isShared);
+  const hasData = mountsIn(step.oldState).some(({ name }) => !entryOf(name, change).isShared);
   const isRenewed = labels.has(stopFirstLabel) || hasData;
   return [
     {

@@ -1,5 +1,6 @@
 /** The inputs of a review: Pulumi's preview output, the pull request and the policy violations. */
 import { readFileSync } from "node:fs";
+import { groupLabel } from "../naming/labels.ts";
 import { compareNames } from "../serf/members.ts";
 import { type RecordedResource, unknownString } from "../naming/resourceTypes.ts";
 import { parseJson } from "../host/json.ts";
@@ -210,4 +211,10 @@ export function policySentences(violations: readonly PolicyViolation[]): string[
     return `${policy}${where}: ${message}`;
   });
   return hidden > 0 ? [...sentences, `… and ${hidden} more`] : sentences;
+}
+
+/** The group of a container or a service, or else the name of its resource. */
+export function groupOf({ urn }: PreviewStep, labels: ReadonlyMap<string, string>): string {
+  const group = labels.get(groupLabel);
+  return group === undefined || isHidden(group) ? partsOf(urn).name : group;
 }

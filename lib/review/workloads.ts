@@ -2,6 +2,7 @@
 import { groupLabel, labelsIn, workloadLabel } from "../naming/labels.ts";
 import { containerType, imageType, serfImageType } from "../naming/resourceTypes.ts";
 import { isEarlierImage, upgradeNote } from "../serf/image.ts";
+import { mountsIn, unusedDataNote } from "./data.ts";
 import { actionOf, inputsOf, partsOf, type PreviewStep } from "./preview.ts";
 
 export function upgradeNotes(steps: readonly PreviewStep[]): string[] {
@@ -32,9 +33,12 @@ export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: n
   for (const [group, members] of Map.groupBy(running, (step) => labelsOf(step).get(groupLabel)!)) {
     const replaced = members.filter((step) => actionOf(step) === "replace");
     const removed = members.filter((step) => actionOf(step) === "delete");
+    const hasVolumes = members.some(({ oldState }) => mountsIn(oldState).length > 0);
+    const loss = `loses its files there${hasVolumes ? ", except those in its volumes" : ""}`;
     if (removed.length > 0)
       notes.push(
-        `The workload of ${group} is removed with ${removed.length} of ${members.length} members, and loses its files there.`,
+        `The workload of ${group} is removed with ${removed.length} of ${members.length} members, and ${loss}.`,
+        ...unusedDataNote(group, removed, steps),
       );
     if (replaced.length === 0) continue;
     const isAllDown =
@@ -46,7 +50,7 @@ export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: n
     const staysWorkload = replaced.some((step) =>
       labelsIn(inputsOf(step)["labels"]).has(workloadLabel),
     );
-    const restarts = `The workload of ${group} ${staysWorkload ? "restarts" : "ends"} in ${replaced.length} of ${members.length} members, and loses its files there.`;
+    const restarts = `The workload of ${group} ${staysWorkload ? "restarts" : "ends"} in ${replaced.length} of ${members.length} members, and ${loss}.`;
     if (isAllDown && staysWorkload)
       warnings.push(
         `${restarts} It is down meanwhile${closed && `, with the host's port ${closed}`}.`,

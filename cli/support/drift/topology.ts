@@ -29,7 +29,7 @@ export interface DeployedTopology {
   inspect(comparesKeys?: boolean): Promise<DriftObservation>;
   /** Undefined if the containers do not answer. */
   readReleases(containers: readonly FoundContainer[]): Promise<OpenReleases | undefined>;
-  /** The volumes that apps use; undefined if they cannot have any. */
+  /** The volumes that apps and workloads use; undefined if they cannot have any. */
   listVolumes(): Promise<VolumeStatus[] | undefined>;
 }
 

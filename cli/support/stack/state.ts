@@ -1,5 +1,5 @@
 /** Reads a stack's state through Pulumi. If that fails, says why and what the user can do. */
-import { isAppVolume } from "../../../lib/cluster/observe/leftovers.ts";
+import { isDataVolume } from "../../../lib/cluster/observe/leftovers.ts";
 import { labelledResources } from "../../../lib/cluster/state/ownResources.ts";
 import { readRecordedState, recordedOwner } from "../../../lib/cluster/state/recorded.ts";
 import type { Engine, Engines } from "../../../lib/docker/engine.ts";
@@ -189,23 +189,23 @@ export function ownerOf({ stack, resources }: ConfiguredStack): Owner {
 }
 
 /**
- * Returns a predicate for the volumes that outlive a stack: app volumes, and with `retainData` all volumes except those
+ * Returns a predicate for the volumes that outlive a stack: those of apps and workloads, and with `retainData` all volumes except those
  * that every `up` recreates. The state counts too, because the configuration may be in another clone.
  *
- * @param removesAppData whether the user asked to remove app volumes; `retainData` overrides this.
+ * @param removesData whether the user asked to remove the former; `retainData` overrides this.
  */
 export function keptVolumes(
   target: ConfiguredStack,
-  removesAppData = false,
+  removesData = false,
 ): (volume: string) => boolean {
   const { settings, resources } = target;
   const { labels } = ownerOf(target);
-  const belongsToApp = (volume: string) => isAppVolume(labels, volume);
+  const holdsData = (volume: string) => isDataVolume(labels, volume);
   const retainsData =
     settings.wants("retainData") ||
     resources.some(
       ({ type, retainOnDelete, id = "" }) =>
-        type === volumeType && retainOnDelete && !belongsToApp(id),
+        type === volumeType && retainOnDelete && !holdsData(id),
     );
   const { volumes, lease: ownershipRecord } = namesOf(labels[projectLabel], labels[stackLabel]);
   const engines = [undefined, ...settings.engines.map(({ name }) => name)];
@@ -214,7 +214,7 @@ export function keptVolumes(
     ...engines.map((engine) => volumesOn(volumes, engine).config),
   ];
   return (volume) =>
-    retainsData ? !recreated.includes(volume) : belongsToApp(volume) && !removesAppData;
+    retainsData ? !recreated.includes(volume) : holdsData(volume) && !removesData;
 }
 
 /**

@@ -166,19 +166,19 @@ export function describeOwner(stack: string, { owner, backend, since }: FoundSta
     .join(", ");
 }
 
-// The volumes of apps. Their data outlives the app and the stack, until somebody removes it by name.
+// The volumes of apps and workloads. Their data outlives the group and the stack, until somebody removes it by name.
 
 /**
- * Whether a stack's volume belongs to an app, judging by the name `PREFIX-GROUP-INDEX-VOLUME`. No other name in a stack
+ * Whether a stack's volume holds a group's data, judging by the name `PREFIX-GROUP-INDEX-VOLUME`. No other name in a stack
  * has a number between dashes. The index is 0 for a volume that all instances share.
  */
-export function isAppVolume(labels: Labels, name: string): boolean {
+export function isDataVolume(labels: Labels, name: string): boolean {
   const { prefix } = namesOf(labels[projectLabel], labels[stackLabel]);
   return name.startsWith(`${prefix}-`) && /^.+-\d+-./.test(name.slice(prefix.length + 1));
 }
 
 /**
- * The app volumes left by earlier states of a stack, which the next state reuses. Empty while another state still has
+ * The data volumes left by earlier states of a stack, which the next state reuses. Empty while another state still has
  * containers, networks or services, because the volumes then belong to that state.
  *
  * @param objects the objects of all states of the stack.
@@ -189,7 +189,7 @@ export function inheritedVolumes(objects: DockerObjects, labels: Labels): FoundV
   const { containers, networks, volumes, swarm } = others;
   const services = swarm.filter(({ kind }) => kind === "service");
   if (containers.length + networks.length + services.length > 0) return [];
-  return volumes.filter(({ name }) => isAppVolume(labels, name));
+  return volumes.filter(({ name }) => isDataVolume(labels, name));
 }
 
 /** Says which volumes are kept, and how to delete them: a sentence for each stack and engine that has some. */
@@ -207,7 +207,7 @@ export function keptVolumeNotes(volumes: readonly FoundVolume[]): string[] {
     const command = [...client, "volume", "rm", ...names].join(" ");
     return (
       `Stack ${labels[stackLabel]!} keeps data in the ${names.length === 1 ? "volume" : "volumes"} ${names.join(", ")}, for ` +
-      `apps that start again. \`${command}\` deletes that data permanently.`
+      `groups that start again. \`${command}\` deletes that data permanently.`
     );
   });
 }

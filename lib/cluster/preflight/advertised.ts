@@ -103,7 +103,7 @@ export function sharedClusterErrors(
   const { inventory, members, others, keys = [] } = observed;
   const [agent] = runningAgentContainers(inventory.containers);
   if (members === undefined || others === undefined || agent === undefined) return [];
-  const startAgain = `run ${destroyCommand()} first, which keeps the data of apps`;
+  const startAgain = `run ${destroyCommand()} first, which keeps the data in volumes`;
   if (advertise === undefined && others.length > 0) {
     const names = summarizeNames(others.map(({ name }) => onOneLine(name)));
     return [

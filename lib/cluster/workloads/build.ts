@@ -3,7 +3,6 @@ import type { Engine } from "../../docker/engine.ts";
 import { buildImage, type ImageBuild } from "../../docker/images/build.ts";
 import { findImage } from "../../docker/images/pull.ts";
 import { requestIgnoringGone, withContainer } from "../../docker/requests.ts";
-import { onOneLine, printNote } from "../../host/printable.ts";
 import { memberProgram } from "../../naming/names.ts";
 
 export interface MemberImageBuild extends ImageBuild {
@@ -35,7 +34,7 @@ export async function buildMemberImage(
       `${build.setting!} needs the image ${workloadImage}, which was just removed; run \`up\` again.`,
     );
   }
-  const { Entrypoint, Cmd, StopSignal, Shell, Healthcheck, User, Volumes, OnBuild } = image.Config;
+  const { Entrypoint, Cmd, StopSignal, Shell, Healthcheck, User, OnBuild } = image.Config;
   const buildFrom = (base: string) => {
     const buildArgs = {
       ...build.buildArgs,
@@ -47,13 +46,6 @@ export async function buildMemberImage(
   };
   if (OnBuild?.length || image.Id !== named?.Id) await withCopy(engine, image.Id, build, buildFrom);
   else await buildFrom(workloadImage);
-  const volumes = Object.keys(Volumes ?? {});
-  if (volumes.length > 0) {
-    printNote(
-      `The image of ${build.setting!} keeps data in ${onOneLine(volumes.join(", "))}, but a workload loses all its files ` +
-        "when its member is replaced. If that data matters, use `app`, which has volumes.",
-    );
-  }
   return { name: workloadImage, id: image.Id };
 }
 

@@ -63,7 +63,7 @@ test("a file is never overwritten", async () => {
 });
 
 test("a group without volumes is refused", async () => {
-  await expect(backUp("web")).rejects.toThrow(/APP must be a group that has volumes.*"web"/);
+  await expect(backUp("web")).rejects.toThrow(/GROUP must have volumes.*"web"/);
   expect(readdirSync(folder)).toEqual([]);
 });
 

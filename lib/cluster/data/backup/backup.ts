@@ -1,4 +1,4 @@
-/** Writes the volumes of an app to a file, as they are at one moment. */
+/** Writes the volumes of a group to a file, as they are at one moment. */
 import { createWriteStream } from "node:fs";
 import { rename, rm, writeFile } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
@@ -92,7 +92,7 @@ async function writeArchive(
     ]);
     await copy(engine, [`${container}:/${rootFolder}`, "-"], ({ stdout }) => {
       const output = createWriteStream(file, { mode: 0o600, flush: true });
-      // The fastest level, since the app is paused meanwhile.
+      // The fastest level, since the writers are paused meanwhile.
       return pipeline(stdout, createGzip({ level: 1 }), output, { signal });
     });
   };

@@ -74,7 +74,7 @@ export async function restoreBackup(
       await removeIfExists(engine, `/volumes/${name}`).catch(() => incomplete.push(name));
     if (incomplete.length === 0) throw error;
     throw new UserError(
-      `${(error as Error).message}. These volumes may now have a part of the data; remove them before the app starts: ${incomplete.join(" ")}`,
+      `${(error as Error).message}. These volumes may now have a part of the data; remove them before the group starts: ${incomplete.join(" ")}`,
     );
   }
   for (const omission of manifest.omissions ?? [olderOmission]) printNote(onOneLine(omission));
@@ -156,7 +156,7 @@ async function emptyVolumesAmong(
 ): Promise<string[]> {
   const existing = (await listVolumes(engine)).filter(({ name }) => names.includes(name));
   const stack = labelsOf(labels[projectLabel], labels[stackLabel]);
-  // The app would mount a volume without labels, so it counts as the stack's.
+  // The group would mount a volume without labels, so it counts as the stack's.
   const foreign = existing.find(
     (volume) => stackLabel in volume.labels && !hasLabels(volume.labels, stack),
   );

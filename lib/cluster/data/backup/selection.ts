@@ -23,9 +23,7 @@ import type { Manifest } from "./archive.ts";
 export function volumesToBackUp(stack: string, group: string, all: readonly GroupVolume[]) {
   const own = all.filter((volume) => volume.group === group);
   if (own.length === 0) {
-    throw new UserError(
-      `APP must be a group that has volumes of its own in stack ${stack}, but is "${group}".`,
-    );
+    throw new UserError(`GROUP must have volumes of its own in stack ${stack}, but is "${group}".`);
   }
   if (own.some(({ name }) => isAnonymous(name))) {
     throw new UserError(

@@ -35,7 +35,7 @@ async function inVolume(name: string, script: string): Promise<string> {
 
 /** The volumes that a command's note about kept data names. */
 function keptIn(output: string): string[] {
-  const note = `Stack ${stack} keeps data in .*, for apps that start again. \`docker volume rm ([^\`]+)\` deletes`;
+  const note = `Stack ${stack} keeps data in .*, for groups that start again. \`docker volume rm ([^\`]+)\` deletes`;
   return new RegExp(note).exec(output)?.[1]!.split(" ").sort() ?? [];
 }
 

@@ -181,7 +181,7 @@ export class Clone {
   }
 
   /** As `npm stop`. */
-  async stop(yes: boolean, removesAppData = false): Promise<void> {
+  async stop(yes: boolean, removesData = false): Promise<void> {
     const resources = this.state?.resources ?? [];
     const env = { PULUMI_BACKEND_URL: this.backend };
     const engine = this.#docker;
@@ -197,8 +197,8 @@ export class Clone {
     refuseProtected(place);
     const isUp = resources.some(({ type }) => type.startsWith("docker:"));
     const isDone = isUp
-      ? (await destroy(place, removesAppData)) === 0
-      : await removeLost(place, { yes, removesAppData, states: [] });
+      ? (await destroy(place, removesData)) === 0
+      : await removeLost(place, { yes, removesData, states: [] });
     if (!isDone) return;
     this.states.delete(this.backend);
   }

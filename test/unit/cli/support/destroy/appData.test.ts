@@ -20,7 +20,7 @@ const resources = stateOf([[types.provider, "default-engine", {}]]).map((provide
   ...provider,
   id: "own",
 }));
-const note = `Stack test keeps data in the volume ${data}, for apps that start again. \`docker volume rm ${data}\` deletes`;
+const note = `Stack test keeps data in the volume ${data}, for groups that start again. \`docker volume rm ${data}\` deletes`;
 
 let engine: FakeEngine;
 let printed: string[];
@@ -61,7 +61,7 @@ test("the data of a stopped stack is removed only with --volumes and --yes", asy
   addData("earlier");
   await removeLost(stopped(), { yes: true, states: [] });
   expect(printed.join()).toContain(note);
-  const consent = { yes: true, removesAppData: true, states: [] };
+  const consent = { yes: true, removesData: true, states: [] };
   await expect(removeLost(stopped(), { ...consent, yes: false })).rejects.toThrow(
     "`npm stop -- --stack test --yes --volumes` removes all of it.",
   );
@@ -74,7 +74,7 @@ test("the data of a stopped stack is removed only with --volumes and --yes", asy
 
 test("the data of another backend's state is removed only if that state is named", async () => {
   addData("theirs", "s3://team");
-  const consent = { yes: true, removesAppData: true, states: [] };
+  const consent = { yes: true, removesData: true, states: [] };
   await expect(removeLost(stopped(), consent)).rejects.toThrow("--state theirs");
   await destroy(deployed(), true);
   expect(printed.join()).toMatch(/Not removed, since they belong to .*--state theirs/);

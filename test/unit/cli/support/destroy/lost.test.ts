@@ -32,14 +32,14 @@ test.each(["there", "lost"])(
   "data that the engine would delete with an app is copied first, unless it is to be removed (state: %s)",
   async (state) => {
     vi.spyOn(console, "log").mockReturnValue();
-    const copiedByStop = async (removesAppData: boolean, retainData = false) => {
+    const copiedByStop = async (removesData: boolean, retainData = false) => {
       const clone = new Clone(new EngineModel(() => undefined), "file:///a", new Map());
       running.clone = clone;
       copies.length = 0;
       clone.retainData = retainData;
       await clone.up({ kind: "done", made: 0 });
       if (state === "lost") clone.states.clear();
-      await clone.stop(true, removesAppData);
+      await clone.stop(true, removesData);
       expect(clone.engine.of("container")).toEqual([]);
       return [...copies];
     };

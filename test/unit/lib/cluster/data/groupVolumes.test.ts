@@ -10,7 +10,7 @@ import {
   type MountingContainer,
   type StackGroups,
 } from "../../../../../lib/cluster/data/groupVolumes.ts";
-import { isAppVolume } from "../../../../../lib/cluster/observe/leftovers.ts";
+import { isDataVolume } from "../../../../../lib/cluster/observe/leftovers.ts";
 import type { FoundVolume } from "../../../../../lib/docker/found.ts";
 import { listedEngine } from "../../../../../lib/docker/storedEngines.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
@@ -119,7 +119,7 @@ test.each(seeds)(
       expect(owners(stack, containers, all)).toEqual(expected);
       expect(owners(stack, [], all)).toEqual(expected);
       // The cluster, which does not know groups, keeps volumes by their names.
-      expect(volumes.filter(({ name }) => !isAppVolume(labels, name))).toEqual([]);
+      expect(volumes.filter(({ name }) => !isDataVolume(labels, name))).toEqual([]);
     }
   },
 );

@@ -5,7 +5,7 @@ import type { FoundVolume } from "../../../../../lib/docker/found.ts";
 import {
   type DockerObjects,
   inheritedVolumes,
-  isAppVolume,
+  isDataVolume,
   keptVolumeNotes,
   readObjects,
   removeObjects,
@@ -26,7 +26,7 @@ test.each([
   ["serf-dev-data-rack-b2", false],
   ["serf-other-db-1-data", false],
 ])("the volume %s is an app's: %s", (name, expected) => {
-  expect(isAppVolume(labels, name)).toBe(expected);
+  expect(isDataVolume(labels, name)).toBe(expected);
 });
 
 const volume = (name: string, state: string): FoundVolume => ({
@@ -63,8 +63,8 @@ test("the command that removes kept data reaches its engine", () => {
     engine: listedEngine({ name: engine.host, ...engine }),
   });
   expect(keptVolumeNotes([on("x", one), on("y", other), on("z", one)])).toEqual([
-    "Stack dev keeps data in the volumes x, z, for apps that start again. `docker --host ssh://me@a volume rm x z` deletes that data permanently.",
-    "Stack dev keeps data in the volume y, for apps that start again. `docker --host tcp://b:2376 --tlsverify --tlscacert=/certs/ca.pem " +
+    "Stack dev keeps data in the volumes x, z, for groups that start again. `docker --host ssh://me@a volume rm x z` deletes that data permanently.",
+    "Stack dev keeps data in the volume y, for groups that start again. `docker --host tcp://b:2376 --tlsverify --tlscacert=/certs/ca.pem " +
       "--tlscert=/certs/cert.pem --tlskey=/certs/key.pem volume rm y` deletes that data permanently.",
   ]);
 });

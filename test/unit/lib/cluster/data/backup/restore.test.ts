@@ -120,7 +120,7 @@ test("it names the volumes that it has not created or cannot remove", async () =
   engine.answers[`DELETE /volumes/${logs}`] = refusal(500, "busy");
   failWhenWritten();
   await expect(restore()).rejects.toThrow(
-    `no space left. These volumes may now have a part of the data; remove them before the app starts: ${data} ${logs}`,
+    `no space left. These volumes may now have a part of the data; remove them before the group starts: ${data} ${logs}`,
   );
   expect(Object.keys(engine.data)).toEqual([data, logs]);
 });

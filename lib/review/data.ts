@@ -1,0 +1,74 @@
+/** What a preview does to the data of apps and workloads. */
+import { dataMountsOf } from "../cluster/data/groupVolumes.ts";
+import type { Mount } from "../docker/mounts.ts";
+import { isMap } from "../host/json.ts";
+import {
+  appRole,
+  engineLabel,
+  jobRole,
+  labelsIn,
+  roleLabel,
+  workloadLabel,
+} from "../naming/labels.ts";
+import { containerType } from "../naming/resourceTypes.ts";
+import { groupOf, inputsOf, isHidden, partsOf, type PreviewStep } from "./preview.ts";
+
+/** The volumes with the data of an app's or a workload's container. */
+export function mountsIn(state: PreviewStep["oldState"]): Mount[] {
+  const { volumes, labels } = state?.inputs ?? {};
+  // An app's volumes depend on its image, so a preview does not know them before that is built or pulled.
+  if (!Array.isArray(volumes)) return [];
+  const named = volumes
+    .filter(isMap)
+    .filter(({ volumeName }) => volumeName !== undefined)
+    .map(({ containerPath, volumeName }) => [String(containerPath), String(volumeName)] as const);
+  return dataMountsOf({
+    labels: Object.fromEntries(labelsIn(labels)),
+    volumes: Object.fromEntries(named),
+  });
+}
+
+/**
+ * Names the volumes of a group's removed containers, unless a workload takes them over.
+ *
+ * @param steps all steps of the preview.
+ */
+export function unusedDataNote(
+  group: string,
+  removed: readonly PreviewStep[],
+  steps: readonly PreviewStep[],
+): string[] {
+  const inUse = steps
+    .filter(({ newState }) => labelsIn(newState?.inputs?.["labels"]).has(workloadLabel))
+    .flatMap(({ newState }) => mountsIn(newState).map(({ name }) => name));
+  const names = removed
+    .flatMap(({ oldState }) => mountsIn(oldState).map(({ name }) => name))
+    .filter((name) => !isHidden(name) && !inUse.includes(name));
+  if (names.length === 0) return [];
+  return [`The data of ${group} stays on the engine, in ${[...new Set(names)].sort().join(", ")}.`];
+}
+
+/** Warns of folders whose data stays behind in another volume or on another Docker engine. */
+export function abandonedDataWarnings(step: PreviewStep): string[] {
+  const { urn, op, oldState, newState } = step;
+  if (partsOf(urn).type !== containerType || op !== "replace") return [];
+  const before = labelsIn(oldState?.inputs?.["labels"]);
+  const labels = labelsIn(inputsOf(step)["labels"]);
+  const isWorkload = before.has(workloadLabel) && labels.has(workloadLabel);
+  if (!isWorkload && ![appRole, jobRole].includes(labels.get(roleLabel) ?? "")) return [];
+  const previousEngine = before.get(engineLabel);
+  const isMoved =
+    previousEngine !== undefined &&
+    !isHidden(previousEngine) &&
+    previousEngine !== labels.get(engineLabel);
+  const mounts = mountsIn(newState);
+  return mountsIn(oldState).flatMap(({ path, name }) => {
+    const next = mounts.find((mount) => mount.path === path)?.name;
+    if ([next, name, path].some(isHidden) || (next === undefined && !isWorkload)) return [];
+    const isKept = next === undefined ? mounts.some((mount) => mount.name === name) : next === name;
+    if (isKept && !isMoved) return [];
+    const where = isMoved ? `on the engine ${previousEngine}` : `in the volume ${name}`;
+    const subject = `The ${isWorkload ? "workload" : "app"} of ${groupOf(step, labels)}`;
+    return [`${subject} starts without its data in ${path}, which stays ${where}.`];
+  });
+}
