@@ -1,11 +1,12 @@
-// The whole program never starts an app without its data, unless the user asks for that.
+// The whole program never starts an app or a workload without its data, unless the user asks for that.
 import * as pulumi from "@pulumi/pulumi";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { isRefreshOrDestroy } from "../../components/stack/runMode.ts";
 import { appType, type RecordedResource } from "../../lib/naming/resourceTypes.ts";
+import { configFolder } from "../../lib/serf/config.ts";
 import { labels } from "./support/cluster.ts";
 import { FakeEngine, startable } from "./support/fakeEngine.ts";
-import { type Declared, imageId, labelsIn, ofType, stateOf, types } from "./support/mocks.ts";
+import { type Declared, imageId, labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
 import { deploy, type Deployment, deployWatched, downEngine } from "./support/program.ts";
 
 vi.mock(import("../../components/stack/runMode.ts"), async (original) => ({
@@ -18,7 +19,8 @@ afterEach(() => {
   vi.mocked(isRefreshOrDestroy).mockReset();
 });
 
-type Apps = Readonly<Record<string, object>>;
+/** The settings of each group's app, or with `kind` of its workload. */
+type Apps = Readonly<Record<string, { readonly kind?: string; readonly [key: string]: unknown }>>;
 
 /** A stack on its engine. */
 interface Site extends Deployment {
@@ -27,7 +29,8 @@ interface Site extends Deployment {
 
 function configOf(apps: Apps) {
   const groups = Object.entries(apps).map(
-    ([name, app]) => [name, { count: 1, app: { image: "db:1", ...app } }] as const,
+    ([name, { kind = "app", ...app }]) =>
+      [name, { count: 1, [kind]: { image: "db:1", ...app } }] as const,
   );
   return { hostAgent: "false", joiners: "0", groups: JSON.stringify(Object.fromEntries(groups)) };
 }
@@ -38,11 +41,16 @@ function mountsOf({ inputs }: Declared): Record<string, string> {
     containerPath: string;
     volumeName: string;
   }[];
-  return Object.fromEntries(volumes.map((mount) => [mount.containerPath, mount.volumeName]));
+  return Object.fromEntries(
+    volumes
+      .filter((mount) => mount.containerPath !== configFolder)
+      .map((mount) => [mount.containerPath, mount.volumeName]),
+  );
 }
 
 const isInstance = (resource: Declared) =>
-  resource.type === types.container && labelsIn(resource)["serf.role"] === "app";
+  resource.type === types.container &&
+  (labelsIn(resource)["serf.role"] === "app" || "serf.workload" in labelsIn(resource));
 
 /** What a first `up` declares, by its configuration. It takes far longer than a refusal. */
 const firstUps = new Map<string, Declared[]>();
@@ -119,25 +127,40 @@ async function accepted(site: Deployment, apps: Apps) {
 }
 
 const db = { volumes: { db: "/data", x: "/x" } };
-const loss = "groups.db.app would start without its data in /data";
 const losing = {
   renamed: { volumes: { store: "/data", x: "/x" } },
   swapped: { volumes: { db: "/x", x: "/data" } },
   removed: { volumes: { x: "/x" } },
 };
 
+const kinds = ["app", "workload"];
+const changes = kinds.flatMap((from) => kinds.map((to) => [from, to]));
+
 describe.each(Object.entries({ ...modes, "an up after a stop": stopped }))("%s", (_, mode) => {
-  test.each(Object.entries(losing))("refuses a volume that is %s", async (_, app) => {
-    const message = await refusal(mode(await running({ db })), { db: app });
-    expect(message).toContain(loss);
-    expect(message).toMatch(/`volumes: \{ db: \/data \}`.*`detachedVolumes: \{ db: \/data \}`/);
+  test.each(changes)(
+    "refuses a renamed, swapped or removed volume, from %s to %s",
+    async (from, kind) => {
+      for (const app of Object.values(losing)) {
+        const site = mode(await running({ db: { ...db, kind: from } }));
+        const message = await refusal(site, { db: { ...app, kind } });
+        expect(message).toContain(`groups.db.${kind} would start without its data in /data`);
+        expect(message).toMatch(/`volumes: \{ db: \/data \}`.*`detachedVolumes: \{ db: \/data \}`/);
+      }
+    },
+  );
+
+  test("refuses a workload without the volume that its app had for the image", async () => {
+    expect(await refusal(mode(await running({ db: {} })), { db: { kind: "workload" } })).toMatch(
+      /groups.db.workload would start without .* serf-test-db-1-data.*`volumes: \{ data: \/(data|FOLDER) \}`/,
+    );
   });
 });
 
 describe.each(Object.entries(modes))("%s", (_, mode) => {
-  test("refuses a renamed group", async () => {
-    expect(await refusal(mode(await running({ db })), { store: db })).toContain(
-      "groups.store.app would start without its data in /data",
+  test.each(kinds)("refuses a renamed group with %s", async (kind) => {
+    const site = mode(await running({ db: { ...db, kind } }));
+    expect(await refusal(site, { store: { ...db, kind } })).toContain(
+      `groups.store.${kind} would start without its data in /data`,
     );
   });
 
@@ -182,11 +205,14 @@ test.each([
   ]);
 });
 
-test("Pulumi may delete no volume of an app, whether or not the app still exists", async () => {
+test("Pulumi may delete no volume with data, whether or not its group still exists", async () => {
   const site = await running({ db });
   site.engines[0].images = [];
   const retained: Record<string, unknown> = {};
-  const config = configOf({ web: { volumes: { own: "/own" }, sharedVolumes: { all: "/all" } } });
+  const config = configOf({
+    web: { volumes: { own: "/own" }, sharedVolumes: { all: "/all" } },
+    kv: { kind: "workload", volumes: { own: "/own" } },
+  });
   const watch: pulumi.ResourceTransformation = ({ type, name, opts }) => {
     if (type === types.volume) retained[name] = opts.retainOnDelete;
     return undefined;
@@ -195,10 +221,85 @@ test("Pulumi may delete no volume of an app, whether or not the app still exists
   expect(retained).toMatchObject({
     "db-1-db": true,
     "db-1-x": true,
+    "kv-1-own": true,
     "web-0-all": true,
     "web-1-own": true,
   });
 });
+
+test("a workload gets its app's volumes as they are recorded, and takes them over first", async () => {
+  const site = await running({ db });
+  const { mounts, declared } = await accepted(modes["a preview"](site), {
+    db: { ...db, kind: "workload" },
+  });
+  expect(mounts).toEqual([{ "/data": "serf-test-db-1-db", "/x": "serf-test-db-1-x" }]);
+  const recorded = site.state!.find(({ urn }) => urn.endsWith("::db-1-db"))!;
+  expect(recorded.outputs).toMatchObject(ofType(declared, types.volume)["db-1-db"]!.inputs);
+  expect(told(declared, "db-1-preparation")).toHaveProperty("data.length", 2);
+});
+
+test("a workload is told what to add for a folder of its image", async () => {
+  const warningsOf = async (settings: object) => {
+    const site = stopped(await running({ other: {} }));
+    return (await accepted(site, { db: { kind: "workload", ...settings } })).warnings;
+  };
+  expect(await warningsOf({ volumes: { data: "/data/inner" } })).toMatch(
+    /groups.db.workload keeps data in \/data, .*`volumes: \{ NAME: \/data \}`/,
+  );
+  for (const key of ["volumes", "detachedVolumes"])
+    expect(await warningsOf({ [key]: { data: "/data/" } })).not.toContain("keeps data");
+});
+
+describe("a preview of a stopped stack, whose volume the user has created", () => {
+  const preview = (engine: FakeEngine, app: Apps[string]) => {
+    engine.addVolume("serf-test-db-1-rows");
+    return accepted({ engines: [engine], preview: true }, { db: app });
+  };
+
+  test.each(kinds)("refuses a renamed entry of %s", async (kind) => {
+    const renamed = { kind, volumes: { store: "/store" } };
+    await expect(preview(new FakeEngine(), renamed)).rejects.toThrow(
+      `groups.db.${kind} would start without its data in /store, which is in the volume serf-test-db-1-rows`,
+    );
+    await preview(new FakeEngine(), { ...renamed, detachedVolumes: { rows: "/store" } });
+  });
+
+  test("passes if the app's image has the folder that the volume is named after", async () => {
+    const engine = new FakeEngine();
+    const config = { ...startable.config, Volumes: { "/rows": {} } };
+    engine.addImage("sha256:db", { ...startable, names: ["db:1"], config });
+    await preview(engine, { volumes: { store: "/store" } });
+  });
+});
+
+test.each(kinds)(
+  "on several engines, %s returns to its data after a stop, and cannot leave it",
+  async (kind) => {
+    const engines = [new FakeEngine("a"), new FakeEngine("b")];
+    engines[1]!.addVolume("serf-test-pg-18-1-db", { ...labels, "serf.path": "/data" });
+    const place = async (on: object) => {
+      const group = { count: 1, on, [kind]: { image: "db:1", volumes: { db: "/data" } } };
+      const config = {
+        joiners: "0",
+        gossipPort: "auto",
+        rpcPort: "auto",
+        registry: "registry.example:5000/serf",
+        engines: JSON.stringify(
+          engines.map(({ name, address }) => ({
+            name,
+            host: address.host,
+            labels: { site: name },
+          })),
+        ),
+        groups: JSON.stringify({ "pg-18": group }),
+      };
+      const { declared } = await deploy({ engines, config, preview: true });
+      return [...declared.filter(isInstance), ofType(declared, types.volume)["pg-18-1-db"]!];
+    };
+    expect(await place({})).toMatchObject([{ provider: "engine-b" }, { provider: "engine-b" }]);
+    await expect(place({ site: "a" })).rejects.toThrow("serf-test-pg-18-1-db on the engine b");
+  },
+);
 
 test("another stack's volume of the same name is refused", async () => {
   const engine = new FakeEngine();

@@ -1,3 +1,4 @@
+import { configFolder } from "../../../lib/serf/config.ts";
 import { CopyingEngine } from "../lib/cluster/data/backup/copying.ts";
 import { invoke } from "../../support/invoke.ts";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -7,6 +8,7 @@ import "../../../cli/backup.ts";
 import { verifyArchive } from "../../../lib/cluster/data/backup/archive.ts";
 import { labels } from "../support/cluster.ts";
 import { refusal } from "../support/fakeEngine.ts";
+import { memberIn, runAgent } from "../support/fakeMembers.ts";
 import { temporaryFolder } from "../support/temporaryFolder.ts";
 
 const lock = vi.hoisted(() => ({ isHeld: false }));
@@ -87,4 +89,25 @@ test("the command fails if the app stays paused, but keeps the backup", async ()
   engine.answers["POST /containers/db/unpause"] = refusal(400, "frozen");
   expect(await backUp()).toBe(1);
   expect(readdirSync(folder)).toEqual(["db.tar.gz"]);
+});
+
+test("members with a workload are paused, and have rejoined when the command ends", async () => {
+  const member = (role: string) => ({ ...labels, "serf.role": role, "serf.group": "kv" });
+  const kv = engine.addWriter("kv-1", {
+    labels: { ...member("joiner"), "serf.workload": "kv:1" },
+    addresses: { cluster: "172.30.0.3" },
+    volumes: { "/data": "serf-test-kv-1-data", [configFolder]: "serf-test-config" },
+  });
+  let seen = memberIn(kv);
+  const seed = runAgent(engine.addContainer("seed", { labels: member("seed") }), () => [seen]);
+  seed.on["join"] = ({ answer }) => {
+    seen = memberIn(kv);
+    answer("", { Num: 2 });
+  };
+  engine.duringCopy = () => (seen = memberIn(kv));
+  expect(await backUp("kv")).toBe(0);
+  const { volumes } = await verifyArchive(join(folder, "db.tar.gz"));
+  expect(volumes.map(({ name }) => name)).toEqual(["kv-1-data"]);
+  expect(engine.printed.join()).toContain("Pausing kv-1");
+  expect(seen.status).toBe("alive");
 });

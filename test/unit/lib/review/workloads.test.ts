@@ -1,7 +1,9 @@
 import { expect, test } from "vitest";
 import { labelList } from "../../../../lib/naming/labels.ts";
 import { containerType, imageType, serfImageType } from "../../../../lib/naming/resourceTypes.ts";
+import { abandonedDataWarnings, unusedDataNote } from "../../../../lib/review/data.ts";
 import { upgradeNotes, workloadSummary } from "../../../../lib/review/workloads.ts";
+import { configFolder } from "../../../../lib/serf/config.ts";
 import { imageLayout } from "../../../../lib/serf/image.ts";
 
 function member(op: string, group: string, inputs: object = {}) {
@@ -29,6 +31,32 @@ test("a review warns if all of a workload is down at once, and names its ports",
     warnings: [],
     notes: [expect.stringContaining("removed with 1 of 2 members")],
   });
+});
+
+test("a review says which data of a workload is kept, and which is left behind", () => {
+  const withVolumes = (op: string, ...names: string[]) =>
+    member(op, "db", {
+      volumes: [
+        { containerPath: configFolder, volumeName: "config" },
+        ...names.map((volumeName) => ({ containerPath: `/${volumeName}`, volumeName })),
+      ],
+    });
+  const replacedBy = (...names: string[]) => ({
+    ...withVolumes("replace", "data", "logs"),
+    newState: withVolumes("", ...names).oldState,
+  });
+  expect(
+    workloadSummary([replacedBy("data", "logs"), withVolumes("delete", "old")], 1).notes,
+  ).toEqual([
+    "The workload of db is removed with 1 of 2 members, and loses its files there, except those in its volumes.",
+    "The data of db stays on the engine, in old.",
+    "The workload of db restarts in 1 of 2 members, and loses its files there, except those in its volumes.",
+  ]);
+  expect(abandonedDataWarnings(replacedBy("data", "logs"))).toEqual([]);
+  expect(abandonedDataWarnings(replacedBy("data"))).toEqual([
+    "The workload of db starts without its data in /logs, which stays in the volume logs.",
+  ]);
+  expect(unusedDataNote("db", [withVolumes("delete", "data")], [replacedBy("data")])).toEqual([]);
 });
 
 test("the upgrade is announced only when an image of an earlier version is replaced", () => {

@@ -166,3 +166,19 @@ test("an app that is listed as a guest is told what to set", () => {
   expect(warnings({ stopFirst: true }, "cache-*")).toEqual([]);
   expect(warnings({}, "cache-*-*")).toEqual([]);
 });
+
+test("a volume may not hold the stack's files, nor lie among them", () => {
+  const errorsAt = (...folders: string[]) =>
+    errorsOf({
+      workload: { image, volumes: Object.fromEntries(folders.map((path, at) => [`v${at}`, path])) },
+    });
+  expect(errorsAt("/var/lib/")).toEqual([
+    "groups.web.workload.volumes.v0 is /var/lib, but the stack needs /var/lib/serf in each member; choose a folder that " +
+      "neither holds it nor lies in it",
+  ]);
+  const taken =
+    "/. /etc /etc/serf/handlers /run /var/run /run/secrets /usr/local/libexec /usr/local/bin /x/../var/lib/serf /a:b";
+  for (const folder of taken.split(" ")) expect(errorsAt(folder), folder).toHaveLength(1);
+  expect(errorsAt("/var/lib/serfs", "/etc/etcd", "/usr/local/etc", "/run/db")).toEqual([]);
+  expect(errorsAt("/data", "/data/")).toEqual([expect.stringContaining("has /data twice")]);
+});

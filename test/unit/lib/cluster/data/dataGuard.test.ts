@@ -116,6 +116,7 @@ test.each([1, 2, 3, 4, 5])(
           : mountsOf(Object.fromEntries(entries.filter(() => random() < 0.6)));
       const wanted: InstanceData = {
         ...instance,
+        kind: random() < 0.5 ? "app" : "workload",
         declared,
         previous: served.map((mount) => ({ ...mount, isDeclared: true })),
         stored: [...stored].map(([name, path]) => ({ name, path })),
@@ -142,5 +143,52 @@ test.each([1, 2, 3, 4, 5])(
       for (const { name, path } of declared) stored.set(name, stored.get(name) ?? path);
     }
     expect(Math.min(...Object.values(counts))).toBeGreaterThan(10);
+  },
+);
+
+test.each([1, 2, 3])(
+  "no accepted change between app and workload, up or stopped, loses a folder's data (seed %i)",
+  (seed) => {
+    const random = randomNumbers(seed);
+    const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)]!;
+    const counts = { app: 0, workload: 0, refused: 0 };
+    for (let round = 0; round < 150; round++) {
+      const folders = ["/a", "/b"].filter(() => random() < 0.5);
+      /** What a container mounts. Only an app gets a volume for a folder of its image, which is named after that. */
+      const container = () => {
+        const kind = pick(["app", "workload"] as const);
+        const entries = ["a", "b", "c"].flatMap((key) =>
+          random() < 0.6 ? [[pick([key, key, `new-${key}`]), `/${key}`] as const] : [],
+        );
+        const declared = mountsOf(Object.fromEntries(entries));
+        const implied = folders
+          .filter((folder) => kind === "app" && !declared.some(({ path }) => path === folder))
+          .map((path) => ({ path, name: nameOf(path.slice(1)) }));
+        return { kind, declared, implied, all: [...declared, ...implied] };
+      };
+      const [before, { kind, declared, implied, all }] = [container(), container()];
+      const isDeclared = (mount: Mount) => before.declared.includes(mount);
+      const previous = before.all.map((mount) => ({
+        ...mount,
+        isDeclared: kind === "workload" || isDeclared(mount),
+      }));
+      const wanted: InstanceData = {
+        ...instance,
+        kind,
+        declared,
+        previous: random() < 0.5 ? previous : undefined,
+        stored: before.all.map((mount) => ({
+          name: mount.name,
+          path: isDeclared(mount) ? mount.path : undefined,
+        })),
+      };
+      // A workload must be refused before its image is known.
+      const image = kind === "app" ? { folders, mounts: implied } : undefined;
+      const isRefused = dataLosses(wanted, image).length > 0;
+      const isSafe = before.all.every(({ name }) => all.some((mount) => mount.name === name));
+      expect(isRefused, JSON.stringify(wanted)).toBe(!isSafe);
+      counts[isRefused ? "refused" : kind]++;
+    }
+    expect(Math.min(...Object.values(counts))).toBeGreaterThan(5);
   },
 );

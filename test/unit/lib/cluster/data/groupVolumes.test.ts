@@ -14,6 +14,7 @@ import { isDataVolume } from "../../../../../lib/cluster/observe/leftovers.ts";
 import type { FoundVolume } from "../../../../../lib/docker/found.ts";
 import { listedEngine } from "../../../../../lib/docker/storedEngines.ts";
 import { labelsOf } from "../../../../../lib/naming/labels.ts";
+import { configFolder } from "../../../../../lib/serf/config.ts";
 import { randomNumbers } from "../../../../support/random.ts";
 import { onlyEngine } from "../../../support/engines.ts";
 
@@ -99,12 +100,37 @@ function randomStack(random: () => number) {
       );
     }
   }
+  const workloads = some(["kv", "kv-2", "db-3"]).map((name) => ({
+    name,
+    workload: { volumes: entries(["data", "pg-18-wal"]) },
+  }));
+  for (const { name: group, workload } of workloads) {
+    for (const index of [1, 2]) {
+      const own = Object.entries(workload.volumes).map(([key, path]) => [
+        path,
+        create(group, `serf-dev-${group}-${index}-${key}`, { "serf.path": path }),
+      ]);
+      const mounts = [...own, [configFolder, "serf-dev-config"], ["/scratch", anonymous]];
+      const member = container(
+        group,
+        Object.fromEntries(mounts) as Record<string, string>,
+        "joiner",
+      );
+      containers.push({ ...member, labels: { ...member.labels, "serf.workload": "kv:1" } });
+    }
+  }
   const others: FoundVolume[] = [
+    { name: anonymous, labels: {}, engine: onlyEngine },
     { name: "serf-dev-config", labels, engine: onlyEngine },
     { name: "serf-dev-db-9-x-1-data", labels: labelsOf("serf", "dev-db-9"), engine: onlyEngine },
     { name: "shop_data", labels: {}, engine: onlyEngine },
   ];
-  return { stack: { labels, groups }, containers, volumes, all: [...volumes, ...others] };
+  return {
+    stack: { labels, groups: [...groups, ...workloads] },
+    containers,
+    volumes,
+    all: [...volumes, ...others],
+  };
 }
 
 const seeds = [1, 2, 3];

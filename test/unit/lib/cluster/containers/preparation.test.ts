@@ -1,0 +1,33 @@
+import { expect, test } from "vitest";
+import { prepareMember } from "../../../../../lib/cluster/containers/preparation.ts";
+import { labelsOf } from "../../../../../lib/naming/labels.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
+
+const labels = labelsOf("serf", "test", "own");
+
+test("whatever of the stack could write to a workload's volume is stopped and removed, beside no release", async () => {
+  const engine = new FakeEngine();
+  const volumes = { "/data": "db-1-data" };
+  const as = (role: string, owner = labels) => ({ ...owner, "serf.role": role });
+  engine.addContainer("released", { labels: as("app"), volumes });
+  engine.addContainer("rejected", { labels: as("app"), volumes, state: "exited" });
+  engine.addContainer("job", { labels: as("job"), volumes, state: "created" });
+  // Pulumi replaces the member itself.
+  engine.addContainer("member", { labels: as("joiner"), volumes });
+  engine.addContainer("next", { labels: as("app"), volumes: { "/data": "db-2-data" } });
+  engine.addContainer("theirs", { labels: as("app", labelsOf("serf", "test", "other")), volumes });
+  const data = ["db-1-data", "db-1-logs"].map((name) => ({ name, labels }));
+  let exclusive: string[] = [];
+  await prepareMember(
+    engine,
+    { labels, volumes: [], volumeLabels: {}, displaces: [], data, generation: "1" },
+    async (_, work) => {
+      const { length } = engine.changes;
+      await work();
+      exclusive = engine.changes.slice(length).filter((request) => request.includes("/released"));
+    },
+  );
+  expect(engine.containers.map(({ name }) => name)).toEqual(["member", "next", "theirs"]);
+  expect(exclusive[0]).toBe("POST /containers/released/stop");
+  expect(engine.volumes).toContainEqual(expect.objectContaining({ name: "db-1-logs", labels }));
+});
