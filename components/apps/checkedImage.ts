@@ -1,11 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { expectedLosses } from "../../lib/apps/dataFolders.ts";
 import { readUploads } from "../../lib/cluster/files/uploads.ts";
 import type { AppPlan } from "../../lib/apps/plan/app.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
 import { hostFoldersOf } from "../../lib/settings/apps/mounts.ts";
 import { checkStart } from "../cluster/userContainer.ts";
-import { refuseLosses } from "../stack/dataChecks.ts";
 import { knownValue } from "../stack/outputValues.ts";
 
 /** The ID of an app's image on an engine, once the app's new containers are known to be able to start in it. */
@@ -20,12 +18,6 @@ export function checkedImage(
         name === engine.name && !(hasSameSettings && recorded!.image === id),
     );
     if (!isChanged) return;
-    if (id === undefined) {
-      const losses = instances
-        .filter((instance) => instance.engine === engine.name)
-        .map(({ data, volumePrefix }) => expectedLosses(engine, image.ref, data, volumePrefix));
-      refuseLosses((await Promise.all(losses)).flat());
-    }
     const mounts = [
       ...instances[0]!.volumes,
       ...sharedVolumes,

@@ -6,7 +6,7 @@ import { balancerEngine, type BalancerPlan, planBalancer } from "../../lib/apps/
 import type { AppContext, ImageContext } from "../../lib/apps/plan/context.ts";
 import { planExtension } from "../../lib/apps/plan/extension.ts";
 import { planApps } from "../../lib/apps/plan/groupApps.ts";
-import { changedInstanceData } from "../../lib/apps/plan/instanceData.ts";
+import { changedInstanceData, previewedLosses } from "../../lib/apps/plan/instanceData.ts";
 import { appObjects } from "../../lib/apps/plan/swarmObjects.ts";
 import type { DesiredApps } from "../../lib/apps/preflight.ts";
 import { recordedApps, type RecordedApps } from "../../lib/apps/recorded.ts";
@@ -23,7 +23,7 @@ import { wantedPorts } from "../../lib/settings/apps/ports.ts";
 import { appNotes, appWarnings } from "../../lib/settings/apps/rules.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImage } from "../stack/baseImages.ts";
-import { checkData } from "../stack/dataChecks.ts";
+import { checkData, refuseLosses } from "../stack/dataChecks.ts";
 import type { Layer, LayerInput } from "../stack/layer.ts";
 import { claimPorts } from "../stack/portClaims.ts";
 import { isReadOnlyRun, savedPlan } from "../stack/runMode.ts";
@@ -93,7 +93,7 @@ class AppsLayer implements Layer<AppsPlan> {
     this.#tags = await refreshTags(this.#imageContext(), agents, mayChange);
   }
 
-  plan(cluster: StackPlan, observed: ObservedCluster | undefined): AppsPlan {
+  async plan(cluster: StackPlan, observed: ObservedCluster | undefined): Promise<AppsPlan> {
     const { settings } = this.#input;
     const plan: AppsPlan = {
       ...cluster,
@@ -111,6 +111,7 @@ class AppsLayer implements Layer<AppsPlan> {
       );
     }
     checkData(changedInstanceData(plan));
+    if (pulumi.runtime.isDryRun()) refuseLosses(await previewedLosses(plan));
     return plan;
   }
 

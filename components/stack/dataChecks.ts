@@ -34,7 +34,7 @@ export async function checkImageFolders(
   warn(uncoveredWarnings(members[0], folders));
 }
 
-/** Refuses the losses that have shown up while resources are declared. */
+/** Refuses losses that depend on an image. */
 export function refuseLosses(losses: readonly string[]): void {
   if (losses.length > 0 && !isRefreshOrDestroy()) throw runError([...new Set(losses)].join("\n"));
 }

@@ -33,7 +33,7 @@ export interface Layer<Plan> {
   /** Lists what conflicts with the layer on the engines. */
   findConflicts(agents: Agents, inventory: Inventory): Promise<string[]>;
   /** @param observed undefined if the engines were not inspected. */
-  plan(cluster: StackPlan, observed: ObservedCluster | undefined): Plan;
+  plan(cluster: StackPlan, observed: ObservedCluster | undefined): Promise<Plan>;
 }
 
 export type LayerFactory<Plan> = (input: LayerInput) => Promise<Layer<Plan>>;

@@ -100,7 +100,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   const plan = completePlan(cluster, wanted, choice, observed, topology);
   checkData(workloadData(plan, plan.agents.joiners));
   describeChange(plan);
-  return { plan: layer.plan(plan, observed), topology };
+  return { plan: await layer.plan(plan, observed), topology };
 }
 
 /** @param volumes the volumes of all engines. A joiner that is added again returns to the engine that has its data. */

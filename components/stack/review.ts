@@ -1,5 +1,7 @@
 /** What the program contributes to a review, and to a preview without one. */
 import * as pulumi from "@pulumi/pulumi";
+import { containerArgs } from "../../lib/cluster/containers/args.ts";
+import { describeContainer } from "../../lib/cluster/containers/description.ts";
 import type { Secrets } from "../../lib/cluster/membership/configurations.ts";
 import { specOf } from "../../lib/cluster/plan/agents.ts";
 import { commandInputs } from "../../lib/cluster/state/recorded.ts";
@@ -99,11 +101,12 @@ function expectedSteps({ recorded, agents, generations }: StackPlan): PreviewSte
     const labels = labelList(
       container.workload ? { [workloadLabel]: container.workload.source } : {},
     );
+    const { volumes } = containerArgs(name, describeContainer(container), {});
     return {
       op: isSame ? "same" : "replace",
       urn,
       oldState,
-      newState: { type, inputs: { labels } },
+      newState: { type, inputs: { labels, volumes } },
     };
   });
 }

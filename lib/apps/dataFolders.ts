@@ -17,7 +17,6 @@ import {
   entryOf,
   type InstanceData,
   leftBehindWarnings,
-  likelyLosses,
 } from "../cluster/data/dataGuard.ts";
 import { imageVolumeName } from "../cluster/data/groupVolumes.ts";
 import type { RecordedInstance } from "./recorded.ts";
@@ -92,24 +91,6 @@ function unlistedWarning({ path, name }: Mount, instance: InstanceData): string 
     `groups.${group}.app.${isShared ? "sharedVolumes" : "volumes"} does not have ${path} any more, where the image keeps its data. ` +
     `The app still uses the volume ${name}, but could not find it after ${destroyCommand()}; set it again, under the name ${key}.`
   );
-}
-
-/**
- * For a preview that does not know the image's ID: the data that an instance without a container would start without,
- * in volumes that the user has created.
- *
- * @param image its name.
- */
-export async function expectedLosses(
-  engine: Engine,
-  image: string,
-  instance: InstanceData,
-  prefix: string,
-): Promise<readonly string[]> {
-  if (instance.previous !== undefined || !instance.stored.some(({ isOfUser }) => isOfUser))
-    return [];
-  if ((await imageVolumePaths(engine, image)) === undefined) return likelyLosses(instance);
-  return (await dataFolders(engine, image, instance, prefix, undefined)).losses;
 }
 
 /**

@@ -28,6 +28,11 @@ export function mountsIn(state: PreviewStep["oldState"]): Mount[] {
   });
 }
 
+/** Whether a step's container is going to be a member whose workload has volumes. */
+export function getsWorkloadVolumes({ newState }: PreviewStep): boolean {
+  return labelsIn(newState?.inputs?.["labels"]).has(workloadLabel) && mountsIn(newState).length > 0;
+}
+
 /**
  * Names the volumes of a group's removed containers, unless a workload takes them over.
  *
@@ -39,7 +44,7 @@ export function unusedDataNote(
   steps: readonly PreviewStep[],
 ): string[] {
   const inUse = steps
-    .filter(({ newState }) => labelsIn(newState?.inputs?.["labels"]).has(workloadLabel))
+    .filter(getsWorkloadVolumes)
     .flatMap(({ newState }) => mountsIn(newState).map(({ name }) => name));
   const names = removed
     .flatMap(({ oldState }) => mountsIn(oldState).map(({ name }) => name))

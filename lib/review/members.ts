@@ -6,6 +6,7 @@ import { generationLabel, groupLabel, labelsIn, roleLabel } from "../naming/labe
 import { commandType, containerType, hostAgentType } from "../naming/resourceTypes.ts";
 import { compareNames } from "../serf/members.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
+import { getsWorkloadVolumes } from "./data.ts";
 import {
   actionOf,
   changedProperties,
@@ -28,7 +29,7 @@ export interface MemberChange {
   readonly outcome: MemberOutcome;
   /** The settings and the drift that cause the change; empty only if the member stays. */
   readonly reasons: readonly string[];
-  /** Whether the member is a balancer that is replaced only after another balancer serves again. Default: false. */
+  /** Whether the member is replaced only after another one of its group serves again. Default: false. */
   readonly isNext?: boolean;
 }
 
@@ -64,11 +65,13 @@ export function memberChanges(
   changes.sort(
     (a, b) => ranks.indexOf(a.role) - ranks.indexOf(b.role) || compareNames(a.name, b.name),
   );
-  const balancers = new Set(steps.flatMap(balancerIn));
+  const groups = new Map(steps.flatMap(serialMemberIn));
   const replaced = changes.filter(
-    ({ name, outcome }) => outcome === "restarts" && balancers.has(name),
+    ({ name, outcome }) => outcome === "restarts" && groups.has(name),
   );
-  return changes.map((change) => ({ ...change, isNext: replaced.indexOf(change) > 0 }));
+  const byGroup = Map.groupBy(replaced, ({ name }) => groups.get(name));
+  const next = [...byGroup.values()].flatMap((members) => members.slice(1));
+  return changes.map((change) => ({ ...change, isNext: next.includes(change) }));
 }
 
 /** A host agent that moves between a process and a container is two resources, but one member. */
@@ -82,9 +85,10 @@ function withHostMoves(changes: readonly MemberChange[]): MemberChange[] {
   });
 }
 
-function balancerIn(step: PreviewStep): string[] {
+/** The name and the group of a member whose group is replaced one member at a time. */
+function serialMemberIn(step: PreviewStep): [name: string, group: string | undefined][] {
   const group = labelsIn(inputsOf(step)["labels"]).get(groupLabel);
-  return group === balancerGroup ? [dockerNameOf(step)] : [];
+  return group === balancerGroup || getsWorkloadVolumes(step) ? [[dockerNameOf(step), group]] : [];
 }
 
 function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange | undefined {

@@ -2,7 +2,7 @@
 import { groupLabel, labelsIn, workloadLabel } from "../naming/labels.ts";
 import { containerType, imageType, serfImageType } from "../naming/resourceTypes.ts";
 import { isEarlierImage, upgradeNote } from "../serf/image.ts";
-import { mountsIn, unusedDataNote } from "./data.ts";
+import { getsWorkloadVolumes, mountsIn, unusedDataNote } from "./data.ts";
 import { actionOf, inputsOf, partsOf, type PreviewStep } from "./preview.ts";
 
 export function upgradeNotes(steps: readonly PreviewStep[]): string[] {
@@ -41,8 +41,8 @@ export function workloadSummary(steps: readonly PreviewStep[], maxUnavailable: n
         ...unusedDataNote(group, removed, steps),
       );
     if (replaced.length === 0) continue;
-    const isAllDown =
-      replaced.length === members.length && replaced.length <= (maxUnavailable ?? Infinity);
+    const atOnce = replaced.some(getsWorkloadVolumes) ? 1 : (maxUnavailable ?? Infinity);
+    const isAllDown = replaced.length === members.length && replaced.length <= atOnce;
     const ports = replaced.flatMap(
       ({ oldState }) => (oldState?.inputs?.["ports"] ?? []) as { external: number }[],
     );

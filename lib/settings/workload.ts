@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { gossipPort, rpcPort } from "../serf/config.ts";
 import { imageCheck, noCheck, shellCommand } from "./commands.ts";
 import { filesErrors } from "./fileRules.ts";
-import { reservedPathErrors } from "./memberPaths.ts";
+import { reservedFolderErrors, reservedPathErrors } from "./memberPaths.ts";
 import {
   type ProgramContext,
   programConflicts,
@@ -19,7 +19,7 @@ import {
   wholeNumber,
 } from "./values/kinds.ts";
 import type { SettingsReader } from "./values/reader.ts";
-import { workloadVolumeErrors, workloadVolumes } from "./volumes.ts";
+import { duplicateFolderError, workloadVolumes } from "./volumes.ts";
 
 type Wording = Partial<Pick<Setting<unknown>, "description" | "meaning" | "change">>;
 
@@ -150,7 +150,8 @@ function combinationErrors(workload: Workload): string[] {
     ...programConflicts("workload", workload),
     ...managedVariableErrors(".environment", Object.keys(environment)),
     ...managedVariableErrors(".secretEnvironment", Object.keys(secretEnvironment)),
-    ...workloadVolumeErrors(workload.volumes),
+    duplicateFolderError(Object.values(workload.volumes)),
+    ...reservedFolderErrors(workload.volumes),
     isOfAgent(port) && `.port is ${port!}, ${taken}`,
     ...ports.map(
       ({ internal }, index) =>

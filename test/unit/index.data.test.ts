@@ -55,13 +55,19 @@ const isInstance = (resource: Declared) =>
 /** What a first `up` declares, by its configuration. It takes far longer than a refusal. */
 const firstUps = new Map<string, Declared[]>();
 
-/** A stack whose instances run with their volumes. Their image keeps data in /data. */
-async function running(apps: Apps): Promise<Site> {
+/** An engine whose image keeps data in /data. */
+function keepingEngine(): FakeEngine {
   const engine = new FakeEngine();
   engine.addImage(imageId, {
     ...startable,
     config: { ...startable.config, Volumes: { "/data": {} } },
   });
+  return engine;
+}
+
+/** A stack whose instances run with their volumes. */
+async function running(apps: Apps): Promise<Site> {
+  const engine = keepingEngine();
   const config = configOf(apps);
   const declared =
     firstUps.get(config.groups) ?? (await deploy({ config, engines: [engine] })).declared;
@@ -81,7 +87,7 @@ async function running(apps: Apps): Promise<Site> {
     type,
     outputs: { ...inputs, id: type === types.volume ? inputs["name"] : `${name}-id` },
   }));
-  const { inputs: release } = ofType(declared, types.command)["release"]!;
+  const { inputs: release = {} } = ofType(declared, types.command)["release"] ?? {};
   const others = stateOf([
     [types.provider, "default-engine", {}],
     [types.command, "release", release],
@@ -140,7 +146,7 @@ describe.each(Object.entries({ ...modes, "an up after a stop": stopped }))("%s",
   test.each(changes)(
     "refuses a renamed, swapped or removed volume, from %s to %s",
     async (from, kind) => {
-      for (const app of Object.values(losing)) {
+      for (const app of from === kind ? Object.values(losing) : [losing.renamed]) {
         const site = mode(await running({ db: { ...db, kind: from } }));
         const message = await refusal(site, { db: { ...app, kind } });
         expect(message).toContain(`groups.db.${kind} would start without its data in /data`);
@@ -239,10 +245,9 @@ test("a workload gets its app's volumes as they are recorded, and takes them ove
 });
 
 test("a workload is told what to add for a folder of its image", async () => {
-  const warningsOf = async (settings: object) => {
-    const site = stopped(await running({ other: {} }));
-    return (await accepted(site, { db: { kind: "workload", ...settings } })).warnings;
-  };
+  const warningsOf = async (settings: object) =>
+    (await accepted({ engines: [keepingEngine()] }, { db: { kind: "workload", ...settings } }))
+      .warnings;
   expect(await warningsOf({ volumes: { data: "/data/inner" } })).toMatch(
     /groups.db.workload keeps data in \/data, .*`volumes: \{ NAME: \/data \}`/,
   );

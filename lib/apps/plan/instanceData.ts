@@ -1,17 +1,20 @@
 /** The volumes of an app's instances, and what the data guard needs to know about them. */
 import { type DeclaredMount, ownMounts } from "../../cluster/containers/volumes.ts";
+import { imageVolumePaths } from "../../cluster/data/imageFolders.ts";
 import { instanceData } from "../../cluster/data/instanceData.ts";
 import type { PlacedMember } from "../../cluster/plan/members.ts";
+import { engineNamed } from "../../docker/engine.ts";
 import type { Mount } from "../../docker/mounts.ts";
 import { appLabel, groupLabel } from "../../naming/labels.ts";
 import { joinerId } from "../../naming/names.ts";
 import { hostFoldersOf, sharedVolumesOf } from "../../settings/apps/mounts.ts";
-import type { InstanceData } from "../../cluster/data/dataGuard.ts";
+import { type InstanceData, likelyLosses } from "../../cluster/data/dataGuard.ts";
 import {
   type GroupVolume,
   imageVolumeName,
   type KnownVolume,
 } from "../../cluster/data/groupVolumes.ts";
+import { dataFolders } from "../dataFolders.ts";
 import type { AppContext } from "./context.ts";
 import type { GroupApp } from "./groupApps.ts";
 import { imageRefOf } from "./images.ts";
@@ -118,4 +121,23 @@ export function changedInstanceData(context: AppContext): InstanceData[] {
       .filter((instance) => withSameSettings(context, app, instance) === undefined)
       .map((instance) => appInstanceData(context, app, instance)),
   );
+}
+
+/**
+ * The data in the user's own volumes that instances without a container would start without. An `up` finds that out from
+ * the image, which a preview neither builds nor pulls.
+ */
+export async function previewedLosses(context: AppContext): Promise<string[]> {
+  const losses = context.apps.flatMap((app) =>
+    app.instances.map(async (instance) => {
+      const data = appInstanceData(context, app, instance);
+      if (data.previous !== undefined || !data.stored.some(({ isOfUser }) => isOfUser)) return [];
+      const engine = engineNamed(context.engines, instance.engine);
+      const image = imageRefOf(context, app);
+      if ((await imageVolumePaths(engine, image)) === undefined) return likelyLosses(data);
+      const prefix = `${context.names.prefix}-${instance.id}`;
+      return (await dataFolders(engine, image, data, prefix, undefined)).losses;
+    }),
+  );
+  return (await Promise.all(losses)).flat();
 }

@@ -2,12 +2,17 @@ import { expect, test } from "vitest";
 import { labelList } from "../../../../lib/naming/labels.ts";
 import { containerType, imageType, serfImageType } from "../../../../lib/naming/resourceTypes.ts";
 import { abandonedDataWarnings, unusedDataNote } from "../../../../lib/review/data.ts";
+import { memberSummary } from "../../../../lib/review/verdict.ts";
 import { upgradeNotes, workloadSummary } from "../../../../lib/review/workloads.ts";
 import { configFolder } from "../../../../lib/serf/config.ts";
 import { imageLayout } from "../../../../lib/serf/image.ts";
 
 function member(op: string, group: string, inputs: object = {}) {
-  const labels = labelList({ "serf.group": group, "serf.workload": "nginx" });
+  const labels = labelList({
+    "serf.role": "joiner",
+    "serf.group": group,
+    "serf.workload": "nginx",
+  });
   return {
     op,
     urn: `urn:pulumi:dev::serf::${containerType}::${group}`,
@@ -52,6 +57,14 @@ test("a review says which data of a workload is kept, and which is left behind",
     "The data of db stays on the engine, in old.",
     "The workload of db restarts in 1 of 2 members, and loses its files there, except those in its volumes.",
   ]);
+  // One member is replaced at a time.
+  const both = [1, 2].map((index) => ({
+    ...replacedBy("data"),
+    urn: `${replacedBy().urn}-${index}`,
+  }));
+  const { warnings, table } = memberSummary({ steps: both }, undefined);
+  expect(warnings).toEqual([]);
+  expect(table.map(([, , when]) => when)).toEqual(["when", "step 1", "step 2"]);
   expect(abandonedDataWarnings(replacedBy("data", "logs"))).toEqual([]);
   expect(abandonedDataWarnings(replacedBy("data"))).toEqual([
     "The workload of db starts without its data in /logs, which stays in the volume logs.",
