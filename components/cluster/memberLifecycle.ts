@@ -3,14 +3,14 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { AgentContainer } from "../../lib/cluster/containers/description.ts";
 import { recordedPortsOf } from "../../lib/cluster/containers/ports.ts";
 import type {
-  LabelledVolume,
   MemberFiles,
   MemberPreparationInput,
 } from "../../lib/cluster/containers/preparation.ts";
 import { secretFilesOf } from "../../lib/cluster/containers/userContainer.ts";
+import type { PlannedVolume } from "../../lib/cluster/data/volumes.ts";
 import { digestsOf } from "../../lib/cluster/files/volumeFiles.ts";
 import { type PlannedMember, specOf } from "../../lib/cluster/plan/agents.ts";
-import { originLabels } from "../../lib/naming/labels.ts";
+import { generationLabel, originLabels, pathLabel } from "../../lib/naming/labels.ts";
 import { preparationName } from "../../lib/naming/names.ts";
 import type { StackPlan } from "../stack/stackPlan.ts";
 import { volumesOf } from "./dataVolumes.ts";
@@ -27,7 +27,7 @@ export function memberLifecycle(
   const { recorded } = generations;
   const generation = generations.ofContainer(name);
   const isReplaced = generations.isReplaced(name, specOf(container));
-  const dataVolumes = volumesOf(plan, member).map(({ name, labels }) => ({ name, labels }));
+  const dataVolumes = volumesOf(plan, member);
   return {
     generation,
     recordedId: recorded.containerIds.get(name),
@@ -53,7 +53,7 @@ function turnOf({ order }: StackPlan, { name, engine, container }: PlannedMember
 function preparationOf(
   { agents, generations, labels, ownership, recordedCommands }: StackPlan,
   { id, name, displaces = [], container }: PlannedMember,
-  dataVolumes: readonly LabelledVolume[],
+  dataVolumes: readonly PlannedVolume[],
 ): MemberPreparationInput | undefined {
   const { ownMounts = [], workload } = container;
   const ports = (workload?.ports ?? []).map(({ port, protocol }) => `${port}/${protocol}`);
@@ -61,15 +61,22 @@ function preparationOf(
     ownMounts.length + ports.length > 0 || displaces.some((other) => generations.runs(other));
   // A recorded command stays, or the next preview would show its deletion.
   if (!isNeeded && !recordedCommands.has(preparationName(id))) return undefined;
+  const volumeLabels = { ...labels, ...originLabels(ownership) };
+  // Not the planned labels, some of which come from the state: the input would change once the volume is recorded.
+  const data = dataVolumes.map(({ name, path, labels: { [generationLabel]: generation } }) => ({
+    name,
+    labels: {
+      ...volumeLabels,
+      ...(generation && { [generationLabel]: generation }),
+      [pathLabel]: path,
+    },
+  }));
   return {
     labels,
     volumes: workload ? [] : ownMounts.map(({ volume }) => volume),
-    volumeLabels: { ...labels, ...originLabels(ownership) },
+    volumeLabels,
     displaces,
-    ...(dataVolumes.length > 0 && {
-      data: dataVolumes,
-      files: filesOf(container, agents.seed.container.image),
-    }),
+    ...(data.length > 0 && { data, files: filesOf(container, agents.seed.container.image) }),
     ...(ports.length > 0 && { claims: { member: name, ports } }),
     generation: generations.ofContainer(name),
   };

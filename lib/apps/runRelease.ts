@@ -1,6 +1,8 @@
 /** A release on real Docker engines, with what comes before and after it. */
 import { hasWorkload } from "../cluster/containers/readiness.ts";
+import { dataMountsOf } from "../cluster/data/groupVolumes.ts";
 import { type Engines, listOnEach } from "../docker/engine.ts";
+import { type FoundContainer, isOn } from "../docker/found.ts";
 import { listOwnContainers } from "../docker/inventory.ts";
 import { storedEngines } from "../docker/storedEngines.ts";
 import { printNote } from "../host/printable.ts";
@@ -26,6 +28,7 @@ export async function runRelease(
   await validateCustomLines(input.balancing);
   const engines: Engines = [...input.engines, ...(await enginesToClear(input, recorded.engines))];
   const found = await listOnEach(engines, (engine) => listOwnContainers(engine, labels));
+  refuseSecondWriters(input, found);
   // Pulumi may be replacing these members meanwhile.
   const containers = found.filter((container) => !hasWorkload(container));
   const previous = await latestRecord(recorded, containers);
@@ -65,4 +68,20 @@ export async function runRelease(
     );
   });
   return current;
+}
+
+/** A group that has been a workload gets new members before its release, unless `--target` or `--exclude` skips them. */
+function refuseSecondWriters({ apps }: ReleaseInput, found: readonly FoundContainer[]): void {
+  const declared = apps.flatMap(({ instances }) => instances.map(({ container }) => container));
+  const workloads = found.filter(hasWorkload);
+  for (const instance of found.filter(({ id }) => declared.includes(id))) {
+    const volumes = dataMountsOf(instance).map(({ name }) => name);
+    const writer = workloads
+      .filter(isOn(instance.engine))
+      .find((member) => dataMountsOf(member).some(({ name }) => volumes.includes(name)));
+    if (writer === undefined) continue;
+    throw new Error(
+      `No app was started, since the workload in ${writer.name} still has the data of its group. Run \`up\` for the whole stack.`,
+    );
+  }
 }

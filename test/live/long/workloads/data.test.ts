@@ -74,6 +74,7 @@ test("an app and a workload take over each other's volumes", async () => {
     expect(await writersOf(member)).toEqual(["app", "workload"]);
   expect(await writersOf("cache-1")).toEqual(["workload", "app"]);
   expect(await containersWith(stack, { role: "app", group: "db" })).toEqual([]);
+  await project.expectNoChange(stack);
   const { volumes } = await project.json<Status>("status", "--stack", stack);
   expect(volumes).toHaveLength(8);
   expect(volumes).toContainEqual({ group: "db", name: named("db-3-data"), path: "/data" });

@@ -65,6 +65,14 @@ test("the new container takes over, and Docker restarts only that one", async ()
   expect(first.changes).toEqual([]);
 });
 
+test("no container starts on a volume that a workload still has", async () => {
+  next.volumes = { "/data": "web-1-data" };
+  const workload = { ...labels, "serf.role": "joiner", "serf.workload": "web:1" };
+  engine.addContainer("former", { labels: workload, volumes: next.volumes });
+  await expect(release()).rejects.toThrow("the workload in former still has the data");
+  expect(engine.changes).toEqual([]);
+});
+
 test("a new container that exits is not restarted by Docker, and the previous one keeps serving", async () => {
   const policies: string[] = [];
   next.onStart = () => {
