@@ -174,11 +174,18 @@ test.each(seeds)("the invariants hold in the random walk %d", async (seed) => {
 
     const before = new Map(model.containers);
     const violations: string[] = [];
+    const downIn = (group: string) => model.membersOf(group).filter((one) => !model.isReady(one));
+    // A group with a broken version holds up the others only for a while.
+    const counted = Object.keys(groups).filter((name) =>
+      [groups[name]!, ...model.membersOf(name).flatMap((one) => before.get(one) ?? [])].every(
+        ({ version }) => working.has(version),
+      ),
+    );
     model.onTake = (name) => {
+      if (name !== "seed" && !model.isReady(name)) return;
       const { group = "" } = model.containers.get(name) ?? {};
-      const limit = groups[group]?.hasQuorum ? 1 : maxUnavailable;
-      const down = model.membersOf(group).filter((member) => !model.isReady(member));
-      if (model.isReady(name) && down.length >= limit)
+      const down = [...new Set([group, ...counted])].flatMap(downIn);
+      if (down.length >= maxUnavailable || (groups[group]?.hasQuorum && downIn(group).length > 0))
         violations.push(`availability: ${name} was taken while ${down.join()} were down`);
     };
     const error = await model.up({ groups: { ...groups }, maxUnavailable, seedVersion });
