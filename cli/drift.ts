@@ -6,7 +6,7 @@ import { print, printNote } from "../lib/host/printable.ts";
 import { formatTable, wrapCells } from "../lib/host/table.ts";
 import { healthRows } from "./support/drift/health.ts";
 import { unrecorded } from "./support/drift/inspect.ts";
-import { peerRows, plannedChanges } from "./support/drift/rows.ts";
+import { peerRows, plannedChanges, templateRows } from "./support/drift/rows.ts";
 import { topologyOf } from "./support/drift/topology.ts";
 import { command, type CommandStack } from "./support/stack/arguments.ts";
 import { requireEngine } from "./support/stack/engineOfStack.ts";
@@ -56,6 +56,7 @@ async function findDrift(selected: CommandStack) {
     ...rows,
     ...observed.faults,
     ...peerRows(observed.peers),
+    ...templateRows(observed.templateProblems),
     ...(await healthRows(observed)),
   ];
 }

@@ -7,6 +7,7 @@ import { engineSettings } from "../../lib/settings/engines.ts";
 import { buildSettings } from "../../lib/settings/build.ts";
 import { imageSettings, limitSettings } from "../../lib/settings/parts.ts";
 import { table } from "../../lib/settings/table.ts";
+import { templateSettings } from "../../lib/settings/templates.ts";
 import { workloadSettings } from "../../lib/settings/workload.ts";
 
 export type Argument = Pick<Setting<unknown>, "description"> &
@@ -51,6 +52,7 @@ export const parts: Readonly<Record<string, Arguments>> = {
   },
   SerfEngineArgs: engineSettings,
   SerfWorkloadArgs: workloadSettings,
+  SerfTemplateArgs: { ...templateSettings, source: { ...templateSettings.source, meaning: "" } },
   SerfAppArgs: appSettings,
   SerfBuildArgs: { ...buildSettings, context: { ...buildSettings.context, meaning: "" } },
   SerfBalancerArgs: {

@@ -7,6 +7,7 @@ import { buildSettings } from "../../lib/settings/build.ts";
 import { limitSettings } from "../../lib/settings/parts.ts";
 import { table } from "../../lib/settings/table.ts";
 import type { Setting } from "../../lib/settings/values/kinds.ts";
+import { templateSettings } from "../../lib/settings/templates.ts";
 import { workloadSettings } from "../../lib/settings/workload.ts";
 import { argumentTypes, linesOf } from "./argumentTypes.ts";
 import { packageSchema } from "./packageSchema.ts";
@@ -115,7 +116,7 @@ const topics: readonly Topic[] = [
     note:
       "These settings go under `groups.NAME.workload`. `build` takes the same keys as that of an app. See " +
       "[workloads.md](workloads.md) for how a workload runs.",
-    settings: Object.entries(workloadSettings),
+    settings: [...Object.entries(workloadSettings), ...within("templates.PATH", templateSettings)],
   },
   {
     title: "Apps",

@@ -22,6 +22,7 @@ import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import { baseImageResource } from "../stack/workloadImages.ts";
 import { type BuiltImage, MemberImage } from "./memberImage.ts";
 import { PushedImage } from "./pushedImage.ts";
+import { declareTemplateCheck } from "./templates.ts";
 import { WorkloadImage } from "./workloadImage.ts";
 
 export interface Images {
@@ -141,7 +142,9 @@ function declareWorkloadImages(
     };
     // Only the first engine builds, so the resources are not named after it.
     const engine = { ...plan.engines[0], name: undefined, link: plan.link };
-    return new WorkloadImage(nameOf(`${group}-workload`), args, engine);
+    const image = new WorkloadImage(nameOf(`${group}-workload`), args, engine);
+    declareTemplateCheck(plan, group, image);
+    return image;
   });
 }
 

@@ -37,6 +37,7 @@ import { Joiners } from "./joiners.ts";
 import type { Members } from "./member.ts";
 import { Seed } from "./seed.ts";
 import { startMembers } from "./startMembers.ts";
+import { declareRenderedTemplates } from "./templates.ts";
 import { declareProtection } from "./wiring.ts";
 
 /** What `index.ts` declares. */
@@ -132,6 +133,7 @@ function completeCluster<Plan extends StackPlan>(
     ...images.all,
     ...base.resources,
     ...formed.resources,
+    ...declareRenderedTemplates(plan, joiners, formed.whole),
     ...layer.resources,
   ]);
 

@@ -296,6 +296,11 @@ export interface SerfWorkloadArgs {
    */
   readonly files?: Readonly<Record<string, string>>;
   /**
+   * Files that each member renders from the member list, and keeps up to date: a map from absolute paths in the
+   * container to maps with source, check and reload. Default: none.
+   */
+  readonly templates?: Readonly<Record<string, SerfTemplateArgs>>;
+  /**
    * Each member's own volumes, which persist when its container is removed: a map from names to absolute paths in the
    * container. Default: none.
    */
@@ -331,6 +336,24 @@ export interface SerfWorkloadArgs {
   readonly stopTimeout?: number;
   /** The groups whose apps or workloads must be ready before this workload starts: a list of names. Default: none. */
   readonly after?: readonly string[];
+}
+
+export interface SerfTemplateArgs {
+  /**
+   * The local file with the template, in the language of Go's text/template: the path of a file, for example
+   * ./haproxy.cfg.tmpl.
+   */
+  readonly source: string;
+  /**
+   * A command that gets the path of a new file as its last argument, and exits with 0 if the file may be used: a list
+   * of strings, or one string with balanced quotes. Default: none.
+   */
+  readonly check?: string | readonly string[];
+  /**
+   * What makes the workload read a changed file, either a command or one of the signals SIGHUP, SIGQUIT, SIGUSR1,
+   * SIGUSR2, SIGWINCH: a list of strings, or one string with balanced quotes. Default: none.
+   */
+  readonly reload?: string | readonly string[];
 }
 
 export interface SerfAppArgs {

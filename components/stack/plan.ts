@@ -23,6 +23,7 @@ import { recordFact } from "../../lib/review/facts.ts";
 import { advertiseWarnings } from "../../lib/settings/advertiseRules.ts";
 import { hasEngineList } from "../../lib/settings/engines.ts";
 import { localFileWarnings, outsideSourceNotes } from "../../lib/settings/localSources.ts";
+import { memberListWarnings } from "../../lib/settings/memberListWarnings.ts";
 import type { Settings } from "../../lib/settings/types.ts";
 import { chooseBaseImages } from "./baseImages.ts";
 import type { Cluster } from "./cluster.ts";
@@ -63,6 +64,7 @@ export async function planStack<Plan, Chosen extends Topology>(
   for (const warning of advertiseWarnings(settings)) void pulumi.log.warn(warning);
   for (const warning of localFileWarnings(settings)) void pulumi.log.warn(printable(warning));
   if (pulumi.runtime.isDryRun()) {
+    for (const warning of memberListWarnings(settings)) void pulumi.log.warn(warning);
     for (const note of outsideSourceNotes(settings)) {
       void pulumi.log.info(note);
       recordFact({ kind: "outsideSource", note });

@@ -30,6 +30,8 @@ type agent struct {
 	ownTags map[string]string
 	// Closed when join has succeeded.
 	joined chan struct{}
+	// Gets a value when the group's configuration has changed. Nil without a workload.
+	reloaded chan struct{}
 }
 
 // start runs Serf with additional environment variables.
@@ -136,6 +138,10 @@ func (a *agent) reload() error {
 // reloadOn reloads once for each request. It may wait for the agent, so it must not hold up other signals.
 func (a *agent) reloadOn(requests <-chan os.Signal) {
 	for range requests {
+		select {
+		case a.reloaded <- struct{}{}:
+		default:
+		}
 		if err := a.reload(); err != nil {
 			logf("ERR", "the configuration was not reloaded: %v", err)
 		}

@@ -120,13 +120,17 @@ func (p imageProgram) healthCommand() []string {
 // runCommand runs a short command of the user's, and leaves no process of its group behind. An error ends with the
 // command's last words.
 func runCommand(arguments []string, timeout time.Duration) error {
+	return runPrepared(exec.Command(arguments[0], arguments[1:]...), timeout)
+}
+
+// runPrepared is runCommand for a command that may have its own standard input and output.
+func runPrepared(command *exec.Cmd, timeout time.Duration) error {
 	output, err := newCapture(maxErrorSize)
 	if err != nil {
 		return err
 	}
 	defer output.reader.Close()
-	command := exec.Command(arguments[0], arguments[1:]...)
-	command.Stdout, command.Stderr = output.writer, output.writer
+	command.Stdout, command.Stderr = cmp.Or(command.Stdout, io.Writer(output.writer)), output.writer
 	command.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	run, err := startProcess(command)
 	output.writer.Close()

@@ -17,8 +17,9 @@ type groupConfig struct {
 	RetryJoin     []string          `json:"retry_join"`
 	RetryInterval string            `json:"retry_interval"`
 	ReplayOnJoin  bool              `json:"replay_on_join"`
-	// Not a key of Serf's; see peers.go.
-	Peers []string `json:"peers"`
+	// Not keys of Serf's; see peers.go and templates.go.
+	Peers     []string        `json:"peers"`
+	Templates templatesConfig `json:"templates"`
 	// All keys, including those above.
 	all map[string]any
 }
@@ -49,6 +50,7 @@ func writeAgentConfig(config groupConfig, tags map[string]string, mayJoin bool) 
 	own := maps.Clone(config.all)
 	own["tags"] = tags
 	delete(own, "peers")
+	delete(own, "templates")
 	if !isEncrypted() {
 		delete(own, "keyring_file")
 	}

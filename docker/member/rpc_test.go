@@ -133,7 +133,7 @@ func TestMemberAddresses(t *testing.T) {
 		string(net.ParseIP("fd00::1")):  "[fd00::1]:7946",
 	} {
 		got, err := membersOf(object{"Members": []any{object{"Name": "a", "Addr": address, "Port": 7946, "Status": "left"}}})
-		if err != nil || !slices.Equal(got, []member{{"a", want, "left"}}) {
+		if err != nil || !reflect.DeepEqual(got, []member{{"a", want, "left", map[string]string{}}}) {
 			t.Errorf("got %v and %v, want %s", got, err, want)
 		}
 	}

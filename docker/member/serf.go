@@ -26,6 +26,7 @@ type member struct {
 	// The address with the port.
 	Addr   string
 	Status string
+	Tags   map[string]string
 }
 
 func listMembers() ([]member, error) {
@@ -40,7 +41,8 @@ func membersOf(result object) (members []member, err error) {
 	for _, item := range field[[]any](result, "Members") {
 		entry, _ := item.(object)
 		host, port := net.IP(field[string](entry, "Addr")).String(), strconv.Itoa(field[int](entry, "Port"))
-		members = append(members, member{field[string](entry, "Name"), net.JoinHostPort(host, port), field[string](entry, "Status")})
+		name, status := field[string](entry, "Name"), field[string](entry, "Status")
+		members = append(members, member{name, net.JoinHostPort(host, port), status, stringsOf(field[object](entry, "Tags"))})
 	}
 	// An agent knows at least itself.
 	if len(members) == 0 {
@@ -58,11 +60,15 @@ func describeAgent() (name string, tags map[string]string, err error) {
 	if stats == nil {
 		return "", nil, errIncomplete
 	}
-	tags = map[string]string{}
-	for key, value := range field[object](stats, "tags") {
-		tags[key], _ = value.(string)
+	return field[string](field[object](stats, "agent"), "name"), stringsOf(field[object](stats, "tags")), nil
+}
+
+func stringsOf(tags object) map[string]string {
+	texts := map[string]string{}
+	for key, value := range tags {
+		texts[key], _ = value.(string)
 	}
-	return field[string](field[object](stats, "agent"), "name"), tags, nil
+	return texts
 }
 
 // joinAny succeeds if one of the addresses answers. Without replays the agent ignores the events that precede the join.

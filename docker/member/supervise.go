@@ -14,7 +14,7 @@ import (
 const drainTime = 4 * time.Second
 
 // runWithWorkload starts the agent first, so that the workload can use it from its first line.
-func runWithWorkload(serfAgent *agent, command []string, signals, reloads <-chan os.Signal) int {
+func runWithWorkload(serfAgent *agent, command []string, signals chan os.Signal, reloads <-chan os.Signal) int {
 	// This process counts towards the workload's memory. By default, Go lets 4 MB of garbage pile up.
 	debug.SetGCPercent(25)
 	program, err := loadWorkload()
@@ -26,9 +26,11 @@ func runWithWorkload(serfAgent *agent, command []string, signals, reloads <-chan
 		return failure(err)
 	}
 	defer log.close()
+	serfAgent.ownTags, serfAgent.reloaded = map[string]string{}, make(chan struct{}, 1)
 	if program.hasReadyTag() {
-		serfAgent.ownTags = map[string]string{readyTag: "false"}
+		serfAgent.ownTags[readyTag] = "false"
 	}
+	serfAgent.addEndpointTag(program.Port)
 	serfAgent.arguments = slices.Concat(serfAgent.arguments, []string{"-rpc-addr=" + addressBehindGate()})
 	// With more CPUs an idle agent only spends more time on waking threads.
 	if err := serfAgent.start(log.agent, "GOMAXPROCS=1"); err != nil {
@@ -50,7 +52,7 @@ func runWithWorkload(serfAgent *agent, command []string, signals, reloads <-chan
 
 // beforeStart has the steps between the start of the agent and that of the workload. A step may wait for as long as it
 // takes, and says why with recordReadiness: a stop signal ends the container meanwhile. So does an error.
-func beforeStart(serfAgent *agent, program *workload) error {
+func beforeStart(serfAgent *agent, program *workload, signals chan<- os.Signal) error {
 	if program.JoinFirst {
 		recordReadiness("its workload waits for the member to join the cluster (setting joinFirst)")
 		if err := serfAgent.join(); err != nil {
@@ -62,7 +64,7 @@ func beforeStart(serfAgent *agent, program *workload) error {
 	if config, _ := readGroupConfig(serfAgent.file); program.JoinFirst && config.hasHandler("hosts") {
 		writeHosts(nil)
 	}
-	return nil
+	return startTemplates(serfAgent, signals)
 }
 
 // afterStart runs beside the workload. Without joinFirst, other members never see the member without its workload.
@@ -78,13 +80,13 @@ func afterStart(serfAgent *agent, program *workload) {
 
 // supervise starts the workload, and runs until it or the agent exits, or until a stop signal. The agent always leaves
 // before the workload is stopped.
-func supervise(serfAgent *agent, program *workload, command []string, log *sharedLog, signals <-chan os.Signal) int {
+func supervise(serfAgent *agent, program *workload, command []string, log *sharedLog, signals chan os.Signal) int {
 	leave := sync.OnceValue(func() time.Time {
 		serfAgent.stop(syscall.SIGTERM)
 		return time.Now()
 	})
 	prepared := make(chan error, 1)
-	go func() { prepared <- beforeStart(serfAgent, program) }()
+	go func() { prepared <- beforeStart(serfAgent, program, signals) }()
 	// Each is nil while its event cannot happen, or no longer matters.
 	mayStart, agentExit, workloadExit := prepared, serfAgent.exited, chan struct{}(nil)
 	var memory memoryWatch

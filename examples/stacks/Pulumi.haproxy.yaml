@@ -1,4 +1,4 @@
-# Web servers, and a load balancer that learns of them from Serf alone; docs/workloads.md explains it.
+# Web servers, and a load balancer that learns of them from Serf alone; docs/templates.md explains it.
 config:
   serf:groups:
     web:
@@ -6,5 +6,14 @@ config:
       workload: { build: examples/haproxy/web, port: 80 }
     lb:
       count: 1
-      workload: { build: examples/haproxy/lb, port: 80, ports: ["8080:80"] }
-      handlers: { reconfigure: [member-join, member-leave, member-failed] }
+      workload:
+        image: haproxy:3.2-alpine
+        command: haproxy -W -db -f /var/lib/serf/haproxy.cfg
+        port: 80
+        ports: ["8080:80"]
+        joinFirst: true
+        templates:
+          /var/lib/serf/haproxy.cfg:
+            source: examples/haproxy/haproxy.cfg.tmpl
+            check: haproxy -c -f
+            reload: SIGHUP

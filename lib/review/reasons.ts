@@ -86,6 +86,11 @@ const causes: readonly Cause[] = [
   { inputs: "stopTimeout", settings: "balancer.count" },
   { inputs: "agent", settings: "agent", phrase: "other options of the agent" },
   { inputs: "tags", settings: "tags app.port app.container", phrase: "other tags" },
+  {
+    inputs: "templates",
+    settings: "workload.templates workload.startTimeout convergenceTimeout",
+    phrase: "a changed template",
+  },
   { inputs: "eventHandlers", settings: "handlers", phrase: "other handlers" },
   {
     inputs: "join joinPort isFirst peers",

@@ -51,6 +51,23 @@ export interface ReloadableConfig {
   readonly peers?: readonly string[];
   /** Except for the log level, these take a restart; see {@link fixedOptions}. Default: none. */
   readonly agent?: AgentOptions;
+  /** Default: the group has none. */
+  readonly templates?: TemplatesConfig;
+}
+
+/** The input of docker/member/templates.go. */
+export interface TemplatesConfig {
+  readonly files: readonly {
+    readonly target: string;
+    readonly text: string;
+    readonly check: readonly string[];
+    /** A command, or the name of a signal. */
+    readonly reload: readonly string[];
+  }[];
+  /** Changes with `files`. */
+  readonly revision: string;
+  /** Seconds for which a start waits for members. */
+  readonly startTimeout: number;
 }
 
 /** Overrides for agents that do not run in a container with its own network. */
@@ -83,6 +100,7 @@ export function groupConfig(
     // With start_join the agent would exit while the seed is down; with retry_join it keeps trying.
     retry_join: reloadable.join,
     peers: reloadable.peers,
+    templates: reloadable.templates,
   });
 }
 

@@ -43,7 +43,11 @@ function localSources({ handlerFolder, groups }: Reading): LocalSource[] {
     ...sourcesOf(`${setting}.envFile`, "file", program.envFile),
     ...buildSources(`${setting}.build`, program.build),
   ]);
-  return [...sourcesOf("handlerFolder", "context", [handlerFolder]), ...ofPrograms];
+  const ofTemplates = groups.flatMap(({ name, workload }) => {
+    const paths = workload?.templates.map(({ source }) => source) ?? [];
+    return sourcesOf(`groups.${name}.workload.templates`, "file", paths);
+  });
+  return [...sourcesOf("handlerFolder", "context", [handlerFolder]), ...ofPrograms, ...ofTemplates];
 }
 
 function mountSources({ groups }: Reading): LocalSource[] {

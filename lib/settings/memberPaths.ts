@@ -24,12 +24,15 @@ const reservedPaths = [
   ...[runFolder, secretsFolder].flatMap((path) => [path, `/var${path}`]),
 ];
 
-/** An error for each entry of `files` that would write to such a path, or put a file in place of a folder above one. */
+/** The path of the stack's own that a file would be written to, or in place of whose folder it would be. */
+export function reservedPathAt(path: string): string | undefined {
+  return reservedPaths.find((other) => isAtOrBelow(path, other) || isAtOrBelow(other, path));
+}
+
+/** An error for each entry of `files` that has such a file. */
 export function reservedPathErrors(files: readonly SourceFile[]): string[] {
   const errors = files.flatMap(({ subject, path }) => {
-    const reserved = reservedPaths.find(
-      (other) => isAtOrBelow(path, other) || isAtOrBelow(other, path),
-    );
+    const reserved = reservedPathAt(path);
     if (reserved === undefined) return [];
     const advice = reserved.endsWith(secretsFolder) ? ", or use secrets" : "";
     return `${subject}, but the stack itself uses ${reserved} in a member; choose another path${advice}`;

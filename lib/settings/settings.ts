@@ -19,6 +19,7 @@ import { defaultGroup } from "./groups.ts";
 import { groupHandlerErrors, parseHandlers } from "./handlers.ts";
 import { contradictions } from "./rules.ts";
 import { table } from "./table.ts";
+import { withTemplateTexts } from "./templates.ts";
 import { topologyErrors } from "./topologyRules.ts";
 import type { Configured, DeploymentFacts, Settings } from "./types.ts";
 import { readAll } from "./values/kinds.ts";
@@ -52,7 +53,8 @@ export function parseSettings(
   const reader = new SettingsReader(values);
   const written = withAdvertisedDefaults(readAll(table, reader));
   const { readText = () => "" } = facts;
-  const configured = { ...written, groups: withEnvFiles(written.groups, readText, reader.report) };
+  const groups = withEnvFiles(written.groups, readText, reader.report);
+  const configured = { ...written, groups: withTemplateTexts(groups, readText, reader.report) };
   reader.refuseOthers(Object.keys(table));
   const folder = reader.textOf("handlerFolder");
   const handlers = parseHandlers(configured.handlers, facts.handlerFiles, reader.report, folder);

@@ -10,6 +10,7 @@ import {
   programErrors,
   programSettings,
 } from "./program.ts";
+import { templatesSetting } from "./templates.ts";
 import {
   flag,
   optionalText,
@@ -58,6 +59,7 @@ export const workloadSettings = {
   envFile: reworded(programSettings.envFile),
   secrets: reworded(programSettings.secrets),
   files: reworded(programSettings.files),
+  templates: templatesSetting,
   volumes: workloadVolumes,
   detachedVolumes: {
     ...programSettings.detachedVolumes,

@@ -116,3 +116,22 @@ test("a member gets its files, variables and secrets, and is replaced only if on
   const isSame = (other: Declared) => labelsIn(other)["serf.spec"] === labelsIn(first)["serf.spec"];
   expect(others.map(isSame)).toEqual([true, false, false, false]);
 });
+
+test("a template is checked, written and awaited, and is no part of a member's container", async () => {
+  const source = join(temporaryFolder(), "a.tmpl");
+  writeFileSync(source, "{{ self.Name }}");
+  const declared = await deployWith({ workload: { ...workload, templates: { "/a": { source } } } });
+  const plain = await deployWith({ workload });
+  expect(containerOf(declared, "web-1").inputs).toEqual(containerOf(plain, "web-1").inputs);
+  const steps = ["web-workload-templates", "storage", "joiners", "convergence", "web-templates"];
+  const order = declared.filter(({ type }) => type === types.command).map(({ name }) => name);
+  expect(order.filter((name) => steps.includes(name))).toEqual(steps);
+  expect(told(declared, "web-workload-templates")).toMatchObject({
+    image: containerOf(declared, "web-1").inputs["image"],
+    user: "101",
+  });
+  const { members, revision } = told(declared, "web-templates") as Record<string, string>;
+  expect(members).toEqual(["serf-test-web-1", "serf-test-web-2"]);
+  const written = JSON.stringify(ofType(declared, types.command)["joiners"]!.inputs["environment"]);
+  for (const part of ["{{ self.Name }}", revision!]) expect(written).toContain(part);
+});

@@ -16,6 +16,10 @@ import type { DeclaredState } from "../../../lib/cluster/state/declared.ts";
 import { readRecordedState } from "../../../lib/cluster/state/recorded.ts";
 import { observeSwarm, type SwarmFormationInput } from "../../../lib/cluster/swarm/convergence.ts";
 import type { DeclaredService } from "../../../lib/cluster/swarm/members.ts";
+import {
+  findTemplateProblems,
+  type TemplateProblem,
+} from "../../../lib/cluster/templates/report.ts";
 import type { Engine } from "../../../lib/docker/engine.ts";
 import { isEngineOnThisHost } from "../../../lib/docker/engineInfo.ts";
 import {
@@ -53,6 +57,8 @@ export interface DriftObservation {
   readonly others?: readonly Member[] | undefined;
   /** Default: the stack has none. */
   readonly peers?: readonly PeerStatus[];
+  /** Default: no group has templates. */
+  readonly templateProblems?: readonly TemplateProblem[];
   /** The containers; for Swarm services, the tasks that should be running on any node. */
   readonly containers: readonly FoundContainer[];
   /** The reachable agents. */
@@ -96,6 +102,7 @@ export async function inspectContainers(
     members,
     others,
     peers,
+    templateProblems: await findTemplateProblems(containers, declared.storage?.fleets),
     containers,
     views: [
       ...runningAgentContainers(containers).map(containerView),

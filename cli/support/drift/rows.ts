@@ -9,6 +9,7 @@ import type { ObservedCluster } from "../../../lib/cluster/observe/observedClust
 import { compareMembers, findUnexpectedMembers } from "../../../lib/cluster/membership/compare.ts";
 import type { PeerStatus } from "../../../lib/cluster/membership/peers.ts";
 import type { DeclaredState } from "../../../lib/cluster/state/declared.ts";
+import type { TemplateProblem } from "../../../lib/cluster/templates/report.ts";
 import type { KeyList } from "../../../lib/serf/messages.ts";
 import {
   compareSwarm,
@@ -173,6 +174,14 @@ export function peerRows(peers: readonly PeerStatus[] = []): DriftRow[] {
         reason === undefined ? status : `${status}: ${reason}`,
       ),
     );
+}
+
+export function templateRows(problems: readonly TemplateProblem[] = []): DriftRow[] {
+  return problems.map(({ member, target, kind, reason }) =>
+    kind === "incomplete"
+      ? engineRow(`file ${target} in ${member}`, "complete", `leaves out ${reason}`)
+      : engineRow(`file ${target} in ${member}`, "up to date", reason),
+  );
 }
 
 /** Differences between the members' gossip keys and the one that the last `up` gave them. */

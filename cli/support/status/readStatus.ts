@@ -76,6 +76,7 @@ async function statusOf(observed: DriftObservation, topology: DeployedTopology):
     members: membersOf(withServers, reachability),
     otherMembers: others,
     ...(peers.length > 0 && { peers }),
+    templateProblems: observed.templateProblems ?? [],
     ...jobs,
     restarted,
     unhealthy,

@@ -6,6 +6,10 @@ import type {
 import type { OpenReleases } from "../../../lib/apps/releaseMarks.ts";
 import { isOverdue } from "../../../lib/apps/servers.ts";
 import { peerNotes, type PeerStatus } from "../../../lib/cluster/membership/peers.ts";
+import {
+  describeTemplateProblems,
+  type TemplateProblem,
+} from "../../../lib/cluster/templates/report.ts";
 import { ownCommand, stackTitle, upCommand } from "../../../lib/host/advice.ts";
 import { onOneLine } from "../../../lib/host/printable.ts";
 import { formatTable } from "../../../lib/host/table.ts";
@@ -36,6 +40,8 @@ export interface Status extends Partial<OpenReleases> {
   readonly unhealthy?: readonly UnhealthyInstance[];
   /** The members whose workload is not ready. Default: none. */
   readonly unready?: readonly UnhealthyInstance[];
+  /** The files of templates that are not up to date, or leave out members. Default: none. */
+  readonly templateProblems?: readonly TemplateProblem[];
   /** The balancers that run, but in which HAProxy does not answer. Default: none. */
   readonly silent?: readonly string[];
   /** Those of them that wait for their first release. Default: none. */
@@ -135,6 +141,7 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
     addNote(`The workload of ${member} ${failure}; ${ownCommand("logs", member)} shows its log.`);
   }
   for (const text of [...(status.schedulerErrors ?? []), ...jobs.flatMap(jobNotes)]) addNote(text);
+  for (const text of describeTemplateProblems(status.templateProblems ?? [])) addNote(text);
   for (const text of peerNotes(status.peers ?? [])) addNote(text);
   if (waiting.length > 0) {
     const rows = waiting.map(({ member, address, port, status, check }) => [

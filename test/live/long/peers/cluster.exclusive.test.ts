@@ -3,21 +3,26 @@ import { afterEach, beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
 import { pause } from "../../../../lib/host/run.ts";
 import { newKey } from "../../../../lib/serf/keyring.ts";
+import { haproxyImage } from "../../support/baseImages.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../../support/hosts/site.ts";
 import { debian, provideDebian } from "../workloads/debian.ts";
-import { useLocalBaseImages } from "../workloads/exampleImages.ts";
+import {
+  renderedConfig,
+  useLocalBaseImages,
+  withLocalHaproxy,
+} from "../workloads/exampleImages.ts";
 import { census, type Machine, machines, stack, suspicions } from "./machines.ts";
 
 // Two stacks of the same name each run the HAProxy example, and a third machine has a plain agent. The tests run in order.
 
 describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
-  const { a, b, laptop } = machines(1, () => provideDebian().then(() => [debian]));
+  const { a, b, laptop } = machines(1, async () => {
+    await provideDebian();
+    return [debian, await haproxyImage()];
+  });
   const key = newKey();
-  const example = parse(readFileSync("examples/stacks/Pulumi.haproxy.yaml", "utf8")) as {
-    config: { "serf:groups": object };
-  };
-  const groups = example.config["serf:groups"];
+  let groups: object;
   // Only one side needs to know the other.
   const configOf = (machine: Machine) => ({ groups, ...(machine === b && { peers: [a.peer] }) });
   const whole = {
@@ -44,16 +49,28 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
     }
   }
 
+  const lb = `serf-${stack}-lb-1`;
   const serversOf = async (machine: Machine) =>
-    (await machine.docker("exec", `serf-${stack}-lb-1`, "cat", "/etc/lb/web.cfg"))
-      .match(/[\d.]+:\d+$/gm)
-      ?.sort();
+    (await machine.docker("exec", lb, "cat", renderedConfig)).match(/[\d.]+:\d+$/gm)?.sort();
+  /** Those of its servers that HAProxy has not reported as down since a time. */
+  const serversInUse = async (machine: Machine, since: Date) => {
+    const config = await machine.docker("exec", lb, "cat", renderedConfig);
+    const logs = `docker logs --since ${since.toISOString()} ${lb} 2>&1`;
+    const log = await machine.host.run("sh", ["-c", logs]);
+    return [...config.matchAll(/^ +server (\S+) (\S+)$/gm)]
+      .filter(([, name]) => !log.includes(`Server web/${name!} is DOWN`))
+      .map(([, , endpoint]) => endpoint)
+      .sort();
+  };
   const serversAt = (...hosts: Machine[]) =>
     hosts.flatMap(({ address }) => [`${address}:25005`, `${address}:25007`]);
 
   afterEach(() => Promise.all([a.host.heal(), b.host.heal()]));
 
   beforeAll(async () => {
+    const example = readFileSync("examples/stacks/Pulumi.haproxy.yaml", "utf8");
+    const { config } = parse(await withLocalHaproxy(example)) as { config: Record<string, object> };
+    groups = config["serf:groups"]!;
     for (const machine of [a, b]) await useLocalBaseImages(machine.project);
   });
 
@@ -110,9 +127,9 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
   test("both load balancers use all four servers", async () => {
     for (const machine of [a, b]) {
       await expect.poll(() => serversOf(machine), soon).toEqual(serversAt(a, b));
-      const lb = (await at(machine)).find(({ tags }) => tags["role"] === "lb")!;
+      const balancer = (await at(machine)).find(({ tags }) => tags["role"] === "lb")!;
       const request = () =>
-        fetch(`http://${lb.tags["endpoint"]!}`, { headers: { connection: "close" } });
+        fetch(`http://${balancer.tags["endpoint"]!}`, { headers: { connection: "close" } });
       const answers = async () => {
         const texts = [];
         while (texts.length < 8) texts.push((await (await request()).text()).trim());
@@ -158,13 +175,14 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
     "when %s is cut off, the other load balancer drops its servers within 15 s, and takes them back",
     async (_, cut, other) => {
       await cut.host.cut();
-      const start = performance.now();
+      const [start, since] = [performance.now(), new Date()];
       await expect
-        .poll(() => serversOf(other), { ...soon, interval: 250 })
+        .poll(() => serversInUse(other, since), { ...soon, interval: 250 })
         .toEqual(serversAt(other));
       const seconds = (performance.now() - start) / 1000;
       process.stderr.write(`Servers dropped after ${seconds.toFixed(1)} s\n`);
-      await expect.poll(() => serversOf(cut), soon).toEqual(serversAt(cut));
+      for (const machine of [a, b])
+        await expect.poll(() => serversOf(machine), soon).toEqual(serversAt(machine));
       await cut.host.heal();
       for (const machine of [a, b])
         await expect.poll(() => serversOf(machine), soon).toEqual(serversAt(a, b));

@@ -6,13 +6,14 @@ import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
-import { useLocalBaseImages } from "./exampleImages.ts";
+import { renderedConfig, useLocalBaseImages, withLocalHaproxy } from "./exampleImages.ts";
 
 // The example of the README: HAProxy's servers follow the membership. The tests run in order.
 
 const stack = "e2e-haproxy";
 const port = 18_801;
 const example = readFileSync("examples/stacks/Pulumi.haproxy.yaml", "utf8");
+const template = "examples/haproxy/haproxy.cfg.tmpl";
 const lb = `serf-${stack}-lb-1`;
 
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
@@ -20,7 +21,7 @@ const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 beforeAll(() => useLocalBaseImages(project));
 
 async function deploy(count: number, more: object = {}, web: object = {}): Promise<string> {
-  const { config } = parse(example.replace("8080:", `${port}:`)) as {
+  const { config } = parse(await withLocalHaproxy(example.replace("8080:", `${port}:`))) as {
     config: { "serf:groups": { web: { workload: object } } };
   };
   const groups = config["serf:groups"];
@@ -32,7 +33,7 @@ async function deploy(count: number, more: object = {}, web: object = {}): Promi
 /** Expects HAProxy to have exactly these servers, and to send requests to each. */
 async function expectServers(...indices: number[]): Promise<void> {
   const observe = async () => {
-    const config = await docker(["exec", lb, "cat", "/etc/lb/web.cfg"]);
+    const config = await docker(["exec", lb, "cat", renderedConfig]);
     const answers = new Set<string>();
     for (let request = 0; request < 12; request++) answers.add((await ask(port)).text);
     return { configured: config.match(/web-\d+/g), answers: [...answers].sort() };
@@ -64,14 +65,15 @@ async function failuresDuring(change: () => Promise<unknown>): Promise<string[]>
 
 test("the stack file has at most 25 lines, and is the one in the documents", () => {
   expect(example.split("\n").length).toBeLessThanOrEqual(25);
-  for (const document of ["README.md", "docs/workloads.md"]) {
+  for (const document of ["docs/workloads.md", "docs/templates.md"]) {
     expect(readFileSync(document, "utf8")).toContain(example.replace(/^#.*\n/, ""));
   }
+  const [, excerpt] = /```yaml\n(lb:[^`]*)```/.exec(readFileSync("README.md", "utf8"))!;
+  expect(parse(example)).toMatchObject({ config: { "serf:groups": parse(excerpt!) as object } });
 });
 
 test("HAProxy gets two servers, and then four, and is not replaced for that", async () => {
-  const config = "examples/haproxy/lb/config/haproxy.cfg";
-  project.write(config, project.read(config).replace("retries 2", "retries 0"));
+  project.write(template, project.read(template).replace("retries 2", "retries 0"));
   await deploy(2);
   await expectServers(1, 2);
   await project.expectNoChange(stack);
@@ -114,6 +116,34 @@ test("no request fails in a rolling change", async () => {
   const replaced = Object.keys(after).filter((name) => after[name] !== before[name]);
   expect(replaced.sort()).toEqual([1, 2].map((index) => `serf-${stack}-web-${index}`));
   await expectServers(1, 2);
+});
+
+test("a changed template replaces no member, and a bad one changes nothing", async () => {
+  const good = project.read(template);
+  const before = await containersOf(stack);
+  const rendered = () => docker(["exec", lb, "cat", renderedConfig]);
+  const failures = await failuresDuring(async () => {
+    project.write(template, good.replace(".Endpoint", ".Endpiont"));
+    const unknownField = `${template}: line 21:24: there is no field .Endpiont`;
+    expect(await project.exit(1, "preview", "--stack", stack)).toContain(unknownField);
+    expect(await project.exit(1, "start", "--stack", stack)).toContain(unknownField);
+
+    project.write(template, good.replace("maxconn", "maxcon"));
+    const ownWords =
+      /haproxy.cfg in \S+ is not up to date: its check has failed.*unknown keyword 'maxcon'/;
+    expect(await project.exit(1, "start", "--stack", stack)).toMatch(ownWords);
+    expect(await project.exit(1, "status", "--stack", stack)).toMatch(ownWords);
+    expect(await rendered()).toContain("maxconn 1000");
+
+    project.write(template, good.replace("maxconn 1000", "maxconn 900"));
+    expect(await project.succeed("preview", "--summary", "--stack", stack)).toMatch(
+      /lb-1 +reloads its configuration .* a changed template/,
+    );
+    await project.succeed("start", "--stack", stack);
+    expect(await rendered()).toContain("maxconn 900");
+  });
+  expect(failures).toEqual([]);
+  expect(await containersOf(stack)).toEqual(before);
 });
 
 test("a member takes at most 15 MB more than its workload alone", async () => {

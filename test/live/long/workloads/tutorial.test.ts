@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { runIn } from "../../support/installedProgram.ts";
 import { remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
-import { useLocalBaseImages } from "./exampleImages.ts";
+import { useLocalBaseImages, withLocalHaproxy } from "./exampleImages.ts";
 
 const stack = "e2e-tutorial";
 const port = 18_802;
@@ -22,7 +22,7 @@ function normalize(line: string): string {
 
 test("the tutorial's commands work in one shell, and print what it shows", async () => {
   await useLocalBaseImages(project);
-  const text = readFileSync("docs/tutorial.md", "utf8")
+  const text = (await withLocalHaproxy(readFileSync("docs/tutorial.md", "utf8")))
     .replaceAll(/(?<=serf-|--create |--yes )tutorial/g, stack)
     .replaceAll("8080", String(port));
   // An indented block has commands, and a block of text after it has a part of their output.

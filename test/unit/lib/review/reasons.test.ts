@@ -83,7 +83,7 @@ const examples: Readonly<Record<string, readonly [value: unknown, stack?: Config
     maxUnavailable: [1],
     tags: [{ zone: "a" }],
     handlers: [{ hosts: "member-join" }],
-    handlerFolder: ["examples/haproxy/lb"],
+    handlerFolder: ["examples/haproxy/web"],
     events: [[{ name: "deployed" }]],
     guests: [["laptop"]],
     balancer: [undefined, site],
@@ -125,6 +125,9 @@ const examples: Readonly<Record<string, readonly [value: unknown, stack?: Config
       envFile: [".npmrc"],
       secrets: [["other"]],
       files: [{ "/serve": "examples/web/serve" }],
+      templates: [
+        { "/a.cfg": { source: ".npmrc", check: "test third-marker", reload: ["third-marker"] } },
+      ],
       volumes: [{ data: "/data" }],
       detachedVolumes: [{ data: "/data" }],
       check: ["/health"],

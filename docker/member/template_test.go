@@ -1,0 +1,162 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// listed returns a live member at 10.0.0.HOST, with the given keys and values as further tags.
+func listed(name, group string, host int, tags ...string) member {
+	m := member{name, fmt.Sprintf("10.0.0.%d:7946", host), "alive", map[string]string{groupTag: group}}
+	for pair := range slices.Chunk(tags, 2) {
+		m.Tags[pair[0]] = pair[1]
+	}
+	return m
+}
+
+var sampleMembers = []member{
+	listed("lb-1", "lb", 9, "note", "a b"),
+	listed("web-1", "web", 1, "endpoint", "10.0.0.1:80", "dc", "eu west", "weight", "5"),
+	listed("web-2", "web", 2, "endpoint", "10.0.0.2:81", "dc", "us", "ready", "true"),
+	listed("web-3", "web", 3, "endpoint", "127.0.0.1:7373", "dc", "it's", "ready", "false"),
+}
+
+func TestWhatTemplatesRender(t *testing.T) {
+	const noEndpoint = "it has no endpoint, which takes a workload with a port"
+	const foreignEndpoint = `its endpoint is "127.0.0.1:7373", which is not its own address with a port`
+	for _, test := range []struct {
+		text, want string
+		leftOut    map[string]string
+	}{
+		{`{{ range members "web" }}{{ .Name }} {{ .Address }} {{ .Port }},{{ end }}`, "web-1 10.0.0.1 80,web-2 10.0.0.2 81,", nil},
+		{`{{ range allMembers "web" }}{{ .Ready }} {{ end }}`, "true true false ", nil},
+		{`{{ (members).Names | join "," }} {{ (members "lb" "none").Addresses | json }}`, `lb-1,web-1,web-2 ["10.0.0.9"]`, nil},
+		{`{{ json (members "none").Endpoints }} {{ len (allMembers self.Group) }}`, "[] 1", nil},
+		{`{{ range members }}{{ if ne . self }}{{ or (.Tag "weight") 1 }} {{ end }}{{ end }}`, "5 1 ", nil},
+		{`{{ range members }}{{ if eq (.Tag "dc") "" "eu west" }}{{ .Name }} {{ end }}{{ end }}`, "lb-1 web-1 ", nil},
+		{`{{ range members }}{{ with .Endpoint }}{{ . }} {{ end }}{{ end }}`, "10.0.0.1:80 10.0.0.2:81 ", nil},
+		{`{{ range allMembers }}{{ json (.Tag "dc") }}{{ end }}`, `"""eu west""us""it\u0027s"`, nil},
+		{`{{ json self }}`, `{"Address":"10.0.0.9","Group":"lb","Name":"lb-1","Ready":true,"Tags":{"note":"a b","role":"lb"}}`, nil},
+		{`{{ range members "web" }}{{ .Tag "dc" }}{{ end }}`, "us", map[string]string{"web-1": `its tag "dc" is "eu west"`}},
+		{`{{ range members "web" }}{{ .Tag "weight" }}{{ end }}`, "5", map[string]string{"web-2": `it has no tag "weight"`}},
+		{`{{ range allMembers "web" }}{{ printf "dc=%s" (.Tag "dc") | quote }}{{ end }}`, "'dc=eu west''dc=us'", map[string]string{"web-3": `its tag "dc" is "it's"`}},
+		{`{{ json (allMembers).Endpoints }}`, `["10.0.0.1:80","10.0.0.2:81"]`, map[string]string{"lb-1": noEndpoint, "web-3": foreignEndpoint}},
+	} {
+		result := render(renderRequest{Text: test.text, Members: sampleMembers, Self: "lb-1"})
+		expectEqual(t, test.text, fmt.Sprint(result.Error, result.Content, result.LeftOut), fmt.Sprint(test.want, test.leftOut))
+	}
+}
+
+func TestTheErrorsOfTemplates(t *testing.T) {
+	for text, want := range map[string]string{
+		"\n{{ range members }}":                             "line 2: unexpected EOF",
+		"\n\n{{ servers }}":                                 `line 3: function "servers" not defined`,
+		"{{ if false }}\n{{ self.Adress }}{{ end }}":        "line 2:7: there is no field .Adress; the fields are .Name, ",
+		`{{ define "a" }}{{ $.IP }}{{ end }}`:               "there is no field .IP",
+		"{{ range members }}{{ .Tags.dc }}{{ end }}":        `write .Tag "dc" instead of .Tags.dc`,
+		"{{ .Name }}":                                       "line 1:3: at <.Name>: can't evaluate field Name",
+		`{{ eq self.Name 1 }}`:                              "string and int cannot be compared",
+		`{{ self.Tag "note" | quote | quote }}`:             "already has a single quote",
+		`{{ self.Tag "note" }}`:                             `this member itself is unusable: its tag "note" is "a b"`,
+		`{{ members "web" | atLeast 3 | len }}`:             "it has 2 of the 3 members that it needs",
+		`{{ (allMembers "web" | atLeast 3).Endpoints }}`:    "it has 2 of the 3 members that it needs",
+		`{{ range 2000 }}{{ printf "%1000s" "" }}{{ end }}`: "it was stopped after writing 1 MiB",
+	} {
+		result := render(renderRequest{Text: text, Members: sampleMembers, Self: "lb-1"})
+		expectText(t, result.Error, want)
+		expectEqual(t, "the content of "+text, result.Content, "")
+	}
+}
+
+func TestMembersAreOrderedByNumber(t *testing.T) {
+	want := []string{"web", "web-1", "web-1.s9", "web-1.s10", "web-2", "web-10", "web-19", "web-100", "web-a"}
+	for first, a := range want {
+		for _, b := range want[first+1:] {
+			if compareNames(a, b) >= 0 || compareNames(b, a) <= 0 {
+				t.Errorf("%s is not before %s", a, b)
+			}
+		}
+	}
+}
+
+var (
+	plainWord    = `\w(?:[\w.:-]*\w)?`
+	serverLine   = regexp.MustCompile(`^server ` + plainWord + ` 10\.0\.0\.7:\d+ ` + plainWord + `\n$`)
+	quotedLine   = regexp.MustCompile(`^'[^'\\$\pC\x{2028}\x{2029}]*'\n$`)
+	anyWords     = regexp.MustCompile(`^[\w.:,%!=()\[\]{}<>*"& -]*\n$`)
+	lineBreaking = regexp.MustCompile(`[\p{Cc}\x{2028}\x{2029}]`)
+)
+
+// expectContained holds the invariant: whatever one member says, the file has the other members as they are, and at most
+// one more line of the template's own form. A member without that line is reported.
+func expectContained(t *testing.T, name, key, value, endpoint string) {
+	honest := listed("honest", "web", 1, "endpoint", "10.0.0.1:80", "dc", "eu")
+	hostile := listed(name, "web", 7, key, value, "dc", value, "endpoint", endpoint, "role", "web", "ready", "true")
+	if name == honest.Name {
+		return
+	}
+	lineOf := func(line string) string {
+		text := `{{ range members "web" }}` + line + "\n{{ end }}"
+		alone := render(renderRequest{Text: text, Members: []member{honest}})
+		result := render(renderRequest{Text: text, Members: []member{honest, hostile}})
+		rest, hasHonest := strings.CutPrefix(result.Content, alone.Content)
+		_, isReported := result.LeftOut[name]
+		if result.Error != "" || alone.Content == "" || !hasHonest || isReported != (rest == "") || len(result.LeftOut) > 1 {
+			t.Fatalf("%s with %q gives %+v", line, hostile, result)
+		}
+		return rest
+	}
+	for line, form := range map[string]*regexp.Regexp{
+		`server {{ .Name }} {{ .Endpoint }} {{ .Tag "dc" }}`: serverLine,
+		`{{ quote .Name }}`:                        quotedLine,
+		`{{ .Tag "dc" | printf "dc=%s" | quote }}`: quotedLine,
+		`{{ .Tags }} {{ printf "%q %d %#v" .Name .Name .Tags }}{{ range $key, $_ := .Tags }} {{ $key }}{{ end }}`: anyWords,
+	} {
+		if got := lineOf(line); got != "" && !form.MatchString(got) {
+			t.Fatalf("%s with %q gives %q", line, hostile, got)
+		}
+	}
+	expectEqual(t, "a line without its text", lineOf(`{{ .Address }}`), "10.0.0.7\n")
+	var decoded string
+	encoded := strings.TrimSuffix(lineOf(`{{ json (.Tag "dc") }}`), "\n")
+	// A conversion to runes replaces invalid bytes as JSON does.
+	if json.Unmarshal([]byte(encoded), &decoded) != nil || decoded != string([]rune(value)) || lineBreaking.MatchString(encoded) {
+		t.Fatalf("json of %q gives %q", value, encoded)
+	}
+	if whole := lineOf(`{{ json . }}`); !json.Valid([]byte(whole)) || lineBreaking.MatchString(whole[:len(whole)-1]) {
+		t.Fatalf("json of %q gives %q", hostile, whole)
+	}
+}
+
+func TestNoMemberCanAddALine(t *testing.T) {
+	parts := strings.Split("a|b1|_|.|:|-| |\t|\n|\r|\x00|\x1b|\x7f|\u0085|\u2028|\u202e|\xff|é|😀|'|\"|\\|#|;|{|}|$|,|=|/|%s|unusable|10.0.0.7:|80", "|")
+	random := rand.New(rand.NewPCG(11, 12))
+	text := func() (text string) {
+		// Often plain, so that one bad value is not hidden by another.
+		choices := parts[:[]int{2, 6, len(parts), len(parts)}[random.IntN(4)]]
+		for range random.IntN(4) {
+			text += choices[random.IntN(len(choices))]
+		}
+		return text
+	}
+	for _, part := range parts {
+		expectContained(t, "a"+part+"b", "key", "value", "10.0.0.7:80")
+		expectContained(t, "name", "key", "a"+part+"b", "10.0.0.7:80")
+		expectContained(t, "name", "a"+part+"b", "value", "10.0.0.7:80"+part)
+	}
+	for range 100 {
+		expectContained(t, text(), text(), text(), []string{"10.0.0.7:80", "10.0.0.7:" + text(), text()}[random.IntN(3)])
+	}
+}
+
+// Run it with: go test -run '^$' -fuzz FuzzMemberText
+func FuzzMemberText(f *testing.F) {
+	f.Add("web-1", "zone", "eu west", "10.0.0.7:80")
+	f.Add("web\nserver", "a=b", "x'\n#", "[::ffff:10.0.0.7%\n]:80")
+	f.Fuzz(expectContained)
+}

@@ -1,0 +1,236 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// A fileTemplate is an entry of the setting templates; see TemplatesConfig in lib/serf/config.ts.
+type fileTemplate struct {
+	Target, Text string
+	Check        []string
+	// A command, or the name of a signal.
+	Reload []string
+}
+
+func isSignal(reload []string) bool { return len(reload) == 1 && strings.HasPrefix(reload[0], "SIG") }
+
+// See TemplateProblem in lib/cluster/templates/report.ts.
+type templateProblem struct {
+	Target string `json:"target"`
+	Kind   string `json:"kind"`
+	Reason string `json:"reason"`
+}
+
+const kindFailed, kindWaiting, kindIncomplete = "failed", "waiting", "incomplete"
+
+// A renderedFile is the target of a template.
+type renderedFile struct {
+	wanted *fileTemplate
+	// The last template whose file the workload has taken. While a newer one fails, the file follows the members with this
+	// one: the newer one may be meant for an image that this member does not have. Nil if there is none.
+	proven *fileTemplate
+	// Whether the members or the template have changed since the last render.
+	isOutdated bool
+	// Nil unless a reload is due.
+	unloaded *replacement
+	// Of the wanted template; nil if it works.
+	problem *templateProblem
+	leftOut map[string]string
+	retryAt time.Time
+	pause   time.Duration
+}
+
+// A replacement is a file that the workload has not been told of yet.
+type replacement struct {
+	template *fileTemplate
+	// What the workload has read; nil if there was no file.
+	previous []byte
+}
+
+const maxRetryPause = 10 * time.Second
+
+func (f *renderedFile) hasFallback() bool { return f.proven != nil && f.proven != f.wanted }
+
+// update renders the file if something has changed, or if a failure is to be tried again.
+func (f *renderedFile) update(request renderRequest) {
+	isRetry := f.problem != nil && time.Now().After(f.retryAt)
+	if isRetry || f.isOutdated && (f.problem == nil || !f.hasFallback()) {
+		problem := f.write(f.wanted, request)
+		if problem == nil {
+			f.isOutdated = false
+			return
+		}
+		f.fail(*problem)
+	}
+	if f.isOutdated && f.hasFallback() {
+		f.write(f.proven, request)
+	}
+	f.isOutdated = false
+}
+
+func (f *renderedFile) write(template *fileTemplate, request renderRequest) *templateProblem {
+	request.Text = template.Text
+	result := renderWithLimits(request)
+	f.leftOut = result.LeftOut
+	switch {
+	case result.LacksMembers:
+		return &templateProblem{template.Target, kindWaiting, result.Error}
+	case result.Error != "":
+		return &templateProblem{template.Target, kindFailed, result.Error}
+	}
+	previous, err := os.ReadFile(template.Target)
+	isSame := err == nil && string(previous) == result.Content
+	// A file that another template or the image has provided has not passed this check.
+	if !isSame || template != f.proven {
+		if err := replaceChecked(template.Target, []byte(result.Content), template.Check); err != nil {
+			return &templateProblem{template.Target, kindFailed, err.Error()}
+		}
+	}
+	switch {
+	case f.unloaded != nil:
+		f.unloaded.template = template
+	case isSame:
+		f.accept(template)
+	default:
+		f.unloaded = &replacement{template, previous}
+	}
+	return nil
+}
+
+// finishReload keeps the new file, or puts the previous one back if the reload has failed.
+func (f *renderedFile) finishReload(err error) {
+	template, previous := f.unloaded.template, f.unloaded.previous
+	f.unloaded = nil
+	if err == nil {
+		f.accept(template)
+		return
+	}
+	restore := func() error { return replaceChecked(template.Target, previous, nil) }
+	if previous == nil {
+		restore = func() error { return os.Remove(template.Target) }
+	}
+	// The next render would take the file for one that the workload has read.
+	if restore() != nil {
+		f.unloaded = &replacement{template, previous}
+	}
+	f.fail(templateProblem{template.Target, kindFailed, "its reload has failed: " + err.Error()})
+	f.isOutdated = template == f.wanted && f.hasFallback()
+}
+
+func (f *renderedFile) accept(template *fileTemplate) {
+	if template != f.wanted {
+		return
+	}
+	if template != f.proven {
+		if mark, err := createBeside(template.Target, markSuffix); err == nil {
+			mark.WriteString(template.Text)
+			mark.Close()
+		}
+	}
+	if f.problem != nil {
+		logf("INFO", "the file %s is up to date", template.Target)
+	}
+	f.proven, f.problem, f.pause = template, nil, 0
+}
+
+func (f *renderedFile) fail(problem templateProblem) {
+	if f.problem == nil || *f.problem != problem {
+		logf("WARN", "the file %s is not up to date: %s", problem.Target, problem.Reason)
+	}
+	f.problem, f.pause = &problem, min(max(2*f.pause, time.Second), maxRetryPause)
+	f.retryAt = time.Now().Add(f.pause)
+}
+
+// The file with this suffix has the template from which the target was last rendered. It is beside the target, so that it
+// lasts as long. A target without it is the image's, and no good file to start with.
+const markSuffix = "template"
+
+// earlierTemplate returns the text from which the file was rendered, and whether it was rendered at all.
+func (f *renderedFile) earlierTemplate() (string, bool) {
+	text, err := os.ReadFile(siblingOf(f.wanted.Target, markSuffix))
+	return string(text), err == nil && exists(f.wanted.Target)
+}
+
+func (f *renderedFile) isFromWanted() bool {
+	text, wasRendered := f.earlierTemplate()
+	return wasRendered && text == f.wanted.Text
+}
+
+// The number of left-out members that a report names.
+const maxNamed = 5
+
+func (f *renderedFile) problems() (problems []templateProblem) {
+	if f.problem != nil {
+		problems = append(problems, *f.problem)
+	}
+	var named []string
+	for index, name := range slices.Sorted(maps.Keys(f.leftOut)) {
+		if index == maxNamed {
+			named = append(named, fmt.Sprintf("and %d more", len(f.leftOut)-maxNamed))
+			break
+		}
+		shown := name
+		if !isPlain(name) {
+			shown = fmt.Sprintf("%.60q", name)
+		}
+		named = append(named, fmt.Sprintf("%s (%s)", shown, f.leftOut[name]))
+	}
+	if named != nil {
+		problems = append(problems, templateProblem{f.wanted.Target, kindIncomplete, strings.Join(named, ", ")})
+	}
+	return problems
+}
+
+// siblingOf returns a hidden name that patterns such as *.conf do not match.
+func siblingOf(target, suffix string) string {
+	return filepath.Join(filepath.Dir(target), "."+filepath.Base(target)+"."+suffix)
+}
+
+// replaceChecked moves new content into place once it has passed the check, unless the file already has that content. The
+// file keeps its mode and owner.
+func replaceChecked(target string, content []byte, check []string) error {
+	candidate, err := createBeside(target, "new")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(candidate.Name())
+	mode := os.FileMode(0o644)
+	if info, err := os.Stat(target); err == nil {
+		owner := info.Sys().(*syscall.Stat_t)
+		// Only root can give a file away.
+		candidate.Chown(int(owner.Uid), int(owner.Gid))
+		mode = info.Mode().Perm()
+	}
+	_, err = candidate.Write(content)
+	if err := errors.Join(err, candidate.Chmod(mode), candidate.Sync(), candidate.Close()); err != nil {
+		return err
+	}
+	if len(check) > 0 {
+		if err := runCommand(append(slices.Clone(check), candidate.Name()), commandTimeout); err != nil {
+			return fmt.Errorf("its check has failed: %w", err)
+		}
+	}
+	if current, err := os.ReadFile(target); err == nil && bytes.Equal(current, content) {
+		return nil
+	}
+	return os.Rename(candidate.Name(), target)
+}
+
+// createBeside follows no link, which a less privileged process of the workload may have put there.
+func createBeside(target, suffix string) (*os.File, error) {
+	if err := os.MkdirAll(filepath.Dir(target), 0o755); err != nil {
+		return nil, err
+	}
+	path := siblingOf(target, suffix)
+	os.Remove(path)
+	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+}

@@ -1,0 +1,214 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const (
+	serversPath = "/etc/lb/servers"
+	serversText = `{{ range members "web" | atLeast 1 }}{{ .Name }} {{ or (.Tag "v") "-" }};{{ end }}`
+	// Notes the file at its start, and whenever it is reloaded.
+	noteFile = `note() { echo "$1 $(cat ` + serversPath + `)" >> /notes; }; trap 'note reload' HUP; note start`
+)
+
+func (m *testMember) withTemplates(revision string, files ...fileTemplate) *testMember {
+	m.config["templates"] = object{"files": files, "revision": revision, "startTimeout": 2}
+	return m
+}
+
+// changeTemplates is an `up` that changes nothing else.
+func (m *testMember) changeTemplates(revision string, files ...fileTemplate) {
+	m.t.Helper()
+	m.withTemplates(revision, files...).deploy()
+	m.signal(workloadReloadSignal)
+	m.awaitText("/run/serf/templates.json", `"revision":"`+revision+`"`)
+}
+
+func (m *testMember) setTag(key, value string) {
+	m.t.Helper()
+	m.mustRequest("tags", object{"Tags": object{key: value}})
+}
+
+// startWeb returns a seed that is also the only member of the group "web".
+func startWeb(t *testing.T) *testMember {
+	web := newMember(t, "web-1", nil)
+	web.config["tags"] = object{"role": "web"}
+	return web.start()
+}
+
+func newBalancer(t *testing.T, seed *testMember, files ...fileTemplate) *testMember {
+	lb := newMember(t, "lb", seed).withWorkload(noteFile+idle).withTemplates("first", files...)
+	lb.settings.JoinFirst = true
+	return lb
+}
+
+func TestAFileFollowsTheMembers(t *testing.T) {
+	inSandbox(t)
+	web := startWeb(t)
+	hup := []string{"SIGHUP"}
+	lb := newBalancer(t, web, fileTemplate{serversPath, serversText, nil, hup}, fileTemplate{"/copy", serversText, nil, hup})
+	// Serf passes on no event meanwhile.
+	lb.withHandler("slow", "*", 60, "#!/bin/sh\nsleep 60").start().awaitText("/notes", "start web-1 -;")
+
+	begun := time.Now()
+	for version := 0; time.Since(begun) < 4*time.Second; version++ {
+		web.setTag("v", fmt.Sprint(version))
+	}
+	web.setTag("v", "last")
+	lb.awaitText("/notes", "reload web-1 last;")
+	reloads := strings.Count(lb.read("/notes"), "reload")
+	if seconds := time.Since(begun).Seconds(); float64(reloads) > seconds+1 {
+		t.Errorf("%d reloads in %.1f s", reloads, seconds)
+	}
+
+	written, _ := os.Stat(lb.root + serversPath)
+	web.setTag("unused", "a b")
+	lb.awaitTags(web, object{"role": "web", "v": "last", "unused": "a b"})
+	lb.changeTemplates("second", fileTemplate{serversPath, serversText + "{{/* the same content */}}", nil, hup})
+	if now, _ := os.Stat(lb.root + serversPath); !os.SameFile(written, now) {
+		t.Error("an unchanged file was written")
+	}
+	expectEqual(t, "reloads", strings.Count(lb.read("/notes"), "reload"), reloads)
+
+	// The minimum protects a running file too, and counts the members that are left.
+	web.setTag("v", "a\nb")
+	lb.awaitText("/run/serf/templates.json", "it has 0 of the 1 members that it needs")
+	expectText(t, lb.succeed("templates"), `"kind":"incomplete","reason":"web-1 (its tag \"v\" is \"a\\nb\")"`)
+	expectEqual(t, "the file", lb.read(serversPath), "web-1 last;")
+}
+
+func TestABadTemplateLeavesTheFileToTheLastGoodOne(t *testing.T) {
+	inSandbox(t)
+	web := startWeb(t)
+	good := fileTemplate{serversPath, serversText, nil, []string{"SIGHUP"}}
+	lb := newBalancer(t, web, good)
+	lb.write(serversPath, "of the image", 0o640)
+	lb.start().awaitText("/notes", "start web-1 -;")
+	failing := []string{"sh", "-c", `test -e /fixed || { echo "no good: $(cat ` + "${1:-" + serversPath + `})"; exit 3; }`, "sh"}
+	for index, test := range []struct {
+		template fileTemplate
+		reason   string
+	}{
+		{fileTemplate{serversPath, "{{ range 9999999999999 }}{{ end }}", nil, nil}, "it was stopped after using 1 s of CPU time"},
+		{fileTemplate{serversPath, `{{ $x := "x" }}{{ range 40 }}{{ $x = print $x $x }}{{ end }}`, nil, nil}, "32 MiB of memory"},
+		{fileTemplate{serversPath, "bad", failing, good.Reload}, "its check has failed: exit code 3: no good: bad"},
+		{fileTemplate{serversPath, "new", nil, failing}, "its reload has failed: exit code 3: no good: new"},
+	} {
+		lb.changeTemplates(fmt.Sprint(index), test.template)
+		expectText(t, lb.succeed("templates"), test.reason)
+		web.setTag("v", fmt.Sprint(index))
+		lb.awaitText("/notes", fmt.Sprintf("reload web-1 %d;", index))
+	}
+	lb.write("/fixed", "", 0o644)
+	lb.awaitText("/run/serf/templates.json", `"problems":[]`)
+	expectEqual(t, "the file", lb.read(serversPath), "new")
+	lb.expectMode(serversPath, 0o640)
+}
+
+func TestTheStartWaitsForItsMembers(t *testing.T) {
+	inSandbox(t)
+	web := startWeb(t)
+	web.setTag(readyTag, "false")
+	lb := newBalancer(t, web, fileTemplate{serversPath, serversText, nil, nil})
+	lb.write(serversPath, "of the image", 0o644)
+	lb.start().awaitReadiness("its workload waits for the file /etc/lb/servers: it has 0 of the 1 members")
+	// The image's file is none to start with, even after startTimeout.
+	time.Sleep(3 * time.Second)
+	web.setTag(readyTag, "true")
+	lb.awaitText("/notes", "start web-1 -;")
+
+	restart := func(want string) {
+		t.Helper()
+		lb.crash()
+		must(t, os.Remove(lb.root+"/notes"))
+		lb.boot().awaitText("/notes", "\n")
+		expectEqual(t, "the first note", strings.SplitAfter(lb.read("/notes"), "\n")[0], want)
+	}
+	lb.crash()
+	web.setTag("v", "2")
+	restart("start web-1 2;\n")
+	lb.crash()
+	web.setTag(readyTag, "false")
+	begun := time.Now()
+	restart("start web-1 2;\n")
+	if waited := time.Since(begun); waited < 2*time.Second {
+		t.Errorf("it has started with the last file after %v", waited)
+	}
+}
+
+func TestReloadsComeOnlyWhileTheWorkloadRuns(t *testing.T) {
+	inSandbox(t)
+	web := startWeb(t)
+	lb := newBalancer(t, web, fileTemplate{serversPath, serversText, nil, []string{"SIGHUP"}}).withPort()
+	// Until then the signal would kill it.
+	lb.withWorkload("until [ -e /go ]; do sleep 0.2; done; " + noteFile + idle).start().awaitFile("/run/serf/started")
+	web.setTag("v", "1")
+	lb.awaitLog("the workload was reloaded")
+	lb.write("/go", "", 0o644)
+	lb.awaitText("/notes", "reload web-1 1;")
+
+	slowCheck := []string{"sh", "-c", "touch /checking; sleep 2"}
+	lb.withTemplates("second", fileTemplate{serversPath, "new", slowCheck, []string{"touch", "/reloaded"}}).deploy()
+	lb.signal(workloadReloadSignal)
+	lb.awaitFile("/checking")
+	lb.signal(syscall.SIGTERM)
+	lb.expectExit(128 + int(syscall.SIGTERM))
+	expectEqual(t, "a reload in the stop", lb.has("/reloaded"), false)
+}
+
+func TestWithoutJoinFirstARestartKeepsTheFileUntilTheJoin(t *testing.T) {
+	inSandbox(t)
+	web := startWeb(t)
+	lb := newMember(t, "lb", web).withWorkload(noteFile + idle).start()
+	lb.awaitJoin(web)
+	template := fileTemplate{serversPath, `[{{ (members "web").Names | join "," }}]`, nil, []string{"SIGHUP"}}
+	lb.changeTemplates("first", template)
+	lb.awaitText("/notes", "reload [web-1]")
+	lb.crash()
+	lb.boot().awaitText("/notes", "start [web-1]")
+
+	// A workload that its file keeps from starting never joins.
+	lb.crash()
+	template.Text = "fixed " + template.Text
+	lb.withTemplates("second", template).deploy()
+	lb.boot().awaitText("/notes", "start fixed []\nreload fixed [web-1]")
+}
+
+func TestTemplatesAreCheckedInTheImage(t *testing.T) {
+	inSandbox(t)
+	c := newContainer(t)
+	c.write("/folder/file", "", 0o644)
+	must(t, os.Mkdir(c.root+"/locked", 0o555))
+	template := func(target, text string, check ...string) object {
+		return object{"target": target, "source": "./a.tmpl", "text": text, "check": check, "reload": []string{"SIGHUP"}}
+	}
+	result := c.run("check-templates", toJSON(object{"checksPrograms": true, "checksTargets": true, "templates": []object{
+		template("/new/file", `{{ (index (members "web") 9).Name }}`, "false"),
+		template("/a", "\n{{ range members }}{{ .Tag }}{{ end }}"),
+		template("/a", serversText),
+		template("/a", "", "missing"),
+		template("/folder", ""),
+		template("/locked/a.cfg", ""),
+		template("/dev/null", ""),
+	}}))
+	expectEqual(t, "the exit code", result.code, 1)
+	expectEqual(t, "the problems", result.stdout, `./a.tmpl: line 2:22: at <.Tag>: wrong number of args for Tag: want 1 got 0
+./a.tmpl has atLeast, but without joinFirst the member sees no others before its workload starts; set joinFirst to true
+/a needs the program missing, which the image does not have
+/folder is a folder; add the file's name
+/locked/a.cfg is in a folder that the user 7946 may not write; give that user the folder in the image, or choose another path, such as /var/lib/serf/a.cfg
+/dev/null is a file that Docker manages; choose another path, such as /var/lib/serf/null
+`)
+}
+
+func TestTheEndpointTagYieldsToDeclaredTags(t *testing.T) {
+	inSandbox(t)
+	full := newMember(t, "full", nil).withWorkload(idle).withPort()
+	full.config["tags"] = object{"role": strings.Repeat("x", 490)}
+	expectEqual(t, "the tags", toJSON(full.start().entryOf("full")["Tags"]), toJSON(full.config["tags"]))
+}

@@ -1,0 +1,89 @@
+/** What running members say of their templates. */
+import { EngineError } from "../../docker/api.ts";
+import { execute } from "../../docker/exec.ts";
+import { type FoundContainer, runningAgentContainers } from "../../docker/found.ts";
+import { containerMask } from "../../docker/secrets.ts";
+import { isMap, parseJson } from "../../host/json.ts";
+import { onOneLine } from "../../host/printable.ts";
+import { forEachParallel } from "../../host/run.ts";
+import { groupLabel } from "../../naming/labels.ts";
+import { memberProgram } from "../../naming/names.ts";
+import type { GroupConfig } from "../../serf/config.ts";
+
+export interface TemplateProblem {
+  readonly member: string;
+  /** The path of the file in the container; `*` if the member does not say how its files are. */
+  readonly target: string;
+  /** `failed`: the file is not up to date. `waiting`: for more members. `incomplete`: members are left out. */
+  readonly kind: "failed" | "waiting" | "incomplete";
+  /** Masked, and on one line. */
+  readonly reason: string;
+}
+
+export interface TemplateReport {
+  readonly member: string;
+  /** That of the templates which the member has rendered and reloaded, or has failed to; empty until then. */
+  readonly revision: string;
+  readonly problems: readonly TemplateProblem[];
+}
+
+const maxParallelReads = 8;
+
+export async function readTemplateReports(
+  members: readonly FoundContainer[],
+): Promise<TemplateReport[]> {
+  const reports = new Map<FoundContainer, TemplateReport>();
+  await forEachParallel(members, maxParallelReads, async (member) => {
+    reports.set(member, await readReport(member));
+  });
+  return members.map((member) => reports.get(member)!);
+}
+
+/** The workload can write the report too; see docker/member/templates.go. */
+async function readReport({ name: member, engine }: FoundContainer): Promise<TemplateReport> {
+  const output = await execute(engine, member, [memberProgram, "templates"], 10_000, 2 ** 20).catch(
+    (error: unknown) => {
+      if (!(error instanceof EngineError)) throw error;
+    },
+  );
+  const report = parseJson(output ?? "");
+  const { revision, problems } = isMap(report) ? report : {};
+  if (typeof revision !== "string" || !Array.isArray(problems)) {
+    const reason = "the member does not answer";
+    return { member, revision: "", problems: [{ member, target: "*", kind: "failed", reason }] };
+  }
+  if (problems.length === 0) return { member, revision, problems: [] };
+  const mask = await containerMask(engine, member);
+  return {
+    member,
+    revision,
+    problems: problems.filter(isMap).map(({ target, kind, reason }) => ({
+      member,
+      target: onOneLine(String(target)),
+      kind: kind === "waiting" || kind === "incomplete" ? kind : "failed",
+      reason: onOneLine(mask(String(reason))),
+    })),
+  };
+}
+
+/** @param groups the configurations that the last `up` has written. */
+export async function findTemplateProblems(
+  containers: readonly FoundContainer[],
+  groups: readonly GroupConfig[] = [],
+): Promise<TemplateProblem[]> {
+  const members = runningAgentContainers(containers).filter(({ labels }) =>
+    groups.some(({ group, templates }) => templates && group === labels[groupLabel]),
+  );
+  return (await readTemplateReports(members)).flatMap(({ problems }) => problems);
+}
+
+/** A sentence for each problem, in which the members with the same one are together. */
+export function describeTemplateProblems(problems: readonly TemplateProblem[]): string[] {
+  const same = Map.groupBy(problems, ({ target, reason }) => `${target} ${reason}`);
+  return [...same.values()].map(([first, ...others]) => {
+    const { member, target, kind, reason } = first!;
+    const place = others.length === 0 ? member : `${member} and ${others.length} more`;
+    const verb = kind === "incomplete" ? "leaves out" : "is not up to date:";
+    return `The file ${target} in ${place} ${verb} ${reason.replace(/\.$/, "")}.`;
+  });
+}

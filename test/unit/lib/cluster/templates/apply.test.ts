@@ -1,0 +1,85 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { templateRows } from "../../../../../cli/support/drift/rows.ts";
+import { formatStatus, noStatus } from "../../../../../cli/support/status/screen.ts";
+import { agentContainers } from "../../../../../lib/cluster/containers/lifecycle.ts";
+import { awaitTemplates } from "../../../../../lib/cluster/templates/apply.ts";
+import { findTemplateProblems } from "../../../../../lib/cluster/templates/report.ts";
+import { groupLabel, labelsOf, roleLabel } from "../../../../../lib/naming/labels.ts";
+import { FakeEngine } from "../../../support/fakeEngine.ts";
+
+// Time passes only in the pauses between two polls.
+vi.mock("../../../../../lib/host/run.ts", async (original) => ({
+  ...(await original<object>()),
+  pause: (milliseconds: number) =>
+    Promise.resolve(void vi.setSystemTime(Date.now() + milliseconds)),
+}));
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ["Date"], now: 0 }));
+afterEach(() => void vi.useRealTimers());
+
+const labels = labelsOf("serf", "test");
+const problem = (kind: string, reason: string) => ({ target: "/a.cfg", kind, reason });
+const report = (revision: string, ...problems: object[]) => JSON.stringify({ revision, problems });
+
+/** The members lb-1, lb-2 and so on, each with what it says at a time. */
+function engineWith(...answers: ((seconds: number) => string)[]): FakeEngine {
+  const engine = new FakeEngine();
+  for (const [index, answer] of answers.entries()) {
+    engine.addContainer(`lb-${index + 1}`, {
+      labels: { ...labels, [roleLabel]: "joiner", [groupLabel]: "lb" },
+      run: () => answer(Date.now() / 1000),
+    });
+  }
+  return engine;
+}
+
+const input = { setting: "lb", revision: "new", startTimeout: 60, labels, engines: [] };
+const wait = (engine: FakeEngine) =>
+  awaitTemplates(engine, { ...input, members: ["lb-1", "lb-2"], containers: [] });
+const applied = () => report("new");
+
+test("an `up` outlasts an old report and a brief failure, and ignores a member that it removes", async () => {
+  const failure = problem("failed", "no");
+  const late = (seconds: number) =>
+    report(seconds < 20 ? "old" : "new", ...(seconds < 23 ? [failure] : []));
+  await wait(engineWith(applied, late, () => report("new", failure)));
+  expect(Date.now()).toBe(23_000);
+});
+
+test("a member that is left out is a note", async () => {
+  const note = vi.spyOn(console, "error").mockReturnValue();
+  const incomplete = () => report("new", problem("incomplete", "web-1 (why)"));
+  await wait(engineWith(incomplete, incomplete));
+  expect(note.mock.calls).toEqual([["The file /a.cfg in lb-1 and 1 more leaves out web-1 (why)."]]);
+});
+
+test.for([
+  [report("new", problem("failed", "bad\nword")), 5, "in lb-2 is not up to date: bad\\nword."],
+  [report("new", problem("waiting", "too few")), 60.5, "in lb-2 is not up to date: too few."],
+  [report("old"), 60.5, "lb-2 did not apply it within 60 s"],
+  ["no JSON", 60.5, "lb-2 did not apply it within 60 s"],
+] as const)("with %s it fails after %d s", async ([answer, seconds, message]) => {
+  await expect(wait(engineWith(applied, () => answer))).rejects.toThrow(message);
+  expect(Date.now()).toBe(seconds * 1000);
+});
+
+test("`status` and `drift` report what the groups with templates say, and a member that does not answer", async () => {
+  const engine = engineWith(
+    applied,
+    () => report("new", problem("failed", "its check has failed"), problem("incomplete", "web-1")),
+    () => "",
+  );
+  const containers = await agentContainers(engine, labels);
+  const group = { group: "lb", tags: {}, join: [] };
+  expect(await findTemplateProblems(containers, [group])).toEqual([]);
+  const templates = { files: [], revision: "new", startTimeout: 60 };
+  const templateProblems = await findTemplateProblems(containers, [{ ...group, templates }]);
+  expect(templateRows(templateProblems).map(({ what, found }) => `${what}: ${found}`)).toEqual([
+    "file /a.cfg in lb-2: its check has failed",
+    "file /a.cfg in lb-2: leaves out web-1",
+    "file * in lb-3: the member does not answer",
+  ]);
+  expect(formatStatus("test", { ...noStatus, templateProblems })).toMatch(
+    /is unhealthy[^]*The file \/a.cfg in lb-2 is not up to date: its check has failed/,
+  );
+});
