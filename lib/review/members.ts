@@ -2,7 +2,13 @@
 import { inLeavingOrder } from "../cluster/membership/rollout.ts";
 import { agentDrift, describeEdits } from "../cluster/observe/observedCluster.ts";
 import { parseJson } from "../host/json.ts";
-import { generationLabel, groupLabel, labelsIn, roleLabel } from "../naming/labels.ts";
+import {
+  generationLabel,
+  groupLabel,
+  labelsIn,
+  roleLabel,
+  workloadLabel,
+} from "../naming/labels.ts";
 import { commandType, containerType, hostAgentType } from "../naming/resourceTypes.ts";
 import { compareNames } from "../serf/members.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
@@ -31,10 +37,12 @@ export interface MemberChange {
   readonly reasons: readonly string[];
   /** Whether the member is replaced only after another one of its group serves again. Default: false. */
   readonly isNext?: boolean;
+  /** The member's group, if that has a workload. */
+  readonly workloadOf?: string;
 }
 
 /** A change before its reasons are known. */
-interface FoundChange extends Pick<MemberChange, "name" | "role" | "outcome"> {
+interface FoundChange extends Pick<MemberChange, "name" | "role" | "outcome" | "workloadOf"> {
   readonly group: string;
   /** What differs, as {@link reasonsOf} takes it. */
   readonly inputs: readonly string[];
@@ -100,7 +108,8 @@ function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange 
   const outcome = outcomeOf(step, reloaded.has(group) ? "reloads" : "stays");
   const differing = outcome === "restarts" ? changedInputs(step) : (reloaded.get(group) ?? []);
   const inputs = lifecycleInputs(step) ?? differing;
-  return outcome && { name: dockerNameOf(step), role, group, outcome, inputs };
+  const workload = labels.has(workloadLabel) && { workloadOf: group };
+  return outcome && { name: dockerNameOf(step), role, group, outcome, inputs, ...workload };
 }
 
 /** Also the labels that differ, and the inputs that are removed, of which the provider does not report all. */
@@ -211,17 +220,24 @@ export function rolloutSteps(
   const withOutcome = (outcome: MemberOutcome) =>
     changes.filter((change) => change.outcome === outcome && !change.isNext);
   const restarting = (role: string) =>
-    withOutcome("restarts").filter((change) => change.role === role);
+    withOutcome("restarts").filter((change) => change.role === role && !change.workloadOf);
   const joining = [...withOutcome("joins"), ...withOutcome("returns")];
   const next = changes.filter(({ isNext }) => isNext).map((change) => [change]);
+  const workloads = changes.filter(
+    ({ outcome, workloadOf }) => outcome === "restarts" && workloadOf,
+  );
+  const groups = [...Map.groupBy(workloads, ({ workloadOf }) => workloadOf).values()];
   const rollout =
     maxUnavailable === undefined
       ? [[...joining, ...withOutcome("restarts")], ...next, withOutcome("leaves")]
       : [
           joining,
           ...inBatches([...restarting("joiner"), ...restarting("seed")], maxUnavailable),
-          ...next,
+          ...next.filter(([change]) => !change!.workloadOf),
           ...inBatches(restarting("host"), maxUnavailable),
+          ...groups.flatMap((members) =>
+            inBatches(members, members.some(({ isNext }) => isNext) ? 1 : maxUnavailable),
+          ),
           ...inBatches(inLeavingOrder(withOutcome("leaves")), maxUnavailable),
         ];
   return rollout.filter(({ length }) => length > 0);

@@ -41,3 +41,19 @@ test("a few at a time: new members, joiners, the seed, the host's agent, and lea
     ...[["joiner-4"], ["joiner-1", "joiner-2", "seed"], ["host"], ["joiner-10", "joiner-9"]],
   ]);
 });
+
+test("workloads follow the other members, group by group", () => {
+  const workloads = ["db-1", "db-2", "web-1", "web-2"].map((name): MemberChange => ({
+    ...change("joiner", "restarts"),
+    name,
+    workloadOf: name.split("-")[0]!,
+    isNext: name === "db-2",
+  }));
+  const steps = rolloutSteps([change("seed", "restarts"), ...workloads], 2);
+  expect(steps.map((members) => members.map(({ name }) => name).join())).toEqual([
+    "seed",
+    "db-1",
+    "db-2",
+    "web-1,web-2",
+  ]);
+});
