@@ -65,8 +65,8 @@ export function declareApps(
   const declaredJobs = jobs.map((job) => declare(job, ...beforeJobs));
   const scheduler = declareScheduler(plan, jobs, engines, declaredJobs);
   // A workload's failure ends the program only when these exist as well.
-  void order.run({}, () => whenCreated([portProxies]));
-  void order.run({ after: [...appsByGroup.keys()] }, () =>
+  void order.run({ mayAbort: true }, () => whenCreated([portProxies]));
+  void order.run({ after: [...appsByGroup.keys()], mayAbort: true }, () =>
     whenCreated([...declaredJobs, scheduler]),
   );
   const verify = async () => {
@@ -80,7 +80,6 @@ export function declareApps(
     resources: [portProxies, proxies, ...apps, ...beforeJobs, ...declaredJobs, scheduler],
     volumes: declaredVolumes(plan),
     imagesChecked: Promise.all(apps.map((app) => app.imageChecked)),
-    started: releases[0]?.hasSucceeded,
     isDone: verify(),
   };
 }

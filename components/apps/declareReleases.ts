@@ -47,7 +47,7 @@ export function declareReleases(
     const release = new Release(nameOf(name), { input }, { ...link, dependsOn });
     const containers = declared.flatMap((app) => app.containers);
     const verify = () => verifyRelease(release.command, containers);
-    return { release, hasSucceeded: order.run({ starts, after }, verify) };
+    return { release, hasSucceeded: order.run({ starts, after, mayAbort: true }, verify) };
   });
 }
 

@@ -146,7 +146,7 @@ function completeCluster<Plan extends StackPlan>(
     members: formed.whole.members,
   };
   const deployed = [
-    startMembers(plan, joiners, formed.agents, layer),
+    startMembers(plan, joiners, formed.agents),
     layer.isDone,
     warnOfPeers(plan, outputs.members),
   ];

@@ -65,8 +65,6 @@ export interface DeclaredLayer {
   readonly imagesChecked?: Promise<unknown>;
   /** The names of the data volumes that it declares. Default: none. */
   readonly volumes?: readonly string[];
-  /** Resolves when the programs that wait for no workload have started or failed. Default: there are none. */
-  readonly started?: Promise<unknown> | undefined;
   /** A destroy runs its safety checks before it deletes any of these resources. */
   readonly resources: readonly (pulumi.Resource | undefined)[];
   /** Rejects if the layer is not healthy at the end of the `up`. */

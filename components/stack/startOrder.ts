@@ -1,5 +1,6 @@
 /** Starts the groups with an app or a workload in the order of their `after`; decision 27 in docs/decisions.md says why. */
 import * as pulumi from "@pulumi/pulumi";
+import { setImmediate } from "node:timers/promises";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
@@ -14,6 +15,8 @@ interface Step {
   readonly starts?: readonly string[];
   /** The groups that must have started before it begins. Default: none. */
   readonly after?: readonly string[];
+  /** Whether it can fail as a resource, which makes Pulumi stop wherever it is. Default: false. */
+  readonly mayAbort?: boolean;
 }
 
 /**
@@ -29,6 +32,8 @@ export class StartOrder {
   readonly #containers = promisesByGroup<readonly GroupContainer[]>();
   readonly #hasStarted = promisesByGroup<boolean>();
   readonly #steps: Promise<boolean>[] = [];
+  /** The work in progress of the steps that may abort. */
+  readonly #running = new Set<Promise<unknown>>();
   readonly #errors = new Set<unknown>();
   readonly #awaited = new Set<string>();
   readonly #heldBack: string[] = [];
@@ -68,18 +73,25 @@ export class StartOrder {
   }
 
   /** @returns whether the step has succeeded. */
-  run({ starts = [], after = [] }: Step, work: () => Promise<unknown>): Promise<boolean> {
+  run(
+    { starts = [], after = [], mayAbort = false }: Step,
+    work: () => Promise<unknown>,
+  ): Promise<boolean> {
     const attempt = async () => {
       if (!(await this.#haveStarted(after))) {
         this.#heldBack.push(...starts);
         return false;
       }
+      const working = work();
+      if (mayAbort) this.#running.add(working);
       try {
-        await work();
+        await working;
         return true;
       } catch (error) {
         this.#errors.add(error);
         return false;
+      } finally {
+        this.#running.delete(working);
       }
     };
     const step = attempt();
@@ -87,6 +99,15 @@ export class StartOrder {
     for (const group of starts) this.#hasStarted(group).resolve(step);
     this.#steps.push(step);
     return step;
+  }
+
+  /** Resolves when no step that may abort is running. */
+  async whenCalm(): Promise<void> {
+    do {
+      await Promise.allSettled(this.#running);
+      // The steps that follow these have begun by then.
+      await setImmediate();
+    } while (this.#running.size > 0);
   }
 
   /** Whether a step waits for this group. */

@@ -2,6 +2,7 @@
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks.js";
 import { afterEach, expect, test, vi } from "vitest";
 import { watch } from "../../lib/cluster/membership/watch.ts";
+import { pause } from "../../lib/host/run.ts";
 import { nameFromUrn } from "../../lib/naming/resourceTypes.ts";
 import { FakeEngine } from "./support/fakeEngine.ts";
 import { type Declared, labelsIn, ofType, stateOf, told, types } from "./support/mocks.ts";
@@ -129,9 +130,53 @@ function rolling(groups: object, broken: readonly string[] = []): Deployment {
   };
 }
 
+/** Makes Pulumi take a while for the first release. */
+function delayRelease(): void {
+  const register = Reflect.get(MockMonitor.prototype, "registerResource");
+  vi.spyOn(MockMonitor.prototype, "registerResource").mockImplementation(async function (
+    this: MockMonitor,
+    request: Registration,
+    done,
+  ) {
+    if (request.getName() === "release" && request.getType() === types.command) await pause(500);
+    await register.call(this, request, done);
+  });
+}
+
 test("a rolling change gives a workload its slot only in its turn", async () => {
   const { declared } = await deploy(rolling(chain));
   const steps = ["web-1", "db-1", "seed", "release", "mid-1", "last-1", "convergence"];
+  expect(orderOf(declared, steps)).toEqual(steps);
+});
+
+test.for([
+  ["serving", "", ["release", "nightly-1-app", "kv-1"]],
+  ["broken", "its workload is broken", ["kv-1", "release", "nightly-1-app"]],
+] as const)(
+  "a %s workload is replaced in this order with a slow release",
+  async ([, reason, steps]) => {
+    const deployment = rolling({ kv: workload(), db: app(), nightly: job });
+    const member = deployment.engines![0]!.containers.find(({ name }) => name.endsWith("kv-1"))!;
+    Object.assign(member, {
+      labels: { ...member.labels, "serf.workload": image },
+      run: () => reason,
+    });
+    delayRelease();
+    expect(orderOf((await deploy(deployment)).declared, steps)).toEqual(steps);
+  },
+);
+
+test("on several engines, the hosts do not wait for the workloads that wait for them", async () => {
+  const engines = ["a", "b"].map((name) => ({ name, host: `tcp://${name}.example:2375` }));
+  const config = configOf(chain, {
+    engines: JSON.stringify(engines),
+    registry: "registry.example:5000/serf",
+    hostAgent: "true",
+    gossipPort: "auto",
+    rpcPort: "auto",
+  });
+  const { declared } = await deploy({ config, preview: true });
+  const steps = ["roster", "agents-convergence", "mid-1", "convergence"];
   expect(orderOf(declared, steps)).toEqual(steps);
 });
 
