@@ -29,6 +29,7 @@ export function declareReleases(
 ): DeclaredRelease[] {
   const { labels, link, nameOf, order } = plan;
   const planned = plan.apps.filter(({ group }) => apps.has(group));
+  const workloads = [...new Set(order.workloads.map(({ group }) => group))];
   return planReleases(planned).map(({ name, apps: own, after }) => {
     const starts = own.map(({ group }) => group);
     const declared = starts.map((group) => apps.get(group)!);
@@ -42,6 +43,7 @@ export function declareReleases(
       balancing: balancingOf(plan, engines),
       unrecorded: plan.appState.unrecordedRelease,
       others: others.length > 0 ? others : undefined,
+      workloads: workloads.length > 0 ? workloads : undefined,
     });
     const dependsOn = order.turnAfter(after).then(() => [agents, ...declared]);
     const release = new Release(nameOf(name), { input }, { ...link, dependsOn });

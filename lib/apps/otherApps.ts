@@ -7,6 +7,10 @@ import type { Balancing, OtherApp, ReleaseInput } from "./releaseInput.ts";
 import { readMarks } from "./releaseMarks.ts";
 import type { Checks } from "./releaseRecord.ts";
 
+export function groupsLeftAlone({ others = [], workloads = [] }: ReleaseInput): Set<string> {
+  return new Set([...others.map(({ group }) => group), ...workloads]);
+}
+
 /**
  * The balancers get their configuration as a whole. In it the other apps keep their released instances, with the port
  * and the health check that those have passed.

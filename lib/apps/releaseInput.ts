@@ -24,6 +24,8 @@ export interface ReleaseInput {
   readonly unrecorded?: number | undefined;
   /** The apps of the stack's other releases, which wait for other workloads. Default: none. */
   readonly others?: readonly OtherApp[] | undefined;
+  /** The groups with a workload. If one had an app, its instances run until their members take over. Default: none. */
+  readonly workloads?: readonly string[] | undefined;
 }
 
 export interface OtherApp extends Pick<AppRelease, "group" | "stopFirst" | "sharedVolumes"> {

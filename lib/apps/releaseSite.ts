@@ -34,7 +34,7 @@ export interface Refusal {
 
 /** What a release changes: the containers, by ID, and the routing to them. Calls take effect in order. */
 export interface Site {
-  /** Every container of the stack's apps, except those of its other releases. */
+  /** Every container of the stack's apps, except those that this release leaves alone. */
   containers(): Promise<readonly AppContainer[]>;
   /** Runs an app's `release` command before the first instance of a version starts. Throws if the command fails. */
   prepare(group: string): Promise<void>;

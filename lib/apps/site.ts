@@ -14,6 +14,7 @@ import { retiredProxies, routeTo } from "./groupProxy.ts";
 import { type CheckedInstance, checkedInstances } from "./health.ts";
 import { type InstanceState, instanceState, startContainer } from "./instances.ts";
 import { runMigration } from "./migration.ts";
+import { groupsLeftAlone } from "./otherApps.ts";
 import { linkOwnNames } from "./ownNames.ts";
 import type { AppRelease, ProxyContainer, ReleaseInput } from "./releaseInput.ts";
 import { readMarks, type ReleaseMarks, writeMarks } from "./releaseMarks.ts";
@@ -78,7 +79,7 @@ export class DockerSite implements Site {
   async containers(): Promise<AppContainer[]> {
     const { containers, input } = this.#args;
     const marks = (this.#initialMarks = await readMarks(containers));
-    const others = new Set(input.others?.map(({ group }) => group));
+    const others = groupsLeftAlone(input);
     const shared = input.apps.flatMap(({ sharedVolumes = [] }) => sharedVolumes);
     const instances = await Promise.all(
       containers

@@ -81,6 +81,7 @@ test("a chain starts link by link, and the events follow the whole cluster", asy
   expect(told(declared, "release")).toMatchObject({
     apps: [{ group: "db" }],
     others: [{ group: "web" }],
+    workloads: ["last", "mid"],
   });
   expect(told(declared, "release.after.mid")).toMatchObject({
     apps: [{ group: "web" }],

@@ -1,6 +1,6 @@
 // A whole release of a worker whose containers are on the second of two engines.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { AppRelease, OtherApp } from "../../../../lib/apps/releaseInput.ts";
+import type { AppRelease, ReleaseInput } from "../../../../lib/apps/releaseInput.ts";
 import { readMarks } from "../../../../lib/apps/releaseMarks.ts";
 import { runRelease } from "../../../../lib/apps/runRelease.ts";
 import { DockerSite } from "../../../../lib/apps/site.ts";
@@ -35,7 +35,7 @@ beforeEach(() => {
 
 afterEach(() => vi.restoreAllMocks());
 
-function release(settings: Partial<AppRelease> = {}, others?: OtherApp[]) {
+function release(settings: Partial<AppRelease> = {}, more: Partial<ReleaseInput> = {}) {
   const instances = [{ id: "web-1", member: "web-1", container: "next", engine }];
   const app = {
     group: "web",
@@ -49,7 +49,7 @@ function release(settings: Partial<AppRelease> = {}, others?: OtherApp[]) {
     labels,
     engines: [first, engine] as const,
     apps: [{ ...app, ...settings }],
-    others,
+    ...more,
   };
   return runRelease(input, { checks: undefined, versions: [] }, new AbortController().signal);
 }
@@ -85,11 +85,14 @@ test("a new container that exits is not restarted by Docker, and the previous on
   expect(await marks()).toEqual({ previous: true, next: false });
 });
 
-test("the apps of other releases keep running, and their new containers stay unreleased", async () => {
+test.for<[string, Partial<ReleaseInput>]>([
+  ["of another release", { others: [{ group: "shop", image: "shop:2" }] }],
+  ["that becomes a workload", { workloads: ["shop"] }],
+])("an app %s keeps running, and its new container stays unreleased", async ([, more]) => {
   const ofShop = { ...labels, "serf.role": "app", "serf.group": "shop", "serf.member": "shop-1" };
   const serving = add("serving", "app", { labels: ofShop, restartPolicy: "always" });
   const waiting = add("waiting", "app", { labels: ofShop, state: "created" });
-  await release({}, [{ group: "shop", image: "shop:2" }]);
+  await release({}, more);
   expect([serving.state, serving.restartPolicy, waiting.state]).toEqual([
     "running",
     "always",
