@@ -11,7 +11,7 @@ import { verifyRelease } from "./completion.ts";
 import type { AppsPlan } from "./layer.ts";
 import { Release } from "./release.ts";
 
-export interface DeclaredRelease {
+interface DeclaredRelease {
   readonly release: Release;
   /** Resolves to whether it has succeeded. */
   readonly hasSucceeded: Promise<boolean>;

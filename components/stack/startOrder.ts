@@ -118,7 +118,10 @@ export class StartOrder {
   /** @throws pulumi.RunError with the errors of all steps, when no step is running any more. */
   async finish(): Promise<void> {
     await Promise.all(this.#steps);
-    if (this.#errors.size === 0) return this.#finished.resolve();
+    if (this.#errors.size === 0) {
+      this.#finished.resolve();
+      return;
+    }
     const lines = [...this.#errors].map((error) => {
       if (!pulumi.RunError.isInstance(error)) throw error;
       return error.message;

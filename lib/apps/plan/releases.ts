@@ -2,7 +2,7 @@
 import { releaseName } from "../recorded.ts";
 import type { GroupApp } from "./groupApps.ts";
 
-export interface PlannedRelease {
+interface PlannedRelease {
   /** The name of its resource. */
   readonly name: string;
   readonly apps: readonly GroupApp[];

@@ -5,6 +5,7 @@ import {
   recordedInstance,
 } from "../../../../lib/apps/recorded.ts";
 import { pullTriggers, recordedImage } from "../../../../lib/docker/images/tags.ts";
+import { commandType } from "../../../../lib/naming/resourceTypes.ts";
 
 const outputs = {
   id: "c794",
@@ -72,4 +73,19 @@ test("what is encrypted in a state is not read", () => {
   const outputs = { id: "1", labels: [{ label: "serf.member", value: "web-1" }], uploads: secret };
   const { apps } = recordedApps([{ urn, type: "docker:index/container:Container", outputs }]);
   expect(apps.get("web-1")).toMatchObject({ container: "1", files: new Map() });
+});
+
+test("of several releases, the newest counts for the record and for each member", () => {
+  const release = (name: string, serial: number, containers: Record<string, string>) => {
+    const instances = Object.entries(containers).map(([member, container]) => ({ member, container }));
+    const stdin = JSON.stringify({ apps: [{ instances }] });
+    const stdout = JSON.stringify({ serial, versions: [] });
+    return { urn: `urn:pulumi:test::serf::${commandType}::${name}`, type: commandType, outputs: { stdin, stdout } };
+  };
+  const { releaseRecord, releasedContainers } = recordedApps([
+    release("release.after.api", 3, { "web-1": "new" }),
+    release("release", 2, { "web-1": "old", "db-1": "db" }),
+  ]);
+  expect(releaseRecord.serial).toBe(3);
+  expect(Object.fromEntries(releasedContainers)).toEqual({ "web-1": "new", "db-1": "db" });
 });
