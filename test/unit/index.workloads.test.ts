@@ -1,6 +1,7 @@
+import * as pulumi from "@pulumi/pulumi";
 import { chmodSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { type Declared, labelsIn, ofType, told, types } from "./support/mocks.ts";
 
 import { deploy, names } from "./support/program.ts";
@@ -134,4 +135,14 @@ test("a template is checked, written and awaited, and is no part of a member's c
   expect(members).toEqual(["serf-test-web-1", "serf-test-web-2"]);
   const written = JSON.stringify(ofType(declared, types.command)["joiners"]!.inputs["environment"]);
   for (const part of ["{{ self.Name }}", revision!]) expect(written).toContain(part);
+});
+
+test("a preview warns about a workload's local files", async () => {
+  const envFile = join(temporaryFolder(), "env");
+  writeFileSync(envFile, "URL=$HOST");
+  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+  onTestFinished(() => warn.mockRestore());
+  const groups = JSON.stringify({ web: { count: 1, workload: { ...workload, envFile } } });
+  await deploy({ config: { groups }, preview: true });
+  expect(warn).toHaveBeenCalledWith(expect.stringMatching(/^groups.web.workload.envFile .* URL/));
 });
