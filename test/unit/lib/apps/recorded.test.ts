@@ -77,10 +77,17 @@ test("what is encrypted in a state is not read", () => {
 
 test("of several releases, the newest counts for the record and for each member", () => {
   const release = (name: string, serial: number, containers: Record<string, string>) => {
-    const instances = Object.entries(containers).map(([member, container]) => ({ member, container }));
+    const instances = Object.entries(containers).map(([member, container]) => ({
+      member,
+      container,
+    }));
     const stdin = JSON.stringify({ apps: [{ instances }] });
     const stdout = JSON.stringify({ serial, versions: [] });
-    return { urn: `urn:pulumi:test::serf::${commandType}::${name}`, type: commandType, outputs: { stdin, stdout } };
+    return {
+      urn: `urn:pulumi:test::serf::${commandType}::${name}`,
+      type: commandType,
+      outputs: { stdin, stdout },
+    };
   };
   const { releaseRecord, releasedContainers } = recordedApps([
     release("release.after.api", 3, { "web-1": "new" }),
