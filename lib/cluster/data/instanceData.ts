@@ -36,7 +36,9 @@ export function instanceData(context: DataContext, instance: Instance): Instance
   const { kind, group, declared } = own;
   const volumes = data.groupVolumes.filter((volume) => [0, index].includes(volume.index ?? index));
   const otherEngineWith = (volume: string) => {
-    const engines = data.stored.filter(({ name }) => name === volume).map((v) => v.engine?.name);
+    const engines = data.stored
+      .filter(({ name }) => name === volume)
+      .map((copy) => copy.engine?.name);
     return engines.includes(engine) ? undefined : engines[0];
   };
   const stored = volumes

@@ -19,7 +19,7 @@ import type { InstanceData } from "./dataGuard.ts";
 import type { StackGroups } from "./groupVolumes.ts";
 import type { StackData } from "./stackData.ts";
 
-export interface VolumeContext {
+interface VolumeContext {
   readonly labels: Labels;
   readonly ownership: OwnershipRecord;
   readonly generations: Generations;
