@@ -133,6 +133,8 @@ export class Generations {
     if (this.isOffline) return recorded === "" ? undefined : (recorded ?? firstGeneration);
     if (this.#found.inventory?.foreign.volumes.includes(name)) return undefined;
     const found = this.#found.inventory?.volumes.find((volume) => volume.name === name);
+    // An app's volume for a folder of its image has none, and cannot get one when the settings come to name it.
+    if (found && recorded === "" && labelledGeneration(found) === undefined) return undefined;
     // A volume left by an earlier stack keeps its label, whatever generation is declared.
     if (recorded === undefined)
       return found === undefined ? firstGeneration : labelledGeneration(found);

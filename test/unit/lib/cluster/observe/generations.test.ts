@@ -179,3 +179,12 @@ test("a running member is replaced if its description changed or it has drifted,
   expect(isReplaced("other", stopped)).toBe(false);
   expect(isReplaced("other", { containers: [] })).toBe(false);
 });
+
+test("a volume of the stack that has no generation is used as it is, also once the state has it", () => {
+  const inventory = { ...whole, volumes: [{ name: "rows", labels: {}, engine: onlyEngine }] };
+  for (const volumes of [new Map<string, string>(), new Map([["rows", ""]])]) {
+    expect(
+      new Generations({ ...recorded, volumes }, { inventory }).ofVolume("rows"),
+    ).toBeUndefined();
+  }
+});
