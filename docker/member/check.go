@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -147,7 +148,14 @@ func runPrepared(command *exec.Cmd, timeout time.Duration) error {
 		reason = fmt.Sprintf("exit code %d", run.code)
 	}
 	closesWithin(output.closed, time.Second)
-	if text := lastLines(string(output.content())); text != "" {
+	captured := string(output.content())
+	text := lastLines(captured)
+	// A single line was cut, perhaps within a secret, whose end alone would not be masked.
+	if len(captured) == maxErrorSize && !strings.HasPrefix(text, "...") {
+		_, rest, _ := strings.Cut(text, " ")
+		text = "... " + rest
+	}
+	if text != "" {
 		reason += ": " + text
 	}
 	return errors.New(reason)

@@ -149,7 +149,7 @@ func (r handlerRun) withError(reason string) string {
 	return reason
 }
 
-// lastLines joins the lines of a captured standard error, without a first line or word that the capture may have cut.
+// lastLines joins the lines of a captured standard error, without a first one that the capture may have cut.
 func lastLines(captured string) string {
 	var lines []string
 	for line := range strings.Lines(captured) {
@@ -159,10 +159,6 @@ func lastLines(captured string) string {
 	}
 	if len(captured) == maxErrorSize && len(lines) > 1 {
 		lines[0] = "..."
-	} else if len(captured) == maxErrorSize && len(lines) == 1 {
-		// The end of a secret would not be masked.
-		_, rest, _ := strings.Cut(lines[0], " ")
-		lines[0] = "... " + rest
 	}
 	return strings.Join(lines, " | ")
 }

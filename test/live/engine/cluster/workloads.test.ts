@@ -13,13 +13,17 @@ import { ClusterBed } from "./bed.ts";
 const image = "serf-e2e-beside-own:latest";
 const program = [
   "serf tags -set state=early",
-  "sleep 8",
+  "serf event early",
+  "printf 'a line that '",
+  "sleep 3",
   "while [ -f /hold ]; do sleep 1; done",
   "date +%s > /listens",
   "trap 'echo got USR1' USR1",
   "trap 'echo got USR2' USR2",
   "trap 'echo got its stop signal; exit' QUIT",
   "httpd -p 8000",
+  "until serf event listening >/dev/null; do :; done",
+  "echo spans the join",
   "while :; do sleep 1 & wait $!; done",
 ].join("; ");
 
@@ -58,7 +62,14 @@ test("a member joins only when its port is open, with the tags that its workload
   });
 });
 
-test("after a kill too, although the others still probe it and reconnect to it", async () => {
+test("an event before the join is refused or arrives, and the agent's lines split none of the workload's", async () => {
+  await expect.poll(() => logsOf(seed), wait).toContain("user-event: listening");
+  await expect.poll(() => logsOf(web1), wait).toContain("\na line that spans the join\n");
+  expect(await logsOf(web1)).toContain("the member has not joined the cluster yet");
+  expect(await logsOf(seed)).not.toContain("user-event: early");
+});
+
+test("after a kill it joins no earlier, although the others still probe it and reconnect to it", async () => {
   await docker(["exec", web1, "touch", "/hold"]);
   await docker(["kill", web1]);
   await docker(["start", web1]);
