@@ -95,8 +95,9 @@ const expectedChanges: Readonly<Record<string, readonly string[]>> = {
   "released-workloads": [
     ...newImage,
     ...["seed", "joiner-1"].map((member) => `replace ${member} (image, labels[5], labels[6])`),
+    "replace api-1 (envs[4], image, labels[5], labels[7], networksAdvanced)",
+    "replace web-1 (envs[3], image, labels[5], labels[7], networksAdvanced)",
     ...["api", "web"].flatMap((group) => [
-      `replace ${group}-1 (image, labels[5], labels[7])`,
       `replace ${group}-workload (name)`,
       `replace ${group}-workload-removal (stdin, triggers[0])`,
       `update ${group}-workload-build (stdin)`,
