@@ -27,6 +27,7 @@ import { clientEngine } from "../../../../lib/docker/engine.ts";
 import { findImage } from "../../../../lib/docker/images/pull.ts";
 import { listContainers, listNetworks, readInventories } from "../../../../lib/docker/inventory.ts";
 import { createVolume } from "../../../../lib/docker/requests.ts";
+import { readText } from "../../../../lib/host/localFiles.ts";
 import { forEachParallel } from "../../../../lib/host/run.ts";
 import { labelsOf } from "../../../../lib/naming/labels.ts";
 import { namesOf } from "../../../../lib/naming/names.ts";
@@ -175,7 +176,12 @@ export class ClusterBed {
       ]),
     );
     const { files } = findHandlers(join(buildContext, "handlers"), values["handlerFolder"]);
-    const settings = parseSettings(values, { stack, platform: "linux", handlerFiles: files });
+    const settings = parseSettings(values, {
+      stack,
+      platform: "linux",
+      handlerFiles: files,
+      readText,
+    });
     const withWorkload = settings.groups.filter(({ workload }) => workload !== undefined);
     const workloadImages = new Map(
       withWorkload.map((group) => {

@@ -20,13 +20,19 @@ const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 
 beforeAll(() => useLocalBaseImages(project));
 
-async function deploy(count: number, more: object = {}, web: object = {}): Promise<string> {
+async function deploy(
+  count: number,
+  more: object = {},
+  web: object = {},
+  balancer: object = {},
+): Promise<string> {
   const { config } = parse(await withLocalHaproxy(example.replace("8080:", `${port}:`))) as {
-    config: { "serf:groups": { web: { workload: object } } };
+    config: { "serf:groups": Record<"web" | "lb", { workload: object }> };
   };
   const groups = config["serf:groups"];
   const workload = { ...groups.web.workload, ...web };
-  project.configure(stack, { groups: { ...groups, web: { count, workload } }, ...more });
+  const changed = { ...groups.lb, workload: { ...groups.lb.workload, ...balancer } };
+  project.configure(stack, { groups: { lb: changed, web: { count, workload } }, ...more });
   return await project.succeed("start", "--stack", stack);
 }
 
@@ -144,6 +150,16 @@ test("a changed template replaces no member, and a bad one changes nothing", asy
   });
   expect(failures).toEqual([]);
   expect(await containersOf(stack)).toEqual(before);
+});
+
+test("a load balancer is replaced together with a template that the old one refuses, and never answers 503", async () => {
+  project.write(template, project.read(template).replace(/maxconn \d+/, 'maxconn "$CONNECTIONS"'));
+  const environment = { CONNECTIONS: "800" };
+  const change = () =>
+    deploy(2, { maxUnavailable: 1 }, { environment: { VERSION: "2" } }, { environment });
+  expect(await failuresDuring(change)).not.toContain("503");
+  expect(await docker(["exec", lb, "cat", renderedConfig])).toContain("$CONNECTIONS");
+  await expectServers(1, 2);
 });
 
 test("a member takes at most 15 MB more than its workload alone", async () => {
