@@ -22,7 +22,7 @@ import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
 import { baseImageResource } from "../stack/workloadImages.ts";
 import { type BuiltImage, MemberImage } from "./memberImage.ts";
 import { PushedImage } from "./pushedImage.ts";
-import { declareTemplateCheck } from "./templates.ts";
+import { declareTemplateCheck } from "./templateCheck.ts";
 import { WorkloadImage } from "./workloadImage.ts";
 
 export interface Images {

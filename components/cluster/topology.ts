@@ -37,7 +37,7 @@ import { Joiners } from "./joiners.ts";
 import type { Members } from "./member.ts";
 import { Seed } from "./seed.ts";
 import { startMembers } from "./startMembers.ts";
-import { declareRenderedTemplates } from "./templates.ts";
+import { declareRenderedTemplates } from "./renderedTemplates.ts";
 import { declareProtection } from "./wiring.ts";
 
 /** What `index.ts` declares. */

@@ -50,7 +50,8 @@ export interface Container {
   passesSince: number | undefined;
 }
 
-export const [minUptime, timeout] = [5, 55];
+export const minUptime = 5;
+const timeout = 55;
 
 const seconds = () => Date.now() / 1000;
 

@@ -1,19 +1,15 @@
-/** The resources before and after the members get a group's templates, which are a part of its reloadable config. */
 import * as pulumi from "@pulumi/pulumi";
 import { commandInputs } from "../../lib/cluster/state/recorded.ts";
-import type { TemplatesInput } from "../../lib/cluster/templates/apply.ts";
 import {
   previewTemplateErrors,
   type TemplateCheckInput,
   templateCheckOf,
 } from "../../lib/cluster/templates/check.ts";
 import { ignoreEngineError } from "../../lib/docker/images/pull.ts";
-import { storedEngines } from "../../lib/docker/storedEngines.ts";
 import { runError } from "../stack/inputError.ts";
 import { isRefreshOrDestroy, isUnitTest } from "../stack/runMode.ts";
-import { runScript, ScriptComponent, type ScriptInput } from "../stack/runScript.ts";
-import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
-import type { Members } from "./member.ts";
+import { runScript, type ScriptInput } from "../stack/runScript.ts";
+import type { StackPlan } from "../stack/stackPlan.ts";
 import type { WorkloadImage } from "./workloadImage.ts";
 
 /**
@@ -45,40 +41,4 @@ async function checkInPreview(
   const { serfImage } = workloadImages.get(group)!;
   const error = await previewTemplateErrors(engines[0], input, serfImage).catch(ignoreEngineError);
   if (error !== undefined) throw runError(error);
-}
-
-/** Waits until the members of a group have rendered its templates, and have reloaded their workloads. */
-class RenderedTemplates extends ScriptComponent {
-  constructor(
-    name: string,
-    input: ScriptInput<TemplatesInput>,
-    opts?: pulumi.ComponentResourceOptions,
-  ) {
-    super("serf:cluster:RenderedTemplates", name, { create: "templates await", input }, opts);
-  }
-}
-
-/** @param formed completes when the members are alive. */
-export function declareRenderedTemplates(
-  plan: StackPlan,
-  joiners: Members,
-  formed: pulumi.Resource,
-): pulumi.Resource[] {
-  const { agents, engines, labels, nameOf } = plan;
-  return agents.joinerGroups.flatMap(({ group, templates }) => {
-    if (templates === undefined) return [];
-    const isInGroup = (_: unknown, index: number) => agents.joiners[index]!.group === group;
-    const input = {
-      setting: `groups.${group}.workload`,
-      revision: templates.revision,
-      startTimeout: templates.startTimeout,
-      members: agents.joiners.filter(isInGroup).map(({ name }) => name),
-      containers: pulumi.all(
-        joiners.containers.filter(isInGroup).map(({ resource }) => resource.id),
-      ),
-      engines: storedEngines(engines),
-      labels,
-    };
-    return new RenderedTemplates(nameOf(`${group}-templates`), input, optionsAfter(plan, formed));
-  });
 }

@@ -1,0 +1,43 @@
+/** The resources that wait for a group's templates, which are a part of its reloadable config. */
+import * as pulumi from "@pulumi/pulumi";
+import type { TemplatesInput } from "../../lib/cluster/templates/apply.ts";
+import { storedEngines } from "../../lib/docker/storedEngines.ts";
+import { ScriptComponent, type ScriptInput } from "../stack/runScript.ts";
+import { optionsAfter, type StackPlan } from "../stack/stackPlan.ts";
+import type { Members } from "./member.ts";
+
+/** Waits until the members of a group have rendered its templates, and have reloaded their workloads. */
+class RenderedTemplates extends ScriptComponent {
+  constructor(
+    name: string,
+    input: ScriptInput<TemplatesInput>,
+    opts?: pulumi.ComponentResourceOptions,
+  ) {
+    super("serf:cluster:RenderedTemplates", name, { create: "templates await", input }, opts);
+  }
+}
+
+/** @param formed completes when the members are alive. */
+export function declareRenderedTemplates(
+  plan: StackPlan,
+  joiners: Members,
+  formed: pulumi.Resource,
+): pulumi.Resource[] {
+  const { agents, engines, labels, nameOf } = plan;
+  return agents.joinerGroups.flatMap(({ group, templates }) => {
+    if (templates === undefined) return [];
+    const isInGroup = (_: unknown, index: number) => agents.joiners[index]!.group === group;
+    const input = {
+      setting: `groups.${group}.workload`,
+      revision: templates.revision,
+      startTimeout: templates.startTimeout,
+      members: agents.joiners.filter(isInGroup).map(({ name }) => name),
+      containers: pulumi.all(
+        joiners.containers.filter(isInGroup).map(({ resource }) => resource.id),
+      ),
+      engines: storedEngines(engines),
+      labels,
+    };
+    return new RenderedTemplates(nameOf(`${group}-templates`), input, optionsAfter(plan, formed));
+  });
+}
