@@ -5,6 +5,7 @@ import { writeBackup } from "../lib/cluster/data/backup/backup.ts";
 import { rejoinMembers } from "../lib/cluster/data/backup/rejoin.ts";
 import { volumesToBackUp } from "../lib/cluster/data/backup/selection.ts";
 import { withReleaseLock } from "../lib/apps/releaseLock.ts";
+import type { Engine } from "../lib/docker/engine.ts";
 import { UserError } from "../lib/host/errors.ts";
 import { sizeOf } from "../lib/host/localFiles.ts";
 import { print, printNote } from "../lib/host/printable.ts";
@@ -43,10 +44,9 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...ta
       printNote(`The backup lacks the unused volume ${name} on the engine ${engine.name!}.`);
     }
     const { prefix } = namesOf(project, target.stack);
-    const { engine } = volumes[0]!;
-    const source = { group, prefix, volumes, provideImage: () => attributesImage(engine, target) };
+    const provideImage = (engine: Engine) => attributesImage(engine, target);
     const hasResumed = await interruptible((signal) =>
-      writeBackup(engine, source, file, signal).finally(() =>
+      writeBackup({ group, prefix, volumes, provideImage }, file, signal).finally(() =>
         rejoinMembers(target.engines, labels, group),
       ),
     );

@@ -3,6 +3,7 @@ import { isNamedAfter, verifyArchive } from "../lib/cluster/data/backup/archive.
 import { restoreBackup } from "../lib/cluster/data/backup/restore.ts";
 import { volumesToRestore } from "../lib/cluster/data/backup/selection.ts";
 import { withReleaseLock } from "../lib/apps/releaseLock.ts";
+import type { Engine } from "../lib/docker/engine.ts";
 import { listContainers } from "../lib/docker/inventory.ts";
 import { ownCommand, upCommand } from "../lib/host/advice.ts";
 import { backendName, currentUser } from "../lib/host/backend.ts";
@@ -31,7 +32,8 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...in
   if (typeof sizeOf(file) !== "number") {
     throw new UserError(`FILE is "${typed}", but there is no such file; name a backup.`);
   }
-  const manifest = await verifyArchive(file);
+  const manifests = await verifyArchive(file);
+  const [manifest] = manifests;
   const otherGroup = new UserError(
     `GROUP is "${group}", but ${typed} is a backup of ${manifest.group}; name that group, or another file.`,
   );
@@ -42,16 +44,17 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...in
       `Stack ${stack} has swarm: services, where groups have no volumes, so nothing was restored.`,
     );
   }
-  // A stack without the setting `engines` takes a backup from any engine.
-  const engine = invocation.engines.find(
-    ({ name }) => name === undefined || name === manifest.engine,
-  );
-  if (engine === undefined) {
+  const placed = manifests.map((manifest) => {
+    // A stack without the setting `engines` takes a backup from any engines.
+    const engine = invocation.engines.find(
+      ({ name }) => name === undefined || name === manifest.engine,
+    );
+    if (engine !== undefined) return { engine, manifest };
     throw new UserError(
-      `${typed} was not taken on one of the engines of stack ${stack}, so it is not known where to restore it; restore it ` +
+      `${typed} has data from an engine that stack ${stack} does not have, so it is not known where to restore it; restore it ` +
         "into a stack with the engines that it came from, or with a single engine.",
     );
-  }
+  });
   const target = await invocation.withTools();
   await requireOwnCluster(target, "Nothing was restored");
   const owner = settings.value("owner") ?? currentUser();
@@ -59,25 +62,29 @@ await command(commandLine, async ({ positionals: [group = "", typed = ""], ...in
   // Without a state's identity, like the volumes that an earlier state has left: the next `up` adopts them.
   const labels = { ...labelsOf(project, stack), ...origin };
   const { prefix } = namesOf(project, stack);
-  const containers = await listContainers(engine, labelsOf(project, stack));
-  const { part, others } = volumesToRestore(
-    { labels, groups: settings.groups },
-    containers,
-    manifest,
-    group,
+  const selected = await Promise.all(
+    placed.map(async ({ engine, manifest }) => {
+      const containers = await listContainers(engine, labelsOf(project, stack));
+      const { groups } = settings;
+      return { engine, ...volumesToRestore({ labels, groups }, containers, manifest, group) };
+    }),
   );
-  if (part.volumes.length === 0 && manifest.group !== group) throw otherGroup;
+  const parts = selected.flatMap(({ engine, part }) =>
+    part.volumes.length > 0 ? { engine, manifest: part } : [],
+  );
+  if (parts.length === 0 && manifest.group !== group) throw otherGroup;
+  const others = selected.flatMap(({ others }) => others);
   for (const [other, volumes] of Map.groupBy(others, (volume) => volume.group)) {
     printNote(
       `Left out, since they are the data of the group ${other}: ${volumes.map(({ name }) => name).join(", ")}. ` +
         `${ownCommand("restore", `${other} ${typed} --stack ${stack}`)} would restore them.`,
     );
   }
-  if (part.volumes.length === 0)
+  if (parts.length === 0)
     throw new UserError(`${typed} has no volume of ${group}, so nothing was restored.`);
-  const restoreTarget = { prefix, labels, provideImage: () => attributesImage(engine, invocation) };
+  const provideImage = (engine: Engine) => attributesImage(engine, invocation);
   const restored = await withReleaseLock(ownerOf(target).labels, () =>
-    interruptible((signal) => restoreBackup(engine, file, part, restoreTarget, signal)),
+    interruptible((signal) => restoreBackup(file, parts, { prefix, labels, provideImage }, signal)),
   );
   print(`Restored ${restored.join(", ")}. ${upCommand(stack)} starts ${group} with this data.`);
   return 0;

@@ -81,7 +81,7 @@ async function reset(): Promise<void> {
   rmSync(file, { force: true });
 }
 
-const backUp = () => writeBackup(engine, source, file, new AbortController().signal);
+const backUp = () => writeBackup(source, file, new AbortController().signal);
 const startWriter = () => docker(["start", writer], 60_000);
 const writerStatus = async () => (await inspect(clientEngine(), writer)).State.Status;
 
@@ -196,5 +196,5 @@ test("a complete backup is kept if its name is taken meanwhile", async () => {
   before(beforeCopy, () => writeFileSync(file, "other"));
   await expect(backUp()).rejects.toThrow(partial);
   expect(readFileSync(file, "utf8")).toBe("other");
-  expect((await verifyArchive(partial)).group).toBe("db");
+  expect((await verifyArchive(partial))[0].group).toBe("db");
 });

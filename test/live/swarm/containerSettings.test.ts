@@ -88,7 +88,7 @@ describeUnless(whyHostsUnavailable(), "container settings on two hosts", () => {
     await run("stop", "--yes");
   });
 
-  test("work on several engines, where a backup needs all volumes on one", async () => {
+  test("work on several engines, also after a backup and a restore", async () => {
     const app = {
       ...everywhere,
       checkCommand: "cat /started",
@@ -109,9 +109,6 @@ describeUnless(whyHostsUnavailable(), "container settings on two hosts", () => {
     await project.expectNoChange(stack);
 
     const file = project.path("data.tar.gz");
-    expect(await project.refuse("backup", "worker", file, "--stack", stack)).toContain(
-      "a backup is taken on one",
-    );
     await inInstances("[ -f /started ] || echo rows > /data/rows");
     await run("backup", "db", file);
     await run("stop", "--yes", "--volumes");

@@ -44,7 +44,7 @@ test("a backup has the user's volumes too, and neither takes nor pauses a group 
   engine.addWriter("db-too", { labels: app("db"), volumes: { "/own": "serf-test-db-2-own" } });
   engine.addWriter("db-2", { labels: app("db-2"), volumes: { "/data": "serf-test-db-2-1-data" } });
   expect(await backUp()).toBe(0);
-  const { volumes } = await verifyArchive(join(folder, "db.tar.gz"));
+  const [{ volumes }] = await verifyArchive(join(folder, "db.tar.gz"));
   expect(volumes.map(({ name }) => name)).toEqual(["db-1-data", "db-2-own"]);
   expect(engine.printed.join().match(/(?<=Pausing )\S+/g)).toEqual(["db", "db-too"]);
   expect(engine.printed.at(-1)).toContain(`Wrote ${volume}, serf-test-db-2-own to db.tar.gz`);
@@ -75,14 +75,14 @@ test("the cluster of another state is neither paused nor read", async () => {
   expect(engine.changes).toEqual([]);
 });
 
-test("a volume on another engine is refused if it is in use, and else named as missing", async () => {
+test("a copy that a member has left on another engine is named as missing", async () => {
   const other = new CopyingEngine("b");
-  other.addVolume("serf-test-db-2-data", labels);
-  other.addContainer("db", { labels: app("db"), volumes: { "/data": "serf-test-db-2-data" } });
-  await expect(backUp("db", other)).rejects.toThrow("db has volumes on the engines a, b");
-  other.containers = [];
+  other.addVolume(volume, labels);
   await backUp("db", other);
-  expect(other.printed.join()).toContain("lacks the unused volume serf-test-db-2-data");
+  expect(other.printed.join()).toContain(`lacks the unused volume ${volume} on the engine b`);
+  expect(await verifyArchive(join(folder, "db.tar.gz"))).toMatchObject([
+    { format: 1, engine: "a" },
+  ]);
 });
 
 test("the command fails if the app stays paused, but keeps the backup", async () => {
@@ -106,7 +106,7 @@ test("members with a workload are paused, and have rejoined when the command end
   };
   engine.duringCopy = () => (seen = memberIn(kv));
   expect(await backUp("kv")).toBe(0);
-  const { volumes } = await verifyArchive(join(folder, "db.tar.gz"));
+  const [{ volumes }] = await verifyArchive(join(folder, "db.tar.gz"));
   expect(volumes.map(({ name }) => name)).toEqual(["kv-1-data"]);
   expect(engine.printed.join()).toContain("Pausing kv-1");
   expect(seen.status).toBe("alive");

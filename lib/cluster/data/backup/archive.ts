@@ -4,6 +4,8 @@
  *     backup/attributes.json    if there are any; see attributes.ts
  *     backup/manifest.json
  *     backup/volumes/NAME/…
+ *
+ * A backup of several engines has one such part for each, one after the other, since attributes and owners are an engine's.
  */
 import { createReadStream } from "node:fs";
 import { normalize } from "node:path/posix";
@@ -16,7 +18,11 @@ import { isMap, parseJson } from "../../../host/json.ts";
 import type { IdMaps } from "./owners.ts";
 
 export interface Manifest {
-  readonly format: 1;
+  /** 2 if the archive has several parts, of which a version that knows only 1 would restore the last. */
+  readonly format: 1 | 2;
+  /** The position of this part from 0, and the number of parts. Default: it is the only one. */
+  readonly part?: number;
+  readonly parts?: number;
   readonly group: string;
   /** The name of the volumes' engine. Default: the stack has one. */
   readonly engine?: string | undefined;
@@ -52,19 +58,20 @@ export function isNamedAfter(group: string, name: string): boolean {
  * Reads a whole archive, which verifies its checksum.
  *
  * @param outcome the end of the error message.
+ * @returns the manifests of its parts.
  * @throws UserError if the file is damaged, or is not a backup.
  */
 export async function verifyArchive(
   file: string,
   outcome = "nothing was restored",
-): Promise<Manifest> {
+): Promise<[Manifest, ...Manifest[]]> {
   const entries = extract();
-  let manifest: Manifest | undefined;
+  const manifests: Manifest[] = [];
   const readEntries = async () => {
     for await (const entry of entries) {
       const path = normalize(entry.header.name).replace(/\/$/, "");
-      if (path === manifestFile) manifest = parseManifest(await text(entry));
-      else if (isExpected(path, manifest)) entry.resume();
+      if (path === manifestFile) manifests.push(parseManifest(await text(entry)));
+      else if (isExpected(path, manifests.at(-1))) entry.resume();
       else throw new Error(`it has the entry ${JSON.stringify(path)}`);
     }
   };
@@ -74,9 +81,16 @@ export async function verifyArchive(
     pipeline(createReadStream(file), createGunzip(), entries),
   ]);
   const failure = results.find((result) => result.status === "rejected");
-  if (failure === undefined && manifest !== undefined) return manifest;
-  const reason = (failure?.reason as Error | undefined)?.message ?? "it has no manifest";
+  const reason = failure ? (failure.reason as Error).message : whyIncomplete(manifests);
+  if (reason === undefined) return manifests as [Manifest, ...Manifest[]];
   throw new UserError(`${file} is not a complete backup (${reason}), so ${outcome}.`);
+}
+
+function whyIncomplete(manifests: readonly Manifest[]): string | undefined {
+  if (manifests.length === 0) return "it has no manifest";
+  const isInPlace = ({ group, part = 0, parts = 1 }: Manifest, position: number) =>
+    group === manifests[0]!.group && part === position && parts === manifests.length;
+  return manifests.every(isInPlace) ? undefined : "the part of an engine is missing or misplaced";
 }
 
 function isExpected(path: string, manifest: Manifest | undefined): boolean {
@@ -119,7 +133,7 @@ function parseManifest(json: string): Manifest {
         isListOf(range, (id) => Number.isSafeInteger(id)) && (range as unknown[]).length === 3,
     );
   const isValid =
-    format === 1 &&
+    (format === 1 || format === 2) &&
     /^[\w-]+$/.test(String(group)) &&
     isText(engine) &&
     isListOf(volumes, isVolume) &&

@@ -31,7 +31,7 @@ export interface AttributeReport {
 }
 
 /** Returns the name of the program's image on an engine. Throws if the engine cannot have it. */
-export type ProvideImage = () => Promise<string>;
+export type ProvideImage = (engine: Engine) => Promise<string>;
 
 /**
  * Builds the program's image, unless the engine has it. Like the base images, it serves all stacks and stays.

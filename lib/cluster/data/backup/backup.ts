@@ -13,6 +13,7 @@ import { pathLabel } from "../../../naming/labels.ts";
 import { type Manifest, manifestFile, rootFolder, verifyArchive } from "./archive.ts";
 import { omissionsOf, type ProvideImage, runAttributes, withoutAcl } from "./attributes.ts";
 import { parseIdMap } from "./owners.ts";
+import { editEntries } from "./tarEntries.ts";
 import { copy, withVolumes } from "./transfer.ts";
 import { whilePaused } from "./writers.ts";
 
@@ -20,7 +21,6 @@ export interface BackupSource {
   readonly group: string;
   /** The stack's prefix of names. */
   readonly prefix: string;
-  /** All on one engine. */
   readonly volumes: readonly FoundVolume[];
   readonly provideImage: ProvideImage;
 }
@@ -31,7 +31,6 @@ export interface BackupSource {
  * @returns whether all containers that were paused are running again.
  */
 export async function writeBackup(
-  engine: Engine,
   source: BackupSource,
   file: string,
   signal: AbortSignal,
@@ -39,7 +38,7 @@ export async function writeBackup(
   const partial = `${file}.${process.pid}.partial`;
   let hasResumed: boolean;
   try {
-    hasResumed = await writeArchive(engine, source, partial, signal);
+    hasResumed = await writeArchive(source, partial, signal);
     await verifyArchive(partial, "no backup was written");
   } catch (error) {
     await rm(partial, { force: true });
@@ -57,51 +56,105 @@ export async function writeBackup(
   return hasResumed;
 }
 
+/** The volumes on one engine. */
+interface Part {
+  readonly engine: Engine;
+  readonly volumes: readonly FoundVolume[];
+  /** The image that copies attributes, or why the engine cannot have it. */
+  readonly image: string | Error;
+}
+
+/** A part with the container through which it is copied. */
+type OpenPart = Part & { readonly container: string };
+
+const shortName = ({ prefix }: BackupSource, name: string) => name.slice(prefix.length + 1);
+
 async function writeArchive(
-  engine: Engine,
   source: BackupSource,
   file: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { group, prefix, volumes } = source;
-  const shortName = (name: string) => name.slice(prefix.length + 1);
-  const names = volumes.map(({ name }) => name);
-  // A backup without attributes is better than none.
-  const image = await source.provideImage().catch((error: unknown) => error as Error);
-  signal.throwIfAborted();
-  const program = image instanceof Error ? undefined : { image, action: "save" as const };
-  const copyThrough = async (container: string) => {
-    const details =
-      image instanceof Error
-        ? withoutAttributes(image)
-        : await saveAttributes(engine, container, signal);
-    for (const omission of details.omissions ?? []) printNote(omission);
-    const manifest: Manifest = {
-      format: 1,
-      group,
-      engine: volumes[0]!.engine.name,
-      volumes: volumes.map(({ name, labels }) => ({
-        name: shortName(name),
-        path: labels[pathLabel],
-        group,
-      })),
-      ...details,
-    };
-    await putFiles(engine, container, "/", [
-      { path: manifestFile, content: Buffer.from(JSON.stringify(manifest)) },
-    ]);
-    await copy(engine, [`${container}:/${rootFolder}`, "-"], ({ stdout }) => {
-      const output = createWriteStream(file, { mode: 0o600, flush: true });
-      // The fastest level, since the writers are paused meanwhile.
-      return pipeline(stdout, createGzip({ level: 1 }), output, { signal });
-    });
-  };
-  return await withVolumes(
-    engine,
-    new Map(names.map((name) => [shortName(name), name])),
-    (container) => whilePaused(engine, names, container, () => copyThrough(container)),
-    program,
+  const parts: Part[] = [];
+  for (const volumes of Map.groupBy(source.volumes, ({ engine }) => engine.name).values()) {
+    const { engine } = volumes[0]!;
+    // A backup without attributes is better than none.
+    const image = await source.provideImage(engine).catch((error: unknown) => error as Error);
+    signal.throwIfAborted();
+    parts.push({ engine, volumes, image });
+  }
+  return await withContainers(source, parts, (open) =>
+    whileAllPaused(open, async () => {
+      for (const position of open.keys()) await copyPart(source, open, position, file, signal);
+    }),
   );
+}
+
+function withContainers<T>(
+  source: BackupSource,
+  [part, ...others]: readonly Part[],
+  work: (open: readonly OpenPart[]) => Promise<T>,
+): Promise<T> {
+  if (part === undefined) return work([]);
+  const { engine, volumes, image } = part;
+  return withVolumes(
+    engine,
+    new Map(volumes.map(({ name }) => [shortName(source, name), name])),
+    (container) =>
+      withContainers(source, others, (open) => work([{ ...part, container }, ...open])),
+    image instanceof Error ? undefined : { image, action: "save" },
+  );
+}
+
+/** Members that replicate their data agree only if none runs between the first copy and the last. */
+async function whileAllPaused(
+  [part, ...others]: readonly OpenPart[],
+  copyAll: () => Promise<void>,
+): Promise<boolean> {
+  if (part === undefined) return await copyAll().then(() => true);
+  const names = part.volumes.map(({ name }) => name);
+  const resumed: boolean[] = [];
+  const work = async () => void resumed.push(await whileAllPaused(others, copyAll));
+  resumed.push(await whilePaused(part.engine, names, part.container, work));
+  return resumed.every(Boolean);
+}
+
+async function copyPart(
+  source: BackupSource,
+  parts: readonly OpenPart[],
+  position: number,
+  file: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { group } = source;
+  const { engine, volumes, image, container } = parts[position]!;
+  const details =
+    image instanceof Error
+      ? withoutAttributes(image)
+      : await saveAttributes(engine, container, signal);
+  for (const omission of details.omissions ?? []) printNote(omission);
+  const manifest: Manifest = {
+    ...(parts.length === 1 ? { format: 1 } : { format: 2, part: position, parts: parts.length }),
+    group,
+    engine: engine.name,
+    volumes: volumes.map(({ name, labels }) => ({
+      name: shortName(source, name),
+      path: labels[pathLabel],
+      group,
+    })),
+    ...details,
+  };
+  await putFiles(engine, container, "/", [
+    { path: manifestFile, content: Buffer.from(JSON.stringify(manifest)) },
+  ]);
+  await copy(engine, [`${container}:/${rootFolder}`, "-"], ({ stdout }) => {
+    const isLast = position === parts.length - 1;
+    const entries = isLast ? stdout : editEntries(stdout, (owner) => owner, true);
+    // Streams of gzip that follow each other are read as one.
+    const flags = position === 0 ? "w" : "a";
+    const output = createWriteStream(file, { flags, mode: 0o600, flush: true });
+    // The fastest level, since the writers are paused meanwhile.
+    return pipeline(entries, createGzip({ level: 1 }), output, { signal });
+  });
 }
 
 type Details = Pick<Manifest, "hasAttributes" | "omissions" | "idMaps">;

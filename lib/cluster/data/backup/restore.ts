@@ -33,52 +33,65 @@ export interface RestoreTarget {
   readonly provideImage: ProvideImage;
 }
 
+/** A part of a backup, and the engine that gets it. */
+export interface RestoredPart {
+  readonly engine: Engine;
+  /** With the group and the volumes to restore. The archive may have more. */
+  readonly manifest: Manifest;
+}
+
 /**
- * Restores a verified archive on an engine, and returns the names of the volumes. If that fails, the volumes
- * that it has created are removed.
- *
- * @param manifest with the group and the volumes to restore. The archive may have more.
+ * Restores parts of a verified archive, and returns the names of the volumes. Nothing is written until all engines can
+ * take their parts. If one fails then, the volumes that were created are removed from all.
  */
 export async function restoreBackup(
-  engine: Engine,
   file: string,
-  manifest: Manifest,
+  parts: readonly RestoredPart[],
   { prefix, labels, provideImage }: RestoreTarget,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const volumes = new Map(manifest.volumes.map(({ name }) => [name, `${prefix}-${name}`]));
-  const existing = await emptyVolumesAmong(engine, [...volumes.values()], labels);
-  const program = manifest.hasAttributes
-    ? { image: await provideImage().catch(refuseWithoutAttributes), action: "restore" as const }
-    : undefined;
-  const created: string[] = [];
+  const checked = [];
+  for (const { engine, manifest } of parts) {
+    const volumes = new Map(manifest.volumes.map(({ name }) => [name, `${prefix}-${name}`]));
+    const existing = await emptyVolumesAmong(engine, [...volumes.values()], labels);
+    const image = manifest.hasAttributes
+      ? await provideImage(engine).catch(refuseWithoutAttributes)
+      : undefined;
+    checked.push({ engine, manifest, volumes, existing, image });
+  }
+  const created: { readonly engine: Engine; readonly name: string }[] = [];
+  const incomplete: string[] = [];
   try {
-    for (const { name, path } of manifest.volumes) {
-      const volume = volumes.get(name)!;
-      if (existing.includes(volume)) continue;
-      created.push(volume);
-      await createVolume(engine, volume, {
-        ...labels,
-        [groupLabel]: manifest.group,
-        ...(path !== undefined && { [pathLabel]: path }),
-      });
+    for (const { engine, manifest, volumes, existing, image } of checked) {
+      incomplete.push(...existing);
+      for (const { name, path } of manifest.volumes) {
+        const volume = volumes.get(name)!;
+        if (existing.includes(volume)) continue;
+        created.push({ engine, name: volume });
+        await createVolume(engine, volume, {
+          ...labels,
+          [groupLabel]: manifest.group,
+          ...(path !== undefined && { [pathLabel]: path }),
+        });
+      }
+      const fill = async (container: string) => {
+        await unpack(engine, file, manifest, container, signal);
+        if (image !== undefined) await restoreAttributes(engine, container, signal);
+      };
+      const program = image === undefined ? undefined : { image, action: "restore" as const };
+      await withVolumes(engine, volumes, fill, program);
     }
-    const fill = async (container: string) => {
-      await unpack(engine, file, manifest, container, signal);
-      if (program !== undefined) await restoreAttributes(engine, container, signal);
-    };
-    await withVolumes(engine, volumes, fill, program);
   } catch (error) {
-    const incomplete = [...existing];
-    for (const name of created)
+    for (const { engine, name } of created)
       await removeIfExists(engine, `/volumes/${name}`).catch(() => incomplete.push(name));
     if (incomplete.length === 0) throw error;
     throw new UserError(
       `${(error as Error).message}. These volumes may now have a part of the data; remove them before the group starts: ${incomplete.join(" ")}`,
     );
   }
-  for (const omission of manifest.omissions ?? [olderOmission]) printNote(onOneLine(omission));
-  return [...volumes.values()];
+  const omissions = parts.flatMap(({ manifest }) => manifest.omissions ?? olderOmission);
+  for (const omission of new Set(omissions)) printNote(onOneLine(omission));
+  return checked.flatMap(({ volumes }) => [...volumes.values()]);
 }
 
 const olderOmission = `The backup is from an earlier version, which did not save ACLs or extended attributes. ${withoutAcl}`;
@@ -100,11 +113,13 @@ async function unpack(
   const folders = manifest.volumes.map(({ name }) => `${volumesFolder}/${name}/`);
   const unmapped = { count: 0, first: "" };
   let { idMaps } = manifest;
+  // Each of several parts has its attributes first, then its manifest, and then its volumes.
+  let manifestsAhead = manifest.part ?? 0;
   const ownerOf = (entry: TarEntry): FileOwner | undefined => {
     const path = normalize(entry.path);
-    if (path === attributesFile) return { uid: 0, gid: 0 };
-    // In a verified archive it comes before the volumes.
-    if (path === manifestFile) idMaps ??= inferIdMaps(entry);
+    const isOwn = manifest.parts === undefined || manifestsAhead === 0;
+    if (path === attributesFile && isOwn) return { uid: 0, gid: 0 };
+    if (path === manifestFile && manifestsAhead-- === 0) idMaps ??= inferIdMaps(entry);
     if (!folders.some((folder) => `${path}/`.startsWith(folder))) return undefined;
     const [uid, gid] = [containerId(idMaps!.uid, entry.uid), containerId(idMaps!.gid, entry.gid)];
     if (uid === undefined || gid === undefined) {
@@ -179,7 +194,8 @@ async function refuseUnlessEmpty(engine: Engine, volumes: readonly string[]): Pr
   }
   const [first, ...others] = [...used, ...filled];
   if (first === undefined) return;
-  const removal = `\`docker volume rm ${[first, ...others].join(" ")}\``;
+  const place = engine.name === undefined ? "" : ` on the engine ${engine.name}`;
+  const removal = `\`docker volume rm ${[first, ...others].join(" ")}\`${place}`;
   const [reason, steps] =
     used.length > 0 ? ["is in use", `${destroyCommand()} and ${removal}`] : ["has data", removal];
   throw new UserError(

@@ -14,8 +14,8 @@ import {
 import type { Manifest } from "./archive.ts";
 
 /**
- * The volumes of a group that a backup takes, which are all on one engine, and those that it leaves out: the unused
- * ones on an engine from which the group has moved.
+ * The volumes of a group that a backup takes, and those that it leaves out: the unused ones on an engine from which
+ * their member has moved. A member's volumes are taken from one engine, so that a restore puts it with all of them.
  *
  * @param all the volumes of all groups.
  * @throws UserError if there are none, or a backup would miss some that are in use.
@@ -30,16 +30,23 @@ export function volumesToBackUp(stack: string, group: string, all: readonly Grou
       `${group} has data in an unnamed volume, which a backup would miss; ${destroyCommand()} and ${upCommand(stack)} move it into a named one.`,
     );
   }
-  const mounted = own.filter(({ isMounted }) => isMounted);
-  const engines = [
-    ...new Set((mounted.length > 0 ? mounted : own).map(({ engine }) => engine.name)),
+  const enginesOf = (volumes: readonly GroupVolume[]) => [
+    ...new Set(volumes.map(({ engine }) => engine.name)),
   ];
-  if (engines.length > 1) {
+  const inUse = enginesOf(own.filter(({ isMounted }) => isMounted));
+  const byMember = Map.groupBy(own, ({ index, name }) => index ?? name);
+  const isTaken = ({ index, name, engine }: GroupVolume) => {
+    const volumes = byMember.get(index ?? name)!;
+    const mounted = volumes.filter(({ isMounted }) => isMounted);
+    const engines = enginesOf(mounted.length > 0 ? mounted : volumes);
+    if (engines.length === 1) return engine.name === engines[0];
+    if (mounted.length === 0 && inUse.length > 0)
+      return engine.name === inUse.find((used) => engines.includes(used));
     throw new UserError(
-      `${group} has volumes on the engines ${engines.join(", ")}, and a backup is taken on one; use a job that dumps the data instead.`,
+      `${name} belongs to data of ${group} that is on the engines ${engines.join(", ")}, and a backup holds one copy; remove the ` +
+        `others, or run ${upCommand(stack)} if the stack is stopped.`,
     );
-  }
-  const isTaken = ({ engine }: GroupVolume) => engine.name === engines[0];
+  };
   return { taken: own.filter(isTaken), leftOut: own.filter((volume) => !isTaken(volume)) };
 }
 

@@ -37,10 +37,14 @@ interface Extension {
   readonly content: Buffer;
 }
 
-/** @param edit returns the owner of an entry, or undefined to drop the entry. */
+/**
+ * @param edit returns the owner of an entry, or undefined to drop the entry.
+ * @param isContinued whether to leave out the mark of the archive's end, so that more entries can follow.
+ */
 export async function* editEntries(
   archive: AsyncIterable<Buffer>,
   edit: (entry: TarEntry) => FileOwner | undefined,
+  isContinued = false,
 ): AsyncGenerator<Buffer> {
   const reader = new ByteReader(archive);
   let extensions: Extension[] = [];
@@ -62,7 +66,7 @@ export async function* editEntries(
   }
   // The source verifies its checksum only when it is read to the end.
   await reader.drain();
-  yield Buffer.alloc(2 * blockSize);
+  if (!isContinued) yield Buffer.alloc(2 * blockSize);
 }
 
 function describeEntry(header: Buffer, extensions: readonly Extension[]) {

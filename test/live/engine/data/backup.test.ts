@@ -59,7 +59,10 @@ test("a backup is a private file with both volumes, and the app continues", asyn
   expect(await fieldOf(instance, "State.Status")).toBe("running");
   const file = join(folder, "db.tar.gz");
   expect(statSync(file).mode & 0o777).toBe(0o600);
-  expect((await verifyArchive(file)).volumes.map(({ name }) => name)).toEqual(["db-0-b", "db-1-a"]);
+  expect((await verifyArchive(file))[0].volumes.map(({ name }) => name)).toEqual([
+    "db-0-b",
+    "db-1-a",
+  ]);
 });
 
 test("a restore refuses a volume that is in use or has data", async () => {

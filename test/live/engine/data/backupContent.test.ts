@@ -58,7 +58,6 @@ async function backUp(
 ) {
   const volumes = [{ name: volumeOf(copy), labels: {}, engine }];
   await writeBackup(
-    engine,
     { group: "db", prefix: `${testRun}-${copy}`, volumes, provideImage },
     fileOf(as),
     signal,
@@ -71,7 +70,8 @@ async function restore(
   provideImage: ProvideImage = () => Promise.resolve(image),
 ) {
   const target = { prefix: `${testRun}-${to}`, labels: labelsOf("serf", testRun), provideImage };
-  await restoreBackup(engine, fileOf(from), await verifyArchive(fileOf(from)), target, signal);
+  const [manifest] = await verifyArchive(fileOf(from));
+  await restoreBackup(fileOf(from), [{ engine, manifest }], target, signal);
 }
 
 /** The ACL `user::rw-,user:UID:rw-,group::r--,mask::rw-,other::---` as Linux stores it. */
@@ -179,6 +179,25 @@ test("ACLs and user attributes are restored, and holes are announced", async () 
   expect(attributes).toEqual(await attributesIn("first"));
   expect(attributes).toHaveLength(3);
   expect(attributes.join()).toContain(Buffer.from("import").toString("base64"));
+});
+
+test("of a backup of several engines, each part gets its own ACLs", async () => {
+  const copies = ["first", "last"];
+  await fill("last");
+  // With this prefix the volumes have different names in the backup. One engine plays two.
+  const volumes = copies.map((name) => ({
+    name: volumeOf(name),
+    labels: {},
+    engine: { ...engine, name },
+  }));
+  const provideImage = () => Promise.resolve(image);
+  const file = fileOf("spread");
+  await writeBackup({ group: "db", prefix: testRun, volumes, provideImage }, file, signal);
+  const parts = (await verifyArchive(file)).map((manifest) => ({ engine, manifest }));
+  const target = { prefix: `${testRun}-spread`, labels: labelsOf("serf", testRun), provideImage };
+  await restoreBackup(file, parts, target, signal);
+  for (const copy of copies) expect(await observe(`spread-${copy}`)).toEqual(original);
+  expect(notes.join()).not.toContain("refused");
 });
 
 test("where the ACLs cannot be set, nothing is restored", async () => {

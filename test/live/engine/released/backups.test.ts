@@ -26,12 +26,17 @@ afterAll(removeVolumes);
 
 test.each(backups)("the backup of $stack is restored", async ({ stack, hasAcl }) => {
   const file = backupOf(stack);
-  const manifest = await verifyArchive(file);
+  const [manifest] = await verifyArchive(file);
   expect(manifest).toMatchObject({ group: "db", volumes: [{ name: "db-1-data", path: "/data" }] });
   const labels = labelsOf("serf", `e2e-restored-${stack}`);
   const target = { prefix: prefixOf(stack), labels, provideImage: attributesImage };
   const { signal } = new AbortController();
-  const restored = await restoreBackup(clientEngine(), file, manifest, target, signal);
+  const restored = await restoreBackup(
+    file,
+    [{ engine: clientEngine(), manifest }],
+    target,
+    signal,
+  );
   expect(restored).toEqual([volumeOf(stack)]);
 
   const container = ["--rm", "--network=none", `--volume=${volumeOf(stack)}:/data`, "-w", "/data"];

@@ -26,7 +26,7 @@ const volume = (name: string) => `serf-${stack}-${name}`;
 const rows = (group: string, folder = "/data") => site.exec(group, `cat ${folder}/rows`);
 const status = async () => await fieldOf((await site.running("db"))[0]!, "State.Status");
 const archived = async (file: string) =>
-  (await verifyArchive(project.path(file))).volumes.map(({ name }) => name);
+  (await verifyArchive(project.path(file)))[0].volumes.map(({ name }) => name);
 
 async function inVolume(name: string, script: string): Promise<string> {
   const options = ["--rm", `--volume=${volume(name)}:/data`, await busyboxImage()];

@@ -25,7 +25,7 @@ function verify(bytes: Buffer, file = join(temporaryFolder(), "db.tar.gz")) {
 }
 
 test("a complete archive gives its manifest", async () => {
-  expect(await verify(await archiveOf(manifest))).toEqual(manifest);
+  expect(await verify(await archiveOf(manifest))).toEqual([manifest]);
 });
 
 test("an archive that is cut or changed anywhere is refused", async () => {
@@ -49,7 +49,7 @@ test("an archive that is cut or changed anywhere is refused", async () => {
 });
 
 test.each([
-  [{ ...manifest, format: 2 }, undefined],
+  [{ ...manifest, format: 3 }, undefined],
   [{ ...manifest, volumes: [{ name: "config" }] }, undefined],
   [{ ...manifest, volumes: [{ name: "db-1-../x" }] }, undefined],
   [{ ...manifest, volumes: [{ name: "config", group: "db" }] }, undefined],

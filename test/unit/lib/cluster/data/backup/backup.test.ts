@@ -32,7 +32,7 @@ async function backUp({
   signal = new AbortController().signal,
 } = {}) {
   const source = { group: "db", prefix: "serf-test", volumes: await listVolumes(engine) };
-  return await writeBackup(engine, { ...source, provideImage }, file(), signal);
+  return await writeBackup({ ...source, provideImage }, file(), signal);
 }
 
 test("a backup is a private file with all volumes, which are copied while their writers are paused", async () => {
@@ -44,7 +44,7 @@ test("a backup is a private file with all volumes, which are copied while their 
   expect(engine.containers).toEqual(writers);
   expect(readdirSync(folder)).toEqual(["db.tar.gz"]);
   expect(statSync(file()).mode & 0o777).toBe(0o600);
-  expect((await verifyArchive(file())).volumes).toEqual([
+  expect((await verifyArchive(file()))[0].volumes).toEqual([
     { name: "db-1-data", path: "/data", group: "db" },
     { name: "db-0-logs", group: "db" },
   ]);
@@ -70,14 +70,14 @@ test("a file that has got the name meanwhile is not overwritten, and the backup 
   engine.duringCopy = () => writeFileSync(file(), "other");
   await expect(backUp()).rejects.toThrow(`it is in ${partial()}`);
   expect(readFileSync(file(), "utf8")).toBe("other");
-  expect((await verifyArchive(partial())).group).toBe("db");
+  expect((await verifyArchive(partial()))[0].group).toBe("db");
 });
 
 test("the manifest tells a restore that there are ACLs, and which are missing", async () => {
   const finding = { count: 1, first: "db-1-data/rows" };
   engine.report = { copied: finding, failed: finding };
   await backUp();
-  const { hasAttributes, omissions } = await verifyArchive(file());
+  const [{ hasAttributes, omissions }] = await verifyArchive(file());
   expect(hasAttributes).toBe(true);
   expect(omissions).toEqual([expect.stringMatching(/lacks ACLs .* of db-1-data\/rows/)]);
   expect(engine.printed).toContain(omissions![0]);
@@ -86,6 +86,6 @@ test("the manifest tells a restore that there are ACLs, and which are missing", 
 test.each(["image", "program"])("a backup without ACLs says so if the %s fails", async (part) => {
   engine.report = { error: "failed" };
   await backUp(part === "image" ? { provideImage: () => Promise.reject(new Error("failed")) } : {});
-  expect((await verifyArchive(file())).omissions).toEqual([expect.stringContaining("no ACLs")]);
+  expect((await verifyArchive(file()))[0].omissions).toEqual([expect.stringContaining("no ACLs")]);
   expect(engine.printed.join()).toMatch(/cannot be read: failed.*no ACLs/);
 });

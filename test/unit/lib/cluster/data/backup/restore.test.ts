@@ -31,7 +31,12 @@ async function restore(
     "db-1-logs/log": "saved too",
   });
   const target = { prefix: "serf-test", labels, provideImage };
-  return await restoreBackup(engine, file, { ...manifest, ...changes }, target, signal);
+  return await restoreBackup(
+    file,
+    [{ engine, manifest: { ...manifest, ...changes } }],
+    target,
+    signal,
+  );
 }
 
 function failWhenWritten(): void {
