@@ -43,11 +43,26 @@ export async function makeSerfBaseImages(engine: Engine, busybox?: string): Prom
 }
 
 export async function makeHaproxyImage(engine: Engine, busybox?: string): Promise<void> {
+  await makeProgramImage(engine, fallbackImages.haproxyImage, { haproxy: "sbin/haproxy" }, busybox);
+}
+
+/**
+ * Makes an image of busybox and Debian's programs, which are below `/usr/local` as in their official images.
+ *
+ * @param programs their paths below `/usr`, by package.
+ */
+export async function makeProgramImage(
+  engine: Engine,
+  image: string,
+  programs: Readonly<Record<string, string>>,
+  busybox?: string,
+): Promise<void> {
   await withBusyboxRoot(busybox, async (root) => {
-    const unpacked = await unpack(`${root}-haproxy`, await withLibraries(["haproxy"]));
-    await cp(join(unpacked, "usr/sbin/haproxy"), join(root, "usr/local/sbin/haproxy"));
+    const unpacked = await unpack(`${root}-programs`, await withLibraries(Object.keys(programs)));
+    for (const path of Object.values(programs))
+      await cp(join(unpacked, "usr", path), join(root, "usr/local", path));
     await copyLibraries(unpacked, root);
-    await importImage(engine, root, fallbackImages.haproxyImage, {
+    await importImage(engine, root, image, {
       PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
     });
   });
