@@ -28,6 +28,10 @@ type agent struct {
 	isolationKey string
 	// The tags with which the agent starts, beside those of its group.
 	ownTags map[string]string
+	// Zero without a workload that has a port.
+	workloadPort int
+	// Whether setEndpointTag has added that tag.
+	hasEndpointTag bool
 	// Closed when join has succeeded.
 	joined chan struct{}
 	// Gets a value when the group's configuration has changed. Nil without a workload.
@@ -46,7 +50,9 @@ func (a *agent) start(output *os.File, variables ...string) (err error) {
 	if a.config, err = readGroupConfig(a.file); err != nil {
 		return err
 	}
-	if err := writeAgentConfig(a.config, mergeTags(a.ownTags, nil, a.config.Tags), a.joinsAtStart); err != nil {
+	tags := mergeTags(a.ownTags, nil, a.config.Tags)
+	a.setEndpointTag(tags)
+	if err := writeAgentConfig(a.config, tags, a.joinsAtStart); err != nil {
 		return err
 	}
 	a.known = prepareSnapshot(a.snapshotPath(), a.joinsAtStart)
@@ -121,7 +127,9 @@ func (a *agent) reload() error {
 	if !isRunning {
 		return nil
 	}
-	if err := writeAgentConfig(config, mergeTags(tags, a.config.Tags, config.Tags), a.joinsAtStart); err != nil {
+	tags = mergeTags(tags, a.config.Tags, config.Tags)
+	a.setEndpointTag(tags)
+	if err := writeAgentConfig(config, tags, a.joinsAtStart); err != nil {
 		return err
 	}
 	a.config = config

@@ -17,9 +17,8 @@ type groupConfig struct {
 	RetryJoin     []string          `json:"retry_join"`
 	RetryInterval string            `json:"retry_interval"`
 	ReplayOnJoin  bool              `json:"replay_on_join"`
-	// Not keys of Serf's; see peers.go and templates.go.
-	Peers     []string        `json:"peers"`
-	Templates templatesConfig `json:"templates"`
+	// Not a key of Serf's; see peers.go.
+	Peers []string `json:"peers"`
 	// All keys, including those above.
 	all map[string]any
 }
@@ -50,7 +49,6 @@ func writeAgentConfig(config groupConfig, tags map[string]string, mayJoin bool) 
 	own := maps.Clone(config.all)
 	own["tags"] = tags
 	delete(own, "peers")
-	delete(own, "templates")
 	if !isEncrypted() {
 		delete(own, "keyring_file")
 	}

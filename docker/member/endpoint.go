@@ -11,18 +11,23 @@ const endpointTag = "endpoint"
 // See MetaMaxSize in memberlist's net.go.
 const maxTagBytes = 512
 
-// addEndpointTag gives the member that tag as one of its own. It cannot come from the configuration of those who read it,
-// because a rolling change of the port leaves a group with two. An advertised agent has the published port as an argument.
-func (a *agent) addEndpointTag(port int) {
+// setEndpointTag adds that tag to the member's, or removes it. Only a stack with templates has it, so that other stacks keep
+// the whole room for tags, and it yields to any other tag. It tells templates which port a member has while a rolling change
+// leaves its group with two. An advertised agent has the published port as an argument.
+func (a *agent) setEndpointTag(tags map[string]string) {
 	host, _, err := net.SplitHostPort(a.argument("bind"))
-	if port == 0 || a.isAdvertised() || err != nil {
+	if a.workloadPort == 0 || err != nil {
 		return
 	}
-	a.ownTags[endpointTag] = net.JoinHostPort(host, strconv.Itoa(port))
-	// Serf would refuse to start.
-	if config, _ := readGroupConfig(a.file); tagBytes(mergeTags(a.ownTags, nil, config.Tags)) > maxTagBytes {
-		logf("WARN", "the member's tags leave no room for the tag %s", endpointTag)
-		delete(a.ownTags, endpointTag)
+	endpoint := net.JoinHostPort(host, strconv.Itoa(a.workloadPort))
+	if a.hasEndpointTag && tags[endpointTag] == endpoint {
+		delete(tags, endpointTag)
+	}
+	config, _ := readTemplatesConfig(a.file)
+	_, isTaken := tags[endpointTag]
+	hasRoom := tagBytes(mergeTags(tags, nil, map[string]string{endpointTag: endpoint})) <= maxTagBytes
+	if a.hasEndpointTag = len(config.WorkloadPorts) > 0 && !isTaken && hasRoom; a.hasEndpointTag {
+		tags[endpointTag] = endpoint
 	}
 }
 

@@ -229,12 +229,8 @@ func (m *testMember) awaitJoin(other *testMember) {
 	other.awaitStatus(m, "alive")
 }
 
-// awaitTags also expects the tag endpoint that a workload with a port gives itself.
 func (m *testMember) awaitTags(other *testMember, tags object) {
 	m.t.Helper()
-	if other.settings.Port != 0 && !slices.Contains(other.arguments, "-advertise="+other.address()) {
-		tags[endpointTag] = fmt.Sprintf("%s:%d", other.host, other.settings.Port)
-	}
 	await(m.t, fmt.Sprintf("%s to see %s with %v", m.name, other.name, tags), func() bool {
 		return toJSON(m.entryOf(other.name)["Tags"]) == toJSON(tags)
 	})

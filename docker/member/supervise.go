@@ -30,7 +30,7 @@ func runWithWorkload(serfAgent *agent, command []string, signals chan os.Signal,
 	if program.hasReadyTag() {
 		serfAgent.ownTags[readyTag] = "false"
 	}
-	serfAgent.addEndpointTag(program.Port)
+	serfAgent.workloadPort = program.Port
 	serfAgent.arguments = slices.Concat(serfAgent.arguments, []string{"-rpc-addr=" + addressBehindGate()})
 	// With more CPUs an idle agent only spends more time on waking threads.
 	if err := serfAgent.start(log.agent, "GOMAXPROCS=1"); err != nil {

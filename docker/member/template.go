@@ -18,6 +18,8 @@ type renderRequest struct {
 	// The live members in their order, and the name of this one.
 	Members []member
 	Self    string
+	// By group, for members without a usable tag endpoint.
+	Ports map[string]uint16
 	// Whether the members only stand in for real ones, to find a template's errors. They are then in every group.
 	IsTrial bool
 }
@@ -45,7 +47,7 @@ func render(request renderRequest) renderResult {
 	r := &rendering{renderRequest: request, placeholders: newPlaceholders()}
 	r.LeftOut = map[string]string{}
 	for _, source := range r.Members {
-		r.described = append(r.described, r.describe(source))
+		r.described = append(r.described, r.describe(source, r.Ports[source.Tags[groupTag]]))
 	}
 	if err := r.run(); err != nil {
 		// The template has no name, so text/template writes "template: :LINE:".

@@ -52,6 +52,12 @@ func TestWhatTemplatesRender(t *testing.T) {
 	}
 }
 
+func TestAMemberWithoutAUsableEndpointHasThePortOfItsGroup(t *testing.T) {
+	ports := map[string]uint16{"lb": 8000, "web": 9000}
+	result := render(renderRequest{Text: `{{ (allMembers).Endpoints | join " " }}`, Members: sampleMembers, Ports: ports})
+	expectEqual(t, "the endpoints", result.Content, "10.0.0.9:8000 10.0.0.1:80 10.0.0.2:81 10.0.0.3:9000")
+}
+
 func TestTheErrorsOfTemplates(t *testing.T) {
 	for text, want := range map[string]string{
 		"\n{{ range members }}":                             "line 2: unexpected EOF",

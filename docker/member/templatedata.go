@@ -94,7 +94,8 @@ type templateMember struct {
 	tag                         func(key string) any
 }
 
-func (p *placeholders) describe(source member) *templateMember {
+// describe takes the port of the member's group, or zero.
+func (p *placeholders) describe(source member, groupPort uint16) *templateMember {
 	name, tags := source.Name, source.Tags
 	address, _ := netip.ParseAddrPort(source.Addr)
 	m := &templateMember{
@@ -111,7 +112,10 @@ func (p *placeholders) describe(source member) *templateMember {
 	}
 	// Any other address would let a member direct requests to a third machine, or to this container's loopback.
 	endpoint, err := netip.ParseAddrPort(tags[endpointTag])
-	if err == nil && endpoint.Addr() == address.Addr() && endpoint.Port() != 0 {
+	if err != nil || endpoint.Addr() != address.Addr() || endpoint.Port() == 0 {
+		endpoint = netip.AddrPortFrom(address.Addr(), groupPort)
+	}
+	if endpoint.Port() != 0 {
 		m.Endpoint, m.Port = endpoint.String(), strconv.Itoa(int(endpoint.Port()))
 		return m
 	}

@@ -2,11 +2,12 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"syscall"
@@ -38,7 +39,11 @@ type renderedFile struct {
 	// The last template whose file the workload has taken. While a newer one fails, the file follows the members with this
 	// one: the newer one may be meant for an image that this member does not have. Nil if there is none.
 	proven *fileTemplate
-	// Whether the members or the template have changed since the last render.
+	// Stands in for proven after a restart: the text from which the file was rendered, if it is not the wanted one.
+	earlier *fileTemplate
+	// The members and ports that the file is to follow.
+	request renderRequest
+	// Whether those or the template have changed since the last render.
 	isOutdated bool
 	// Nil unless a reload is due.
 	unloaded *replacement
@@ -47,6 +52,10 @@ type renderedFile struct {
 	leftOut map[string]string
 	retryAt time.Time
 	pause   time.Duration
+	// The end of the last reload.
+	reloadedAt time.Time
+	// The only field that is used outside the file's own goroutine; see writeReport.
+	reported fileReport
 }
 
 // A replacement is a file that the workload has not been told of yet.
@@ -58,26 +67,50 @@ type replacement struct {
 
 const maxRetryPause = 10 * time.Second
 
-func (f *renderedFile) hasFallback() bool { return f.proven != nil && f.proven != f.wanted }
+// want gives the file a new template.
+func (f *renderedFile) want(template *fileTemplate) {
+	f.wanted, f.earlier, f.isOutdated, f.problem, f.pause, f.reported = template, nil, true, nil, 0, fileReport{}
+	// Its commands are the wanted ones, since a less privileged process of the workload may have written the text.
+	if text, wasRendered := f.earlierTemplate(); wasRendered && text != template.Text {
+		f.earlier = &fileTemplate{template.Target, text, template.Check, template.Reload}
+	}
+}
 
-// update renders the file if something has changed, or if a failure is to be tried again.
-func (f *renderedFile) update(request renderRequest) {
+// fallback returns the template that keeps the file up to date while the wanted one fails, or nil.
+func (f *renderedFile) fallback() *fileTemplate {
+	if f.proven == f.wanted {
+		return nil
+	}
+	return cmp.Or(f.proven, f.earlier)
+}
+
+// update renders the file if something has changed, or if a failure is to be tried again. Until the join the agent knows
+// only itself, which is a poorer list than that of before the restart.
+func (f *renderedFile) update(request renderRequest, hasJoined bool) {
+	if !reflect.DeepEqual(request, f.request) {
+		f.request, f.isOutdated = request, true
+	}
+	if !hasJoined && f.isFromWanted() {
+		return
+	}
 	isRetry := f.problem != nil && time.Now().After(f.retryAt)
-	if isRetry || f.isOutdated && (f.problem == nil || !f.hasFallback()) {
-		problem := f.write(f.wanted, request)
+	hasFailed := f.problem != nil && f.problem.Kind == kindFailed
+	if isRetry || f.isOutdated && (!hasFailed || f.fallback() == nil) {
+		problem := f.write(f.wanted)
 		if problem == nil {
 			f.isOutdated = false
 			return
 		}
 		f.fail(*problem)
 	}
-	if f.isOutdated && f.hasFallback() {
-		f.write(f.proven, request)
+	if f.isOutdated && f.fallback() != nil && hasJoined {
+		f.write(f.fallback())
 	}
 	f.isOutdated = false
 }
 
-func (f *renderedFile) write(template *fileTemplate, request renderRequest) *templateProblem {
+func (f *renderedFile) write(template *fileTemplate) *templateProblem {
+	request := f.request
 	request.Text = template.Text
 	result := renderWithLimits(request)
 	f.leftOut = result.LeftOut
@@ -123,7 +156,7 @@ func (f *renderedFile) finishReload(err error) {
 		f.unloaded = &replacement{template, previous}
 	}
 	f.fail(templateProblem{template.Target, kindFailed, "its reload has failed: " + err.Error()})
-	f.isOutdated = template == f.wanted && f.hasFallback()
+	f.isOutdated = template == f.wanted && f.fallback() != nil
 }
 
 func (f *renderedFile) accept(template *fileTemplate) {
@@ -163,31 +196,6 @@ func (f *renderedFile) earlierTemplate() (string, bool) {
 func (f *renderedFile) isFromWanted() bool {
 	text, wasRendered := f.earlierTemplate()
 	return wasRendered && text == f.wanted.Text
-}
-
-// The number of left-out members that a report names.
-const maxNamed = 5
-
-func (f *renderedFile) problems() (problems []templateProblem) {
-	if f.problem != nil {
-		problems = append(problems, *f.problem)
-	}
-	var named []string
-	for index, name := range slices.Sorted(maps.Keys(f.leftOut)) {
-		if index == maxNamed {
-			named = append(named, fmt.Sprintf("and %d more", len(f.leftOut)-maxNamed))
-			break
-		}
-		shown := name
-		if !isPlain(name) {
-			shown = fmt.Sprintf("%.60q", name)
-		}
-		named = append(named, fmt.Sprintf("%s (%s)", shown, f.leftOut[name]))
-	}
-	if named != nil {
-		problems = append(problems, templateProblem{f.wanted.Target, kindIncomplete, strings.Join(named, ", ")})
-	}
-	return problems
 }
 
 // siblingOf returns a hidden name that patterns such as *.conf do not match.

@@ -3,11 +3,14 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 )
 
 // See TemplateReport in lib/cluster/templates/report.ts.
@@ -18,16 +21,54 @@ type templateReport struct {
 
 func templateReportPath() string { return filepath.Join(runFolder(), "templates.json") }
 
-func (t *templates) writeReport(agentError error) {
+// A fileReport is one file's part of the templateReport.
+type fileReport struct {
+	// Whether the wanted template is in effect, or has failed.
+	isSettled bool
+	problems  []templateProblem
+}
+
+// The number of left-out members that a report names.
+const maxNamed = 5
+
+func (f *renderedFile) problems() (problems []templateProblem) {
+	if f.problem != nil {
+		problems = append(problems, *f.problem)
+	}
+	var named []string
+	for index, name := range slices.Sorted(maps.Keys(f.leftOut)) {
+		if index == maxNamed {
+			named = append(named, fmt.Sprintf("and %d more", len(f.leftOut)-maxNamed))
+			break
+		}
+		shown := name
+		if !isPlain(name) {
+			shown = fmt.Sprintf("%.60q", name)
+		}
+		named = append(named, fmt.Sprintf("%s (%s)", shown, f.leftOut[name]))
+	}
+	if named != nil {
+		problems = append(problems, templateProblem{f.wanted.Target, kindIncomplete, strings.Join(named, ", ")})
+	}
+	return problems
+}
+
+// writeReport takes the state of the caller's files, and repeats the last one of the others.
+func (t *templates) writeReport(files []*renderedFile, agentError error) {
+	t.reportMutex.Lock()
+	defer t.reportMutex.Unlock()
+	for _, file := range files {
+		file.reported = fileReport{file.proven == file.wanted || file.problem != nil, file.problems()}
+		if agentError != nil {
+			file.reported.problems = append(file.reported.problems, templateProblem{file.wanted.Target, kindFailed, agentError.Error()})
+		}
+	}
 	report := templateReport{Revision: t.config.Revision, Problems: []templateProblem{}}
 	for _, file := range t.files {
-		if file.proven != file.wanted && file.problem == nil {
+		if !file.reported.isSettled {
 			report.Revision = ""
 		}
-		if agentError != nil {
-			report.Problems = append(report.Problems, templateProblem{file.wanted.Target, kindFailed, agentError.Error()})
-		}
-		report.Problems = append(report.Problems, file.problems()...)
+		report.Problems = append(report.Problems, file.reported.problems...)
 	}
 	if reflect.DeepEqual(report, t.report) {
 		return

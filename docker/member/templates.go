@@ -7,12 +7,16 @@ package main
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -21,12 +25,25 @@ const (
 	minReloadInterval  = time.Second
 )
 
-// See TemplatesConfig in lib/serf/config.ts.
+// See templatesFile in lib/serf/config.ts.
 type templatesConfig struct {
 	Files    []*fileTemplate
 	Revision string
 	// In seconds.
-	StartTimeout int
+	StartTimeout  int
+	WorkloadPorts map[string]uint16
+}
+
+// readTemplatesConfig takes the name of the group's configuration.
+func readTemplatesConfig(file string) (config templatesConfig, err error) {
+	content, err := os.ReadFile(filepath.Join(configFolder, strings.TrimSuffix(file, ".json")+".templates"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return config, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(content, &config)
+	}
+	return config, err
 }
 
 type templates struct {
@@ -35,12 +52,11 @@ type templates struct {
 	signals chan<- os.Signal
 	config  templatesConfig
 	files   []*renderedFile
-	// The live members, in the order in which templates get them.
-	members []member
 	// Whether the workload has its first files.
-	mayStart          bool
-	begun, reloadedAt time.Time
-	report            templateReport
+	mayStart    bool
+	begun       time.Time
+	report      templateReport
+	reportMutex sync.Mutex
 }
 
 // startTemplates returns when the workload has its files, and keeps them up to date from then on.
@@ -49,7 +65,8 @@ func startTemplates(serfAgent *agent, signals chan<- os.Signal) error {
 	if err := t.configure(); err != nil {
 		return err
 	}
-	for t.update(); ; t.update() {
+	for len(t.files) > 0 {
+		t.update(t.files)
 		index := slices.IndexFunc(t.files, t.holdsUpStart)
 		if index < 0 {
 			break
@@ -57,88 +74,105 @@ func startTemplates(serfAgent *agent, signals chan<- os.Signal) error {
 		if problem := t.files[index].problem; problem != nil {
 			recordReadiness(fmt.Sprintf("its workload waits for the file %s: %s", problem.Target, problem.Reason))
 		}
-		t.pause()
+		select {
+		case <-time.After(memberPollInterval):
+		case <-t.agent.reloaded:
+			t.reconfigure()
+		}
 	}
 	t.mayStart = true
-	go func() {
-		for {
-			t.pause()
-			t.update()
-		}
-	}()
+	go t.follow()
 	return nil
 }
 
-// pause lasts until the next poll. A member without templates does nothing until it gets some.
-func (t *templates) pause() {
-	var next <-chan time.Time
-	if len(t.files) > 0 {
-		next = time.After(memberPollInterval)
-	}
-	select {
-	case <-next:
-	case <-t.agent.reloaded:
-		if err := t.configure(); err != nil {
-			logf("ERR", "the templates were not reloaded: %v", err)
+// follow gives each of the batches a goroutine, so that a slow command delays no other batch. A member without templates
+// does nothing until it gets some.
+func (t *templates) follow() {
+	for {
+		var running sync.WaitGroup
+		stop := make(chan struct{})
+		for _, files := range t.batches() {
+			running.Add(1)
+			go func() {
+				defer running.Done()
+				for t.update(files); !closesWithin(stop, memberPollInterval); {
+					t.update(files)
+				}
+			}()
 		}
+		<-t.agent.reloaded
+		close(stop)
+		running.Wait()
+		t.reconfigure()
+	}
+}
+
+// batches keeps the files with the same reload together, so that the workload reads them from one list of members.
+func (t *templates) batches() (batches [][]*renderedFile) {
+	for _, file := range t.files {
+		reload := file.wanted.Reload
+		index := slices.IndexFunc(batches, func(batch []*renderedFile) bool { return slices.Equal(batch[0].wanted.Reload, reload) })
+		if index < 0 || len(reload) == 0 {
+			index, batches = len(batches), append(batches, nil)
+		}
+		batches[index] = append(batches[index], file)
+	}
+	return batches
+}
+
+func (t *templates) reconfigure() {
+	if err := t.configure(); err != nil {
+		logf("ERR", "the templates were not reloaded: %v", err)
 	}
 }
 
 // configure leaves the files of removed templates as they are, since the workload may still read them.
 func (t *templates) configure() error {
-	config, err := readGroupConfig(t.agent.file)
+	config, err := readTemplatesConfig(t.agent.file)
 	if err != nil {
 		return err
 	}
 	previous := t.files
-	t.config, t.files = config.Templates, nil
+	t.config, t.files = config, nil
 	for _, template := range t.config.Files {
 		file := &renderedFile{}
 		if index := slices.IndexFunc(previous, func(f *renderedFile) bool { return f.wanted.Target == template.Target }); index >= 0 {
 			file = previous[index]
 		}
 		if !reflect.DeepEqual(file.wanted, template) {
-			file.wanted, file.isOutdated, file.problem, file.pause = template, true, nil, 0
+			file.want(template)
 		}
 		t.files = append(t.files, file)
 	}
+	t.writeReport(nil, nil)
 	return nil
 }
 
-func (t *templates) update() {
+func (t *templates) update(files []*renderedFile) {
 	// Before the list is read, which then has the members of the join.
 	hasJoined := isClosed(t.agent.joined)
-	err := t.readMembers()
-	for _, file := range t.files {
-		// Until the join the agent knows only itself, which is a poorer list than that of before the restart.
-		if err == nil && (hasJoined || !file.isFromWanted()) {
-			file.update(renderRequest{Members: t.members, Self: t.agent.argument("node")})
+	members, err := t.liveMembers()
+	if err == nil {
+		for _, file := range files {
+			file.update(renderRequest{Members: members, Self: t.agent.argument("node"), Ports: t.config.WorkloadPorts}, hasJoined)
 		}
 	}
-	t.reload()
-	t.writeReport(err)
+	t.reload(files)
+	t.writeReport(files, err)
 }
 
-func (t *templates) readMembers() error {
-	if len(t.files) == 0 {
-		return nil
-	}
+// liveMembers returns them in the order in which templates get them.
+func (t *templates) liveMembers() ([]member, error) {
 	members, err := listMembers()
 	if err != nil {
-		return fmt.Errorf("the agent does not answer: %w", err)
+		return nil, fmt.Errorf("the agent does not answer: %w", err)
 	}
 	members = slices.DeleteFunc(members, func(m member) bool { return m.Status != "alive" })
 	if !slices.ContainsFunc(members, func(m member) bool { return m.Name == t.agent.argument("node") }) {
-		return errors.New("the agent is leaving")
+		return nil, errors.New("the agent is leaving")
 	}
 	slices.SortFunc(members, func(a, b member) int { return compareNames(a.Name, b.Name) })
-	if !reflect.DeepEqual(members, t.members) {
-		t.members = members
-		for _, file := range t.files {
-			file.isOutdated = true
-		}
-	}
-	return nil
+	return members, nil
 }
 
 // compareNames puts web-2 before web-10.
@@ -168,11 +202,12 @@ func (t *templates) holdsUpStart(file *renderedFile) bool {
 }
 
 // reload runs each reload that is due once, also if several files have it.
-func (t *templates) reload() {
+func (t *templates) reload(files []*renderedFile) {
+	isRecent := func(file *renderedFile) bool { return time.Since(file.reloadedAt) < minReloadInterval }
 	// A program that takes longer to start gets a signal once it has a handler for it; see forward.go.
-	isDue := hasWorkloadStarted() && time.Since(t.reloadedAt) >= minReloadInterval
+	isDue := hasWorkloadStarted() && !slices.ContainsFunc(files, isRecent)
 	results := map[string]error{}
-	for _, file := range t.files {
+	for _, file := range files {
 		if file.unloaded == nil {
 			continue
 		}
@@ -183,12 +218,15 @@ func (t *templates) reload() {
 		}
 		key := strings.Join(reload, "\x00")
 		if _, hasRun := results[key]; !hasRun {
+			if !isDue {
+				continue
+			}
 			// The member may have begun to stop while a check ran. Its agent then leaves first.
-			if !isDue || t.readMembers() != nil {
+			if _, err := t.liveMembers(); err != nil {
 				continue
 			}
 			results[key] = t.runReload(reload)
-			t.reloadedAt = time.Now()
+			file.reloadedAt = time.Now()
 		}
 		if results[key] == nil {
 			logf("INFO", "the workload was reloaded for %s", file.wanted.Target)

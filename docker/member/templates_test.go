@@ -17,7 +17,11 @@ const (
 )
 
 func (m *testMember) withTemplates(revision string, files ...fileTemplate) *testMember {
-	m.config["templates"] = object{"files": files, "revision": revision, "startTimeout": 2}
+	return m.withTemplatesConfig(object{"files": files, "revision": revision, "startTimeout": 2})
+}
+
+func (m *testMember) withTemplatesConfig(config object) *testMember {
+	m.write(configFolder+"/seed.templates", toJSON(config), 0o444)
 	return m
 }
 
@@ -177,6 +181,29 @@ func TestWithoutJoinFirstARestartKeepsTheFileUntilTheJoin(t *testing.T) {
 	template.Text = "fixed " + template.Text
 	lb.withTemplates("second", template).deploy()
 	lb.boot().awaitText("/notes", "start fixed []\nreload fixed [web-1]")
+
+	// The earlier template of a failing one waits for the join too, and then keeps the file up to date.
+	lb.awaitText("/etc/lb/.servers.template", "fixed")
+	lb.crash()
+	lb.remove("/notes")
+	template.Text = "{{ index members 9 }}"
+	lb.withTemplates("third", template).boot().awaitText("/notes", "start fixed [web-1]")
+	web.setTag(readyTag, "false")
+	lb.awaitText("/notes", "reload fixed []")
+	expectText(t, lb.succeed("templates"), "index out of range")
+}
+
+func TestASlowCheckDelaysNoOtherFile(t *testing.T) {
+	inSandbox(t)
+	web := startWeb(t)
+	slowCheck := []string{"sh", "-c", `if grep -q slow "$0"; then touch /checking; sleep 60; fi`}
+	lb := newBalancer(t, web, fileTemplate{"/first", serversText, slowCheck, nil}, fileTemplate{serversPath, serversText, nil, []string{"SIGHUP"}})
+	lb.start().awaitText("/notes", "start web-1 -;")
+	web.setTag("v", "slow")
+	lb.awaitFile("/checking")
+	web.setTag("v", "next")
+	lb.awaitText("/notes", "reload web-1 next;")
+	expectEqual(t, "the check has ended first", strings.Contains(lb.log(), "timed out"), false)
 }
 
 func TestTemplatesAreCheckedInTheImage(t *testing.T) {
@@ -206,9 +233,29 @@ func TestTemplatesAreCheckedInTheImage(t *testing.T) {
 `)
 }
 
-func TestTheEndpointTagYieldsToDeclaredTags(t *testing.T) {
+func TestTheEndpointTagIsOnlyForTemplatesAndYieldsToOtherTags(t *testing.T) {
 	inSandbox(t)
-	full := newMember(t, "full", nil).withWorkload(idle).withPort()
-	full.config["tags"] = object{"role": strings.Repeat("x", 490)}
-	expectEqual(t, "the tags", toJSON(full.start().entryOf("full")["Tags"]), toJSON(full.config["tags"]))
+	web := newMember(t, "web", nil).withWorkload(idle).withPort().start()
+	endpoint := fmt.Sprintf("%s:%d", web.host, web.settings.Port)
+	// The role shows that the reload is over.
+	expectAfterReload := func(hasTemplates bool, role string, want object) {
+		t.Helper()
+		config := object{}
+		if hasTemplates {
+			config["workloadPorts"] = object{"web": 80}
+		}
+		web.config["tags"], want["role"] = object{"role": role}, role
+		web.withTemplatesConfig(config).deploy()
+		web.signal(workloadReloadSignal)
+		web.awaitTags(web, want)
+	}
+	web.awaitTags(web, object{"role": "test"})
+	expectAfterReload(true, "a", object{endpointTag: endpoint})
+	expectAfterReload(true, strings.Repeat("x", 490), object{})
+	expectAfterReload(true, "b", object{endpointTag: endpoint})
+	expectAfterReload(false, "c", object{})
+	web.setTag(endpointTag, endpoint)
+	expectAfterReload(false, "d", object{endpointTag: endpoint})
+	web.setTag(endpointTag, "/own")
+	expectAfterReload(true, "e", object{endpointTag: "/own"})
 }

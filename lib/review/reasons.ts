@@ -91,6 +91,7 @@ const causes: readonly Cause[] = [
     settings: "workload.templates workload.startTimeout convergenceTimeout",
     phrase: "a changed template",
   },
+  { inputs: "workloadPorts", settings: "workload.port", phrase: "the ports for templates" },
   { inputs: "eventHandlers", settings: "handlers", phrase: "other handlers" },
   {
     inputs: "join joinPort isFirst peers",

@@ -53,9 +53,10 @@ export interface ReloadableConfig {
   readonly agent?: AgentOptions;
   /** Default: the group has none. */
   readonly templates?: TemplatesConfig;
+  /** By group; see `workloadPortsOf` in lib/cluster/templates/config.ts. Default: none. */
+  readonly workloadPorts?: Readonly<Record<string, number>>;
 }
 
-/** The input of docker/member/templates.go. */
 export interface TemplatesConfig {
   readonly files: readonly {
     readonly target: string;
@@ -100,8 +101,20 @@ export function groupConfig(
     // With start_join the agent would exit while the seed is down; with retry_join it keeps trying.
     retry_join: reloadable.join,
     peers: reloadable.peers,
-    templates: reloadable.templates,
   });
+}
+
+/**
+ * The name and content of the input of docker/member/templates.go. It is a file of its own, because a member of 0.3.0 hands
+ * every key of its {@link groupConfig} to Serf.
+ */
+export function templatesFile({ group, templates, workloadPorts }: GroupConfig): [string, string] {
+  return [`${group}.templates`, JSON.stringify({ ...templates, workloadPorts })];
+}
+
+/** Whether a group's members need the {@link templatesFile}. */
+export function hasTemplatesFile({ templates, workloadPorts }: GroupConfig): boolean {
+  return (templates ?? workloadPorts) !== undefined;
 }
 
 export function rpcConfig(rpcToken: string): string {

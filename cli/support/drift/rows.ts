@@ -1,7 +1,14 @@
 /** The rows of `npm run drift`: compares a stack's state with what is found, and with its configuration. */
 import { basename } from "node:path";
 import { isInOtherProgram } from "../../../lib/host/usage.ts";
-import { configFile, groupConfig, keyringPath, tokenPath } from "../../../lib/serf/config.ts";
+import {
+  configFile,
+  groupConfig,
+  hasTemplatesFile,
+  keyringPath,
+  templatesFile,
+  tokenPath,
+} from "../../../lib/serf/config.ts";
 import { keyringFile, sealedGeneration } from "../../../lib/serf/keyring.ts";
 import { jobRole, roleLabel } from "../../../lib/naming/labels.ts";
 import type { SwarmObservation } from "../../../lib/cluster/swarm/convergence.ts";
@@ -114,6 +121,7 @@ function changedFiles({ storage }: DeclaredState, { files }: ObservedCluster): s
     groupConfig(reloadableConfig, rpcToken, placement),
   ]);
   expectedFiles.push(
+    ...fleets.filter(hasTemplatesFile).map(templatesFile),
     [basename(tokenPath), rpcToken],
     [basename(keyringPath), keyringFile([gossipKey])],
   );

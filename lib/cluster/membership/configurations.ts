@@ -4,7 +4,9 @@ import type { Engine } from "../../docker/engine.ts";
 import {
   configFile,
   groupConfig,
+  hasTemplatesFile,
   keyringPath,
+  templatesFile,
   tokenPath,
   type GroupConfig,
 } from "../../serf/config.ts";
@@ -69,31 +71,39 @@ export async function updateConfigurations(
     ]),
   );
   const configFileOf = (agent: FoundContainer) => configFile(agent.labels[groupLabel] ?? "");
-  const fileNames = [...configs.keys(), ...(hasKeys ? [tokenName, keyringName] : [])];
-  const sealEntry = (files: ReadonlyMap<string, string>) =>
-    [sealFile(part), createSeal(files, fileNames, generation)] as const;
   return await withWriter(engine, input, async (writer) => {
     const [existingFiles, agents] = await Promise.all([
       readConfigVolume(engine, writer),
       runningAgents(engine, labels),
     ]);
+    // The file of removed templates is emptied.
+    const templates = groupConfigs
+      .filter((config) => hasTemplatesFile(config) || existingFiles.has(templatesFile(config)[0]))
+      .map(templatesFile);
+    const files = new Map([...configs, ...templates]);
+    const fileNames = [...files.keys(), ...(hasKeys ? [tokenName, keyringName] : [])];
+    const sealEntry = (written: ReadonlyMap<string, string>) =>
+      [sealFile(part), createSeal(written, fileNames, generation)] as const;
     const hasReaders = agents.some((agent) => hasKeys || configs.has(configFileOf(agent)));
     if (!hasReaders && !existingFiles.has(sealFile(part))) {
       // No agent can read one file before the others, so a single request writes all of them.
-      const files = new Map(configs);
       if (hasKeys) files.set(tokenName, rpcToken).set(keyringName, keyringFile([gossipKey]));
       await writeConfigVolume(engine, writer, [...files, sealEntry(files)]);
       return configs.size;
     }
     // Without an intact seal, an interrupted run may have written files that no agent has reloaded.
-    const isCurrent = (file: string) =>
-      existingFiles.get(file) === configs.get(file) && isSealed(existingFiles, part);
-    const changed = [...configs.keys()].filter((file) => !isCurrent(file));
-    // Unchanged files are written too, because earlier versions wrote them with a mode that workloads cannot read.
-    const files = new Map(configs);
+    const isCurrent = (config: GroupConfig) =>
+      isSealed(existingFiles, part) &&
+      [configFile(config.group), templatesFile(config)[0]].every(
+        (file) => existingFiles.get(file) === files.get(file),
+      );
+    const changed = groupConfigs
+      .filter((config) => !isCurrent(config))
+      .map(({ group }) => configFile(group));
     const keyring = existingFiles.get(keyringName);
     if (hasKeys) files.set(tokenName, rpcToken);
     if (hasKeys && keyring !== undefined) files.set(keyringName, keyring);
+    // Unchanged files are written too, because earlier versions wrote them with a mode that workloads cannot read.
     await writeConfigVolume(engine, writer, files);
     const running = await runningAgents(engine, labels);
     const affected = running.filter((agent) => changed.includes(configFileOf(agent)));

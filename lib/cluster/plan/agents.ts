@@ -27,7 +27,7 @@ import {
 } from "../containers/description.ts";
 import { workloadMounts } from "../containers/volumes.ts";
 import { hostView, type View, containerView } from "../membership/views.ts";
-import { templatesConfigOf } from "../templates/config.ts";
+import { templatesConfigOf, workloadPortsOf } from "../templates/config.ts";
 import { withAdvertising } from "./advertised.ts";
 import type { ClusterExtension, MemberExtension } from "./extension.ts";
 import { type PlacedMember, placeMembers, type RecordedPlacement } from "./members.ts";
@@ -238,12 +238,14 @@ function planJoining(settings: ClusterSettings, members: readonly PlannedMember[
     ({ group, tags, container: { rpcPort } }): GroupSettings => {
       const agent = agentOptionsOf(settings, group);
       const templates = templatesConfigOf(settings, group);
+      const workloadPorts = workloadPortsOf(settings, group);
       return {
         group,
         tags,
         eventHandlers: eventHandlers(handlersOf(settings, group)),
         ...(agent && { agent }),
         ...(templates && { templates }),
+        ...(workloadPorts && { workloadPorts }),
         ...(rpcPort !== undefined && { place: { rpcPort } }),
         ...(advertise !== undefined && { joinPort: gossipPort }),
         ...(group === "seed" && peers.length > 0 && { peers }),

@@ -32,8 +32,6 @@ const config = {
 const project = projectWith({ [stack]: config }, { isUp: false });
 const withoutPorts = await whyPortsAreUnreachable();
 
-const endpoint = expect.stringMatching(/^[\d.]+:8000$/) as unknown;
-
 const tagsOfWeb = async () =>
   (await membersIn(`serf-${stack}-seed`)).find(({ name }) => name === web)?.tags;
 
@@ -58,13 +56,13 @@ test("a handler writes the workload's files, as its user", async (context) => {
 });
 
 test("a tag that the workload has set is no drift, and survives a reload", async () => {
-  expect(await tagsOfWeb()).toEqual({ role: "web", version: "7", endpoint });
+  expect(await tagsOfWeb()).toEqual({ role: "web", version: "7" });
   await project.succeed("status", "--stack", stack);
   await project.expectNoChange(stack);
   const before = await containersOf(stack);
   project.configure(stack, { ...config, tags: { zone: "a" } });
   await project.succeed("start", "--stack", stack);
-  expect(await tagsOfWeb()).toEqual({ role: "web", version: "7", endpoint, zone: "a" });
+  expect(await tagsOfWeb()).toEqual({ role: "web", version: "7", zone: "a" });
   expect(await containersOf(stack)).toEqual(before);
 });
 

@@ -63,7 +63,10 @@ async function apply(template: object): Promise<void> {
 }
 
 test("a running member takes its first template, with endpoints that it reaches", async () => {
+  const members = () => docker(["exec", lb, "serf", "members"]);
+  expect(await members()).not.toContain("endpoint");
   await apply({ source, check: "test -s" });
+  await expect.poll(async () => (await members()).match(/endpoint=/g), soon).toHaveLength(3);
   await expect.poll(rendered, soon).toMatch(new RegExp(`^${web1} \\S+ -\n${web2} \\S+ -\n$`));
   const [, address, port] = /(\S+):(\d+)/.exec(await rendered())!;
   await docker(["exec", lb, "/usr/local/libexec/serf-member", "connect", `${address!}:${port!}`]);

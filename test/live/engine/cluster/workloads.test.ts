@@ -55,11 +55,7 @@ async function timeOf(container: string, text: string): Promise<number> {
 test("a member joins only when its port is open, with the tags that its workload has set before", async () => {
   const listens = Number(await docker(["exec", web1, "cat", "/listens"])) * 1000;
   expect(await timeOf(seed, `EventMemberJoin: ${web1} `)).toBeGreaterThanOrEqual(listens);
-  expect((await seen(web1))?.tags).toEqual({
-    role: "web",
-    state: "early",
-    endpoint: `${(await seen(web1))!.address}:8000`,
-  });
+  expect((await seen(web1))?.tags).toEqual({ role: "web", state: "early" });
 });
 
 test("an event before the join is refused or arrives, and the agent's lines split none of the workload's", async () => {

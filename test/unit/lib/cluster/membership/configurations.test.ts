@@ -63,3 +63,22 @@ test("agents that run without their files get them and are reloaded", async () =
   expect(await update("joiners")).toBe(1);
   expect(reloaded()).toEqual(["joiner"]);
 });
+
+test("templates stay out of the file that members of 0.3.0 give to Serf, and their file is emptied with them", async () => {
+  await update("members");
+  await update("joiners");
+  runs("joiner");
+  const plain = files().get("joiner.json");
+  const added = { files: [], revision: "a", startTimeout: 1 };
+  const fleets = [{ ...fleet("joiner"), templates: added, workloadPorts: { web: 80 } }];
+  await updateConfigurations(engine, { ...place, part: "joiners", fleets }, secrets);
+  expect(files().get("joiner.json")).toBe(plain);
+  expect(JSON.parse(files().get("joiner.templates")!)).toEqual({
+    ...added,
+    workloadPorts: { web: 80 },
+  });
+  expect([await update("joiners"), await update("joiners")]).toEqual([1, 0]);
+  expect(files().get("joiner.templates")).toBe("{}");
+  expect(reloaded()).toEqual(["joiner", "joiner"]);
+  expect(sealedGeneration(files())).toBe("1");
+});
