@@ -47,6 +47,15 @@ func (w *workload) deliver(signal syscall.Signal) bool {
 	return true
 }
 
+// listensFor reports whether the workload has been ready, and would handle the signal at once.
+func (w *workload) listensFor(signal syscall.Signal) bool {
+	if !isClosed(w.wasReady) {
+		return false
+	}
+	tree := readProcessTree()
+	return slices.ContainsFunc(tree.handlersOf(w.pid, signal), func(pid int) bool { return !tree.find(pid).blocks(signal) })
+}
+
 // terminate sends the image's stop signal, kills a workload that does not exit in time, and returns the exit code. If a
 // shell has no trap for the signal, the programs that it runs get the signal too, and the time.
 func (w *workload) terminate() int {

@@ -64,7 +64,7 @@ func beforeStart(serfAgent *agent, program *workload, signals chan<- os.Signal) 
 	if config, _ := readGroupConfig(serfAgent.file); program.JoinFirst && config.hasHandler("hosts") {
 		writeHosts(nil)
 	}
-	return startTemplates(serfAgent, signals)
+	return startTemplates(serfAgent, program, signals)
 }
 
 // afterStart runs beside the workload. Without joinFirst, other members never see the member without its workload.

@@ -54,6 +54,8 @@ type renderedFile struct {
 	pause   time.Duration
 	// The end of the last reload.
 	reloadedAt time.Time
+	// Nil unless the last reload may have been lost.
+	doubtful *doubtfulSignal
 	// The only field that is used outside the file's own goroutine; see writeReport.
 	reported fileReport
 }

@@ -20,10 +20,7 @@ import (
 	"time"
 )
 
-const (
-	memberPollInterval = 500 * time.Millisecond
-	minReloadInterval  = time.Second
-)
+const memberPollInterval = 500 * time.Millisecond
 
 // See templatesFile in lib/serf/config.ts.
 type templatesConfig struct {
@@ -47,7 +44,8 @@ func readTemplatesConfig(file string) (config templatesConfig, err error) {
 }
 
 type templates struct {
-	agent *agent
+	agent   *agent
+	program *workload
 	// Takes signals for the workload.
 	signals chan<- os.Signal
 	config  templatesConfig
@@ -60,8 +58,8 @@ type templates struct {
 }
 
 // startTemplates returns when the workload has its files, and keeps them up to date from then on.
-func startTemplates(serfAgent *agent, signals chan<- os.Signal) error {
-	t := &templates{agent: serfAgent, signals: signals, begun: time.Now()}
+func startTemplates(serfAgent *agent, program *workload, signals chan<- os.Signal) error {
+	t := &templates{agent: serfAgent, program: program, signals: signals, begun: time.Now()}
 	if err := t.configure(); err != nil {
 		return err
 	}
@@ -158,6 +156,7 @@ func (t *templates) update(files []*renderedFile) {
 		}
 	}
 	t.reload(files)
+	t.repeatSignals(files)
 	t.writeReport(files, err)
 }
 
@@ -199,47 +198,4 @@ func (t *templates) holdsUpStart(file *renderedFile) bool {
 	_, wasRendered := file.earlierTemplate()
 	isWaiting := file.problem != nil && file.problem.Kind == kindWaiting
 	return !wasRendered || isWaiting && time.Since(t.begun) < time.Duration(t.config.StartTimeout)*time.Second
-}
-
-// reload runs each reload that is due once, also if several files have it.
-func (t *templates) reload(files []*renderedFile) {
-	isRecent := func(file *renderedFile) bool { return time.Since(file.reloadedAt) < minReloadInterval }
-	// A program that takes longer to start gets a signal once it has a handler for it; see forward.go.
-	isDue := hasWorkloadStarted() && !slices.ContainsFunc(files, isRecent)
-	results := map[string]error{}
-	for _, file := range files {
-		if file.unloaded == nil {
-			continue
-		}
-		reload := file.unloaded.template.Reload
-		if len(reload) == 0 || !t.mayStart {
-			file.finishReload(nil)
-			continue
-		}
-		key := strings.Join(reload, "\x00")
-		if _, hasRun := results[key]; !hasRun {
-			if !isDue {
-				continue
-			}
-			// The member may have begun to stop while a check ran. Its agent then leaves first.
-			if _, err := t.liveMembers(); err != nil {
-				continue
-			}
-			results[key] = t.runReload(reload)
-			file.reloadedAt = time.Now()
-		}
-		if results[key] == nil {
-			logf("INFO", "the workload was reloaded for %s", file.wanted.Target)
-		}
-		file.finishReload(results[key])
-	}
-}
-
-func (t *templates) runReload(reload []string) (err error) {
-	if isSignal(reload) {
-		t.signals <- parseSignal(reload[0])
-	} else {
-		err = runCommand(reload, commandTimeout)
-	}
-	return err
 }

@@ -56,6 +56,7 @@ func TestAFileFollowsTheMembers(t *testing.T) {
 	web := startWeb(t)
 	hup := []string{"SIGHUP"}
 	lb := newBalancer(t, web, fileTemplate{serversPath, serversText, nil, hup}, fileTemplate{"/copy", serversText, nil, hup})
+	lb.settings.MinUptime = 0
 	// Serf passes on no event meanwhile.
 	lb.withHandler("slow", "*", 60, "#!/bin/sh\nsleep 60").start().awaitText("/notes", "start web-1 -;")
 
@@ -163,6 +164,19 @@ func TestReloadsComeOnlyWhileTheWorkloadRuns(t *testing.T) {
 	lb.signal(syscall.SIGTERM)
 	lb.expectExit(128 + int(syscall.SIGTERM))
 	expectEqual(t, "a reload in the stop", lb.has("/reloaded"), false)
+}
+
+func TestASignalThatAStartingProgramDropsIsRepeated(t *testing.T) {
+	inSandbox(t)
+	web := startWeb(t)
+	lb := newBalancer(t, web, fileTemplate{serversPath, serversText, nil, []string{"SIGHUP"}}).withPort()
+	lb.settings.MinUptime = 0
+	lb.withWorkload("trap 'touch /dropped' HUP; until [ -e /dropped ]; do sleep 0.2; done; " + noteFile + idle)
+	lb.start().awaitFile("/run/serf/started")
+	web.setTag("v", "1")
+	lb.awaitText("/notes", "start")
+	lb.listen(containerAddress)
+	lb.awaitText("/notes", "reload web-1 1;")
 }
 
 func TestWithoutJoinFirstARestartKeepsTheFileUntilTheJoin(t *testing.T) {

@@ -61,6 +61,10 @@ func (p runningProcess) handles(signal syscall.Signal) bool {
 	return (p.caught|p.blocked)&bit != 0
 }
 
+func (p runningProcess) blocks(signal syscall.Signal) bool {
+	return !p.isShell && p.blocked&(1<<(signal-1)) != 0
+}
+
 // find returns the zero value for a process that has exited.
 func (t processTree) find(pid int) runningProcess {
 	if index := slices.IndexFunc(t, func(p runningProcess) bool { return p.pid == pid }); index >= 0 {

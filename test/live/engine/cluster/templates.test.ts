@@ -6,7 +6,8 @@ import { awaitTemplates } from "../../../../lib/cluster/templates/apply.ts";
 import { checkTemplates, templateCheckOf } from "../../../../lib/cluster/templates/check.ts";
 import { readTemplateReports } from "../../../../lib/cluster/templates/report.ts";
 import { docker } from "../../../support/docker.ts";
-import { busyboxImage } from "../../support/baseImages.ts";
+import { busyboxImage, haproxyImage } from "../../support/baseImages.ts";
+import { membersIn } from "../../support/inspect.ts";
 import { temporaryFolder } from "../../support/stack.ts";
 import { ClusterBed } from "./bed.ts";
 
@@ -114,4 +115,33 @@ test("without templates nothing is reported, and the file stays", async () => {
   await bed.configure({ groups: groupsWith({}) });
   await expect.poll(problems, soon).toEqual([]);
   expect(await rendered()).toContain(web1);
+});
+
+test("HAProxy gets a file that changes while it still reloads the previous one", async () => {
+  const [config, script] = [join(context, "haproxy.cfg"), join(context, "slow.lua")];
+  writeFileSync(script, 'os.execute("sleep 4")');
+  const answer = 'content-type text/plain string {{ or (self.Tag "v") 0 }}';
+  const lines = [
+    "global",
+    "lua-load /var/lib/serf/slow.lua",
+    "frontend f",
+    "mode http",
+    "bind :8000",
+  ];
+  writeFileSync(config, [...lines, `http-request return ${answer}`, ""].join("\n"));
+  const templates = {
+    [file]: { source: config, reload: "SIGHUP" },
+    "/var/lib/serf/slow.lua": { source: script },
+  };
+  const command = `haproxy -W -db -f ${file}`;
+  const workload = { image: await haproxyImage(), command, port: 8000, joinFirst: true, templates };
+  await bed.up({ groups: { ...groupsWith({}), slow: { count: 1, workload } } });
+  const slow = bed.named("slow-1");
+  const { address } = (await membersIn(slow)).find(({ name }) => name === slow)!;
+  await setTags(slow, "v=1");
+  await expect.poll(() => docker(["top", slow]), soon).toContain("sleep 4");
+  await setTags(slow, "v=2");
+  const options = { headers: { connection: "close" } };
+  const served = async () => (await fetch(`http://${address}:8000`, options)).text();
+  await expect.poll(served, soon).toBe("2");
 });
