@@ -69,10 +69,11 @@ export function parse(args: readonly string[]) {
 export function secretArgumentWarnings(args: readonly string[]): string[] {
   const { stack } = parse(args);
   const stackFlag = stack === undefined ? "" : ` --stack ${stack}`;
+  const pathFlag = args.includes("--path") ? " --path" : "";
   return secretsAmong(args).map(
     (key) =>
       `The value of ${key} was an argument, so npm has printed it and written it into its log. Choose another one, and ` +
-      `pass it by standard input: \`openssl rand -base64 32 | ${scriptLine("pulumi", `config set${stackFlag} --secret ${key}`)}\`.`,
+      `pass it by standard input: \`openssl rand -base64 32 | ${scriptLine("pulumi", `config set${stackFlag} --secret${pathFlag} ${key}`)}\`.`,
   );
 }
 

@@ -23,3 +23,9 @@ export function runError(text: string): pulumi.RunError {
 export function throwInputError(error: unknown): never {
   throw error instanceof UserError ? runError(error.message) : error;
 }
+
+/** For combining errors that are meant for the user. Any other error is thrown again, with its stack. */
+export function messageOfRunError(error: unknown): string {
+  if (!pulumi.RunError.isInstance(error)) throw error;
+  return error.message;
+}

@@ -27,6 +27,7 @@ import { type Engine, engineNamed, listOnEach } from "../../lib/docker/engine.ts
 import { stateOf } from "../../lib/docker/requests.ts";
 import { keepsExiting } from "../../lib/docker/restarts.ts";
 import { unlistedEngines } from "../../lib/docker/storedEngines.ts";
+import { messageOfRunError } from "./inputError.ts";
 import { type RolloutSlot, RolloutSlots } from "./rolloutSlots.ts";
 import { WorkloadChange } from "./workloadChange.ts";
 
@@ -74,15 +75,12 @@ export class RollingChange {
     await this.#replaceAgents();
     const results = await Promise.allSettled(groups.map((group) => this.runGroup(group)));
     const errors = results.flatMap((result) =>
-      result.status === "rejected" ? (result.reason as Error) : [],
+      result.status === "rejected" ? (result.reason as unknown) : [],
     );
     if (errors.length === 0) return;
     // After an error Pulumi begins nothing more, so the joiners that did not have to wait get done first.
     await this.#slots.changedAmong(this.#members.atOnce ?? []);
-    throw (
-      errors.find((error) => !pulumi.RunError.isInstance(error)) ??
-      new pulumi.RunError(errors.map(({ message }) => message).join("\n"))
-    );
+    throw new pulumi.RunError(errors.map(messageOfRunError).join("\n"));
   }
 
   /** Replaces the members of a group with a workload, after {@link run}. Throws like that. */

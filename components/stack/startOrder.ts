@@ -4,6 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import type { PlannedMember } from "../../lib/cluster/plan/agents.ts";
 import type { DesiredStack } from "../../lib/cluster/preflight/singleEngine.ts";
 import type { Engine } from "../../lib/docker/engine.ts";
+import { messageOfRunError } from "./inputError.ts";
 
 export interface GroupContainer {
   readonly resource: pulumi.Resource;
@@ -27,8 +28,8 @@ export class StartOrder {
   /** The members with a workload, which follow the other members. Empty if nothing in the stack needs an order. */
   readonly workloads: readonly PlannedMember[];
   /** Resolves when those other members have formed the cluster. */
-  readonly agentsFormed = Promise.withResolvers<void>();
-  readonly #finished = Promise.withResolvers<void>();
+  readonly agentsFormed: PromiseWithResolvers<void> = Promise.withResolvers();
+  readonly #finished: PromiseWithResolvers<void> = Promise.withResolvers();
   readonly #containers = promisesByGroup<readonly GroupContainer[]>();
   readonly #hasStarted = promisesByGroup<boolean>();
   readonly #steps: Promise<boolean>[] = [];
@@ -122,10 +123,7 @@ export class StartOrder {
       this.#finished.resolve();
       return;
     }
-    const lines = [...this.#errors].map((error) => {
-      if (!pulumi.RunError.isInstance(error)) throw error;
-      return error.message;
-    });
+    const lines = [...this.#errors].map(messageOfRunError);
     if (this.#heldBack.length > 0) {
       const groups = this.#heldBack.toSorted().join(", ");
       lines.push(

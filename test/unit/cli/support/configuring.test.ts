@@ -45,6 +45,11 @@ test.each([
   }
 });
 
+test("the advised command sets the same nested key", () => {
+  const [warning] = secretArgumentWarnings("config set --secret --path secrets.db x".split(" "));
+  expect(warning).toContain("config set --secret --path secrets.db`");
+});
+
 test.each([
   ["config set --stack prod --secret gossipKey", true],
   ["config set --secret --path secrets.key -s prod", true],

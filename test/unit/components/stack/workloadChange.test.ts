@@ -156,7 +156,7 @@ test.each(seeds)("the invariants hold in the random walk %d", async (seed) => {
     const maxUnavailable = pick([1, 2, Infinity]);
     for (const [name, groupOf] of Object.entries({ db, web })) {
       const { version = newVersion(true), count = 3 } = groups[name] ?? {};
-      const next = pick([
+      const next = pick<Group | undefined>([
         groups[name],
         lastWorking[name],
         undefined,
