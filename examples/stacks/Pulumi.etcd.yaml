@@ -2,8 +2,8 @@
 config:
   serf:groups:
     etcd:
-      count: &count "3"
-      tags: { count: *count }
+      count: 3
+      tags: { count: "3" } # always the same number
       workload:
         build: examples/etcd
         port: 2379

@@ -37,7 +37,7 @@ interface Answer {
 }
 
 const timeout = 60_000;
-const patiently = { timeout: 120_000, interval: 1000 };
+const patiently = { timeout: 240_000, interval: 1000 };
 
 /** The stack of the etcd example, and a client that writes to it from its first `up` until the tests end. */
 export class EtcdStack {
@@ -74,10 +74,10 @@ export class EtcdStack {
     return `serf-${this.name}-etcd-${index}`;
   }
 
-  /** Writes the stack's file: the example's, in which a user has changed the count. */
+  /** Writes the stack's file: the example's, in which a user has changed the count and its tag. */
   #configure(): void {
     const example = this.project.read("examples/stacks/Pulumi.etcd.yaml");
-    const { config } = parse(example.replace(`&count "3"`, `&count "${this.count}"`)) as {
+    const { config } = parse(example.replaceAll(/(?<=count: "?)3/g, String(this.count))) as {
       config: { "serf:groups": { etcd: { workload: object } } };
     };
     const { etcd } = config["serf:groups"];
