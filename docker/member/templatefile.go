@@ -151,7 +151,7 @@ func (f *renderedFile) finishReload(err error) {
 	}
 	restore := func() error { return replaceChecked(template.Target, previous, nil) }
 	if previous == nil {
-		restore = func() error { return os.Remove(template.Target) }
+		restore = func() error { return os.Remove(linkedFile(template.Target)) }
 	}
 	// The next render would take the file for one that the workload has read.
 	if restore() != nil {
@@ -166,7 +166,7 @@ func (f *renderedFile) accept(template *fileTemplate) {
 		return
 	}
 	if template != f.proven {
-		if mark, err := createBeside(template.Target, markSuffix); err == nil {
+		if mark, err := createBeside(linkedFile(template.Target), markSuffix); err == nil {
 			mark.WriteString(template.Text)
 			mark.Close()
 		}
@@ -191,7 +191,7 @@ const markSuffix = "template"
 
 // earlierTemplate returns the text from which the file was rendered, and whether it was rendered at all.
 func (f *renderedFile) earlierTemplate() (string, bool) {
-	text, err := os.ReadFile(siblingOf(f.wanted.Target, markSuffix))
+	text, err := os.ReadFile(siblingOf(linkedFile(f.wanted.Target), markSuffix))
 	return string(text), err == nil && exists(f.wanted.Target)
 }
 
@@ -205,9 +205,35 @@ func siblingOf(target, suffix string) string {
 	return filepath.Join(filepath.Dir(target), "."+filepath.Base(target)+"."+suffix)
 }
 
+// linkedFile returns the file that a symbolic link leads to, which need not exist. It returns the target itself if that leads
+// to no regular file, or through a link of another user, with which a less privileged process could have any file overwritten.
+func linkedFile(target string) string {
+	const maxLinks = 40
+	path := target
+	for range maxLinks {
+		info, err := os.Lstat(path)
+		if err != nil || info.Mode().IsRegular() {
+			return path
+		}
+		owner := int(info.Sys().(*syscall.Stat_t).Uid)
+		next, err := os.Readlink(path)
+		if err != nil || owner != 0 && owner != os.Geteuid() {
+			break
+		}
+		if !filepath.IsAbs(next) {
+			// Join would take ".." from the folder's name, which may be a link too.
+			folder, _ := filepath.EvalSymlinks(filepath.Dir(path))
+			next = filepath.Join(folder, next)
+		}
+		path = next
+	}
+	return target
+}
+
 // replaceChecked moves new content into place once it has passed the check, unless the file already has that content. The
 // file keeps its mode and owner.
 func replaceChecked(target string, content []byte, check []string) error {
+	target = linkedFile(target)
 	candidate, err := createBeside(target, "new")
 	if err != nil {
 		return err
