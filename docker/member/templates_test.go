@@ -207,6 +207,25 @@ func TestWithoutJoinFirstARestartKeepsTheFileUntilTheJoin(t *testing.T) {
 	expectText(t, lb.succeed("templates"), "index out of range")
 }
 
+func TestAfterARestartAnEmptyFileFollowsWhileANewTemplateFailsItsCheck(t *testing.T) {
+	inSandbox(t)
+	web := startWeb(t)
+	check := []string{"sh", "-c", `! grep heavy "$0"`}
+	template := fileTemplate{serversPath, `{{ range members "web" }}{{ with .Tag "v" }}{{ . }};{{ end }}{{ end }}`, check, []string{"SIGHUP"}}
+	lb := newBalancer(t, web, template).start()
+	lb.awaitText("/notes", "start \n")
+	template.Text += "# heavy"
+	lb.changeTemplates("second", template)
+	for _, value := range []string{"7", "9"} {
+		lb.crash()
+		lb.remove("/notes")
+		lb.boot().awaitText("/notes", "start")
+		web.setTag("v", value)
+		lb.awaitText("/notes", "reload "+value+";\n")
+		expectText(t, lb.succeed("templates"), "its check has failed")
+	}
+}
+
 func TestASlowCheckDelaysNoOtherFile(t *testing.T) {
 	inSandbox(t)
 	web := startWeb(t)
