@@ -3,8 +3,10 @@ package main
 // The language of templates: Go's text/template with the functions of docs/templates.md.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"text/template"
@@ -40,24 +42,35 @@ type rendering struct {
 	renderResult
 	*placeholders
 	described memberList
+	loops     loops
+	// The values that this execution has printed, or has passed to a function that cannot take them.
+	unusable []hiddenValue
 }
 
 // render has no limit on time or memory; see renderWithLimits.
 func render(request renderRequest) renderResult {
 	r := &rendering{renderRequest: request, placeholders: newPlaceholders()}
-	r.LeftOut = map[string]string{}
+	r.LeftOut, r.loops.owners = map[string]string{}, map[any]string{}
 	for _, source := range r.Members {
-		r.described = append(r.described, r.describe(source, r.Ports[source.Tags[groupTag]]))
+		m := r.describe(source, r.Ports[source.Tags[groupTag]])
+		r.described = append(r.described, m)
+		for _, element := range []any{m, fmt.Sprint(m.Name), fmt.Sprint(m.Endpoint)} {
+			r.loops.owners[element] = source.Name
+		}
 	}
 	if err := r.run(); err != nil {
-		// The template has no name, so text/template writes "template: :LINE:".
-		r.Error = strings.NewReplacer("template: :", "line ", `executing "" at `, "at ").Replace(err.Error())
+		r.Error = describeTemplateError(err)
 	}
 	return r.renderResult
 }
 
+func describeTemplateError(err error) string {
+	// The template has no name, so text/template writes "template: :LINE:".
+	return strings.NewReplacer("template: :", "line ", `executing "" at `, "at ").Replace(err.Error())
+}
+
 func (r *rendering) run() error {
-	parsed, err := template.New("").Option("missingkey=error").Funcs(r.functions()).Parse(r.Text)
+	parsed, err := template.New("").Option("missingkey=error").Funcs(r.guardedBuiltins()).Funcs(r.functions()).Parse(r.Text)
 	if err != nil {
 		return err
 	}
@@ -66,26 +79,54 @@ func (r *rendering) run() error {
 			return err
 		}
 	}
+	parsed.Funcs(r.loops.functions())
+	// Each execution but the last leaves out more members.
 	for {
 		var output limitedText
-		if err := parsed.Execute(&output, struct{}{}); err != nil || r.IsTrial {
+		r.unusable = nil
+		r.loops.reset()
+		err := parsed.Execute(&output, struct{}{})
+		if r.IsTrial {
 			return r.explain(err)
 		}
-		before, reason := len(r.LeftOut), ""
-		r.replace(output.text.String(), func(hidden hiddenValue) (string, bool) {
-			if reason = hidden.reason; r.LeftOut[hidden.owner] == "" {
-				r.LeftOut[hidden.owner] = reason
+		before := len(r.LeftOut)
+		r.refuse(output.text.String())
+		for _, hidden := range r.unusable {
+			r.LeftOut[hidden.owner] = cmp.Or(r.LeftOut[hidden.owner], hidden.reason)
+		}
+		if len(r.LeftOut) > before {
+			continue
+		}
+		if len(r.unusable) > 0 {
+			return errors.New("this member itself is unusable: " + r.unusable[0].reason)
+		}
+		var tooFew tooFewMembers
+		if !errors.As(err, &tooFew) && r.blame(err) {
+			continue
+		}
+		if loop := r.loops.emptied(); loop != nil && (err == nil || tooFew.needed > 0 && tooFew.found == 0) {
+			for _, name := range loop.blamed {
+				delete(r.LeftOut, name)
 			}
-			return "", false
-		})
-		if reason == "" {
+			return loop.err
+		}
+		if err == nil {
 			r.Content = output.text.String()
-			return nil
 		}
-		if len(r.LeftOut) == before {
-			return errors.New("this member itself is unusable: " + reason)
-		}
+		return r.explain(err)
 	}
+}
+
+// blame leaves out the member at which an execution has failed, and reports whether there is one. The limit on the output is
+// no ExecError.
+func (r *rendering) blame(err error) bool {
+	loop := r.loops.culprit()
+	if !errors.As(err, &template.ExecError{}) || loop == nil || r.LeftOut[loop.member] != "" {
+		return false
+	}
+	r.LeftOut[loop.member] = "the template fails for it: " + describeTemplateError(err)
+	loop.err, loop.blamed = cmp.Or(loop.err, err), append(loop.blamed, loop.member)
+	return true
 }
 
 type tooFewMembers struct{ needed, found int }
@@ -123,12 +164,12 @@ func (r *rendering) functions() template.FuncMap {
 			}
 			return members, nil
 		},
-		"join": func(separator string, values []any) string {
+		"join": func(separator any, values []any) any {
 			texts := make([]string, len(values))
 			for index, value := range values {
 				texts[index] = fmt.Sprint(value)
 			}
-			return strings.Join(texts, separator)
+			return r.text(strings.Join(texts, fmt.Sprint(separator)))
 		},
 		"json":  r.toJSON,
 		"quote": r.quote,
@@ -153,7 +194,16 @@ func (r *rendering) list(groups []any, mustBeReady bool) memberList {
 	return members
 }
 
-// inspect finds unknown fields and atLeast. An execution would find them only in the branches that it takes.
+// tagIn is .Tag for the member that has these tags.
+func (r *rendering) tagIn(tags templateTags, key any) any {
+	isOwner := func(m *templateMember) bool {
+		return reflect.ValueOf(m.Tags).Pointer() == reflect.ValueOf(tags).Pointer()
+	}
+	return r.described[slices.IndexFunc(r.described, isOwner)].Tag(key)
+}
+
+// inspect finds unknown fields and atLeast, which an execution would find only in the branches that it takes. It also has
+// the ranges tracked.
 func (r *rendering) inspect(tree *parse.Tree, node parse.Node) error {
 	var fields []string
 	var children []parse.Node
@@ -166,6 +216,7 @@ func (r *rendering) inspect(tree *parse.Tree, node parse.Node) error {
 	switch node := node.(type) {
 	case *parse.ListNode:
 		children = node.Nodes
+		r.loops.track(node)
 	case *parse.ActionNode:
 		children = []parse.Node{node.Pipe}
 	case *parse.TemplateNode:

@@ -3,11 +3,13 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"text/template"
 )
 
 // listed returns a live member at 10.0.0.HOST, with the given keys and values as further tags.
@@ -45,6 +47,9 @@ func TestWhatTemplatesRender(t *testing.T) {
 		{`{{ range members "web" }}{{ .Tag "dc" }}{{ end }}`, "us", map[string]string{"web-1": `its tag "dc" is "eu west"`}},
 		{`{{ range members "web" }}{{ .Tag "weight" }}{{ end }}`, "5", map[string]string{"web-2": `it has no tag "weight"`}},
 		{`{{ range allMembers "web" }}{{ printf "dc=%s" (.Tag "dc") | quote }}{{ end }}`, "'dc=eu west''dc=us'", map[string]string{"web-3": `its tag "dc" is "it's"`}},
+		{`{{ range members }}{{ len (.Tag "dc") }} {{ lt (.Tag "dc") "m" }},{{ end }}`, "0 true,7 true,2 false,", nil},
+		{`{{ range members "web" }}{{ slice (.Tag "dc") 0 1 }}{{ end }}`, "u", map[string]string{"web-1": `its tag "dc" is "eu west"`}},
+		{`{{ range members "web" }}{{ or (index .Tags "weight") 1 }} {{ eq (index .Tags "weight") "5" }},{{ end }}`, "5 true,1 false,", nil},
 		{`{{ json (allMembers).Endpoints }}`, `["10.0.0.1:80","10.0.0.2:81"]`, map[string]string{"lb-1": noEndpoint, "web-3": foreignEndpoint}},
 	} {
 		result := render(renderRequest{Text: test.text, Members: sampleMembers, Self: "lb-1"})
@@ -56,6 +61,34 @@ func TestAMemberWithoutAUsableEndpointHasThePortOfItsGroup(t *testing.T) {
 	ports := map[string]uint16{"lb": 8000, "web": 9000}
 	result := render(renderRequest{Text: `{{ (allMembers).Endpoints | join " " }}`, Members: sampleMembers, Ports: ports})
 	expectEqual(t, "the endpoints", result.Content, "10.0.0.9:8000 10.0.0.1:80 10.0.0.2:81 10.0.0.3:9000")
+}
+
+func TestAMemberThatCausesAnErrorIsLeftOut(t *testing.T) {
+	members := []member{listed("a", "web", 1, "v", "ab"), listed("bb", "web", 2), listed("cc", "web", 3, "v", "c")}
+	for _, test := range []struct{ text, want, leftOut, reason string }{
+		{`{{ range members }}{{ .Name }}{{ with .Tag "v" }}{{ slice . 0 2 }}{{ end }},{{ end }}`, "aab,bb,", "cc", "line 1:52: at <slice . 0 2>: error calling slice: index out of range: 2"},
+		{`{{ range $m := members }}{{ range .Tags }}{{ index . 2 }}{{ end }}{{ end }}`, "98", "a cc", "index out of range"},
+		{`{{ range members }}{{ gt (or (.Tag "v") 1) 0 }}{{ end }}`, "true", "a cc", "incompatible types"},
+		{`{{ range (members).Names }}{{ slice . 0 2 }}{{ end }}`, "bbcc", "a", "index out of range"},
+	} {
+		result := render(renderRequest{Text: test.text, Members: members})
+		expectEqual(t, test.text, result.Error+result.Content, test.want)
+		expectEqual(t, "left out", strings.Join(slices.Sorted(maps.Keys(result.LeftOut)), " "), test.leftOut)
+		for _, reason := range result.LeftOut {
+			expectText(t, reason, test.reason)
+		}
+	}
+	// These are the template's errors, or of no one member.
+	for _, text := range []string{
+		`{{ range members }}{{ slice .Name 0 9 }}{{ end }}`,
+		`{{ range members | atLeast 1 }}{{ slice .Name 0 9 }}{{ end }}`,
+		`{{ range members }}{{ break }}{{ end }}{{ index members 9 }}`,
+		`{{ range $m := members }}{{ range members }}{{ if ne . $m }}{{ slice $m.Name 0 2 }}{{ end }}{{ end }}{{ end }}`,
+	} {
+		result := render(renderRequest{Text: text, Members: members})
+		expectText(t, result.Error, "index out of range")
+		expectEqual(t, text, fmt.Sprint(result.Content, len(result.LeftOut)), "0")
+	}
 }
 
 func TestTheErrorsOfTemplates(t *testing.T) {
@@ -125,6 +158,19 @@ func expectContained(t *testing.T, name, key, value, endpoint string) {
 	} {
 		if got := lineOf(line); got != "" && !form.MatchString(got) {
 			t.Fatalf("%s with %q gives %q", line, hostile, got)
+		}
+	}
+	// A function gives what Go's own gives for the real value, or the member is left out.
+	for _, call := range []string{
+		`len $v`, `lt $v "m"`, `le $v "m"`, `gt $v "m"`, `ge "m" $v`, `slice $v 0 1`, `slice $v 1`, `index $v 0`, `html $v`, `js $v`,
+		`urlquery $v`, `printf "%.3s" $v`, `printf "%x" $v`, `printf "%40s" $v`, `printf "%q" $v`, `printf "%s-%d" $v 1`,
+		`printf (print "%" $v)`, `len (print $v 1)`, `not (print $v)`, `not (printf "%s" $v)`, `printf "%.1s" .Tags`,
+	} {
+		var real strings.Builder
+		err := template.Must(template.New("").Parse(`{{ $v := .Tags.dc }}{{ `+call+` }}`)).Execute(&real, hostile)
+		got, decoded := lineOf(`{{ $v := .Tag "dc" }}{{ json (print (`+call+`)) }}`), ""
+		if got != "" && (err != nil || json.Unmarshal([]byte(got), &decoded) != nil || decoded != string([]rune(real.String()))) {
+			t.Fatalf("%s with %q gives %s, want %q", call, hostile, got, real.String())
 		}
 	}
 	expectEqual(t, "a line without its text", lineOf(`{{ .Address }}`), "10.0.0.7\n")

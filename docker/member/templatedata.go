@@ -1,8 +1,8 @@
 package main
 
 // What a template gets of the members. Names and tags are other machines' text, so a value that could add a line or a
-// directive never enters the template: a placeholder stands for it. Only json, quote and the comparisons look behind one. A
-// placeholder that is left in the output tells which member has to be left out.
+// directive never enters the template: a placeholder stands for it. Only functions with a safe result look behind one; see
+// also templatebuiltins.go. A placeholder that is left in the output tells which member has to be left out.
 
 import (
 	"encoding/json"
@@ -74,6 +74,14 @@ type absent []string
 func (a absent) String() string               { return a[:1][0] }
 func (a absent) MarshalText() ([]byte, error) { return []byte(a.String()), nil }
 
+// text keeps a function's result false if it consists of absent values.
+func (p *placeholders) text(result string) any {
+	if result != "" && p.unguarded(result) == "" {
+		return absent{result}[:0]
+	}
+	return result
+}
+
 // guard returns what a template gets for a member's text.
 func (p *placeholders) guard(owner, what, value string) any {
 	switch {
@@ -85,13 +93,15 @@ func (p *placeholders) guard(owner, what, value string) any {
 	return p.hide(hiddenValue{owner, fmt.Sprintf("its %s is %.60q", what, value), value, true})
 }
 
+type templateTags map[string]any
+
 // A templateMember has no unguarded text, not even in private fields, which printf would show.
 type templateMember struct {
 	Name, Group, Endpoint, Port any
 	Address                     string
 	Ready                       bool
-	Tags                        map[string]any
-	tag                         func(key string) any
+	Tags                        templateTags
+	tag                         func(key any) any
 }
 
 // describe takes the port of the member's group, or zero.
@@ -102,8 +112,11 @@ func (p *placeholders) describe(source member, groupPort uint16) *templateMember
 		Name:    p.guard(name, "name", name),
 		Address: address.Addr().String(),
 		Ready:   tags[readyTag] != "false",
-		Tags:    map[string]any{},
-		tag:     func(key string) any { return p.guard(name, fmt.Sprintf("tag %.60q", key), tags[key]) },
+		Tags:    templateTags{},
+		tag: func(key any) any {
+			text := fmt.Sprint(p.unguarded(key))
+			return p.guard(name, fmt.Sprintf("tag %.60q", text), tags[text])
+		},
 	}
 	m.Group = m.tag(groupTag)
 	// In order, because a template visits the keys in the order of their placeholders.
@@ -128,7 +141,7 @@ func (p *placeholders) describe(source member, groupPort uint16) *templateMember
 	return m
 }
 
-func (m *templateMember) Tag(key string) any { return m.tag(key) }
+func (m *templateMember) Tag(key any) any { return m.tag(key) }
 
 // MarshalJSON omits a missing endpoint, for which the member would be left out.
 func (m *templateMember) MarshalJSON() ([]byte, error) {
