@@ -117,7 +117,7 @@ export class WorkloadChange {
     await replaced;
   }
 
-  /** Fails unless all workloads are ready, and the new ones have kept running. */
+  /** Fails unless all workloads are ready, none is in a crash loop, and the new ones have kept running. */
   async verify(): Promise<void> {
     const groups = [...this.#rollouts.values()].map(({ group }) => group);
     if (groups.length === 0) return;
@@ -130,12 +130,13 @@ export class WorkloadChange {
     ).catch((error: unknown) => {
       throw new pulumi.RunError((error as Error).message);
     });
-    const states = await readWorkloads(this.#rolling, this.#new.names);
+    const states = await readWorkloads(this.#rolling, [...this.#done.keys()]);
     const restarted = this.#new.judge(states);
-    if (restarted.size === 0) return;
-    throw new pulumi.RunError(
-      `A workload that this \`up\` has started did not keep running.${await describe(restarted, states)}`,
-    );
+    if (restarted.size > 0)
+      throw new pulumi.RunError(
+        `A workload that this \`up\` has started did not keep running.${await describe(restarted, states)}`,
+      );
+    await awaitRecovery(this.#rolling, states);
   }
 
   async #begin(rollout: GroupRollout): Promise<void> {
@@ -198,11 +199,12 @@ export class WorkloadChange {
       hasTakenDown || waiting.length === 0
         ? describeStop({ failures: [], lost: [], ...this.#slots.progress })
         : `${notReplaced(waiting)}the members below must be up first. Fix or restore the configuration, or restart them.`;
-    const advice =
-      exited.size > 0
-        ? ""
-        : `\nThe group ${group.name} is not ready after ${group.timeout} s. ${adviceOnLateWorkload(group.name)}`;
-    return outcome + advice + (await describe(failures, states));
+    const details = await describe(failures, states);
+    if (exited.size > 0) return outcome + details;
+    const [name, reason] = [...failures][0]!;
+    const member = { name, engine: states.get(name)?.engine };
+    const advice = await adviceOnLateWorkload(group.name, member, reason);
+    return `${outcome}\nThe group ${group.name} is not ready after ${group.timeout} s. ${advice}${details}`;
   }
 
   #watch<T>(group: WorkloadGroup, decide: (view: GroupView) => T | undefined) {
@@ -249,6 +251,31 @@ export class WorkloadChange {
     }
     this.#followUntil = 0;
   }
+}
+
+/**
+ * A workload in a crash loop may be ready between two exits. So one that has just been restarted has to run until it
+ * counts as stable, which takes at most a minute.
+ */
+async function awaitRecovery(rolling: Rolling, before: WorkloadStates): Promise<void> {
+  const names = [...before.keys()].filter((name) => before.get(name)!.isCrashLooping);
+  if (names.length === 0) return;
+  // One that was no longer ready at the outset has exited since it was awaited.
+  const exitedIn = (states: WorkloadStates) =>
+    [...states].filter(
+      ([name, { restarts }]) =>
+        restarts > before.get(name)!.restarts || before.get(name)!.reason !== undefined,
+    );
+  const states = await poll(() => readWorkloads(rolling, names), {
+    until: (states) =>
+      exitedIn(states).length > 0 || ![...states.values()].some((state) => state.isCrashLooping),
+    interval,
+  });
+  const exited = new Map(
+    exitedIn(states).map(([name, { restarts }]) => [name, describeExits(restarts)]),
+  );
+  if (exited.size > 0)
+    throw new pulumi.RunError(`A workload keeps exiting.${await describe(exited, states)}`);
 }
 
 function describe(reasons: ReadonlyMap<string, string>, states: WorkloadStates): Promise<string> {

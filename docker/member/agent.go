@@ -88,7 +88,7 @@ func (a *agent) join() error {
 			return fmt.Errorf("the agent cannot join: %w", err)
 		}
 	}
-	joinCluster(a.file, a.known, cmp.Or(a.argument("advertise"), a.argument("bind")))
+	joinCluster(a.file, a.known, a.ownAddress())
 	close(a.joined)
 	a.stayInCluster()
 	return nil
@@ -97,7 +97,8 @@ func (a *agent) join() error {
 // stayInCluster does what Serf does not do by itself for an agent that may be in the cluster.
 func (a *agent) stayInCluster() {
 	if len(a.known) > 0 {
-		go announceReturn(a.known)
+		// An agent that is leaving does not list itself as alive, and would be probed as a lost member.
+		go announceReturn(without(a.known, a.ownAddress()))
 	}
 	if a.isAdvertised() {
 		a.awaitTags()
@@ -106,6 +107,8 @@ func (a *agent) stayInCluster() {
 		go greetOthers()
 	}
 }
+
+func (a *agent) ownAddress() string { return cmp.Or(a.argument("advertise"), a.argument("bind")) }
 
 func (a *agent) isAdvertised() bool { return a.argument("advertise") != "" }
 

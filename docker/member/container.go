@@ -39,7 +39,7 @@ func runAgent(arguments []string) int {
 
 	serfAgent := &agent{file: arguments[0], arguments: arguments[1:], joinsAtStart: !hasWorkload(), joined: make(chan struct{})}
 	if hasWorkload() {
-		signal.Notify(signals, syscall.SIGUSR1, syscall.SIGUSR2)
+		signal.Notify(signals, forwardedSignals()...)
 		return runWithWorkload(serfAgent, command, signals, reloads)
 	}
 	if err := serfAgent.start(os.Stdout); err != nil {

@@ -19,7 +19,12 @@ func (w *workload) explainExit() {
 			advice = ", and left " + daemon + " running in the background. A workload must stay in the foreground: turn off the program's daemon mode"
 		}
 	case 128 + int(syscall.SIGHUP), 128 + int(syscall.SIGUSR1), 128 + int(syscall.SIGUSR2):
-		advice = ", as it does on a signal that it has no handler for. Reload it with a signal or a command that it knows"
+		advice = ", as it does on a signal that it has no handler for. "
+		if isClosed(w.wasReady) {
+			advice += "Reload it with a signal or a command that it knows"
+		} else {
+			advice += "It was not ready yet: let it install its handler earlier, or reload it with a command"
+		}
 	}
 	logf("ERR", "the workload exited with code %d%s", w.code, advice)
 }

@@ -10,7 +10,7 @@ func TestAnExitSaysWhatToChange(t *testing.T) {
 	}{
 		"setsid sleep 777 & sleep 0.2": {0, "running in the background. A workload must stay in the foreground"},
 		"true":                         {0, "must keep running in the foreground"},
-		"kill -HUP $$":                 {129, "a signal that it has no handler for"},
+		"kill -HUP $$":                 {129, "a signal that it has no handler for. It was not ready yet"},
 		"echo oom_kill 1 >/sys/fs/cgroup/memory.events; kill -9 $$": {137, "raise workload.limits.memory, which is 64 MiB"},
 	} {
 		t.Run(test.log, func(t *testing.T) {

@@ -5,10 +5,35 @@ package main
 // the workload that handle them.
 
 import (
+	"os"
 	"slices"
 	"syscall"
 	"time"
 )
+
+// forwardedSignals has all signals but those that stop the container, the controlSignals, and those that are about this
+// process itself or that Go's runtime keeps; see docs/workloads/process.md.
+func forwardedSignals() []os.Signal {
+	signals := []os.Signal{
+		syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGABRT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGALRM, syscall.SIGCONT,
+		syscall.SIGTSTP, syscall.SIGTTIN, syscall.SIGTTOU, syscall.SIGXCPU, syscall.SIGVTALRM, syscall.SIGWINCH, syscall.SIGIO,
+		syscall.SIGPWR,
+	}
+	for signal := signalsByName["RTMIN"] + 1; signal <= signalsByName["RTMAX"]; signal++ {
+		if signal != leaveSignal && signal != reloadSignal {
+			signals = append(signals, signal)
+		}
+	}
+	return signals
+}
+
+// How long a program that catches every signal gets to install its own handlers, if its port is open and otherwise.
+const listeningGrace, startingGrace = 5 * time.Second, 30 * time.Second
+
+// mayBeStarting ends before the workload is ready, since a clustered program may need a reload for that, or to open its port.
+func mayBeStarting(age time.Duration, isPortOpen func() bool) bool {
+	return age < listeningGrace || age < startingGrace && !isPortOpen()
+}
 
 // signal passes on a signal such as SIGHUP. It keeps the signal for a starting workload that does not handle it yet.
 func (w *workload) signal(signal syscall.Signal) {
@@ -19,14 +44,32 @@ func (w *workload) signal(signal syscall.Signal) {
 		return
 	}
 	go func() {
-		for !isClosed(w.wasReady) && len(readProcessTree().handlersOf(w.pid, signal)) == 0 {
+		for w.isTooEarly(readProcessTree(), signal) {
 			if closesWithin(w.exited, quickInterval) {
 				return
 			}
 		}
 		w.keptSignals.Delete(signal)
-		w.deliver(signal)
+		// The processes may just have changed again.
+		w.signal(signal)
 	}()
+}
+
+// isTooEarly reports whether the signal could kill a workload that would handle it later.
+func (w *workload) isTooEarly(tree processTree, signal syscall.Signal) bool {
+	if isClosed(w.wasReady) {
+		return false
+	}
+	isPortOpen := func() bool { return w.Port != 0 && w.checkPort() == nil }
+	handlers := tree.handlersOf(w.pid, signal)
+	return len(handlers) == 0 || slices.ContainsFunc(handlers, func(pid int) bool {
+		if !tree.find(pid).handlesAll() {
+			return false
+		}
+		// Not since the workload's start: a script may run for long before it becomes that program.
+		since, _ := w.firstSeen.LoadOrStore(pid, time.Now())
+		return mayBeStarting(time.Since(since.(time.Time)), isPortOpen)
+	})
 }
 
 // deliver returns false if it is too early for the signal.
@@ -34,10 +77,10 @@ func (w *workload) deliver(signal syscall.Signal) bool {
 	tree := readProcessTree()
 	handlers := tree.handlersOf(w.pid, signal)
 	switch {
+	case w.isTooEarly(tree, signal):
+		return false
 	case len(handlers) > 0:
 		signalAll(handlers, signal)
-	case !isClosed(w.wasReady):
-		return false
 	case tree.find(w.pid).isShell:
 		logf("WARN", "no process of the workload handles the signal %d (%v); start its program with exec", signal, signal)
 	default:

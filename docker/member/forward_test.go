@@ -1,9 +1,13 @@
 package main
 
 import (
+	"fmt"
+	"os"
+	"os/signal"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // A program that takes its time to stop.
@@ -45,4 +49,51 @@ func TestAShellSurvivesASignalThatNothingHandles(t *testing.T) {
 	web.signal(syscall.SIGHUP)
 	web.awaitLog("no process of the workload handles the signal 1 (hangup)")
 	expectEqual(t, "the workload has exited", strings.Contains(web.log(), "exited"), false)
+}
+
+// runSlowProgram is a workload in Go that asks for a reload long before it handles one.
+func runSlowProgram() {
+	syscall.Kill(1, syscall.SIGHUP)
+	time.Sleep(2 * time.Second)
+	reloads := make(chan os.Signal, 1)
+	signal.Notify(reloads, syscall.SIGHUP)
+	for range reloads {
+		fmt.Println("reloaded")
+		os.WriteFile("/reloaded", nil, 0o644)
+	}
+}
+
+func TestAGoProgramSurvivesAnEarlySignalThatItNeedsToBecomeReady(t *testing.T) {
+	inSandbox(t)
+	web := newMember(t, "web", nil).withPort().joiningFirst(stageVariable + "=workload exec " + ownPath)
+	web.settings.CheckCommand, web.settings.MinUptime = []string{"test", "-e", "/reloaded"}, 0
+	web.listen(containerAddress)
+	web.start()
+	await(t, "the signal's effect", func() bool { return web.has("/reloaded") || !web.isRunning() })
+	expectText(t, web.log(), "\nreloaded\n")
+	web.awaitReadiness("")
+}
+
+func TestAProgramThatCatchesEverySignalGetsTimeToStart(t *testing.T) {
+	for _, test := range []struct {
+		age                  time.Duration
+		isPortOpen, mayStart bool
+	}{{4 * time.Second, true, true}, {6 * time.Second, true, false}, {29 * time.Second, false, true}, {31 * time.Second, false, false}} {
+		expectEqual(t, fmt.Sprint(test), mayBeStarting(test.age, func() bool { return test.isPortOpen }), test.mayStart)
+	}
+}
+
+func TestRareSignalsAreForwardedToo(t *testing.T) {
+	inSandbox(t)
+	signals := []syscall.Signal{syscall.SIGALRM, syscall.SIGCONT, syscall.SIGPWR, syscall.SIGTSTP, syscall.SIGTTIN, syscall.SIGABRT, 35, 37, 64}
+	script := ""
+	for _, signal := range signals {
+		script += fmt.Sprintf("trap 'echo got %d' %[1]d; ", signal)
+	}
+	web := newMember(t, "web", nil).withWorkload(script + "touch /running" + idle).start()
+	web.awaitFile("/running")
+	for _, signal := range signals {
+		web.signal(signal)
+		web.awaitLog(fmt.Sprintf("\ngot %d\n", signal))
+	}
 }

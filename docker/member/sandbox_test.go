@@ -23,8 +23,9 @@ const (
 	stageVariable = "SERF_TEST_STAGE"
 	// The only address of the sandbox that is not a loopback address, as a container has one.
 	containerAddress = "192.0.2.1"
-	// Ends a container's first process, and with it all others, like SIGKILL, but lets it write its coverage.
-	crashSignal = syscall.Signal(40)
+	// Ends a container's first process, and with it all others, like SIGKILL, but lets it write its coverage. It is not
+	// among the forwardedSignals.
+	crashSignal = syscall.SIGXFSZ
 	// The race detector would wait a second in each process that exits.
 	raceOptions = "GORACE=atexit_sleep_ms=0"
 )
@@ -39,6 +40,8 @@ func TestMain(m *testing.M) {
 	case "member":
 		exitOn(crashSignal)
 		main()
+	case "workload":
+		runSlowProgram()
 	case "enter":
 		panic(enterContainer(os.Args[1], os.Args[2:]))
 	}

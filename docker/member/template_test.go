@@ -43,6 +43,7 @@ func TestWhatTemplatesRender(t *testing.T) {
 		{`{{ range members }}{{ if eq (.Tag "dc") "" "eu west" }}{{ .Name }} {{ end }}{{ end }}`, "lb-1 web-1 ", nil},
 		{`{{ range members }}{{ with .Endpoint }}{{ . }} {{ end }}{{ end }}`, "10.0.0.1:80 10.0.0.2:81 ", nil},
 		{`{{ range allMembers }}{{ json (.Tag "dc") }}{{ end }}`, `"""eu west""us""it\u0027s"`, nil},
+		{`{{ range members "web" }}{{ slice .Name (len "web-") }} {{ end }}`, "1 2 ", nil},
 		{`{{ json self }}`, `{"Address":"10.0.0.9","Group":"lb","Name":"lb-1","Ready":true,"Tags":{"note":"a b","role":"lb"}}`, nil},
 		{`{{ range members "web" }}{{ .Tag "dc" }}{{ end }}`, "us", map[string]string{"web-1": `its tag "dc" is "eu west"`}},
 		{`{{ range members "web" }}{{ .Tag "weight" }}{{ end }}`, "5", map[string]string{"web-2": `it has no tag "weight"`}},

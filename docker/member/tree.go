@@ -61,6 +61,13 @@ func (p runningProcess) handles(signal syscall.Signal) bool {
 	return (p.caught|p.blocked)&bit != 0
 }
 
+// handlesAll is true of a Go program from its start. Its runtime lets SIGHUP end it all the same, until the program asks
+// for that signal, which the kernel does not show. The real-time signals stand for all, since no program has a use for each.
+func (p runningProcess) handlesAll() bool {
+	const realTime = ^uint64(1<<34 - 1)
+	return !p.isShell && (p.caught|p.blocked)&realTime == realTime
+}
+
 func (p runningProcess) blocks(signal syscall.Signal) bool {
 	return !p.isShell && p.blocked&(1<<(signal-1)) != 0
 }

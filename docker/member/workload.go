@@ -70,6 +70,8 @@ type workload struct {
 	wasReady chan struct{}
 	// The signals that wait for it to handle them.
 	keptSignals sync.Map
+	// When a signal first found a process that handlesAll, by process ID.
+	firstSeen sync.Map
 }
 
 func hasWorkload() bool { return os.Getenv(settingsVariable) != "" }

@@ -29,3 +29,7 @@ export function isCrashLooping(
 export function keepsExiting(restarts: number, initial = 0): boolean {
   return restarts >= 3 && restarts > initial + 1;
 }
+
+export function howOften(restarts: number): string {
+  return restarts > 1 ? `${restarts} times` : "once";
+}

@@ -12,7 +12,7 @@ import {
 import { commandType, containerType, hostAgentType } from "../naming/resourceTypes.ts";
 import { compareNames } from "../serf/members.ts";
 import { balancerGroup } from "../settings/apps/groups.ts";
-import { getsWorkloadVolumes } from "./data.ts";
+import { getsWorkloadVolumes, mountsIn } from "./data.ts";
 import {
   actionOf,
   changedProperties,
@@ -35,7 +35,7 @@ export interface MemberChange {
   readonly outcome: MemberOutcome;
   /** The settings and the drift that cause the change; empty only if the member stays. */
   readonly reasons: readonly string[];
-  /** Whether the member is replaced only after another one of its group serves again. Default: false. */
+  /** Whether the member is replaced only after another one of its group serves again, or leaves only after another one. Default: false. */
   readonly isNext?: boolean;
   /** The member's group, if that has a workload. */
   readonly workloadOf?: string;
@@ -79,6 +79,9 @@ export function memberChanges(
   );
   const byGroup = Map.groupBy(replaced, ({ name }) => groups.get(name));
   const next = [...byGroup.values()].flatMap((members) => members.slice(1));
+  // The members with volumes share one queue, whatever their group.
+  const queued = steps.filter(leavesWithVolumes).map(dockerNameOf);
+  next.push(...inLeavingOrder(changes.filter(({ name }) => queued.includes(name))).slice(1));
   return changes.map((change) => ({ ...change, isNext: next.includes(change) }));
 }
 
@@ -97,6 +100,11 @@ function withHostMoves(changes: readonly MemberChange[]): MemberChange[] {
 function serialMemberIn(step: PreviewStep): [name: string, group: string | undefined][] {
   const group = labelsIn(inputsOf(step)["labels"]).get(groupLabel);
   return group === balancerGroup || getsWorkloadVolumes(step) ? [[dockerNameOf(step), group]] : [];
+}
+
+function leavesWithVolumes(step: PreviewStep): boolean {
+  const isWorkload = labelsIn(inputsOf(step)["labels"]).has(workloadLabel);
+  return actionOf(step) === "delete" && isWorkload && mountsIn(step.oldState).length > 0;
 }
 
 function memberChange(step: PreviewStep, reloaded: ReloadedGroups): FoundChange | undefined {
@@ -222,7 +230,9 @@ export function rolloutSteps(
   const restarting = (role: string) =>
     withOutcome("restarts").filter((change) => change.role === role && !change.workloadOf);
   const joining = [...withOutcome("joins"), ...withOutcome("returns")];
-  const next = changes.filter(({ isNext }) => isNext).map((change) => [change]);
+  const nextWith = (outcome: MemberOutcome) =>
+    changes.filter((change) => change.outcome === outcome && change.isNext);
+  const next = inBatches(nextWith("restarts"), 1);
   const workloads = changes.filter(
     ({ outcome, workloadOf }) => outcome === "restarts" && workloadOf,
   );
@@ -240,7 +250,8 @@ export function rolloutSteps(
           ),
           ...inBatches(inLeavingOrder(withOutcome("leaves")), maxUnavailable),
         ];
-  return rollout.filter(({ length }) => length > 0);
+  const leavingNext = inBatches(inLeavingOrder(nextWith("leaves")), 1);
+  return [...rollout, ...leavingNext].filter(({ length }) => length > 0);
 }
 
 function inBatches<T>(items: readonly T[], size: number): T[][] {

@@ -1,6 +1,6 @@
 /** Failures of running workloads, apps, balancers and certificates. Both `status` and `drift` report them. */
 import { balancerStatus } from "../../../lib/apps/balancer/control.ts";
-import { isCrashLooping } from "../../../lib/docker/restarts.ts";
+import { howOften, isCrashLooping } from "../../../lib/docker/restarts.ts";
 import { runHealthCommand } from "../../../lib/apps/healthCommand.ts";
 import { instanceState } from "../../../lib/apps/instances.ts";
 import { latestRecord, readRecord } from "../../../lib/apps/releaseRecord.ts";
@@ -11,7 +11,12 @@ import {
   isOverdue,
 } from "../../../lib/apps/servers.ts";
 import { appRole, groupLabel, memberLabel, roleLabel } from "../../../lib/naming/labels.ts";
-import { hasWorkload, whyWorkloadIsNotReady } from "../../../lib/cluster/containers/readiness.ts";
+import { hasWorkload } from "../../../lib/cluster/containers/readiness.ts";
+import {
+  notRunning,
+  readWorkload,
+  type WorkloadState,
+} from "../../../lib/cluster/containers/workloadStates.ts";
 import { agentsAmong, type FoundContainer } from "../../../lib/docker/found.ts";
 import { engineTime } from "../../../lib/docker/engineInfo.ts";
 import { type DriftRow, engineRow } from "./rows.ts";
@@ -72,15 +77,23 @@ export async function unreadyWorkloads(
   containers: readonly FoundContainer[],
 ): Promise<UnhealthyInstance[]> {
   const members = agentsAmong(containers).filter(hasWorkload);
-  const exited = members
-    .filter(({ state }) => state === "restarting")
-    .map(({ name }) => ({ member: name, failure: "has exited, and Docker is restarting it" }));
-  const running = members.filter(({ isRunning }) => isRunning);
-  const found = await queryContainers(running, async (container) => {
-    const failure = (await whyWorkloadIsNotReady(container))?.replace(/^its workload /, "");
+  const restarting = members.filter(({ state }) => state === "restarting");
+  const running = members.filter(({ isRunning, state }) => isRunning && state !== "restarting");
+  const found = await queryContainers([...restarting, ...running], async (container) => {
+    const failure = await readWorkload(container).then(failureOf, () => "cannot be checked");
     return failure === undefined ? [] : [{ member: container.name, failure }];
   });
-  return [...exited, ...found.flat()];
+  return found.flat();
+}
+
+/** The exits come first: in a crash loop, the reason is only the step that the latest start has reached. */
+function failureOf({ reason, restarts, isCrashLooping }: WorkloadState): string | undefined {
+  const exited = restarts > 0 ? `has exited ${howOften(restarts)}` : "has exited";
+  if (reason === notRunning) return `${exited}, and Docker is restarting it`;
+  const failure = reason?.replace(/^its workload /, "");
+  if (failure === undefined)
+    return isCrashLooping ? `${exited}, and has only just been restarted` : undefined;
+  return restarts > 0 ? `${exited}, and now ${failure}` : failure;
 }
 
 function runningInstances(containers: readonly FoundContainer[]): FoundContainer[] {

@@ -125,6 +125,8 @@ export interface GroupStatus {
   readonly alive: number;
   /** How many of its workloads are ready. Default: it has none. */
   readonly ready?: number;
+  /** Its members with a workload that are not expected, as those that a failed `up` has added. Default: none. */
+  readonly unexpected?: number;
   readonly app: GroupApp | undefined;
 }
 
@@ -154,9 +156,12 @@ export function groupsOf(observed: ObservedMembers): GroupStatus[] {
   const serving = containers.filter(
     ({ isRunning, labels }) => isRunning && labels[roleLabel] === appRole,
   );
+  const others = containers.filter(
+    (container) => hasWorkload(container) && !expected.some(({ name }) => name === container.name),
+  );
   const groups = new Set([
     ...expected.map(({ tags }) => tags["role"] ?? ""),
-    ...serving.flatMap(({ labels }) => labels[groupLabel] ?? []),
+    ...[...serving, ...others].flatMap(({ labels }) => labels[groupLabel] ?? []),
   ]);
   return [...groups].map((group) => {
     const wanted = expected.filter(({ tags }) => tags["role"] === group);
@@ -171,6 +176,7 @@ export function groupsOf(observed: ObservedMembers): GroupStatus[] {
       ? servers?.filter(({ backend }) => backend === group)
       : undefined;
     const workloads = wanted.flatMap(({ name }) => workloadOf(observed, name) ?? []);
+    const unexpected = others.filter(({ labels }) => labels[groupLabel] === group).length;
     const hasInstances = instances.length > 0;
     const app = {
       images: [...new Set(instances.flatMap(({ labels }) => labels[appLabel] ?? []))],
@@ -183,6 +189,7 @@ export function groupsOf(observed: ObservedMembers): GroupStatus[] {
       expected: wanted.length,
       alive: wanted.filter(({ name }) => alive.has(name)).length,
       ...(workloads.length > 0 && { ready: workloads.filter(({ isReady }) => isReady).length }),
+      ...(unexpected > 0 && { unexpected }),
       app: hasInstances || groupServers !== undefined ? app : undefined,
     };
   });
@@ -191,9 +198,9 @@ export function groupsOf(observed: ObservedMembers): GroupStatus[] {
 /** The table that `npm run status` prints first. */
 export function groupRows(groups: readonly GroupStatus[]): string[][] {
   const ifWorkloads = (cell: string) => (groups.some((group) => "ready" in group) ? [cell] : []);
-  const rows = groups.map(({ group, alive, ready, expected, app }) => [
+  const rows = groups.map(({ group, alive, ready, expected, unexpected, app }) => [
     group,
-    `${alive} of ${expected}`,
+    `${alive} of ${expected}${unexpected ? `, and ${unexpected} more` : ""}`,
     ...ifWorkloads(ready === undefined ? "" : `${ready} of ${expected}`),
     app === undefined ? "" : app.images.join(", ") || "your own",
     ...[app?.running, app?.up, app?.rate].map((count) => String(count ?? "")),

@@ -141,7 +141,13 @@ export function statusNotes(status: Status, isUnderMaintenance: boolean): Note[]
     addNote(`The workload of ${member} ${failure}; ${ownCommand("logs", member)} shows its log.`);
   }
   for (const text of [...(status.schedulerErrors ?? []), ...jobs.flatMap(jobNotes)]) addNote(text);
-  for (const text of describeTemplateProblems(status.templateProblems ?? [])) addNote(text);
+  // The agent leaves with a workload that exits, which the note above has reported.
+  const templateProblems = (status.templateProblems ?? []).filter(
+    ({ member, reason }) =>
+      !/^the (agent|member) (is leaving|does not answer)/.test(reason) ||
+      !status.unready?.some((workload) => workload.member === member),
+  );
+  for (const text of describeTemplateProblems(templateProblems)) addNote(text);
   for (const text of peerNotes(status.peers ?? [])) addNote(text);
   if (waiting.length > 0) {
     const rows = waiting.map(({ member, address, port, status, check }) => [

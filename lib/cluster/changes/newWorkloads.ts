@@ -1,4 +1,5 @@
 /** Holds the workloads that an `up` has started to one rule: they must not restart before it ends. */
+import { howOften } from "../../docker/restarts.ts";
 import type { WorkloadStates } from "../containers/workloadStates.ts";
 
 export class NewWorkloads {
@@ -37,5 +38,5 @@ export class NewWorkloads {
 }
 
 export function describeExits(restarts: number): string {
-  return `its container exited ${restarts === 1 ? "once" : `${restarts} times`}`;
+  return `its container exited ${howOften(restarts)}`;
 }

@@ -114,11 +114,15 @@ export function reloadAgent(container: Member): Promise<void> {
 /** Precedes the agent's lines in a log that it shares with a workload; see docker/member/container.go. */
 const agentLogPrefix = "serf | ";
 
+/** What an agent logs when a client hangs up, or a member probes it; see checkAgent in docker/member/peers.go. */
+const routineErrors = /agent\.ipc: |remote state is not encrypted|invalid msgType \(255\)/;
+
 /** The last lines of a member's log. Of an agent beside a workload only errors count, since it has the last word. */
 export async function memberLog(engine: Engine, container: string): Promise<string> {
   const lines = (await containerLog(engine, container, 200)).split("\n");
   const isRelevant = (line: string) =>
-    !line.startsWith(agentLogPrefix) || /\[ERR|==> (Error|Failed|Invalid)/.test(line);
+    !line.startsWith(agentLogPrefix) ||
+    (/\[ERR|==> (Error|Failed|Invalid)/.test(line) && !routineErrors.test(line));
   return lines.filter(isRelevant).slice(-12).join("\n");
 }
 

@@ -3,6 +3,7 @@ import { EngineError } from "../../docker/api.ts";
 import type { Engine } from "../../docker/engine.ts";
 import { execute } from "../../docker/exec.ts";
 import type { FoundContainer } from "../../docker/found.ts";
+import { inspect } from "../../docker/inventory.ts";
 import { stateOf } from "../../docker/requests.ts";
 import { keepsExiting } from "../../docker/restarts.ts";
 import { containerMask } from "../../docker/secrets.ts";
@@ -15,6 +16,12 @@ import type { ClusterSettings } from "../../settings/types.ts";
 import { memberLog } from "./lifecycle.ts";
 
 type Container = Pick<FoundContainer, "name" | "engine">;
+
+interface Member {
+  readonly name: string;
+  /** Undefined if it has no container. */
+  readonly engine: Engine | undefined;
+}
 
 export function hasWorkload({ labels }: Pick<FoundContainer, "labels">): boolean {
   return workloadLabel in labels;
@@ -96,28 +103,48 @@ export async function awaitWorkloads(
     if (crashing.size > 0)
       throw new Error(`A workload keeps exiting.${await describeWorkloads(crashing)}`);
     waiting = waiting.filter((container) => failures.has(container));
-    const late = waiting
-      .map(({ labels }) => labels[groupLabel]!)
-      .find((group) => seconds > (timeouts[group] ?? 0));
+    const late = waiting.find(({ labels }) => seconds > (timeouts[labels[groupLabel]!] ?? 0));
     if (late === undefined) return;
+    const group = late.labels[groupLabel]!;
+    const advice = await adviceOnLateWorkload(group, late, failures.get(late)!);
     throw new Error(
-      `A workload is not ready after ${timeouts[late] ?? 0} s. ${adviceOnLateWorkload(late)}${await describeWorkloads(failures)}`,
+      `A workload is not ready after ${timeouts[group] ?? 0} s. ${advice}${await describeWorkloads(failures)}`,
     );
   };
   await poll(check, { until: () => waiting.length === 0, interval: pollInterval });
 }
 
-export function adviceOnLateWorkload(group: string): string {
+/** @param reason why that member of the group is not ready. */
+export async function adviceOnLateWorkload(
+  group: string,
+  { name, engine }: Member,
+  reason: string,
+): Promise<string> {
+  const failsCheck = /^its workload (does not accept|gives no|answers|fails) /.test(reason);
+  const mayNeedPeers = failsCheck && engine !== undefined && (await joinsLater({ name, engine }));
+  const isPortClosed = reason.startsWith("its workload does not accept");
   return (
-    `If it needs longer, raise groups.${group}.workload.startTimeout. If it waits for other members before it is ` +
-    "ready, set joinFirst there. It has to accept connections at `port` on all addresses."
+    `If it needs longer, raise groups.${group}.workload.startTimeout.` +
+    (mayNeedPeers
+      ? " If it waits for other members before it is ready, set joinFirst there."
+      : "") +
+    (isPortClosed ? " It has to accept connections at `port` on all addresses." : "")
   );
 }
 
-/** A line for each member and its reason, to append to an error. A member without an engine has no container. */
-export async function describeWorkloads(
-  failures: ReadonlyMap<{ readonly name: string; readonly engine: Engine | undefined }, string>,
-): Promise<string> {
+/** Whether a member is known to run without `joinFirst`. */
+async function joinsLater({ name, engine }: Container): Promise<boolean> {
+  try {
+    const { Config } = await inspect(engine, name);
+    return !Config.Env?.some((variable) => /^SERF_WORKLOAD=.*"joinFirst":true/.test(variable));
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw error;
+    return false;
+  }
+}
+
+/** A line for each member and its reason, to append to an error. */
+export async function describeWorkloads(failures: ReadonlyMap<Member, string>): Promise<string> {
   const descriptions = [...failures].map(async ([{ name, engine }, reason], index) => {
     const log = engine && index < maxLogs ? await memberLog(engine, name) : "";
     return `\n${name}: ${reason}.${log === "" ? "" : ` Its log ends:\n${quoted(log)}`}`;

@@ -20,6 +20,8 @@ export interface WorkloadState {
   readonly isCrashLooping: boolean;
 }
 
+export const notRunning = "its container is not running";
+
 /** By member. A member without a container has none. */
 export type WorkloadStates = ReadonlyMap<string, WorkloadState>;
 
@@ -32,7 +34,7 @@ export async function readWorkloads(
   const wanted = agents.filter(({ name }) => names.includes(name));
   await forEachParallel(wanted, maxParallelChecks, async (container) => {
     try {
-      states.set(container.name, await readState(container));
+      states.set(container.name, await readWorkload(container));
     } catch (error) {
       if (!(error instanceof EngineError && error.status === 404)) throw error;
     }
@@ -40,7 +42,7 @@ export async function readWorkloads(
   return states;
 }
 
-async function readState(container: FoundContainer): Promise<WorkloadState> {
+export async function readWorkload(container: FoundContainer): Promise<WorkloadState> {
   const { id, engine } = container;
   // A group that is getting its first workload still has plain agents.
   const checked = hasWorkload(container) ? await whyWorkloadIsNotReady(container) : undefined;
@@ -50,7 +52,7 @@ async function readState(container: FoundContainer): Promise<WorkloadState> {
   const startedAt = Date.parse(State.StartedAt);
   return {
     engine,
-    reason: isRunning ? checked : "its container is not running",
+    reason: isRunning ? checked : notRunning,
     isUnknown: isRunning && checked === uncheckable,
     restarts,
     isCrashLooping:

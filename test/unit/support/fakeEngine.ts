@@ -30,6 +30,9 @@ export interface FakeContainer {
   /** Why the engine could not start it. */
   error: string;
   restarts: number;
+  /** Default: long ago. */
+  startedAt?: string;
+  env?: readonly string[];
   restartPolicy: string;
   /** Its address on each network, by the network's name. */
   addresses: Record<string, string>;

@@ -79,6 +79,15 @@ describe("a restart", () => {
     expect(await up(groups)).toBeUndefined();
   });
 
+  test("that repeats fails an `up` without changes, also one that finds the member ready", async () => {
+    const groups = { web: web({ exitsAfter: 15 }, 1) };
+    await up(groups);
+    await vi.advanceTimersByTimeAsync(60_000);
+    while (model.isReady("web-1")) await vi.advanceTimersByTimeAsync(1000);
+    while (!model.isReady("web-1")) await vi.advanceTimersByTimeAsync(1000);
+    expect(await up(groups)).toMatch(/keeps exiting\.\nweb-1: .*exited \d times.*log of web-1/s);
+  });
+
   test("of a member that is new counts only once it has been ready", async () => {
     const slow = () => web({ startsIn: 40 });
     expect(await up({ early: web(exitsOnce(1)), slow: slow() })).toBeUndefined();

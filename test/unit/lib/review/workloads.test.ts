@@ -89,3 +89,22 @@ test("the upgrade is announced only when an image of an earlier version is repla
   expect(notes({ ref: "a", layout: imageLayout }, "replace")).toEqual([]);
   expect(notes({ ref: "a" }, "same")).toEqual([]);
 });
+
+test.each([undefined, 2])(
+  "with maxUnavailable %s, the members of a group with volumes leave one at a time",
+  (maxUnavailable) => {
+    const volumes = [{ containerPath: "/data", volumeName: "data" }];
+    const steps = [
+      member("same", "db", { name: "db-1", volumes }),
+      ...["db-2", "db-3", "db-4"].map((name) => member("delete", "db", { name, volumes })),
+      member("delete", "web", { name: "web-1" }),
+    ];
+    const { table } = memberSummary({ steps }, maxUnavailable);
+    expect(Object.fromEntries(table.slice(1).map(([name, , when]) => [name, when]))).toEqual({
+      "web-1": "step 1",
+      "db-4": "step 1",
+      "db-3": "step 2",
+      "db-2": "step 3",
+    });
+  },
+);

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { healthRows } from "../../../../../cli/support/drift/health.ts";
+import { healthRows, unreadyWorkloads } from "../../../../../cli/support/drift/health.ts";
 import {
   awaitWorkloads,
   readyTimeouts,
@@ -178,4 +178,45 @@ test("a workload that is not ready, or is being restarted, is drift", async () =
     { what: "workload of crashed", found: "has exited, and Docker is restarting it" },
     { what: "workload of closed", found: "does not accept connections at port 80" },
   ]);
+});
+
+test("a crash loop is drift in each of its phases, and its exits come first", async () => {
+  const startedAt = new Date().toISOString();
+  addWorkload("crashed", 0, { state: "restarting", restarts: 4 });
+  addWorkload("starting", 1, { restarts: 4, startedAt });
+  addWorkload("ready", 0, { restarts: 4, startedAt });
+  addWorkload("recovered", 0, { restarts: 4, startedAt: new Date(0).toISOString() });
+  expect(await unreadyWorkloads(await listContainers(engine, labels))).toEqual([
+    { member: "crashed", failure: "has exited 4 times, and Docker is restarting it" },
+    {
+      member: "starting",
+      failure: "has exited 4 times, and now does not accept connections at port 80",
+    },
+    { member: "ready", failure: "has exited 4 times, and has only just been restarted" },
+  ]);
+});
+
+test.each([
+  [closedPort, false, ["joinFirst", "`port`"]],
+  [closedPort, true, ["`port`"]],
+  ["its workload fails its checkCommand (exit code 1)", false, ["joinFirst"]],
+  ["its workload fails its checkCommand (exit code 1)", true, []],
+  ["its workload waits for db", false, []],
+])("the advice on %j with joinFirst %s names %j", async (reason, joinFirst, named) => {
+  const env = [`SERF_WORKLOAD=${JSON.stringify({ joinFirst })}`];
+  addWorkload("web", 0, { run: () => reason, env });
+  const { message } = (await wait().catch((error: unknown) => error)) as Error;
+  expect(message.match(/joinFirst|`port`/g) ?? []).toEqual(named);
+});
+
+test("the log in an error has the agent's errors, except those about a probe or a client", async () => {
+  const log = [
+    "serf | [ERR] agent.ipc: Failed to evaluate request: use of closed network connection",
+    "serf | [ERR] memberlist: failed to receive: encryption is configured but remote state is not encrypted from=10.9.0.3:1",
+    "serf | [ERR] memberlist: Received invalid msgType (255) from=10.9.0.3:1",
+    "serf | [ERR] agent: Error joining",
+    "unknown field",
+  ].join("\n");
+  addWorkload("web", Infinity, { log });
+  await expect(wait()).rejects.toThrow(/ends:\n.*Error joining\n {2}unknown field$/);
 });

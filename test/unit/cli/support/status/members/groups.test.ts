@@ -161,3 +161,30 @@ test("each host has its certificate, or the reason why it has none", () => {
   expect(screen).toMatch(/^ +new\.example +ordered$/m);
   expect(screen).toMatch(/balancer\.tls\.email[^]*^ +away\.example +none +connection refused$/m);
 });
+
+test("the table counts the workloads that a failed `up` has added", () => {
+  const containers = ["web-1", "web-2", "web-3", "db-1"].map((name) => ({
+    ...instance(name, ""),
+    name,
+    labels: { "serf.role": "joiner", "serf.group": name.split("-")[0]!, "serf.workload": "a:1" },
+  }));
+  const groups = groupsOf({ expected, members: expected, containers, servers: undefined });
+  expect(formatStatus("dev", { ...noStatus, groups })).toMatch(
+    /web +2 of 2, and 1 more +2 of 2\ndb +0 of 0, and 1 more$/,
+  );
+});
+
+test("a template is not blamed for a member whose workload has exited", () => {
+  const problem = (member: string, reason: string) =>
+    ({ member, target: `/${member}`, kind: "failed", reason }) as const;
+  const text = formatStatus("dev", {
+    ...noStatus,
+    unready: ["a", "b"].map((member) => ({ member, failure: "has exited" })),
+    templateProblems: [
+      problem("a", "the agent is leaving"),
+      problem("b", "its check fails"),
+      problem("c", "the agent is leaving"),
+    ],
+  });
+  expect(text.match(/(?<=The file )\S+/g)).toEqual(["/b", "/c"]);
+});
