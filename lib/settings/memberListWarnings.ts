@@ -2,11 +2,12 @@
 import type { Handler } from "./handlers.ts";
 import type { ClusterSettings } from "./types.ts";
 
-export function memberListWarnings({
-  groups,
-  handlers,
-}: Pick<ClusterSettings, "groups" | "handlers">): string[] {
+type Relevant = Pick<ClusterSettings, "groups" | "handlers" | "advertise" | "guests">;
+
+export function memberListWarnings(settings: Relevant): string[] {
+  const { groups, handlers } = settings;
   return [
+    ...unknownGroupWarnings(settings),
     ...handlers.flatMap((handler) => missedJoinWarning("", handler)),
     ...groups.flatMap(({ name, handlers: own = {}, workload }) => [
       ...Object.values(own).flatMap((handler) =>
@@ -29,4 +30,35 @@ function missedJoinWarning(prefix: string, { name, events }: Handler): string[] 
     `${prefix}handlers.${name} has the event member-join, but not member-update, so it misses a member that sets a tag ` +
       "right after it joins. Add member-update. To write a file from the member list, use a workload's templates instead.",
   ];
+}
+
+/** Guests and, with `advertise`, the members of other stacks can be in any group. */
+function unknownGroupWarnings({ groups, advertise, guests }: Relevant): string[] {
+  if (advertise !== undefined || guests.length > 0) return [];
+  const known = ["seed", "host", ...groups.map(({ name }) => name)];
+  return groups.flatMap(({ name, workload }) =>
+    (workload?.templates ?? []).flatMap(({ target, text }) =>
+      [...new Set(groupsNamedIn(text))]
+        .filter((group) => !known.includes(group))
+        .map(
+          (group) =>
+            `groups.${name}.workload.templates.${target} lists the members of ${JSON.stringify(group)}, but the stack has ` +
+            `no such group. Its groups are ${known.join(", ")}.`,
+        ),
+    ),
+  );
+}
+
+/** The string literals that directly follow `members` or `allMembers` in the actions of a template. */
+function groupsNamedIn(template: string): string[] {
+  const actions = template.match(/\{\{.*?\}\}/gs) ?? [];
+  const tokens = actions.flatMap(
+    (action) => action.match(/\/\*.*|"(?:\\.|[^"\\])*"|`[^`]*`|[$\w]+|\S/gs) ?? [],
+  );
+  let isArgument = false;
+  return tokens.flatMap((token) => {
+    if (isArgument && /^["`]/.test(token)) return [token.slice(1, -1)];
+    isArgument = token === "members" || token === "allMembers";
+    return [];
+  });
 }

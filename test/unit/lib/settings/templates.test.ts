@@ -5,6 +5,8 @@ import { errorLike, place, settingsErrorsOf } from "../../support/settings.ts";
 
 const texts: Readonly<Record<string, string>> = {
   "a.tmpl": "\ufeff{{ self.Name }}",
+  "groups.tmpl": `members "text" {{/* members "comment" */}}{{ members "lb" "seed" "host" "wbe" }}
+    {{- range (allMembers "wbe" \`bd\`).Names }}{{ printf "members %s" "x" }}{{ end }}`,
   "large.tmpl": "x".repeat(70_000),
 };
 const facts = { ...place, readText: (path: string) => texts[path] };
@@ -64,4 +66,19 @@ test.for([
   expect(memberListWarnings(parseSettings(configOf(workload, { handlers }), facts))).toEqual(
     warning ? [expect.stringMatching(warning)] : [],
   );
+});
+
+test("a template that names an unknown group gets a warning, unless other agents can join", () => {
+  const config = configOf({ templates: { "/a": { source: "groups.tmpl" } }, joinFirst: true });
+  const warningsWith = (more: object) =>
+    memberListWarnings(parseSettings({ ...config, ...more }, facts));
+  expect(warningsWith({})).toEqual(
+    ["wbe", "bd"].map(
+      (name) =>
+        `groups.lb.workload.templates./a lists the members of "${name}", but the stack has no such group. ` +
+        "Its groups are seed, host, joiner, lb.",
+    ),
+  );
+  expect(warningsWith({ guests: '["laptop"]' })).toEqual([]);
+  expect(warningsWith({ advertise: "192.0.2.1" })).toEqual([]);
 });
