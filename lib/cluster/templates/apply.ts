@@ -45,16 +45,20 @@ export async function awaitTemplates(only: Engine, input: TemplatesInput): Promi
     interval: 500,
   });
   const current = reports.filter(isCurrent);
-  const sentences = describeTemplateProblems(current.flatMap(({ problems }) => problems));
+  const problems = current.flatMap((report) => report.problems);
   const silent = members.filter((name) => !current.some(({ member }) => member === name));
   if (silent.length === 0 && current.every(isApplied)) {
-    for (const sentence of sentences) printNote(sentence);
+    for (const sentence of describeTemplateProblems(problems)) printNote(sentence);
     return;
   }
+  // Members that are left out can explain only why their own file is not up to date.
+  const outdated = new Set(
+    problems.filter(({ kind }) => kind !== "incomplete").map(({ target }) => target),
+  );
   throw new Error(
     [
       `${setting}.templates has not been applied.`,
-      ...sentences,
+      ...describeTemplateProblems(problems.filter(({ target }) => outdated.has(target))),
       ...(silent.length > 0 && !current.some(hasFailed)
         ? [`${silent.join(", ")} did not apply it within ${startTimeout} s (setting startTimeout).`]
         : []),

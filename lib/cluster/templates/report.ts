@@ -77,9 +77,11 @@ export async function findTemplateProblems(
   return (await readTemplateReports(members)).flatMap(({ problems }) => problems);
 }
 
-/** A sentence for each problem, in which the members with the same one are together. */
+/** A sentence for each problem, in which the members with the same one are together. Failures come first. */
 export function describeTemplateProblems(problems: readonly TemplateProblem[]): string[] {
-  const same = Map.groupBy(problems, ({ target, reason }) => `${target} ${reason}`);
+  const order = ["failed", "waiting", "incomplete"];
+  const sorted = problems.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
+  const same = Map.groupBy(sorted, ({ target, reason }) => `${target} ${reason}`);
   return [...same.values()].map(([first, ...others]) => {
     const { member, target, kind, reason } = first!;
     const place = others.length === 0 ? member : `${member} and ${others.length} more`;

@@ -63,6 +63,24 @@ test.for([
   expect(Date.now()).toBe(seconds * 1000);
 });
 
+test("a failure comes first, and only its file's missing members follow", async () => {
+  const other = { ...problem("incomplete", "web-1"), target: "/other" };
+  const answer = () =>
+    report("new", other, problem("incomplete", "web-2"), problem("waiting", "too few"), {
+      ...problem("failed", "no"),
+      target: "/z",
+    });
+  await expect(wait(engineWith(applied, answer))).rejects.toThrow(
+    [
+      "lb.templates has not been applied.",
+      "The file /z in lb-2 is not up to date: no.",
+      "The file /a.cfg in lb-2 is not up to date: too few.",
+      "The file /a.cfg in lb-2 leaves out web-2.",
+      "These members keep",
+    ].join("\n"),
+  );
+});
+
 test("`status` and `drift` report what the groups with templates say, and a member that does not answer", async () => {
   const engine = engineWith(
     applied,
