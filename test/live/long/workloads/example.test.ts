@@ -1,72 +1,89 @@
-import { readFileSync } from "node:fs";
+import { chmodSync, readFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
-import { pause } from "../../../../lib/host/run.ts";
 import { docker } from "../../../support/docker.ts";
 import { ask } from "../../support/ask.ts";
 import { containersOf, fieldOf, remainsOf } from "../../support/inspect.ts";
 import { projectWith } from "../../support/stack.ts";
+import { failuresDuring, hostileWeb } from "./exampleClients.ts";
 import { renderedConfig, useLocalBaseImages, withLocalHaproxy } from "./exampleImages.ts";
 
 // The example of the README: HAProxy's servers follow the membership. The tests run in order.
 
 const stack = "e2e-haproxy";
-const port = 18_801;
+const [port, releasedPort] = [18_801, 18_841];
 const example = readFileSync("examples/stacks/Pulumi.haproxy.yaml", "utf8");
 const template = "examples/haproxy/haproxy.cfg.tmpl";
 const lb = `serf-${stack}-lb-1`;
 
 const project = projectWith({ [stack]: {} }, { isUp: false, timeout: 600_000 });
 
-beforeAll(() => useLocalBaseImages(project));
+beforeAll(async () => {
+  await useLocalBaseImages(project);
+  // Neither the clients nor HAProxy retry, so a request to a stopped server fails.
+  project.write(template, project.read(template).replace("retries 2", "retries 0"));
+  project.write("slow", "#!/bin/sh\nexec sleep 30\n");
+  chmodSync(project.path("slow"), 0o755);
+});
 
-async function deploy(
-  count: number,
-  more: object = {},
-  web: object = {},
-  balancer: object = {},
-): Promise<string> {
+const clients = Array<string>(2).fill(`127.0.0.1:${port}`);
+
+/** The load balancer in the README of 0.3.0. */
+const released = {
+  count: 1,
+  workload: { build: "examples/haproxy/lb", port: 80, ports: [`${releasedPort}:80`] },
+  handlers: { reconfigure: ["member-join", "member-leave", "member-failed"] },
+};
+
+/** Settings beside the example's. */
+interface Changes {
+  readonly web?: object;
+  readonly balancer?: object;
+  readonly groups?: object;
+}
+
+/** The load balancer's agent is always busy with a handler. */
+async function deploy(count: number, { web, balancer, groups }: Changes = {}): Promise<string> {
   const { config } = parse(await withLocalHaproxy(example.replace("8080:", `${port}:`))) as {
     config: { "serf:groups": Record<"web" | "lb", { workload: object }> };
   };
-  const groups = config["serf:groups"];
-  const workload = { ...groups.web.workload, ...web };
-  const changed = { ...groups.lb, workload: { ...groups.lb.workload, ...balancer } };
-  project.configure(stack, { groups: { lb: changed, web: { count, workload } }, ...more });
+  const declared = config["serf:groups"];
+  const files = { "/etc/serf/handlers/slow": "./slow" };
+  project.configure(stack, {
+    maxUnavailable: 1,
+    groups: {
+      lb: {
+        ...declared.lb,
+        workload: { ...declared.lb.workload, files, ...balancer },
+        handlers: { slow: { on: ["member-join", "member-update", "member-leave"], timeout: 60 } },
+      },
+      web: { count, tags: hostileWeb.tags, workload: { ...declared.web.workload, ...web } },
+      ...groups,
+    },
+  });
   return await project.succeed("start", "--stack", stack);
+}
+
+const hostile = { command: hostileWeb.command };
+
+const soon = { timeout: 40_000, interval: 500 };
+
+async function answersAt(port: number): Promise<string[]> {
+  const answers = new Set<string>();
+  for (let request = 0; request < 12; request++) answers.add((await ask(port)).text);
+  return [...answers].sort();
 }
 
 /** Expects HAProxy to have exactly these servers, and to send requests to each. */
 async function expectServers(...indices: number[]): Promise<void> {
   const observe = async () => {
     const config = await docker(["exec", lb, "cat", renderedConfig]);
-    const answers = new Set<string>();
-    for (let request = 0; request < 12; request++) answers.add((await ask(port)).text);
-    return { configured: config.match(/web-\d+/g), answers: [...answers].sort() };
+    return { configured: config.match(/web-\d+|evil/g), answers: await answersAt(port) };
   };
   const names = indices.map((index) => `web-${index}`);
   await expect
-    .poll(observe, { timeout: 40_000, interval: 500 })
+    .poll(observe, soon)
     .toEqual({ configured: names, answers: names.map((name) => `Hello from ${name}`) });
-}
-
-/** Runs a change under clients that never retry. HAProxy does not either, so a request to a stopped server fails. */
-async function failuresDuring(change: () => Promise<unknown>): Promise<string[]> {
-  const failures: string[] = [];
-  const state = { isOver: false, requests: 0 };
-  const client = async () => {
-    while (!state.isOver) {
-      const answer = await ask(port).then(({ status }) => String(status), String);
-      state.requests++;
-      if (answer !== "200") failures.push(answer);
-      await pause(20);
-    }
-  };
-  const clients = [client(), client()];
-  await change().finally(() => (state.isOver = true));
-  await Promise.all(clients);
-  expect(state.requests).toBeGreaterThan(100);
-  return failures;
 }
 
 test("the stack file has at most 25 lines, and is the one in the documents", () => {
@@ -78,22 +95,39 @@ test("the stack file has at most 25 lines, and is the one in the documents", () 
   expect(parse(example)).toMatchObject({ config: { "serf:groups": parse(excerpt!) as object } });
 });
 
-test("HAProxy gets two servers, and then four, and is not replaced for that", async () => {
-  project.write(template, project.read(template).replace("retries 2", "retries 0"));
-  await deploy(2);
+test("HAProxy gets two servers, as does the load balancer of 0.3.0", async () => {
+  await deploy(2, { groups: { released } });
   await expectServers(1, 2);
+  await expect
+    .poll(() => answersAt(releasedPort), soon)
+    .toEqual(["Hello from web-1", "Hello from web-2"]);
   await project.expectNoChange(stack);
+});
+
+test("no request fails in a rolling change", async () => {
   const before = await containersOf(stack);
-  expect(await failuresDuring(() => deploy(4))).toEqual([]);
-  await expectServers(1, 2, 3, 4);
+  expect(await failuresDuring(clients, () => deploy(2, { web: hostile }))).toEqual([]);
+  const after = await containersOf(stack);
+  const replaced = Object.keys(after).filter((name) => after[name] !== before[name]);
+  expect(replaced.sort()).toEqual([1, 2].map((index) => `serf-${stack}-web-${index}`));
+  await expectServers(1, 2);
+});
+
+test("no request fails in scaling up to six servers with hostile tags, and HAProxy is not replaced for that", async () => {
+  const before = await containersOf(stack);
+  expect(await failuresDuring(clients, () => deploy(6, { web: hostile }))).toEqual([]);
+  await expectServers(1, 2, 3, 4, 5, 6);
   expect(await containersOf(stack)).toMatchObject(before);
+  const members = await docker(["exec", lb, "serf", "members"]);
+  expect(members.match(/server evil/g)).toHaveLength(6);
+  expect(await docker(["top", lb])).toContain("handle slow");
 });
 
 test("it drops a killed container without an `up`, and takes it back when it runs again", async () => {
   await docker(["kill", `serf-${stack}-web-3`]);
-  await expectServers(1, 2, 4);
+  await expectServers(1, 2, 4, 5, 6);
   await docker(["start", `serf-${stack}-web-3`]);
-  await expectServers(1, 2, 3, 4);
+  await expectServers(1, 2, 3, 4, 5, 6);
 });
 
 test("a member whose workload is killed leaves, and returns by itself", async () => {
@@ -104,33 +138,21 @@ test("a member whose workload is killed leaves, and returns by itself", async ()
   const leftAndJoined = new RegExp(`EventMemberLeave: ${web} [^]*EventMemberJoin: ${web} `);
   await expect.poll(seen, { timeout: 40_000 }).toMatch(leftAndJoined);
   expect(await fieldOf(web, "RestartCount")).toBe("1");
-  await expectServers(1, 2, 3, 4);
+  await expectServers(1, 2, 3, 4, 5, 6);
 });
 
 test("no request fails in scaling down to one", async () => {
-  expect(await failuresDuring(() => deploy(1))).toEqual([]);
+  expect(await failuresDuring(clients, () => deploy(1, { web: hostile }))).toEqual([]);
   await expectServers(1);
-});
-
-test("no request fails in a rolling change", async () => {
-  await deploy(2, { maxUnavailable: 1 });
-  await expectServers(1, 2);
-  const before = await containersOf(stack);
-  const change = () => deploy(2, { maxUnavailable: 1 }, { environment: { VERSION: "2" } });
-  expect(await failuresDuring(change)).toEqual([]);
-  const after = await containersOf(stack);
-  const replaced = Object.keys(after).filter((name) => after[name] !== before[name]);
-  expect(replaced.sort()).toEqual([1, 2].map((index) => `serf-${stack}-web-${index}`));
-  await expectServers(1, 2);
 });
 
 test("a changed template replaces no member, and a bad one changes nothing", async () => {
   const good = project.read(template);
   const before = await containersOf(stack);
   const rendered = () => docker(["exec", lb, "cat", renderedConfig]);
-  const failures = await failuresDuring(async () => {
+  const failures = await failuresDuring(clients, async () => {
     project.write(template, good.replace(".Endpoint", ".Endpiont"));
-    const unknownField = `${template}: line 21:24: there is no field .Endpiont`;
+    const unknownField = `${template}: line 22:24: there is no field .Endpiont`;
     expect(await project.exit(1, "preview", "--stack", stack)).toContain(unknownField);
     expect(await project.exit(1, "start", "--stack", stack)).toContain(unknownField);
 
@@ -152,14 +174,16 @@ test("a changed template replaces no member, and a bad one changes nothing", asy
   expect(await containersOf(stack)).toEqual(before);
 });
 
-test("a load balancer is replaced together with a template that the old one refuses, and never answers 503", async () => {
+test("a load balancer is replaced together with a template that the old one refuses, is restarted, and never answers 503", async () => {
   project.write(template, project.read(template).replace(/maxconn \d+/, 'maxconn "$CONNECTIONS"'));
   const environment = { CONNECTIONS: "800" };
-  const change = () =>
-    deploy(2, { maxUnavailable: 1 }, { environment: { VERSION: "2" } }, { environment });
-  expect(await failuresDuring(change)).not.toContain("503");
+  const failures = await failuresDuring(clients, async () => {
+    await deploy(1, { web: hostile, balancer: { environment } });
+    await docker(["restart", lb], 60_000);
+    await expect.poll(() => answersAt(port).catch(String), soon).toEqual(["Hello from web-1"]);
+  });
+  expect(failures.filter((failure) => / \d{3}$/.test(failure))).toEqual([]);
   expect(await docker(["exec", lb, "cat", renderedConfig])).toContain("$CONNECTIONS");
-  await expectServers(1, 2);
 });
 
 test("a member takes at most 15 MB more than its workload alone", async () => {

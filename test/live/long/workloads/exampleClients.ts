@@ -1,0 +1,48 @@
+/** What the HAProxy example has to withstand. */
+import { expect } from "vitest";
+import { pause } from "../../../../lib/host/run.ts";
+
+/** Serf turns the join of such a server into an update, and one of its tags would be a line of HAProxy's configuration. */
+export const hostileWeb = {
+  tags: { dc: "eu west" },
+  command: [
+    "sh",
+    "-c",
+    `(sleep 1; serf tags -set "$0") & exec nginx -g 'daemon off;'`,
+    "note=a\n  server evil 127.0.0.1:1",
+  ],
+};
+
+/**
+ * Runs a change under clients that open a connection for each request and never retry, and returns their failures.
+ *
+ * @param addresses the `host:port` for each client.
+ */
+export async function failuresDuring(
+  addresses: readonly string[],
+  change: () => Promise<unknown>,
+): Promise<string[]> {
+  const failures: string[] = [];
+  const state = { isOver: false, requests: 0 };
+  const client = async (address: string) => {
+    while (!state.isOver) {
+      const answer = await statusAt(address).catch((error: Error) => String(error.cause ?? error));
+      state.requests++;
+      if (answer !== "200") failures.push(`${new Date().toISOString()} ${address} ${answer}`);
+      await pause(20);
+    }
+  };
+  const clients = addresses.map(client);
+  await change().finally(() => (state.isOver = true));
+  await Promise.all(clients);
+  console.log(`${failures.length} of ${state.requests} requests have failed`);
+  expect(state.requests).toBeGreaterThan(100);
+  return failures;
+}
+
+async function statusAt(address: string): Promise<string> {
+  const options = { headers: { connection: "close" }, signal: AbortSignal.timeout(20_000) };
+  const response = await fetch(`http://${address}`, options);
+  await response.text();
+  return String(response.status);
+}
