@@ -77,7 +77,7 @@ async function leavesWith(traits: readonly string[]): Promise<number> {
   };
   await removeAgentsUsingVolume(engine, input, () => Promise.resolve());
   expect(engine.containers).toEqual([]);
-  return engine.requests.filter((request) => request.includes("/stop?")).length;
+  return engine.requests.filter((request) => /\/stop\b/.test(request)).length;
 }
 
 test.each(Object.keys(needALeave))("in a destroy the members leave for %s", async (trait) => {
