@@ -7,6 +7,7 @@ import { haproxyImage } from "../../support/baseImages.ts";
 import { describeUnless } from "../../support/describeUnless.ts";
 import { whyHostsUnavailable } from "../../support/hosts/site.ts";
 import { debian, provideDebian } from "../workloads/debian.ts";
+import { failuresDuring, hostileWeb } from "../workloads/exampleClients.ts";
 import {
   renderedConfig,
   useLocalBaseImages,
@@ -16,13 +17,20 @@ import { census, type Machine, machines, stack, suspicions } from "./machines.ts
 
 // Two stacks of the same name each run the HAProxy example, and a third machine has a plain agent. The tests run in order.
 
+/** Inserts or deletes the rule with which a machine drops 5 % of another's packets. */
+function dropFrom(source: Machine, receiver: Machine, action: string): Promise<string> {
+  const share = ["--match", "statistic", "--mode", "random", "--probability", "0.05"];
+  const rule = ["PREROUTING", "--table", "raw", "--source", source.address, ...share, "-j", "DROP"];
+  return receiver.host.run("iptables", [action, ...rule]);
+}
+
 describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
   const { a, b, laptop } = machines(1, async () => {
     await provideDebian();
     return [debian, await haproxyImage()];
   });
   const key = newKey();
-  let groups: object;
+  let groups: Record<"web" | "lb", { workload: object }>;
   // Only one side needs to know the other.
   const configOf = (machine: Machine) => ({ groups, ...(machine === b && { peers: [a.peer] }) });
   const whole = {
@@ -65,12 +73,17 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
   const serversAt = (...hosts: Machine[]) =>
     hosts.flatMap(({ address }) => [`${address}:25005`, `${address}:25007`]);
 
+  // Each member is restarted for this option, and Serf forgets what has left, as it does after a day.
+  const rolled = { maxUnavailable: 1, agent: { tombstone_timeout: "1s" } };
+
   afterEach(() => Promise.all([a.host.heal(), b.host.heal()]));
 
   beforeAll(async () => {
     const example = readFileSync("examples/stacks/Pulumi.haproxy.yaml", "utf8");
-    const { config } = parse(await withLocalHaproxy(example)) as { config: Record<string, object> };
-    groups = config["serf:groups"]!;
+    const { config } = parse(await withLocalHaproxy(example)) as {
+      config: { "serf:groups": typeof groups };
+    };
+    groups = config["serf:groups"];
     for (const machine of [a, b]) await useLocalBaseImages(machine.project);
   });
 
@@ -240,12 +253,7 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
       // The members that were healed a moment ago may still refute.
       await pause(5000);
       const since = new Date();
-      // Each member is restarted for this option, and Serf forgets what has left, as it does after a day.
-      await changed.deploy({
-        ...configOf(changed),
-        maxUnavailable: 1,
-        agent: { tombstone_timeout: "1s" },
-      });
+      await changed.deploy({ ...configOf(changed), ...rolled });
       expect((await ids()).filter((id) => previousIds.includes(id))).toEqual([]);
       await expectWhole();
       await changed.stopEngine();
@@ -263,12 +271,42 @@ describeUnless(whyHostsUnavailable(), "one cluster across machines", () => {
     },
   );
 
+  test("at 5 % packet loss, no request fails while servers with hostile tags are rolled, and scale to six and to one", async () => {
+    const balancers = (await laptop.members()).filter(({ tags }) => tags["role"] === "lb");
+    const clients = balancers.map(({ tags }) => tags["endpoint"]!);
+    const workload = { ...groups.web.workload, command: hostileWeb.command };
+    const scaleTo = async (count: number) => {
+      const web = { count, tags: hostileWeb.tags, workload };
+      await a.deploy({ ...rolled, groups: { ...groups, web } });
+      const own = (await at(a)).filter(({ tags }) => tags["role"] === "web");
+      const servers = [...own.map(({ tags }) => tags["endpoint"]), ...serversAt(b)].sort();
+      expect(servers).toHaveLength(count + 2);
+      for (const machine of [a, b])
+        await expect.poll(() => serversOf(machine), soon).toEqual(servers);
+    };
+    const loss = (action: string) => Promise.all([dropFrom(a, b, action), dropFrom(b, a, action)]);
+    await loss("--insert");
+    try {
+      expect(await failuresDuring(clients, () => scaleTo(6).then(() => scaleTo(1)))).toEqual([]);
+      const rules = await b.host.run("iptables", [
+        "--table",
+        "raw",
+        "--list",
+        "--verbose",
+        "--numeric",
+      ]);
+      expect(rules).toMatch(/^ *[1-9].* DROP .*statistic/m);
+    } finally {
+      await loss("--delete");
+    }
+  });
+
   test("a destroy leaves its members as left, and the other stack previews no change", async () => {
     await a.project.succeed("stop", "--yes");
     const rest = { ...whole, [`${a.address} alive`]: undefined };
     await expect
       .poll(async () => census(await laptop.members()), soon)
-      .toEqual({ ...rest, [`${a.address} left`]: 5 });
+      .toEqual({ ...rest, [`${a.address} left`]: 9 });
     expect(alive(await b.members())).toEqual(rest);
     await b.project.expectNoChange(stack);
   });

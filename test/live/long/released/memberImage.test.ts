@@ -165,7 +165,8 @@ describe("a cluster of 0.3.0 with a workload and an app", () => {
   beforeAll(() => installReleasedTools(releasedWithWorkloads), installTimeout);
 
   const stack = "e2e-released-workload";
-  const groups = { web, own: { count: 1, workload: { build: "./examples/web", port: 8000 } } };
+  const workload = { build: "./examples/web", port: 8000 };
+  const groups = { web, own: { count: 2, workload } };
   const project = projectWith(
     { [stack]: { maxUnavailable: 1, groups } },
     { isUp: false, timeout: 850_000 },
@@ -178,18 +179,34 @@ describe("a cluster of 0.3.0 with a workload and an app", () => {
     await command("start");
     await inApp(stack, "echo rows > /data/table");
     updateWithImage(project);
+    // The first new member needs the endpoint of one of 0.3.0.
+    project.write("own.tmpl", '{{ (members "own" | atLeast 1).Endpoints | join " " }}');
+    const templates = { "/var/lib/serf/own": { source: "./own.tmpl" } };
+    const own = { count: 2, workload: { ...workload, joinFirst: true, templates } };
+    project.configure(stack, { maxUnavailable: 1, groups: { web, own } });
   }, 900_000);
 
-  test("gets new members one at a time, and keeps every other container, its data, key and addresses", async () => {
+  test("gets a template and new members one at a time, and keeps every other container, its data, key and addresses", async () => {
     const [kept, before] = [await keptOf(stack), await containersOf(stack)];
-    expectRollingUpgrade(await command("start"), 4);
-    expect(await keptOf(stack)).toEqual(kept);
+    expectRollingUpgrade(await command("start"), 5);
+    const isOwn = ({ name }: { name: string }) => name.includes("-own-");
+    const members = kept.members.map((member) => {
+      const added = { endpoint: `${member.address}:8000`, ready: "true" };
+      return { ...member, tags: { ...member.tags, ...(isOwn(member) && added) } };
+    });
+    expect(await keptOf(stack)).toEqual({ ...kept, members });
+    const endpoints = members.filter(isOwn).map(({ tags }) => tags.endpoint);
+    await expect
+      .poll(() => docker(["exec", `serf-${stack}-own-1`, "cat", "/var/lib/serf/own"]), {
+        timeout: 10_000,
+      })
+      .toBe(endpoints.join(" "));
     const after = await containersOf(stack);
     const changed = Object.keys({ ...before, ...after }).filter(
       (name) => after[name] !== before[name],
     );
     expect(changed.toSorted()).toEqual(
-      ["own-1", "seed", "web-1"].map((name) => `serf-${stack}-${name}`),
+      ["own-1", "own-2", "seed", "web-1"].map((name) => `serf-${stack}-${name}`),
     );
     await project.expectNoChange(stack);
   });
