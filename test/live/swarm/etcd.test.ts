@@ -33,11 +33,12 @@ describeUnless(whyHostsUnavailable(), "etcd on three engines", () => {
   }
 
   beforeAll(async () => {
-    useEtcdImage(project, await bed.publish(await provideEtcd(), "etcd"));
-    // Else each engine would have to compile it for the backup.
-    const archive = project.path("attributes.tar");
-    await docker(["save", "--output", archive, await attributesImage()], 60_000);
-    for (const engine of bed.engines) await engine.docker(["load", "--input", archive]);
+    const image = await provideEtcd();
+    useEtcdImage(project, image);
+    // Without the second image, each engine would have to compile it for the backup.
+    const archive = project.path("images.tar");
+    await docker(["save", "--output", archive, image, await attributesImage()], 120_000);
+    for (const engine of bed.engines) await engine.docker(["load", "--input", archive], 120_000);
   });
 
   test("each engine gets a member", async () => {
