@@ -63,8 +63,8 @@ export async function planStack<Plan, Chosen extends Topology>(
   const topology = chooseTopology(settings);
   for (const warning of advertiseWarnings(settings)) void pulumi.log.warn(warning);
   for (const warning of localFileWarnings(settings)) void pulumi.log.warn(printable(warning));
+  for (const warning of memberListWarnings(settings)) void pulumi.log.warn(warning);
   if (pulumi.runtime.isDryRun()) {
-    for (const warning of memberListWarnings(settings)) void pulumi.log.warn(warning);
     for (const note of outsideSourceNotes(settings)) {
       void pulumi.log.info(note);
       recordFact({ kind: "outsideSource", note });

@@ -146,3 +146,12 @@ test("a preview warns about a workload's local files", async () => {
   await deploy({ config: { groups }, preview: true });
   expect(warn).toHaveBeenCalledWith(expect.stringMatching(/^groups.web.workload.envFile .* URL/));
 });
+
+test("an `up` without a preview warns of a template's misspelt group", async () => {
+  const source = join(temporaryFolder(), "a.tmpl");
+  writeFileSync(source, '{{ members "wbe" | json }}');
+  const warn = vi.spyOn(pulumi.log, "warn").mockResolvedValue(undefined);
+  onTestFinished(() => warn.mockRestore());
+  await deployWith({ workload: { ...workload, joinFirst: true, templates: { "/a": { source } } } });
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('lists the members of "wbe"'));
+});
