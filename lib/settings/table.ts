@@ -1,7 +1,8 @@
 /** All settings. `npm run generate` writes their descriptions into Pulumi.yaml and the documentation. */
 import { allowedEngineHosts } from "../docker/host.ts";
 import { allowedSubnets, isAddress, planSubnet } from "../docker/subnet.ts";
-import { allowedGuests, gossipPort as agentPort, isGuestName, profiles } from "../serf/config.ts";
+import { gossipPort as agentPort, profiles } from "../serf/config.ts";
+import { allowedGuests, isGuestName } from "../serf/guests.ts";
 import { advertiseSettings, loopback } from "./advertise.ts";
 import { agentSetting } from "./agent.ts";
 import { auto, portPools, rangeOf, subnetPool } from "./allocate.ts";

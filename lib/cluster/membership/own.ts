@@ -6,7 +6,8 @@
  */
 import type { FoundContainer } from "../../docker/found.ts";
 import { memberNameLabel } from "../../naming/labels.ts";
-import { gossipPort, nodeNameIn, withoutGuests } from "../../serf/config.ts";
+import { gossipPort, nodeNameIn } from "../../serf/config.ts";
+import { withoutGuests } from "../../serf/guests.ts";
 import type { ListedMember, Member } from "../../serf/members.ts";
 import { readRunningAgent } from "../../serf/process.ts";
 

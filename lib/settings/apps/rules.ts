@@ -4,7 +4,7 @@ import { dynamicCapacity, prefixFor } from "../../docker/subnet.ts";
 import { assignment, byUsage, configCommand, unsetAdvice } from "../../host/advice.ts";
 import { joinerId } from "../../naming/names.ts";
 import { unknownString } from "../../naming/resourceTypes.ts";
-import { guestPattern } from "../../serf/config.ts";
+import { guestPattern } from "../../serf/guests.ts";
 import { programErrors } from "../program.ts";
 import { setSecret } from "../strings.ts";
 import { appTopologyErrors, balancerTopologyErrors, isMultiHost } from "../topologyRules.ts";

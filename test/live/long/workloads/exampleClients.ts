@@ -26,7 +26,9 @@ export async function failuresDuring(
   const state = { isOver: false, requests: 0 };
   const client = async (address: string) => {
     while (!state.isOver) {
-      const answer = await statusAt(address).catch((error: Error) => String(error.cause ?? error));
+      const answer = await statusAt(address).catch((error: unknown) =>
+        String(error instanceof Error && error.cause instanceof Error ? error.cause : error),
+      );
       state.requests++;
       if (answer !== "200") failures.push(`${new Date().toISOString()} ${address} ${answer}`);
       await pause(20);

@@ -151,7 +151,7 @@ const seeds = process.env["SERF_RANDOM_SEED"]
 
 test.each(seeds)("the invariants hold in the random walk %d", async (seed) => {
   const random = randomNumbers(seed);
-  const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)]!;
+  const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)]!;
   const working = new Set<Version>();
   const newVersion = (works: boolean): Version => {
     const version = works ? { startsIn: pick([1, 1, 20]) } : { ...pick(brokenVersions) };
@@ -165,7 +165,7 @@ test.each(seeds)("the invariants hold in the random walk %d", async (seed) => {
     const maxUnavailable = pick([1, 2, Infinity]);
     for (const [name, groupOf] of Object.entries({ db, web })) {
       const { version = newVersion(true), count = 3 } = groups[name] ?? {};
-      const next = pick<Group | undefined>([
+      const next = pick([
         groups[name],
         lastWorking[name],
         undefined,

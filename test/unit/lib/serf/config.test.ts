@@ -2,11 +2,10 @@ import { describe, expect, test } from "vitest";
 import {
   differsOnlyInReloadable,
   groupConfig,
-  isGuestName,
   memberTags,
   startArguments,
-  withoutGuests,
 } from "../../../../lib/serf/config.ts";
+import { isGuestName, withoutGuests } from "../../../../lib/serf/guests.ts";
 import { isStackName, namesOf } from "../../../../lib/naming/names.ts";
 
 describe("an agent's configuration", () => {
