@@ -12,7 +12,7 @@ const scenario: Step[] = [
   "a change between 3 and 5 members",
   // It would cost the quorum if etcd still counted five members.
   "a rolling change",
-  "a broken version and the way back",
+  "a broken version and its rollback",
   "a killed leader",
   "the loss of the first member's data while the others are down",
   // The two members return with the data that they had when they were removed.

@@ -29,7 +29,7 @@ export const steps = {
     await roll(etcd, { command: ["sh", "-c", script] });
   },
 
-  async "a broken version and the way back"(etcd) {
+  async "a broken version and its rollback"(etcd) {
     const { version } = etcd;
     await etcd.expectQuorumDuring(async () => {
       // It takes part in the cluster, and exits before `minUptime`.
